@@ -1,13 +1,13 @@
 // The definition of a command: its arguments, flags and help, and the function that runs it.
 
 import type { Output } from "./terminal/output.ts";
-import type { Job } from "./terminal/streams.ts";
+import type { CommandPurpose } from "./terminal/streams.ts";
 import type { CliContext } from "./context.ts";
 import type { Flag, OptionName, SwitchName } from "./flag.ts";
 import type { CommonFlag } from "./parse/common_flags.ts";
 
 /** The name of a global flag that takes a value, such as `timeout`. */
-export type CommonOption = OptionName<CommonFlag>;
+export type CommonOptionName = OptionName<CommonFlag>;
 
 /** An example in the help: a complete command line, and what it does. */
 export interface Example {
@@ -18,7 +18,7 @@ export interface Example {
 /** A node in the tree of commands, from which help, completion and the reference are generated. */
 export type Command = ParentCommand | LeafCommand;
 
-interface Described {
+interface CommandDescription {
   readonly name: string;
   readonly summary: string;
   /** Paragraphs of the help. */
@@ -26,12 +26,12 @@ interface Described {
 }
 
 /** A command that only selects a subcommand, such as `member`. */
-export interface ParentCommand extends Described {
+export interface ParentCommand extends CommandDescription {
   readonly subcommands: readonly LeafCommand[];
 }
 
 /** A command that runs, such as `put` or `member add`. */
-export interface LeafCommand extends Described {
+export interface LeafCommand extends CommandDescription {
   readonly subcommands?: undefined;
   /** The command's arguments as the help shows them, such as `KEY VALUE`. */
   readonly usage?: string;
@@ -54,24 +54,24 @@ export interface LeafCommand extends Described {
    * Whether the command changes, checks or only prints, which decides what happens if its output
    * cannot be written. It may be a function of the command line. The default is `change`.
    */
-  readonly job?: JobOf<string, string>;
+  readonly job?: CommandPurposeSpec<string, string>;
   /**
    * Lets the command handle a command line that cannot be parsed, or has the wrong number of
    * arguments. Errors from `run` do not come here. Resolves to the exit code, or returns null to
    * have the error reported as usual.
    */
-  onWrongLine?(wrong: WrongLine): Promise<number> | null;
+  onWrongLine?(wrong: InvalidCommandLine): Promise<number> | null;
   /**
    * Runs the command; resolves to a code of `EXIT`, or to the exit code of a program that it ran.
    */
-  readonly run: Run<string, string>;
+  readonly run: RunCommand<string, string>;
 }
 
-type JobOf<Switch extends string, Option extends string> =
-  | Job
-  | ((invocation: Invocation<Switch, Option>) => Job);
+type CommandPurposeSpec<Switch extends string, Option extends string> =
+  | CommandPurpose
+  | ((invocation: Invocation<Switch, Option>) => CommandPurpose);
 
-type Run<Switch extends string, Option extends string> = (
+type RunCommand<Switch extends string, Option extends string> = (
   invocation: Invocation<Switch, Option>,
   ...positionals: string[]
 ) => Promise<number>;
@@ -83,8 +83,8 @@ type Run<Switch extends string, Option extends string> = (
 export function defineCommand<const F extends Flag = never>(
   command: Omit<LeafCommand, "flags" | "job" | "run"> & {
     readonly flags?: readonly F[] | (() => Promise<readonly F[]>);
-    readonly job?: NoInfer<JobOf<SwitchName<F>, OptionName<F>>>;
-    readonly run: NoInfer<Run<SwitchName<F>, OptionName<F>>>;
+    readonly job?: NoInfer<CommandPurposeSpec<SwitchName<F>, OptionName<F>>>;
+    readonly run: NoInfer<RunCommand<SwitchName<F>, OptionName<F>>>;
   },
 ): LeafCommand {
   return command;
@@ -106,7 +106,7 @@ export interface Invocation<Switch extends string = never, Option extends string
 }
 
 /** A command line that could not be parsed, as passed to `onWrongLine`. */
-export interface WrongLine extends Pick<Invocation, "output" | "context"> {
+export interface InvalidCommandLine extends Pick<Invocation, "output" | "context"> {
   /** The words of the command line, without the command's name. */
   readonly args: readonly string[];
   /** The usage error. */
@@ -118,9 +118,9 @@ export interface FlagValues<Switch extends string = never, Option extends string
   /** Whether a switch was given. */
   readonly has: (name: Switch | SwitchName<CommonFlag>) => boolean;
   /** The value of a flag, the last one if it was repeated. */
-  readonly get: (name: Option | CommonOption) => string | undefined;
+  readonly get: (name: Option | CommonOptionName) => string | undefined;
   /** All values of a flag. */
-  readonly all: (name: Option | CommonOption) => readonly string[];
+  readonly all: (name: Option | CommonOptionName) => readonly string[];
 }
 
 /** A command together with its full name. */
@@ -131,11 +131,11 @@ export interface NamedCommand {
 }
 
 /** Yields each command, followed by its subcommands. */
-export function* walk(commands: readonly Command[], prefix = ""): Generator<NamedCommand> {
+export function* walkCommands(commands: readonly Command[], prefix = ""): Generator<NamedCommand> {
   for (const command of commands) {
     const path = prefix + command.name;
     yield { path, command };
-    yield* walk(command.subcommands ?? [], `${path} `);
+    yield* walkCommands(command.subcommands ?? [], `${path} `);
   }
 }
 

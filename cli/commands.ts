@@ -11,7 +11,7 @@ export interface CommandGroup {
 type LoadCommand = () => Promise<Command>;
 
 /** The commands by their names, under their headings in the help. */
-const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
+const COMMAND_LOADERS_BY_GROUP: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
   "Keys": {
     put: async () => (await import("./commands/put.ts")).putCommand,
     get: async () => (await import("./commands/get.ts")).getCommand,
@@ -75,7 +75,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = 
 };
 
 const LOADERS: ReadonlyMap<string, LoadCommand> = new Map(
-  Object.values(GROUPS).flatMap((group) => Object.entries(group)),
+  Object.values(COMMAND_LOADERS_BY_GROUP).flatMap((group) => Object.entries(group)),
 );
 
 /** The names of the commands. */
@@ -94,7 +94,7 @@ export function loadCommands(): Promise<readonly Command[]> {
 /** Loads all commands, under their headings in the help. */
 export function loadCommandGroups(): Promise<readonly CommandGroup[]> {
   return Promise.all(
-    Object.entries(GROUPS).map(async ([title, loaders]) => ({
+    Object.entries(COMMAND_LOADERS_BY_GROUP).map(async ([title, loaders]) => ({
       title,
       commands: await Promise.all(Object.values(loaders).map((load) => load())),
     })),

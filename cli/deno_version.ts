@@ -7,7 +7,7 @@ const OLDEST_FOR_NODES = "2.7.0";
 /** Before this release, a TLS connection may hang at its end, or crash the process in a write. */
 const OLDEST_WITHOUT_FAULTS = "2.9.5";
 
-const REMEDY = `upgrade to Deno ${OLDEST_WITHOUT_FAULTS} or later with deno upgrade`;
+const UPGRADE_ADVICE = `upgrade to Deno ${OLDEST_WITHOUT_FAULTS} or later with deno upgrade`;
 
 /**
  * Returns a warning if this Deno release is too old for some commands, or has bugs that affect
@@ -20,12 +20,12 @@ export function checkDenoVersion(
   { startsNodes }: { readonly startsNodes: boolean },
 ): string | null {
   if (isOlder(version, OLDEST_FOR_NODES)) {
-    if (!startsNodes) return `Deno ${version} is too old for some commands; ${REMEDY}`;
-    const message = `Cannot start a node: Deno ${version} is too old; ${REMEDY}`;
+    if (!startsNodes) return `Deno ${version} is too old for some commands; ${UPGRADE_ADVICE}`;
+    const message = `Cannot start a node: Deno ${version} is too old; ${UPGRADE_ADVICE}`;
     throw new CommandFailure(message, { code: "node_failed" });
   }
   if (!startsNodes || !isOlder(version, OLDEST_WITHOUT_FAULTS)) return null;
-  return `Deno ${version} has faults that can stall or crash a node with TLS; ${REMEDY}`;
+  return `Deno ${version} has faults that can stall or crash a node with TLS; ${UPGRADE_ADVICE}`;
 }
 
 function isOlder(version: string, other: string): boolean {

@@ -9,7 +9,7 @@ export class UsageError extends Error {
 }
 
 /** Runs work with arguments from the command line; its `TypeError` becomes a {@linkcode UsageError}. */
-export function asUsage<T>(work: () => T): T {
+export function withTypeErrorsAsUsage<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
@@ -72,6 +72,6 @@ export function hasUnknownOutcome(error: unknown): boolean {
  * Whether an error message says that a connection was refused. Windows localizes the text, so its
  * error number is matched too.
  */
-export function saysRefused(message: string): boolean {
+export function mentionsConnectionRefused(message: string): boolean {
   return /refused|\(os error 10061\)/i.test(message);
 }

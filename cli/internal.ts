@@ -5,9 +5,9 @@
  * @module
  */
 
-export { type RequestEach, survey } from "./commands/health/survey.ts";
+export { type RequestEachEndpoint, survey } from "./commands/health/survey.ts";
 export { buildHealthReport, type HealthReport } from "./commands/health/report.ts";
-export { importPairs, writerFor } from "./commands/import/importer.ts";
+export { createNativePairWriter, importPairs } from "./commands/import/importer.ts";
 export { rebuildFrom } from "./commands/recover/rebuild.ts";
 export { loadBackupFrom } from "./commands/snapshot/backup_file.ts";
 export { restoreBackup } from "./commands/snapshot/new_cluster.ts";

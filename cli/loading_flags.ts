@@ -3,7 +3,7 @@
 // change the lock file of the project in the working directory.
 
 /** The flags whose value may be the next argument. */
-const WITH_VALUE: readonly string[] = [
+const LOADING_FLAGS_WITH_VALUE: readonly string[] = [
   "-c",
   "--cert",
   "--conditions",
@@ -32,11 +32,13 @@ const SWITCHES: readonly string[] = [
  * Picks the flags that affect module loading from Deno's arguments. A flag and its value are joined
  * into one argument.
  */
-export function loadingFlagsOf(args: readonly string[]): string[] {
+export function pickModuleLoadingFlags(args: readonly string[]): string[] {
   return args.flatMap((arg, index) => {
     const next = args[index + 1];
-    if (WITH_VALUE.includes(arg) && next?.startsWith("-") === false) return [`${arg}=${next}`];
+    if (LOADING_FLAGS_WITH_VALUE.includes(arg) && next?.startsWith("-") === false) {
+      return [`${arg}=${next}`];
+    }
     const [name = ""] = arg.split("=");
-    return WITH_VALUE.includes(name) || SWITCHES.includes(name) ? [arg] : [];
+    return LOADING_FLAGS_WITH_VALUE.includes(name) || SWITCHES.includes(name) ? [arg] : [];
   });
 }

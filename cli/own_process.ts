@@ -1,6 +1,6 @@
 // Facts about this process that only Linux tells, and only to a program with all permissions.
 
-import { processFile, processStat } from "./process_table.ts";
+import { processStat, readProcFile } from "./process_table.ts";
 
 /**
  * The numbers of the signals that a process may inherit as ignored, from `nohup` or from `&` in a
@@ -8,29 +8,29 @@ import { processFile, processStat } from "./process_table.ts";
  */
 export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
 
-type Ignorable = keyof typeof SIGNAL_NUMBERS;
+type IgnorableSignal = keyof typeof SIGNAL_NUMBERS;
 
 /** Returns Deno's arguments before the script; none if they cannot be read. */
 export function denoArguments(): readonly string[] {
-  const [_deno, ...words] = processFile("self", "cmdline").split("\0").slice(0, -1);
+  const [_deno, ...words] = readProcFile("self", "cmdline").split("\0").slice(0, -1);
   return words.slice(0, -Deno.args.length - 1);
 }
 
-let ignored: readonly Ignorable[] | null | undefined;
+let cachedIgnoredSignals: readonly IgnorableSignal[] | null | undefined;
 
 /**
  * Returns the signals that the process has inherited as ignored; null if that cannot be read. The first
  * call must precede every signal listener.
  */
-export function ignoredAtStart(): readonly Ignorable[] | null {
-  if (ignored === undefined) ignored = readIgnored();
-  return ignored;
+export function signalsIgnoredAtStart(): readonly IgnorableSignal[] | null {
+  if (cachedIgnoredSignals === undefined) cachedIgnoredSignals = readIgnoredSignals();
+  return cachedIgnoredSignals;
 }
 
-function readIgnored(): readonly Ignorable[] | null {
-  const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(processFile("self", "status")) ?? [];
+function readIgnoredSignals(): readonly IgnorableSignal[] | null {
+  const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(readProcFile("self", "status")) ?? [];
   if (lastDigit === undefined) return null;
-  const bitOf = (name: Ignorable) => 1 << (SIGNAL_NUMBERS[name] - 1);
+  const bitOf = (name: IgnorableSignal) => 1 << (SIGNAL_NUMBERS[name] - 1);
   const mask = parseInt(lastDigit, 16) | (hasInputOfNohup() ? bitOf("SIGHUP") : 0);
   return (["SIGHUP", "SIGQUIT"] as const).filter((name) => (mask & bitOf(name)) !== 0);
 }
@@ -40,10 +40,10 @@ function readIgnored(): readonly Ignorable[] | null {
  * This detects `nohup` even behind npm's launcher, in which Node resets all ignored signals.
  */
 function hasInputOfNohup(): boolean {
-  return /^flags:\s*\d*1$/m.test(processFile("self", "fdinfo/0"));
+  return /^flags:\s*\d*1$/m.test(readProcFile("self", "fdinfo/0"));
 }
 
 /** Whether the process is known to have no controlling terminal. */
-export function isDetached(): boolean {
+export function lacksControllingTerminal(): boolean {
   return processStat("self")?.hasTerminal === false;
 }

@@ -1,6 +1,6 @@
 // Reads `/proc`, which only Linux has, and which Deno opens only for a program with all permissions.
 
-const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
+const REQUIRED_DENO_PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
 const SIGTERM_BIT = 1 << 14;
 
 /** The unit of the times in `/proc/PID/stat`. */
@@ -23,13 +23,13 @@ export interface ProcessStat {
 }
 
 /** Returns a file of `/proc/PID`; empty if it does not exist or may not be read. */
-export function processFile(pid: number | "self", name: string): string {
-  return readOrNull(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
+export function readProcFile(pid: number | "self", name: string): string {
+  return readIfPermitted(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
 }
 
 /** Reads `/proc/PID/stat`. Returns null if the process does not exist or cannot be seen. */
 export function processStat(pid: number | "self"): ProcessStat | null {
-  const text = processFile(pid, "stat");
+  const text = readProcFile(pid, "stat");
   if (text === "") return null;
   // The name may contain spaces and parentheses.
   const nameEnd = text.lastIndexOf(")");
@@ -57,7 +57,7 @@ export function processStat(pid: number | "self"): ProcessStat | null {
 export function liveProcesses(): ProcessStat[] {
   // The `/proc` of another PID namespace has ids that mean other processes here.
   if (processStat("self")?.pid !== Deno.pid) return [];
-  const entries = readOrNull(() => [...Deno.readDirSync("/proc")]) ?? [];
+  const entries = readIfPermitted(() => [...Deno.readDirSync("/proc")]) ?? [];
   const pids = entries.map(({ name }) => Number(name)).filter(Number.isInteger);
   return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
 }
@@ -67,12 +67,12 @@ export function liveProcesses(): ProcessStat[] {
  * another clock.
  */
 export function nowTicks(): number {
-  const uptime = readOrNull(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
+  const uptime = readIfPermitted(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
   return parseFloat(uptime) * TICKS_PER_SECOND;
 }
 
-function readOrNull<T>(read: () => T): T | null {
-  const hasAll = PERMISSIONS.every((name) =>
+function readIfPermitted<T>(read: () => T): T | null {
+  const hasAll = REQUIRED_DENO_PERMISSIONS.every((name) =>
     Deno.permissions.querySync({ name }).state === "granted"
   );
   try {

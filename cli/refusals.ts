@@ -5,10 +5,10 @@ import { KvError, type KvErrorCode } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
 import type { Invocation } from "./command.ts";
 import { printable, shortened } from "./terminal/printable.ts";
-import { REMEDIES } from "./terminal/remedies.ts";
+import { REMEDIES_BY_ERROR_CODE } from "./terminal/remedies.ts";
 
 /** For each error code, the flag whose value the error is about. */
-const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
+const RELATED_FLAG_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string>>> = {
   lease_full: "lease",
   lease_not_found: "lease",
   precondition_failed: "if-revision",
@@ -19,23 +19,26 @@ const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
  * Prefixes a generic error message from a node with the command and the key or name that it
  * concerns. Other errors are returned unchanged.
  */
-export function withSubject(
+export function prefixErrorWithCommand(
   error: unknown,
   { path, positionals, flags }: Pick<Invocation<never, string>, "positionals" | "flags"> & {
     readonly path: string;
   },
 ): unknown {
-  if (!(error instanceof KvError) || !(error.code in REMEDIES)) return error;
+  if (!(error instanceof KvError) || !(error.code in REMEDIES_BY_ERROR_CODE)) return error;
   const { code, message } = error;
   const isGeneric = code === "precondition_failed" ||
     message === FAILURES[code as keyof typeof FAILURES].meaning;
   if (!isGeneric) return error;
-  const flag = SUBJECT_FLAGS[code];
+  const flag = RELATED_FLAG_BY_ERROR_CODE[code];
   const named = flag === undefined ? [] : flags.all(flag).map((value) => `--${flag} ${value}`);
   // Subcommands take only names. The second argument of another command may be a value.
   const words = [...path.includes(" ") ? positionals : positionals.slice(0, 1), ...named];
-  const subject = [path, ...words.map((word) => shortened(printable(word), WORD_COLUMNS_MAX))];
+  const subject = [
+    path,
+    ...words.map((word) => shortened(printable(word), SHOWN_ARGUMENT_LENGTH_MAX)),
+  ];
   return new KvError(`${subject.join(" ")}: ${message}`, error);
 }
 
-const WORD_COLUMNS_MAX = 80;
+const SHOWN_ARGUMENT_LENGTH_MAX = 80;

@@ -6,8 +6,8 @@ import {
   findCommand,
   type ParsedLine,
   parseLine,
-  splitLine,
-  splitTimeWarning,
+  splitOffCommandName,
+  unquotedTimeWarning,
 } from "./parse/arguments.ts";
 import { splitAtDashes } from "./parse/dashes.ts";
 import { ignoredAddressWarning } from "./parse/foreign_habits.ts";
@@ -16,10 +16,10 @@ import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 import { checkDenoVersion } from "./deno_version.ts";
 import { EXIT } from "./exit_code.ts";
 import { UsageError } from "./failures.ts";
-import { withSubject } from "./refusals.ts";
-import { describeCommand, describeProgram, helpWidthOf } from "./terminal/help.ts";
+import { prefixErrorWithCommand } from "./refusals.ts";
+import { describeCommand, helpWidthOf, programHelpText } from "./terminal/help.ts";
 import { Output } from "./terminal/output.ts";
-import { Streams } from "./terminal/streams.ts";
+import { FailureTolerantStreams } from "./terminal/streams.ts";
 import { type CliContext, OutputClosed } from "./context.ts";
 
 /** Runs the program to its end and returns the exit code; never rejects. */
@@ -28,13 +28,13 @@ export function run(context: CliContext): Promise<number> {
 }
 
 async function runLine(given: CliContext, args: readonly string[]): Promise<number> {
-  const streams = new Streams(given);
+  const streams = new FailureTolerantStreams(given);
   const { context } = streams;
   // Before the line is parsed, because its errors are written as JSON, too.
   const output = new Output(streams, { isJson: splitAtDashes(args).before.includes("--json") });
   try {
     if (args === context.args) await checkRuntime(context, output);
-    const translated = await translationOf(args);
+    const translated = await translateIfEtcdctl(args);
     return await (translated === null
       ? dispatch(args, { context, output })
       : runLine(given, translated));
@@ -64,9 +64,11 @@ async function checkRuntime({ args, denoVersion }: CliContext, output: Output): 
  *
  * @throws {UsageError} with advice, for an etcdctl command or flag that has no translation
  */
-export async function translationOf(args: readonly string[]): Promise<readonly string[] | null> {
+export async function translateIfEtcdctl(
+  args: readonly string[],
+): Promise<readonly string[] | null> {
   try {
-    const { name, rest } = splitLine(args);
+    const { name, rest } = splitOffCommandName(args);
     if (name === undefined || name === "help") return null;
     await parseLine(await findCommand({ name, rest }), rest);
     return null;
@@ -80,12 +82,12 @@ async function dispatch(
   args: readonly string[],
   { context, output }: Pick<Invocation, "context" | "output">,
 ): Promise<number> {
-  const line = splitLine(args);
+  const line = splitOffCommandName(args);
   const isHelp = line.name === "help";
-  const { name, rest } = isHelp ? splitLine(line.rest) : line;
+  const { name, rest } = isHelp ? splitOffCommandName(line.rest) : line;
   const width = helpWidthOf(context.stdout);
   if (name === undefined) {
-    await output.write(await describeProgram(width));
+    await output.write(await programHelpText(width));
     return EXIT.ok;
   }
   output.command = COMMAND_NAMES.find((each) => each === name);
@@ -108,7 +110,7 @@ async function dispatch(
   if (command.ignoresArgument && parsed.positionals.length > 0) {
     await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
   }
-  const warning = ignoredAddressWarning(rest) ?? await splitTimeWarning(command, rest);
+  const warning = ignoredAddressWarning(rest) ?? await unquotedTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, loadCommands };
   const { job = "change" } = command;
@@ -116,6 +118,6 @@ async function dispatch(
   try {
     return await command.run(invocation, ...parsed.positionals);
   } catch (error) {
-    throw withSubject(error, { ...parsed, path: found.path });
+    throw prefixErrorWithCommand(error, { ...parsed, path: found.path });
   }
 }

@@ -3,19 +3,19 @@
 import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
 import type { Flag } from "./flag.ts";
-import { connectFor, outageNotes } from "./connect/connection.ts";
+import { connectFor, createOutageNotes } from "./connect/connection.ts";
 import { lostDashesHint } from "./parse/dashes.ts";
-import { durationMsIn, secondsIn } from "./parse/units.ts";
+import { parseDurationMsFlag, parseSecondsFlag } from "./parse/units.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure } from "./failures.ts";
-import { anyAborted, stopSignal } from "./stop_signal.ts";
+import { stopSignal, waitForAnyAbort } from "./stop_signal.ts";
 import { printable } from "./terminal/printable.ts";
 import { tokenFromEnvironment } from "./connect/credentials.ts";
 
 const TTL_SECONDS_DEFAULT = 15;
 
 /** The flags of `lock` and `elect`. */
-export const HOLDING_FLAGS = [
+export const LOCK_AND_ELECT_FLAGS = [
   {
     name: "ttl",
     value: "TIME",
@@ -29,7 +29,7 @@ export const HOLDING_FLAGS = [
 ] as const satisfies readonly Flag[];
 
 /** A lock or an election, and the program that needs it. */
-export interface Holding {
+export interface ClaimAndProgram {
   /** Acquires the lock or wins the election, waiting as long as necessary. */
   readonly claim: (client: Kv, options: ClaimOptions) => Promise<Claim>;
   /** The program to run, with its arguments; empty to hold it until Ctrl-C. */
@@ -46,15 +46,15 @@ export interface Holding {
  */
 export async function runWhileHolding(
   invocation: Invocation<never, "ttl" | "wait">,
-  holding: Holding,
+  holding: ClaimAndProgram,
 ): Promise<number> {
   const { output, context } = invocation;
-  if (hasFlagsAfter(holding.program, context.args)) {
+  if (hasFlagsAfterProgram(holding.program, context.args)) {
     const note = "flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM";
     await output.note(note + lostDashesHint(context.args));
   }
   using stop = stopSignal(context, { holdsKey: true });
-  const notes = outageNotes(invocation);
+  const notes = createOutageNotes(invocation);
   await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   // The wait for the lock lasts through any outage. At the start a failure more likely means a
   // wrong address, so check once.
@@ -64,7 +64,7 @@ export async function runWhileHolding(
   const claim = await output.track(holding.claim(client, options));
   let code: number;
   try {
-    const hold = holding.program.length === 0 ? holdUntilStopped : runHeld;
+    const hold = holding.program.length === 0 ? holdUntilStopped : runProgramUnderClaim;
     code = await hold(invocation, { claim, stop: stop.signal, holding });
   } catch (error) {
     await claim[Symbol.asyncDispose]();
@@ -77,7 +77,7 @@ export async function runWhileHolding(
       throw new CommandFailure(printable(error.message), { code: "lost" });
     }
     if (!(error instanceof KvError)) throw error;
-    if (code === EXIT.ok) throw unconfirmed(holding.what, error);
+    if (code === EXIT.ok) throw unconfirmedClaimFailure(holding.what, error);
   }
   return code;
 }
@@ -86,30 +86,33 @@ export async function runWhileHolding(
  * Whether flags that follow the program's name were parsed as raftkv's own, because the `--` is
  * missing.
  */
-function hasFlagsAfter(program: readonly string[], args: readonly string[]): boolean {
+function hasFlagsAfterProgram(program: readonly string[], args: readonly string[]): boolean {
   const words = args.includes("--") ? args.toSpliced(args.indexOf("--"), 1) : args;
   return program.some((word, at) => word !== words.at(at - program.length));
 }
 
 /** A lock or leadership that the command has acquired. */
-interface Held {
+interface AcquiredClaim {
   readonly claim: Claim;
   /** Aborted by Ctrl-C. */
   readonly stop: AbortSignal;
-  readonly holding: Holding;
+  readonly holding: ClaimAndProgram;
 }
 
 async function holdUntilStopped(
   { output }: Invocation,
-  { claim, stop, holding }: Held,
+  { claim, stop, holding }: AcquiredClaim,
 ): Promise<number> {
   const { key, token } = claim;
   await output.result({ json: { key, token }, text: `${holding.held}, token ${token}` });
-  await anyAborted(stop, claim.signal);
+  await waitForAnyAbort(stop, claim.signal);
   return EXIT.ok;
 }
 
-function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promise<number> {
+function runProgramUnderClaim(
+  invocation: Invocation,
+  { claim, stop, holding }: AcquiredClaim,
+): Promise<number> {
   const token = tokenFromEnvironment(invocation);
   const access = token === "" ? {} : { RAFTKV_ACCESS_TOKEN: token };
   return invocation.context.runProgram(holding.program, {
@@ -131,15 +134,15 @@ function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promis
 }
 
 function claimOptions({ flags }: Invocation<never, "ttl" | "wait">): ClaimOptions {
-  const ttl = secondsIn(flags, "ttl");
-  const timeoutMs = durationMsIn(flags, "wait");
+  const ttl = parseSecondsFlag(flags, "ttl");
+  const timeoutMs = parseDurationMsFlag(flags, "wait");
   return {
     ...ttl === undefined ? {} : { ttl },
     ...timeoutMs === undefined ? {} : { timeoutMs },
   };
 }
 
-function unconfirmed(what: string, { code, message }: KvError): CommandFailure {
+function unconfirmedClaimFailure(what: string, { code, message }: KvError): CommandFailure {
   const text = `Cannot confirm that the ${what} was held to the end: ${message}`;
   return new CommandFailure(text, { code, exitCode: EXIT.unknown });
 }

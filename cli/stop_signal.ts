@@ -21,7 +21,7 @@ export function stopSignal(context: CliContext, { holdsKey = false } = {}): Stop
 }
 
 /** Resolves when any of the signals is aborted. */
-export function anyAborted(...signals: readonly AbortSignal[]): Promise<void> {
+export function waitForAnyAbort(...signals: readonly AbortSignal[]): Promise<void> {
   return new Promise((resolve) => {
     const any = AbortSignal.any([...signals]);
     if (any.aborted) resolve();

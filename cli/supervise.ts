@@ -1,13 +1,13 @@
 // Runs a child program as transparently as the context allows, and forwards signals to it.
 
 import type { CliContext } from "./context.ts";
-import { anyAborted, stopSignal } from "./stop_signal.ts";
+import { stopSignal, waitForAnyAbort } from "./stop_signal.ts";
 
 /**
  * The options for a supervised program: variables to add or withhold, and a hook that runs before a
  * signal is forwarded.
  */
-export type Supervision = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
+export type SuperviseOptions = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
 
 /**
  * Runs a program until it ends, and returns its exit code. Requests to stop go to the program.
@@ -17,7 +17,7 @@ export type Supervision = Parameters<NonNullable<CliContext["superviseProgram"]>
 export async function supervise(
   context: CliContext,
   program: readonly string[],
-  { defaults = {}, withheld = [], ...hooks }: Partial<Supervision> = {},
+  { defaults = {}, withheld = [], ...hooks }: Partial<SuperviseOptions> = {},
 ): Promise<number> {
   if (context.superviseProgram !== undefined) {
     return await context.superviseProgram(program, { defaults, withheld, ...hooks });
@@ -29,6 +29,8 @@ export async function supervise(
   ]);
   using stop = stopSignal(context);
   const prepared = new AbortController();
-  anyAborted(stop.signal).then(() => hooks.beforeSignal?.("SIGTERM")).then(() => prepared.abort());
+  waitForAnyAbort(stop.signal).then(() => hooks.beforeSignal?.("SIGTERM")).then(() =>
+    prepared.abort()
+  );
   return await context.runProgram(program, { env, signal: prepared.signal });
 }

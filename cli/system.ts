@@ -1,9 +1,9 @@
 // The environment of the program in Deno.
 
 import { Supervisor } from "./child/supervisor.ts";
-import { spawnerOf } from "./commands/cluster/child.ts";
+import { createNodeSpawner } from "./commands/cluster/child.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
-import { ignoredAtStart, isDetached } from "./own_process.ts";
+import { lacksControllingTerminal, signalsIgnoredAtStart } from "./own_process.ts";
 
 /** The environment of a real process. */
 interface SystemContext extends CliContext {
@@ -17,7 +17,7 @@ interface SystemContext extends CliContext {
  * @param script The URL of the running script, to start it again as a node.
  */
 export function systemContext(script: string): SystemContext {
-  const ignoresHangup = ignoredAtStart()?.includes("SIGHUP");
+  const ignoresHangup = signalsIgnoredAtStart()?.includes("SIGHUP");
   // Without a listener, Deno would end at this signal after its first half second.
   if (ignoresHangup) Deno.addSignalListener("SIGHUP", () => {});
   const supervisor = new Supervisor();
@@ -29,9 +29,9 @@ export function systemContext(script: string): SystemContext {
       return Deno.stdin.readable;
     },
     isInteractive: Deno.stdin.isTerminal(),
-    stdout: sinkOf(Deno.stdout, { isJournal: isJournal(1) }),
-    stderr: sinkOf(Deno.stderr, { isJournal: isJournal(2) }),
-    env: variable,
+    stdout: createOutputSink(Deno.stdout, { isJournal: isJournal(1) }),
+    stderr: createOutputSink(Deno.stderr, { isJournal: isJournal(2) }),
+    env: readEnvIfPermitted,
     openFile: async (path) => {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };
@@ -40,10 +40,10 @@ export function systemContext(script: string): SystemContext {
     onQuit: (stop) => supervisor.onQuit(stop),
     runProgram: (program, options) => supervisor.run(program, options),
     superviseProgram: (program, options) =>
-      supervisor.supervise(program, options).finally(closeDebuggers()),
+      supervisor.supervise(program, options).finally(closeDebuggerOnSigusr1()),
     exit: (code) => supervisor.exit(code),
     giveUpPermissions,
-    spawnNode: spawnerOf(script),
+    spawnNode: createNodeSpawner(script),
   };
 }
 
@@ -51,7 +51,7 @@ export function systemContext(script: string): SystemContext {
  * Reads an environment variable. One that Deno has no permission to read counts as unset, except
  * for `RAFTKV_*` and `NO_COLOR`, which are always requested.
  */
-function variable(name: string): string | undefined {
+function readEnvIfPermitted(name: string): string | undefined {
   const isNeeded = /^(?:RAFTKV_|NO_COLOR$)/.test(name);
   const query = { name: "env", variable: name } as const;
   return isNeeded || Deno.permissions.querySync(query).state === "granted"
@@ -61,14 +61,14 @@ function variable(name: string): string | undefined {
 
 /** Whether a stream goes to systemd's journal: it is the socket in `JOURNAL_STREAM`. */
 function isJournal(descriptor: number): boolean {
-  const journal = variable("JOURNAL_STREAM");
+  const journal = readEnvIfPermitted("JOURNAL_STREAM");
   if (journal === undefined) return false;
-  const stream = statOf(descriptor);
+  const stream = fstatOrNull(descriptor);
   return stream !== null && journal === `${stream.dev}:${stream.ino}`;
 }
 
 /** Returns null if the descriptor is closed. */
-function statOf(descriptor: number) {
+function fstatOrNull(descriptor: number) {
   try {
     // An import would slow down the start of every command.
     return globalThis.process.getBuiltinModule("node:fs").fstatSync(descriptor);
@@ -91,7 +91,10 @@ function giveUpPermissions({ measuresDisk = false } = {}): void {
 
 const COLUMNS_DEFAULT = 80;
 
-function sinkOf(stream: typeof Deno.stdout, { isJournal }: { readonly isJournal: boolean }): Sink {
+function createOutputSink(
+  stream: typeof Deno.stdout,
+  { isJournal }: { readonly isJournal: boolean },
+): Sink {
   const encoder = new TextEncoder();
   return {
     isTerminal: stream.isTerminal(),
@@ -145,7 +148,7 @@ function createOnStop({ keepsRunning }: { readonly keepsRunning: boolean }): Cli
       Deno.addSignalListener(signal, listener);
       return () => Deno.removeSignalListener(signal, listener);
     });
-    listeners.push(closeDebuggers());
+    listeners.push(closeDebuggerOnSigusr1());
     return () => listeners.forEach((unlisten) => unlisten());
   };
 }
@@ -155,7 +158,7 @@ function createOnStop({ keepsRunning }: { readonly keepsRunning: boolean }): Cli
  * called. Operators send that signal to make servers reopen their logs, and the debugger asks for
  * no token.
  */
-function closeDebuggers(): () => void {
+function closeDebuggerOnSigusr1(): () => void {
   if (Deno.build.os === "windows") return () => {};
   const close = () => globalThis.process.getBuiltinModule("node:inspector").close();
   // Deno's own listener may run after this one, and on a busy machine much later.
@@ -170,7 +173,8 @@ function closeDebuggers(): () => void {
  * would not detect `nohup`: `deno task` clears it, and so does `deno run` after half a second.
  */
 function isDaemon(): boolean {
-  return (hasNoTerminalStream() || isDetached()) && statOf(0)?.isCharacterDevice() === true;
+  return (hasNoTerminalStream() || lacksControllingTerminal()) &&
+    fstatOrNull(0)?.isCharacterDevice() === true;
 }
 
 function hasNoTerminalStream(): boolean {

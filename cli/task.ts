@@ -12,7 +12,7 @@ Deno.env.set("PWD", Deno.cwd());
 Deno.env.delete("INIT_CWD");
 
 const context = systemContext(import.meta.resolve("./main.ts"));
-const code = await run(
+const exitCode = await run(
   Deno.cwd() === projectDirectory ? context : { ...context, projectDirectory },
 );
-await context.exit(code);
+await context.exit(exitCode);

@@ -2,11 +2,11 @@
 
 import type { ConnectedClient } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
-import { connectFor, endpointsOf, noteWait } from "./connect/connection.ts";
+import { connectFor, endpointsOf, noteRetriedError } from "./connect/connection.ts";
 import { printable } from "./terminal/printable.ts";
 
 /** Callbacks for the failures that a waiting client survives. */
-interface WaitListeners {
+interface OutageListeners {
   /** Called with the reason why the client waits or retries, once for each cause. */
   readonly onError?: (error: Error) => void;
   /** Called if no node is running at the start. */
@@ -17,7 +17,7 @@ interface WaitListeners {
  * A client that retries through outages, with a function to report problems that do not end the
  * command.
  */
-export interface WaitingClient extends AsyncDisposable {
+export interface OutageTolerantClient extends AsyncDisposable {
   readonly client: ConnectedClient;
   /** Writes a note, unless it is the same as the last one. */
   tell(cause: string): void;
@@ -29,10 +29,10 @@ export interface WaitingClient extends AsyncDisposable {
  *
  * @throws {UsageError} if an endpoint is not a URL
  */
-export function connectWaiting(
+export function connectOutageTolerant(
   invocation: Invocation,
-  listeners: WaitListeners = {},
-): WaitingClient {
+  listeners: OutageListeners = {},
+): OutageTolerantClient {
   let last: string | undefined;
   const tell = (cause: string) => {
     if (cause !== last) void invocation.output.note(printable(cause));
@@ -44,7 +44,7 @@ export function connectWaiting(
   };
   const onError = (error: Error) => {
     // The client reports each cause only once, so these notes need no deduplication.
-    noteWait(invocation, error);
+    noteRetriedError(invocation, error);
     listeners.onError?.(error);
   };
   const client = connectFor(invocation, { isLong: true, onAllRefused, onError });

@@ -20,7 +20,7 @@ import {
   type Send,
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
-import { callOf, fieldsIn } from "./wire/operation.ts";
+import { callOf, pickOperationFields } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/claim.ts";
@@ -436,8 +436,8 @@ export type Namespace = Pick<
   | "observe"
 >;
 
-/** The methods that {@linkcode plainMethods} creates. */
-export type PlainMethods =
+/** The methods that {@linkcode statelessMethods} creates. */
+export type StatelessMethods =
   & Omit<
     ConnectedClient,
     keyof Kv | "tryLock" | "withLock" | "observe" | "mirror" | "register" | "namespace"
@@ -445,12 +445,12 @@ export type PlainMethods =
   & ClusterMethods;
 
 /** Creates the client methods that only send requests, and need no leases, watches or other state. */
-export function plainMethods(requester: Requester): PlainMethods {
+export function statelessMethods(requester: Requester): StatelessMethods {
   /** Creates a method that reads, and takes the operation's fields among its options. */
   const read =
     <Name extends OperationName>(op: Name, prefer?: "any") =>
     async (options: RequestOptions = {}) =>
-      await requester.read(callOf(op, fieldsIn(op, options), prefer), options);
+      await requester.read(callOf(op, pickOperationFields(op, options), prefer), options);
   const send: Send = (op, fields) =>
     requester[specOf(op).method === "GET" ? "read" : "write"](callOf(op, fields), {});
   return {
@@ -482,7 +482,10 @@ export function plainMethods(requester: Requester): PlainMethods {
         options,
       ),
     backup: (options = {}) =>
-      requester.stream({ op: "snapshot", fields: fieldsIn("snapshot", options) }, options),
+      requester.stream(
+        { op: "snapshot", fields: pickOperationFields("snapshot", options) },
+        options,
+      ),
     auditLog: (options = {}) => requester.stream({ op: "auditLog", fields: {} }, options),
     takeSnapshot: (options = {}) => requester.admin(callOf("takeSnapshot", {}, "any"), options),
     raiseRevision: (revision, options = {}) =>

@@ -85,7 +85,7 @@ export function withCause<T extends Error>(error: T, cause: unknown): T {
 }
 
 /** Returns the result, or null if the request failed with this code. */
-export async function orNull<T>(code: KvErrorCode, found: Promise<T>): Promise<T | null> {
+export async function nullOnErrorCode<T>(code: KvErrorCode, found: Promise<T>): Promise<T | null> {
   try {
     return await found;
   } catch (error) {
@@ -100,10 +100,10 @@ export async function orNull<T>(code: KvErrorCode, found: Promise<T>): Promise<T
  * @throws {KvError} `invalid_key` if the key is empty or has an unpaired surrogate
  */
 export function checkKey(key: string): void {
-  if (key === "") throw invalidKey("Invalid key: It is empty");
-  if (!key.isWellFormed()) throw invalidKey("Invalid key: It contains an unpaired surrogate");
+  if (key === "") throw invalidKeyError("Invalid key: It is empty");
+  if (!key.isWellFormed()) throw invalidKeyError("Invalid key: It contains an unpaired surrogate");
 }
 
-function invalidKey(message: string): KvError {
+function invalidKeyError(message: string): KvError {
   return new KvError(message, { code: "invalid_key", retryable: false, outcome: "not_applied" });
 }

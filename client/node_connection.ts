@@ -7,12 +7,12 @@
 
 import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
 import { KvError } from "./kv_error.ts";
-import { type Fetch, resultOf } from "./connection/http.ts";
+import { type Fetch, readAttemptResult } from "./connection/http.ts";
 import { parseEndpoint } from "./wire/endpoint_url.ts";
 import { callOf, httpRequestOf, type OperationRequest } from "./wire/operation.ts";
-import { afterResending } from "./connection/resending.ts";
-import { outcomeOf } from "./connection/attempt.ts";
-import { sendingOnce } from "./runtime/choice.ts";
+import { adjustFailureForResend } from "./connection/resending.ts";
+import { writeOutcomeOf } from "./connection/attempt.ts";
+import { nonResendingFetch } from "./runtime/choice.ts";
 
 export { KvError };
 export { RawValue } from "./wire/raw_json.ts";
@@ -39,8 +39,8 @@ export interface StoredBytes {
   readonly lease: string | null;
 }
 
-const fetchAny: Fetch = (url, init) => fetch(url, init);
-const fetchOnce = sendingOnce(fetchAny);
+const globalFetch: Fetch = (url, init) => fetch(url, init);
+const fetchOnce = nonResendingFetch(globalFetch);
 
 /**
  * Sends single requests to one node, without retries. A failed request rejects with a
@@ -64,7 +64,7 @@ export class NodeConnection {
     const call = callOf(op, fields);
     const response = await this.#fetch(call);
     const body = await bodyOf(response, call);
-    return call.check(body) ? { body, headers: response.headers } : noResponse();
+    return call.check(body) ? { body, headers: response.headers } : throwNoResponse();
   }
 
   /**
@@ -81,7 +81,7 @@ export class NodeConnection {
     await bodyOf(response, operation);
     const header = (name: string) => response.headers.get(`raftkv-${name}`);
     return {
-      bytes: new Uint8Array(await response.arrayBuffer().catch(noResponse)),
+      bytes: new Uint8Array(await response.arrayBuffer().catch(throwNoResponse)),
       encoding: header("encoding") as StoredBytes["encoding"],
       modRevision: Number(header("mod-revision")),
       version: Number(header("version")),
@@ -95,29 +95,31 @@ export class NodeConnection {
   ): Promise<Response> {
     const { token, timeoutMs } = this.#options;
     const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
-    const send = isChange(operation) ? fetchOnce ?? fetchAny : fetchAny;
+    const send = isMutatingRequest(operation) ? fetchOnce ?? globalFetch : globalFetch;
     return send(this.#endpoint + target, {
       ...init,
       headers: { ...init.headers, ...headers, ...token && { authorization: `Bearer ${token}` } },
       signal: AbortSignal.timeout(timeoutMs),
-    }).catch(noResponse);
+    }).catch(throwNoResponse);
   }
 }
 
 /** Returns the content of a response, or throws its failure. */
 async function bodyOf(response: Response, operation: OperationRequest): Promise<unknown> {
-  const result = await resultOf(response, operation.op).catch(noResponse);
+  const result = await readAttemptResult(response, operation.op).catch(throwNoResponse);
   if (result.kind === "success") return result.body;
   const { failure } = result;
   // A proxy may respond in the node's place.
-  if (failure.kind !== "responded") noResponse();
+  if (failure.kind !== "responded") throwNoResponse();
   const hasIdempotencyKey = operation.fields["idempotencyKey"] !== undefined;
-  const mayBeResent = fetchOnce === null && isChange(operation);
-  const outcome = outcomeOf(mayBeResent ? afterResending(failure, { hasIdempotencyKey }) : failure);
+  const mayBeResent = fetchOnce === null && isMutatingRequest(operation);
+  const outcome = writeOutcomeOf(
+    mayBeResent ? adjustFailureForResend(failure, { hasIdempotencyKey }) : failure,
+  );
   throw new KvError(failure.message, { ...failure, outcome });
 }
 
-function isChange({ op }: OperationRequest): boolean {
+function isMutatingRequest({ op }: OperationRequest): boolean {
   return specOf(op).method !== "GET";
 }
 
@@ -128,6 +130,6 @@ const NO_RESPONSE = {
   outcome: "unknown",
 } as const;
 
-function noResponse(): never {
+function throwNoResponse(): never {
   throw new KvError(NO_RESPONSE.message, NO_RESPONSE);
 }

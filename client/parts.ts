@@ -3,7 +3,7 @@
 import { AccessToken, type TokenSource } from "./connection/access_token.ts";
 import type { SendRequest } from "./connection/attempt.ts";
 import { Connections, type ConnectionsContext } from "./connection/connections.ts";
-import type { DirectChannel, InOrder } from "./connection/direct.ts";
+import type { DirectChannel, WriteOrderingHook } from "./connection/direct.ts";
 import type { Fetch } from "./connection/http.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { EndpointPicker } from "./nodes/endpoint_picker.ts";
@@ -35,7 +35,7 @@ export interface ClientParts {
 export function createParts(
   options: ConnectOptions<TokenSource> & {
     readonly direct?: DirectChannel;
-    readonly inOrder?: InOrder;
+    readonly inOrder?: WriteOrderingHook;
     readonly alarms?: Timers;
   },
   { needsFetch, ...own }:

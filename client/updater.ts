@@ -26,18 +26,18 @@ export interface UpdaterContext {
   readonly closed: AbortSignal;
 }
 
-type Change<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
+type UpdateCallback<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
 
 /**
  * The longest time for which an update blocks this client's other updates of the same key. The
  * limit avoids a deadlock if its callback waits for such an update.
  */
-const HOLD_MS_MAX = 1_000;
+const SAME_KEY_BLOCKING_MS_MAX = 1_000;
 /**
  * The backoff stops doubling after this many conflicts, so that a client that often loses is not
  * starved.
  */
-const CONFLICTS_COUNTED_MAX = 4;
+const CONFLICT_BACKOFF_STEPS_MAX = 4;
 /**
  * The pause before retrying an update is random, up to this multiple of the update's slowest try.
  * Clients that contend for a key queue up at the store, so that duration shows how many they are.
@@ -48,11 +48,11 @@ const CONTENTION_SPREAD_FACTOR = 6;
  * The greatest share of an update's remaining time that one pause for contention may take. With a
  * smaller share, many contending clients would eventually overload the store.
  */
-const PAUSE_SHARE_MAX = 0.6;
+const PAUSE_SHARE_OF_TIME_LEFT_MAX = 0.6;
 
 /**
  * Runs the read-modify-write loops of {@linkcode Kv.update} for one client. Updates of the same key
- * take turns of up to `HOLD_MS_MAX`, since only one of several concurrent ones could succeed.
+ * take turns of up to `SAME_KEY_BLOCKING_MS_MAX`, since only one of several concurrent ones could succeed.
  */
 export class Updater {
   readonly #context: UpdaterContext;
@@ -73,12 +73,12 @@ export class Updater {
   }
 
   /** Implements {@linkcode Kv.update}. */
-  async update<T>(key: string, change: Change<T>, options: PutOptions): Promise<PutAnswer> {
+  async update<T>(key: string, change: UpdateCallback<T>, options: PutOptions): Promise<PutAnswer> {
     const { timers, closed, waitReason, prefix = "" } = this.#context;
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const limiter = this.#limiters.get(fullKey) ??
-      new Limiter({ timers, waitReason, slots: 1, holdMsMax: HOLD_MS_MAX });
+      new Limiter({ timers, waitReason, slots: 1, holdMsMax: SAME_KEY_BLOCKING_MS_MAX });
     this.#limiters.set(fullKey, limiter);
     try {
       return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
@@ -92,7 +92,7 @@ export class Updater {
 
   async #repeat<T>(
     scope: RequestScope,
-    { key, change, options }: { key: string; change: Change<T>; options: PutOptions },
+    { key, change, options }: { key: string; change: UpdateCallback<T>; options: PutOptions },
   ): Promise<PutAnswer> {
     const { store, random } = this.#context;
     const { ifRevision: _, ...others } = { ...options, timeoutMs: scope.timeoutMs };
@@ -113,9 +113,9 @@ export class Updater {
         const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
         const contentionMs = Math.min(
           CONTENTION_SPREAD_FACTOR * slowestMs,
-          PAUSE_SHARE_MAX * leftMs,
+          PAUSE_SHARE_OF_TIME_LEFT_MAX * leftMs,
         );
-        const usualMs = backoffMs(Math.min(conflicts, CONFLICTS_COUNTED_MAX), 1);
+        const usualMs = backoffMs(Math.min(conflicts, CONFLICT_BACKOFF_STEPS_MAX), 1);
         const pauseMs = random() * Math.max(usualMs, contentionMs);
         if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
         await scope.sleep(pauseMs);

@@ -29,12 +29,12 @@ export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const HEX_BY_BYTE = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 /** Returns two hexadecimal digits for each character of a binary string. */
 export function toHex(binary: string): string {
   let hex = "";
-  for (let at = 0; at < binary.length; at++) hex += HEX[binary.charCodeAt(at)];
+  for (let at = 0; at < binary.length; at++) hex += HEX_BY_BYTE[binary.charCodeAt(at)];
   return hex;
 }
 

@@ -29,7 +29,7 @@ const SHORT_NAMES: Readonly<Record<keyof typeof UNIT_MS, readonly string[]>> = {
   year: ["y", "yr", "yrs"],
 };
 
-const UNITS: ReadonlyMap<string, number> = new Map(
+const UNIT_MS_BY_SPELLING: ReadonlyMap<string, number> = new Map(
   Object.entries(UNIT_MS).flatMap(([unit, unitMs]) =>
     [unit, `${unit}s`, ...SHORT_NAMES[unit as keyof typeof UNIT_MS]].map((name) => [name, unitMs])
   ),
@@ -46,16 +46,16 @@ export function parseDuration(given: string, bareUnitMs?: number): number | null
   const text = given.trim();
   const durationMs = /^\d{1,15}(?:\.\d{1,3})?$/.test(text)
     ? Number(text) * (bareUnitMs ?? NaN)
-    : sumOfParts(withoutIsoMarks(text));
+    : sumDurationPartsMs(isoToPlainDuration(text));
   // 1.1 hours are 3,960,000.0000000005 ms in floating point.
   return durationMs <= Number.MAX_SAFE_INTEGER ? Math.round(durationMs * 1_000) / 1_000 : null;
 }
 
 /**
  * Turns `P1DT30M` of ISO 8601 into `1d30m`. Before the `T`, an `M` means months. It stays
- * upper-case, so that `sumOfParts` rejects it.
+ * upper-case, so that `sumDurationPartsMs` rejects it.
  */
-function withoutIsoMarks(text: string): string {
+function isoToPlainDuration(text: string): string {
   if (!text.startsWith("P")) return text;
   const end = text.includes("T") ? text.indexOf("T") : text.length;
   return text.slice(1, end) + text.slice(end + 1).toLowerCase();
@@ -65,14 +65,14 @@ function withoutIsoMarks(text: string): string {
  * Adds up amounts such as `1h30m`, in milliseconds. Returns NaN if the text is malformed, or if a
  * unit is not smaller than the one before it.
  */
-function sumOfParts(text: string): number {
+function sumDurationPartsMs(text: string): number {
   const part = /(\d{1,15}(?:\.\d{1,3})?|\.\d{1,3}|an? ) ?([a-z]{1,12})(?:,? and |, ?| )?/iy;
   let sumMs = 0;
   let lastUnitMs = Infinity;
   do {
     const [, amount = "", name = ""] = part.exec(text) ?? [];
     // To systemd and Grafana, a capital M is a month.
-    const unitMs = name === "M" ? undefined : UNITS.get(name.toLowerCase());
+    const unitMs = name === "M" ? undefined : UNIT_MS_BY_SPELLING.get(name.toLowerCase());
     if (unitMs === undefined || unitMs >= lastUnitMs) return NaN;
     sumMs += (/^a/i.test(amount) ? 1 : Number(amount)) * unitMs;
     lastUnitMs = unitMs;

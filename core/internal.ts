@@ -4,20 +4,20 @@
  * @module
  */
 
-export { exchangeUrls } from "./raft/membership/membership.ts";
+export { urlSwapMoves } from "./raft/membership/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
 export {
   checkNodeIdentity,
   type IdentityDecision,
   type IdentityObservation,
-  type ListedNode,
   type MemberList,
+  type NodeWithClusterSetting,
   type OwnMembership,
   type StopDecision,
 } from "./identity/stop_decision.ts";
 export { isIncomingVoter } from "./raft/membership/configuration.ts";
 export {
-  APPLIED_VERSION,
+  APPLIED_VERSION_SYMBOL,
   appliedVersionOf,
   LATEST_VERSION,
   oldestPeerProtocolFor,
@@ -25,24 +25,28 @@ export {
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { memberNamed } from "./raft/membership/member_name.ts";
-export { replacementChange } from "./replica/healing.ts";
-export { lacksMemory } from "./replica/learner_quota.ts";
+export { memberReplacementChange } from "./replica/healing.ts";
+export { isLearnerQuotaTooSmall } from "./replica/learner_quota.ts";
 export { freeBytes } from "./codec/free_bytes.ts";
-export { copyIfTransient, transientBytes } from "./codec/transient_bytes.ts";
-export { encodeRequest, quotasIn } from "./kv/commands/command_codec.ts";
+export { allocateTransientBytes, copyIfTransient } from "./codec/transient_bytes.ts";
+export { decodeIfSetQuotas, encodeRequest } from "./kv/commands/command_codec.ts";
 export { quotaForExistingStore } from "./kv/memory/quota.ts";
 export {
-  fillsStore,
   isHistoryMuchShorter,
-  isOverLimit,
+  isHistoryOverLimit,
   MemoryFootprint,
   predictRetentionEffect,
   type RetentionEffect,
-  REVISIONS_SLACK,
+  REVISION_LIMIT_SLACK_FACTOR,
+  wouldExhaustQuota,
 } from "./kv/memory/retention_prediction.ts";
 export { EventHistory, type EventQuery } from "./kv/mvcc/event_history.ts";
-export { eventsToResume, type QuietSpan, type RebuiltEvent } from "./kv/mvcc/resumption.ts";
-export { countWhile } from "./kv/records/sorted.ts";
+export {
+  type EventFreeRevisionSpan,
+  missedEventsIfResumable,
+  type RebuiltEvent,
+} from "./kv/mvcc/resumption.ts";
+export { partitionPoint } from "./kv/records/sorted.ts";
 export { memoryBytesOf } from "./kv/memory/key_memory.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
 export { generateStoreId } from "./kv/store_id.ts";
@@ -50,30 +54,30 @@ export {
   clusterVersionSetBy,
   decodeMachineEntry,
   encodeMachineEntry,
-  isProgramMachineEntry,
-  type SetVersion,
+  isCustomMachineEntry,
+  type SetVersionEntry,
 } from "./machine/entry.ts";
 export { declaredVersionsOf, MachineVersionError } from "./machine/machine_versions.ts";
 export {
   encodeMachineSnapshot,
+  formatStateHash,
   INITIAL_MACHINE_HEAD,
   isMachineSnapshot,
   MACHINE_MAGIC_BYTES,
-  type MachineHead,
   type MachineSnapshot,
+  type MachineSnapshotHeader,
   machineSnapshotReader,
-  stateHashOf,
 } from "./machine/snapshot.ts";
 export {
-  type ReaderLimits,
+  type OldReaderRestrictions,
   readState,
   UnsavableValueError,
   writeState,
 } from "./machine/tagged_json.ts";
-export { READ_RANGE_OUTPUT } from "./kv_connect/messages.ts";
+export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
-export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
-export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";
+export { finishSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
+export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_range.ts";
 export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
 export {
   type EntrySource,

@@ -18,7 +18,7 @@ export interface SessionClock {
  * The longest idle time after which a session is still reused. It is far below the hour after which
  * a session expires, because newer sessions may evict it sooner.
  */
-const PAUSE_MS_MAX = 60_000;
+const REUSABLE_SESSION_IDLE_MS_MAX = 60_000;
 
 /**
  * Tracks when the store last confirmed a session, to tell whether the session is still safe to use.
@@ -36,8 +36,8 @@ export class SessionIdleTracker {
 
   /** Whether the session has been idle for so long that a new write must open another one. */
   get isStale(): boolean {
-    return this.#clock.nowMs() - this.#nowMs > PAUSE_MS_MAX ||
-      this.#clock.dateMs() - this.#dateMs > PAUSE_MS_MAX;
+    return this.#clock.nowMs() - this.#nowMs > REUSABLE_SESSION_IDLE_MS_MAX ||
+      this.#clock.dateMs() - this.#dateMs > REUSABLE_SESSION_IDLE_MS_MAX;
   }
 
   /** Notes that a write of the session has succeeded. */

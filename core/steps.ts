@@ -7,12 +7,12 @@
 export type Steps<Result> = Generator<number, Result, undefined>;
 
 /** The units of work in a typical step, which takes less than a millisecond. */
-export const STEP_WORK = 1_024;
+export const WORK_UNITS_PER_STEP = 1_024;
 
 /**
  * Returns the units of work that it costs to convert `sizeBytes` bytes from one format to another.
  */
-export function workOfBytes(sizeBytes: number): number {
+export function workUnitsForBytes(sizeBytes: number): number {
   return sizeBytes / 8;
 }
 

@@ -20,7 +20,7 @@
 import { invariant } from "./assert.ts";
 
 /** A version of the replicated state, and the first peer protocol version whose nodes support it. */
-export interface Version {
+export interface StateAndPeerVersion {
   /** The version of the state, which users know as the cluster version. */
   readonly state: number;
   /** The version of the peer protocol. */
@@ -44,7 +44,7 @@ export type VersionName =
  * All state versions, oldest first. From `deadlines` on, a cluster enters each by applying a
  * `set_version` command.
  */
-export const VERSIONS: Readonly<Record<VersionName, Version>> = {
+export const VERSIONS: Readonly<Record<VersionName, StateAndPeerVersion>> = {
   /** Keys, transactions, sessions and leases. */
   first: { state: 1, peer: 2 },
   /**
@@ -83,7 +83,7 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
 };
 
 /** The newest version that this release reads. */
-export const LATEST_VERSION: Version = Object.values(VERSIONS).at(-1)!;
+export const LATEST_VERSION: StateAndPeerVersion = Object.values(VERSIONS).at(-1)!;
 
 /**
  * Returns the oldest peer protocol version whose nodes support `stateVersion`.
@@ -100,12 +100,14 @@ export function oldestPeerProtocolFor(stateVersion: number): number {
  * The property under which a state machine exposes the state version that it has applied. It is a
  * symbol, so that a custom state machine cannot have it by accident.
  */
-export const APPLIED_VERSION: unique symbol = Symbol("applied version");
+export const APPLIED_VERSION_SYMBOL: unique symbol = Symbol("applied version");
 
 /**
  * Returns the state version that a state machine has applied. A node may write the formats of that
  * version. A state machine without a `set_version` command stays at version 1.
  */
 export function appliedVersionOf(machine: object): number {
-  return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;
+  return APPLIED_VERSION_SYMBOL in machine
+    ? machine[APPLIED_VERSION_SYMBOL] as number
+    : VERSIONS.first.state;
 }

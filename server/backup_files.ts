@@ -9,11 +9,11 @@ import { systemClock } from "./host/system_clock.ts";
 import { systemDisk } from "./host/system_disk.ts";
 import { systemRandomBytes } from "./host/system_random.ts";
 import {
-  prepareDraft,
+  parseScheduledBackupNames,
+  prepareTempBackupPath,
   readHeader,
-  scheduledAmong,
   type ScheduledBackup,
-  withStoreStart,
+  withStoreStartTime,
   writeBackup,
 } from "./backups/files.ts";
 import { storesOf } from "./backups/stores.ts";
@@ -43,10 +43,10 @@ export async function writeBackupFile<Verified>(
 /** Lists the scheduled backups in a directory, store by store. */
 export async function listScheduled(directory: string): Promise<ScheduledBackup[]> {
   const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
-  const all = await Array.fromAsync(scheduledAmong(names, directory), async (backup) => {
+  const all = await Array.fromAsync(parseScheduledBackupNames(names, directory), async (backup) => {
     // A file that cannot be read is listed by its name.
     const header = await readHeader(systemDisk, backup.path).catch(() => null);
-    return withStoreStart(backup, header?.point);
+    return withStoreStartTime(backup, header?.point);
   });
   return storesOf(all).flatMap(({ backups }) => backups);
 }
@@ -58,7 +58,7 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
  */
 export async function newDraftIn(directory: string): Promise<string> {
   const host = { clock: systemClock, disk: systemDisk, randomBytes: systemRandomBytes };
-  return await prepareDraft(directory, host);
+  return await prepareTempBackupPath(directory, host);
 }
 
 /**

@@ -7,7 +7,7 @@
 
 import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
-export { scheduledAmong } from "./backups/files.ts";
+export { parseScheduledBackupNames } from "./backups/files.ts";
 export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export {
@@ -19,9 +19,9 @@ export {
   type FileWriter,
   type Host,
   type IncomingConnection,
+  type ListeningPort,
   type MemoryLimits,
   type Network,
-  type Port,
   type PortAddress,
   PortTakenError,
   type ProcessUsage,
@@ -31,16 +31,16 @@ export {
 export { seededRandom } from "./host/random.ts";
 export { systemHost } from "./host/system_host.ts";
 export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/protocol/protobuf.ts";
-export { typeOf as protobufTypeOf } from "./etcd/protocol/message_type.ts";
+export { messageTypeNamed as protobufTypeOf } from "./etcd/protocol/message_type.ts";
 export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
 export { HpackDecoder } from "./listener/http2/hpack.ts";
-export type { LoopParts } from "./node/node_options.ts";
-export { startMachineOn } from "./node/start_machine.ts";
+export type { ReplicaLoopParts } from "./node/node_options.ts";
+export { startMachineOnHost } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,
-  startNodeOn,
+  startNodeOnHost,
+  type StorageFileSizes,
   type StoreNode,
-  type StoreSizes,
 } from "./node/start_node.ts";
 export { type EventLoop, type Priority, Scheduler } from "./scheduler.ts";
 export { ByteBudget as ClockedBudget } from "./flow/byte_budget.ts";

@@ -27,7 +27,7 @@ export interface EventLoop {
  * The milliseconds of long work between two polls of the sockets. It is small because a write needs
  * several polls on several nodes.
  */
-export const BUDGET_MS = 3;
+export const WORK_BETWEEN_POLLS_MS = 3;
 
 /**
  * After a slice has exceeded the time budget, the scheduler sleeps for as long as the excess, up to
@@ -38,7 +38,7 @@ const SLEEP_MS_MAX = 25;
 
 /**
  * Shares the thread between long work and I/O. It runs the work in short slices, in order within
- * each priority, and lets the runtime poll the sockets whenever `BUDGET_MS` is used up.
+ * each priority, and lets the runtime poll the sockets whenever `WORK_BETWEEN_POLLS_MS` is used up.
  */
 export class Scheduler {
   readonly #loop: EventLoop;
@@ -50,7 +50,7 @@ export class Scheduler {
    * start.
    */
   #turnSlices = 0;
-  #leftMs = BUDGET_MS;
+  #leftMs = WORK_BETWEEN_POLLS_MS;
   /** The time at which the running slice will have used up the time budget. */
   #endMs = -Infinity;
   #extraMs = 0;
@@ -129,7 +129,7 @@ export class Scheduler {
     if (this.#leftMs <= 0) {
       const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);
       this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, SLEEP_MS_MAX));
-      this.#leftMs = BUDGET_MS;
+      this.#leftMs = WORK_BETWEEN_POLLS_MS;
     } else if (--this.#turnSlices > 0) this.#beginSlice();
     else this.#loop.afterTurn(this.#beginTurn);
   };

@@ -1,9 +1,14 @@
 // The driver of long work: it runs steps in slices of the scheduler.
 
-import { STEP_WORK, type Steps } from "@raftkv/core/internal";
+import { type Steps, WORK_UNITS_PER_STEP } from "@raftkv/core/internal";
 import type { Scheduler } from "./scheduler.ts";
 
-export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "@raftkv/core/internal";
+export {
+  finishSteps,
+  type Steps,
+  WORK_UNITS_PER_STEP,
+  workUnitsForBytes,
+} from "@raftkv/core/internal";
 
 /** Options of {@linkcode runSteps}. */
 export interface RunOptions {
@@ -25,23 +30,23 @@ export interface RunOptions {
 }
 
 /** The number of large reads that a node works on at a time, for etcd's API and Deno KV together. */
-export const LARGE_READS_MAX = 4;
+export const CONCURRENT_LARGE_READS_MAX = 4;
 
 /** A read that has done this much work counts as large, and needs a permit from `largeReads`. */
-export const LARGE_WORK = 16 * STEP_WORK;
+export const LARGE_READ_WORK_UNITS_MIN = 16 * WORK_UNITS_PER_STEP;
 
 /**
- * Runs a generator of steps to its end, and returns its result. The first `STEP_WORK` runs at once,
+ * Runs a generator of steps to its end, and returns its result. The first `WORK_UNITS_PER_STEP` runs at once,
  * unless `hasBegun` is set, and the rest in slices of the scheduler.
  */
 export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions): Promise<Result> {
   const { scheduler, hasBegun = false, call, onPause, largeReads } = options;
   let hasPermit = false;
   try {
-    for (let work = 0, pauseAtWork = hasBegun ? 0 : STEP_WORK;;) {
+    for (let work = 0, pauseAtWork = hasBegun ? 0 : WORK_UNITS_PER_STEP;;) {
       if (work >= pauseAtWork) {
-        pauseAtWork = work + STEP_WORK;
-        if (largeReads !== undefined && !hasPermit && work >= LARGE_WORK) {
+        pauseAtWork = work + WORK_UNITS_PER_STEP;
+        if (largeReads !== undefined && !hasPermit && work >= LARGE_READ_WORK_UNITS_MIN) {
           onPause?.();
           await largeReads.acquire();
           hasPermit = true;

@@ -5,11 +5,11 @@
  * @module
  */
 
-export { logUniform, randomExponentialMs } from "./clock/chance.ts";
-export { WALL_AT_START_MS } from "./clock/clock.ts";
-export { DurablePromises } from "./invariants/durable_promises.ts";
-export { DurableTerms } from "./invariants/durable_terms.ts";
-export { OneVote } from "./invariants/one_vote.ts";
-export { shrink, type Shrinkable } from "./run/shrink.ts";
+export { randomExponentialMs, randomLogUniform } from "./clock/chance.ts";
+export { SIMULATION_START_DATE_MS } from "./clock/clock.ts";
+export { DurableBeforePromisedRule } from "./invariants/durable_promises.ts";
+export { DurableTermRule } from "./invariants/durable_terms.ts";
+export { OneVotePerTermRule } from "./invariants/one_vote.ts";
+export { shrink, type ShrinkableSimulator } from "./run/shrink.ts";
 export { checkLastApplied, checkRecovered } from "./storage/check_recovered.ts";
-export { type DiskWait, virtualVfs } from "./storage/virtual_vfs.ts";
+export { type DiskWait, vfsWithLatency } from "./storage/virtual_vfs.ts";

@@ -28,7 +28,7 @@ export class CorruptLogError extends Error {
 
   /** Creates the error, with a message that names the file, the offset and the reason. */
   constructor(damage: CorruptLocation) {
-    super(messageOf(damage));
+    super(describeCorruptLocation(damage));
     this.file = damage.file;
     this.offsetBytes = damage.offsetBytes;
     this.reason = damage.reason;
@@ -51,7 +51,7 @@ export class LostLogError extends CorruptLogError {
   }
 }
 
-function messageOf({ file, offsetBytes, reason }: CorruptLocation): string {
+function describeCorruptLocation({ file, offsetBytes, reason }: CorruptLocation): string {
   const place = offsetBytes === null ? "" : ` at byte ${offsetBytes}`;
   return `Cannot open "${file}"${place}: ${reason}`;
 }

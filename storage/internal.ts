@@ -9,4 +9,4 @@ export { sleepMsAfterWork } from "./snapshot/snapshot_throttle.ts";
 export { denoVfs, isOutOfSpace } from "./vfs/deno_vfs.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";
 export { SAVING_SNAPSHOT_NAME, snapshotName } from "./snapshot/snapshot_header.ts";
-export { SYNC_BYTES } from "./snapshot/snapshot_writer.ts";
+export { BYTES_BETWEEN_SYNCS } from "./snapshot/snapshot_writer.ts";

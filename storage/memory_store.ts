@@ -71,16 +71,16 @@ export class MemoryStore implements Storage {
       entries: [],
       snapshots: [],
     };
-    this.#recovered = recoveredFrom(this.#disk);
+    this.#recovered = recoverStateFromDisk(this.#disk);
   }
 
   /** Simulates a power cut: closes this store, and returns a new one with only the durable state. */
   crash(): MemoryStore {
     this.#isOpen = false;
-    const { base, entries } = recoveredFrom(this.#disk);
+    const { base, entries } = recoverStateFromDisk(this.#disk);
     const successor = new MemoryStore();
     Object.assign(successor.#disk, this.#disk, { base, entries: [...entries] });
-    successor.#recovered = recoveredFrom(successor.#disk);
+    successor.#recovered = recoverStateFromDisk(successor.#disk);
     return successor;
   }
 
@@ -99,7 +99,7 @@ export class MemoryStore implements Storage {
     const disk = this.#disk;
     const { base, hardState } = disk;
     const last = disk.entries.at(-1) ?? base;
-    const termAt = (index: LogIndex) => termIn(disk, index);
+    const termAt = (index: LogIndex) => termAtIndex(disk, index);
     validateBatch(batch, { base, last, hardState, termAt });
     this.#recovered = null;
     const first = batch.entries[0];
@@ -189,7 +189,7 @@ export class MemoryStore implements Storage {
     const newest = this.#disk.snapshots[0]?.meta.last.index ?? 0;
     if (newest >= meta.last.index) return true;
     this.#storeSnapshot({ meta, state });
-    const { base, entries } = recoveredFrom(this.#disk);
+    const { base, entries } = recoverStateFromDisk(this.#disk);
     this.#disk.base = base;
     this.#disk.entries = [...entries];
     return true;
@@ -212,7 +212,7 @@ export class MemoryStore implements Storage {
     const { index } = snapshot.meta.last;
     const others = this.#disk.snapshots.filter(({ meta }) => meta.last.index !== index);
     const all = [...others, snapshot].sort((a, b) => b.meta.last.index - a.meta.last.index);
-    this.#disk.snapshots = all.slice(0, KEPT_COUNT);
+    this.#disk.snapshots = all.slice(0, KEPT_SNAPSHOT_COUNT);
   }
 
   /**
@@ -225,22 +225,24 @@ export class MemoryStore implements Storage {
   }
 }
 
-const KEPT_COUNT = 2;
+const KEPT_SNAPSHOT_COUNT = 2;
 
 /**
  * Returns the state for a restart. The newest snapshot replaces a log that does not hold its last
  * entry.
  */
-function recoveredFrom(disk: Disk): DurableState {
+function recoverStateFromDisk(disk: Disk): DurableState {
   const { hardState, base, entries, snapshots } = disk;
   const snapshot = snapshots[0]?.meta ?? null;
   if (snapshot === null) return { hardState, snapshot, base, entries: [...entries] };
   const { index, term } = snapshot.last;
-  if (termIn(disk, index) === term) return { hardState, snapshot, base, entries: [...entries] };
+  if (termAtIndex(disk, index) === term) {
+    return { hardState, snapshot, base, entries: [...entries] };
+  }
   return { hardState, snapshot, base: snapshot.last, entries: [] };
 }
 
-function termIn({ base, entries }: Disk, index: LogIndex): Term | null {
+function termAtIndex({ base, entries }: Disk, index: LogIndex): Term | null {
   if (index === base.index) return base.term;
   return entries[index - base.index - 1]?.term ?? null;
 }

@@ -67,7 +67,7 @@ import {
   type Lock,
   lockDirectory,
   NoSpaceError,
-  readStart,
+  readFirstBytes,
   type Vfs,
 } from "./vfs/vfs.ts";
 import { Wal } from "./wal/wal.ts";
@@ -123,7 +123,7 @@ export async function openStore(path: string, options: StoreOptions): Promise<St
   const directory = await (options.vfs ?? denoVfs).createDirectory(path);
   const lock = await lockDirectory(directory);
   try {
-    return await openLocked(directory, lock, options);
+    return await openStoreInLockedDirectory(directory, lock, options);
   } catch (error) {
     lock.release();
     throw error;
@@ -152,7 +152,7 @@ export async function readIdentity(
   const { name } = first;
   const file = await directory.open(name, "read");
   try {
-    const header = parseSegmentHeader(await readStart(file, HEADER_BYTES_MAX));
+    const header = parseSegmentHeader(await readFirstBytes(file, HEADER_BYTES_MAX));
     if (header.kind === "header") return header.fields.identity;
     if (header.kind === "damaged") throw new LostLogError({ file: name, ...header });
     throw new UnsupportedFormatError(name, { ...header, versionMax: SEGMENT_VERSION_MAX });
@@ -165,7 +165,7 @@ export async function readIdentity(
  * Opens the store of a directory that the caller has locked. The store releases the lock when it is
  * closed.
  */
-export async function openLocked(
+export async function openStoreInLockedDirectory(
   directory: Directory,
   lock: Lock,
   options: StoreOptions,
@@ -174,7 +174,7 @@ export async function openLocked(
   const { pause = pauseFor, reserveBytes: sizeBytes = 0 } = options;
   const { nowMs = () => performance.now(), randomBytes = systemRandomBytes } = options;
   const identity: NodeIdentity = { clusterId, nodeId };
-  const start = await releasingReserveIfFull(
+  const start = await retryWithoutReserveIfFull(
     directory,
     () => recoverDirectory(directory, { ...options, identity, segmentBytesMax }),
   );
@@ -203,13 +203,16 @@ export async function openLocked(
 }
 
 /** Runs `work`. If the disk is full, deletes the reserve file and runs `work` again. */
-async function releasingReserveIfFull<T>(directory: Directory, work: () => Promise<T>): Promise<T> {
+async function retryWithoutReserveIfFull<T>(
+  directory: Directory,
+  work: () => Promise<T>,
+): Promise<T> {
   try {
     return await work();
   } catch (error) {
     if (!(error instanceof NoSpaceError)) throw error;
     if (await ReservedSpace.releaseIn(directory)) {
-      return await releasingReserveIfFull(directory, work);
+      return await retryWithoutReserveIfFull(directory, work);
     }
     throw new StorageFullError(
       `Cannot open data directory "${directory.path}": No space left on the disk`,
@@ -228,7 +231,7 @@ async function recoverDirectory(
 ): Promise<OpenedDirectory & { readonly lastApplied: LogPosition | null }> {
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
-  const plan = await planAndRestore(directory, { ...options, names });
+  const plan = await planRecoveryAndLoadSnapshot(directory, { ...options, names });
   await removeUnfinished(directory, names);
   // If the log is new, a record of the last applied entry belongs to a discarded log, and is
   // removed. So is a file of that name that is no valid record, since it may be large.
@@ -244,7 +247,7 @@ async function recoverDirectory(
  * Plans the recovery and restores the chosen snapshot. Whenever the state machine rejects that
  * snapshot, plans again without it.
  */
-async function planAndRestore(
+async function planRecoveryAndLoadSnapshot(
   directory: Directory,
   options: RecoveryOptions & { readonly names: readonly string[] },
 ): Promise<RecoveryPlan | null> {

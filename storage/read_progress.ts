@@ -1,7 +1,7 @@
 // Progress of reading a data directory, which takes a while if it is large.
 
-import { sequenceOf } from "./wal/segment.ts";
-import { snapshotIndexOf } from "./snapshot/snapshot_header.ts";
+import { parseSegmentSequence } from "./wal/segment.ts";
+import { parseSnapshotFileIndex } from "./snapshot/snapshot_header.ts";
 import { type Directory, sizeOf } from "./vfs/vfs.ts";
 
 /** How much of a data directory has been read so far, for progress reports. */
@@ -38,7 +38,7 @@ export class ProgressMeter {
   ): Promise<ProgressMeter> {
     const sizes = new Map<string, number>();
     for (const name of names) {
-      if (sequenceOf(name) === null && snapshotIndexOf(name) === null) continue;
+      if (parseSegmentSequence(name) === null && parseSnapshotFileIndex(name) === null) continue;
       sizes.set(name, await sizeOf(directory, name));
     }
     return new ProgressMeter(sizes, onProgress);

@@ -16,7 +16,7 @@ import {
 export type WrittenBatch = Omit<PersistBatch, "ticket">;
 
 /** The end points of the stored log and its term and vote, against which a new batch is validated. */
-export interface StoredState {
+export interface StoredLogBoundsAndHardState {
   /** Position before the first stored entry. */
   readonly base: LogPosition;
   /** Position of the last stored entry. */
@@ -34,7 +34,7 @@ export interface StoredState {
  */
 export function validateBatch(
   { hardState, entries, repairs }: WrittenBatch,
-  stored: StoredState,
+  stored: StoredLogBoundsAndHardState,
 ): void {
   if (hardState !== null) checkHardState(hardState, stored.hardState);
   for (const { index, term } of repairs) {

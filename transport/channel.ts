@@ -33,7 +33,7 @@ export interface ChannelContext {
  * How long a partly received frame may take before this side reports the progress, and sends the
  * peer a receipt. A fast link therefore sends no receipts.
  */
-export const RECEIPT_DELAY_MS = 25;
+export const PARTIAL_FRAME_ACK_DELAY_MS = 25;
 
 /** Sends and receives messages over a socket whose handshake has succeeded. */
 export class Channel {
@@ -98,7 +98,7 @@ export class Channel {
     this.#readCount += 1;
     if (!this.isReceiving) return;
     this.#keepalive.onReceived();
-    this.#cancelReceipt ??= this.#context.timers.setTimer(RECEIPT_DELAY_MS, () => {
+    this.#cancelReceipt ??= this.#context.timers.setTimer(PARTIAL_FRAME_ACK_DELAY_MS, () => {
       this.#cancelReceipt = null;
       this.#socket.sendReceipt?.();
       this.#events.onPartArrived("inbound");

@@ -7,16 +7,16 @@ import type { Timers } from "./timers.ts";
  * The default limit of the wait for DNS. It allows for the five seconds that a resolver loses to
  * each dead name server.
  */
-export const LOOKUP_MS_MAX = 10_000;
+export const DNS_LOOKUP_MS_MAX = 10_000;
 
 /**
  * The time limit is divided into this many parts. After each, the timer checks whether the attempt
  * is still waiting for DNS.
  */
-const TIME_LIMIT_PARTS = 4;
+const DNS_CHECKS_PER_TIMEOUT = 4;
 
 /** The time limit of one connection attempt, and the callbacks for it. */
-export interface TimedDial {
+export interface DialTimerOptions {
   readonly limitMs: number;
   /** The most time spent waiting for DNS that does not count towards `limitMs`. */
   readonly lookupMsMax: number;
@@ -28,8 +28,8 @@ export interface TimedDial {
 }
 
 /** Starts the timer of an attempt, and returns the function that cancels it. */
-export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
-  const partMs = dial.limitMs / TIME_LIMIT_PARTS;
+export function setDialTimer(timers: Timers, dial: DialTimerOptions): () => void {
+  const partMs = dial.limitMs / DNS_CHECKS_PER_TIMEOUT;
   let lookupParts = 0;
   let countedParts = 0;
   let isLookingUp = dial.isLookingUp();
@@ -40,9 +40,9 @@ export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
     const isExcused = (wasLookingUp || isLookingUp) && lookupParts * partMs < dial.lookupMsMax;
     if (isExcused) lookupParts++;
     else countedParts++;
-    if (countedParts === TIME_LIMIT_PARTS) return dial.onTimeout();
+    if (countedParts === DNS_CHECKS_PER_TIMEOUT) return dial.onTimeout();
     cancel = timers.setTimer(partMs, onPartOver);
-    if (isExcused && isLookingUp && lookupParts === TIME_LIMIT_PARTS) dial.onSlowLookup?.();
+    if (isExcused && isLookingUp && lookupParts === DNS_CHECKS_PER_TIMEOUT) dial.onSlowLookup?.();
   };
   let cancel = timers.setTimer(partMs, onPartOver);
   return () => cancel();

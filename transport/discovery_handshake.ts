@@ -85,13 +85,13 @@ export function dialDiscovery(
   session.expect("welcome", async (welcome) => {
     const { from: peer, versionMax: version } = welcome;
     const refuse = (refusal: Refusal) => session.end({ kind: "refused_peer", refusal, peer });
-    const refusal = refusalOf(self, welcome);
+    const refusal = reasonToRefusePeer(self, welcome);
     if (refusal !== null) return refuse(refusal);
-    const transcript = signedPartOf(hello, welcome);
+    const transcript = discoveryTranscript(hello, welcome);
     if (!await prover.verify(transcript, "acceptor", welcome.proof)) return refuse("bad_proof");
     const proof = await prover.prove(transcript, "dialer");
     session.expect("confirm", ({ roster }) => {
-      finish(session, exchange, { sender: welcome, version, bytes: roster });
+      deliverMessageAndEndSession(session, exchange, { sender: welcome, version, bytes: roster });
     });
     const roster = encodeDiscoveryMessage(exchange.discoveryMessage);
     session.send({ ...envelope, to: peer, kind: "confirm", proof, roster });
@@ -113,7 +113,7 @@ export function acceptDiscovery(
     const peer = hello.from;
     const refuse = (refusal: Refusal) => session.end({ kind: "refused_peer", refusal, peer });
     const { clusterId } = exchange.acceptsAnyCluster === true ? hello : self;
-    const refusal = refusalOf({ ...self, clusterId }, hello);
+    const refusal = reasonToRefusePeer({ ...self, clusterId }, hello);
     if (refusal !== null) return refuse(refusal);
     const version = Math.min(hello.versionMax, versions.max);
     const envelope = {
@@ -124,13 +124,17 @@ export function acceptDiscovery(
       to: peer,
     };
     const welcome = { ...envelope, nonce: freshNonce(self), incarnation: self.incarnation };
-    const transcript = signedPartOf(hello, welcome);
+    const transcript = discoveryTranscript(hello, welcome);
     const proof = await prover.prove(transcript, "acceptor");
     session.expect("confirm", async (confirm) => {
       if (!await prover.verify(transcript, "dialer", confirm.proof)) return refuse("bad_proof");
       const roster = encodeDiscoveryMessage(exchange.discoveryMessage);
       session.send({ ...envelope, kind: "confirm", roster });
-      finish(session, exchange, { sender: hello, version, bytes: confirm.roster });
+      deliverMessageAndEndSession(session, exchange, {
+        sender: hello,
+        version,
+        bytes: confirm.roster,
+      });
     });
     session.send({ ...welcome, kind: "welcome", proof });
   });
@@ -140,14 +144,17 @@ export function acceptDiscovery(
 /** The wildcard recipient id in the first frame, since another member may now own the dialed URL. */
 const ANY_RECIPIENT = "*";
 
-function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
+function reasonToRefusePeer(
+  { clusterId, nodeId, versions }: Identity,
+  peer: Greeting,
+): Refusal | null {
   if (haveDifferentClusterIds(peer, { clusterId })) return "wrong_cluster";
   if (peer.from === nodeId) return "wrong_node";
   const isSpoken = peer.versionMin <= versions.max && peer.versionMax >= versions.min;
   return isSpoken ? null : "protocol_unsupported";
 }
 
-function signedPartOf(hello: Greeting, welcome: Greeting): Transcript {
+function discoveryTranscript(hello: Greeting, welcome: Greeting): Transcript {
   return { ...transcriptOf(hello, welcome), acceptor: welcome.from, isIntroduction: true };
 }
 
@@ -155,7 +162,7 @@ function signedPartOf(hello: Greeting, welcome: Greeting): Transcript {
  * Decodes the discovery message of an authenticated sender, passes it to the node, and ends the
  * session.
  */
-function finish(
+function deliverMessageAndEndSession(
   session: HandshakeSession,
   exchange: DiscoveryHandler,
   { sender: { from, incarnation }, version, bytes = new Uint8Array() }: {

@@ -1,13 +1,13 @@
 // Runs the periodic rounds of peer discovery, and manages their sockets.
 
-import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
+import { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptDiscovery, dialDiscovery, type DiscoveryHandler } from "./discovery_handshake.ts";
 import type { LinkContext } from "./peer_link.ts";
 import { peerUrlOf } from "./peer_socket.ts";
 
 /** A node's side of peer discovery, including the choice of the URLs to dial in each round. */
-export interface DiscoveryRounds extends DiscoveryHandler {
+export interface DiscoveryRoundPlanner extends DiscoveryHandler {
   /** The pause before each round, in milliseconds. */
   readonly pauseMs: number;
   /** Begins a round, and returns the base URLs to dial in it. */
@@ -30,7 +30,7 @@ export interface FoundNode {
  */
 export class DiscoveryRunner {
   readonly #context: LinkContext;
-  readonly #rounds: DiscoveryRounds;
+  readonly #rounds: DiscoveryRoundPlanner;
   readonly #onFound: (node: FoundNode) => void;
   /** For each URL with an attempt in progress, the function that aborts it. */
   readonly #attempts = new Map<string, () => void>();
@@ -38,7 +38,7 @@ export class DiscoveryRunner {
 
   constructor(
     context: LinkContext,
-    rounds: DiscoveryRounds,
+    rounds: DiscoveryRoundPlanner,
     onFound: (node: FoundNode) => void,
   ) {
     this.#context = context;
@@ -89,7 +89,7 @@ export class DiscoveryRunner {
     };
     const cancelTimer = setDialTimer(timers, {
       limitMs: limits.handshakeMsMax,
-      lookupMsMax: LOOKUP_MS_MAX,
+      lookupMsMax: DNS_LOOKUP_MS_MAX,
       isLookingUp: () => socket.isLookingUp?.() ?? false,
       onTimeout: end,
     });

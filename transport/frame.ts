@@ -22,7 +22,7 @@ export const FRAME_BYTES_MAX: number = LIMITS.messageBytesMax + HEADER_BYTES;
 const TYPE_MESSAGE = 1;
 const TYPE_PING = 2;
 
-const headerOf = (type: number): number => (FRAME_VERSION << 4) | type;
+const versionAndTypeByte = (type: number): number => (FRAME_VERSION << 4) | type;
 
 /** A decoded frame. */
 export type ParsedFrame =
@@ -30,18 +30,18 @@ export type ParsedFrame =
   | { readonly kind: "ping" }
   | { readonly kind: "malformed"; readonly reason: string };
 
-const PING: ParsedFrame = { kind: "ping" };
+const PARSED_PING_FRAME: ParsedFrame = { kind: "ping" };
 
 /** Creates a ping. Each is a new array, since a socket may keep the bytes that it sends. */
 export function encodePingFrame(): Uint8Array<ArrayBuffer> {
-  return Uint8Array.of(headerOf(TYPE_PING));
+  return Uint8Array.of(versionAndTypeByte(TYPE_PING));
 }
 
 /** Encodes a message as a frame. It copies the message, so that the sender may reuse its buffer. */
 export function encodeMessageFrame(message: Uint8Array): Uint8Array<ArrayBuffer> {
-  const frame = frames.keep(frames.reserve(message.length + HEADER_BYTES));
+  const frame = outgoingFramePool.keep(outgoingFramePool.reserve(message.length + HEADER_BYTES));
   const checksum = crc32(message);
-  frame[0] = headerOf(TYPE_MESSAGE);
+  frame[0] = versionAndTypeByte(TYPE_MESSAGE);
   frame[1] = checksum >>> 24;
   frame[2] = checksum >>> 16;
   frame[3] = checksum >>> 8;
@@ -51,7 +51,7 @@ export function encodeMessageFrame(message: Uint8Array): Uint8Array<ArrayBuffer>
 }
 
 /** The pool from which outgoing frames are allocated. A frame holds its bytes until it is written. */
-const frames = new ByteSlab();
+const outgoingFramePool = new ByteSlab();
 
 /** Decodes a frame. Its message is a view of `frame`. */
 export function parseFrame(frame: Uint8Array): ParsedFrame {
@@ -60,9 +60,11 @@ export function parseFrame(frame: Uint8Array): ParsedFrame {
   if (frame.length > FRAME_BYTES_MAX) {
     return malformed(`Frame has ${frame.length} bytes, more than ${FRAME_BYTES_MAX}`);
   }
-  if (header === headerOf(TYPE_MESSAGE)) return parseMessage(frame);
-  if (header === headerOf(TYPE_PING)) {
-    return frame.length === 1 ? PING : malformed(`Ping has ${frame.length} bytes, not 1`);
+  if (header === versionAndTypeByte(TYPE_MESSAGE)) return parseMessage(frame);
+  if (header === versionAndTypeByte(TYPE_PING)) {
+    return frame.length === 1
+      ? PARSED_PING_FRAME
+      : malformed(`Ping has ${frame.length} bytes, not 1`);
   }
   if (header >> 4 !== FRAME_VERSION) return malformed(`Frame has unknown version ${header >> 4}`);
   return malformed(`Frame has unknown type ${header & 0x0f}`);

@@ -6,7 +6,7 @@
 export const VERSION_MEMBER_LISTS = 4;
 
 /** Size of every handshake frame in bytes, without an appended member list. */
-export const HANDSHAKE_BYTES = 283;
+export const HANDSHAKE_FRAME_BYTES = 283;
 
 /** Longest cluster or node id in bytes of UTF-8. */
 export const ID_BYTES_MAX = 64;
@@ -87,17 +87,17 @@ export type ParsedHandshake =
   | { readonly ok: false; readonly reason: string };
 
 const MAGIC = Uint8Array.of(0x52, 0x4b, 0x56, 0x50); // "RKVP"
-const KIND_AT = 4;
-const VERSION_MIN_AT = 5;
-const VERSION_MAX_AT = 6;
-const REFUSAL_AT = 7;
-const CLUSTER_AT = 8;
+const KIND_OFFSET = 4;
+const VERSION_MIN_OFFSET = 5;
+const VERSION_MAX_OFFSET = 6;
+const REFUSAL_OFFSET = 7;
+const CLUSTER_ID_OFFSET = 8;
 const ID_FIELD_BYTES = 1 + ID_BYTES_MAX;
-const FROM_AT = CLUSTER_AT + ID_FIELD_BYTES;
-const TO_AT = FROM_AT + ID_FIELD_BYTES;
-const NONCE_AT = TO_AT + ID_FIELD_BYTES;
-const PROOF_AT = NONCE_AT + NONCE_BYTES;
-const INCARNATION_AT = PROOF_AT + PROOF_BYTES;
+const SENDER_ID_OFFSET = CLUSTER_ID_OFFSET + ID_FIELD_BYTES;
+const RECIPIENT_ID_OFFSET = SENDER_ID_OFFSET + ID_FIELD_BYTES;
+const NONCE_OFFSET = RECIPIENT_ID_OFFSET + ID_FIELD_BYTES;
+const PROOF_OFFSET = NONCE_OFFSET + NONCE_BYTES;
+const INCARNATION_OFFSET = PROOF_OFFSET + PROOF_BYTES;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -136,47 +136,51 @@ export function encodeProcessId(run: string): Uint8Array<ArrayBuffer> {
 }
 
 /** Returns the id of the dialer's process from a hello; null if the dialer's release sends none. */
-export function processIdIn({ proof }: HandshakeFrame): string | null {
+export function parseProcessId({ proof }: HandshakeFrame): string | null {
   const hex = proof.subarray(0, INCARNATION_BYTES).toHex();
   return isIncarnation(hex) ? hex : null;
 }
 
 /** Encodes a frame. Its ids must be encodable. */
 export function encodeHandshake(frame: HandshakeFrame): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(HANDSHAKE_BYTES + (frame.roster?.length ?? 0));
+  const bytes = new Uint8Array(HANDSHAKE_FRAME_BYTES + (frame.roster?.length ?? 0));
   bytes.set(MAGIC);
-  bytes[KIND_AT] = HANDSHAKE_KINDS.indexOf(frame.kind) + 1;
-  bytes[VERSION_MIN_AT] = frame.versionMin;
-  bytes[VERSION_MAX_AT] = frame.versionMax;
-  bytes[REFUSAL_AT] = frame.refusal === null ? 0 : REFUSALS.indexOf(frame.refusal) + 1;
-  bytes.set(encodeIdField(frame.clusterId), CLUSTER_AT);
-  bytes.set(encodeIdField(frame.from), FROM_AT);
-  bytes.set(encodeIdField(frame.to), TO_AT);
-  bytes.set(frame.nonce, NONCE_AT);
-  bytes.set(frame.proof, PROOF_AT);
-  bytes.set(encodeIncarnation(frame.incarnation), INCARNATION_AT);
-  bytes.set(frame.roster ?? [], HANDSHAKE_BYTES);
+  bytes[KIND_OFFSET] = HANDSHAKE_KINDS.indexOf(frame.kind) + 1;
+  bytes[VERSION_MIN_OFFSET] = frame.versionMin;
+  bytes[VERSION_MAX_OFFSET] = frame.versionMax;
+  bytes[REFUSAL_OFFSET] = frame.refusal === null ? 0 : REFUSALS.indexOf(frame.refusal) + 1;
+  bytes.set(encodeIdField(frame.clusterId), CLUSTER_ID_OFFSET);
+  bytes.set(encodeIdField(frame.from), SENDER_ID_OFFSET);
+  bytes.set(encodeIdField(frame.to), RECIPIENT_ID_OFFSET);
+  bytes.set(frame.nonce, NONCE_OFFSET);
+  bytes.set(frame.proof, PROOF_OFFSET);
+  bytes.set(encodeIncarnation(frame.incarnation), INCARNATION_OFFSET);
+  bytes.set(frame.roster ?? [], HANDSHAKE_FRAME_BYTES);
   return bytes;
 }
 
 /** Decodes a handshake frame. */
 export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
-  const hasMemberList = bytes.length > HANDSHAKE_BYTES && mayCarryMemberList(bytes);
-  if (bytes.length !== HANDSHAKE_BYTES && !hasMemberList) {
-    return invalid(`Frame has ${bytes.length} bytes, not ${HANDSHAKE_BYTES}`);
+  const hasMemberList = bytes.length > HANDSHAKE_FRAME_BYTES && mayCarryMemberList(bytes);
+  if (bytes.length !== HANDSHAKE_FRAME_BYTES && !hasMemberList) {
+    return invalidFrameResult(`Frame has ${bytes.length} bytes, not ${HANDSHAKE_FRAME_BYTES}`);
   }
-  if (MAGIC.some((byte, at) => bytes[at] !== byte)) return invalid("Magic bytes are missing");
-  const [code = 0, versionMin = 0, versionMax = 0, refusalCode = 0] = bytes.subarray(KIND_AT);
+  if (MAGIC.some((byte, at) => bytes[at] !== byte)) {
+    return invalidFrameResult("Magic bytes are missing");
+  }
+  const [code = 0, versionMin = 0, versionMax = 0, refusalCode = 0] = bytes.subarray(KIND_OFFSET);
   const kind = HANDSHAKE_KINDS[code - 1];
-  if (kind === undefined) return invalid(`Step ${code} is unknown`);
-  const clusterId = parseIdField(bytes, CLUSTER_AT);
-  const from = parseIdField(bytes, FROM_AT);
-  const to = parseIdField(bytes, TO_AT);
-  if (clusterId === null || from === null || to === null) return invalid("An id is malformed");
+  if (kind === undefined) return invalidFrameResult(`Step ${code} is unknown`);
+  const clusterId = parseIdField(bytes, CLUSTER_ID_OFFSET);
+  const from = parseIdField(bytes, SENDER_ID_OFFSET);
+  const to = parseIdField(bytes, RECIPIENT_ID_OFFSET);
+  if (clusterId === null || from === null || to === null) {
+    return invalidFrameResult("An id is malformed");
+  }
   const refusal = REFUSALS[refusalCode - 1] ?? null;
-  const nonce = bytes.slice(NONCE_AT, PROOF_AT);
-  const proof = bytes.slice(PROOF_AT, INCARNATION_AT);
-  const hex = bytes.subarray(INCARNATION_AT, HANDSHAKE_BYTES).toHex();
+  const nonce = bytes.slice(NONCE_OFFSET, PROOF_OFFSET);
+  const proof = bytes.slice(PROOF_OFFSET, INCARNATION_OFFSET);
+  const hex = bytes.subarray(INCARNATION_OFFSET, HANDSHAKE_FRAME_BYTES).toHex();
   const incarnation = isIncarnation(hex) ? hex : null;
   return {
     ok: true,
@@ -191,18 +195,18 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
       nonce,
       proof,
       incarnation,
-      ...hasMemberList ? { roster: bytes.subarray(HANDSHAKE_BYTES) } : {},
+      ...hasMemberList ? { roster: bytes.subarray(HANDSHAKE_FRAME_BYTES) } : {},
     },
   };
 }
 
 /** Whether a frame is the first one of peer discovery, rather than of a link's handshake. */
 export function beginsDiscovery(bytes: Uint8Array): boolean {
-  return bytes[KIND_AT] === HANDSHAKE_KINDS.indexOf("introduce") + 1;
+  return bytes[KIND_OFFSET] === HANDSHAKE_KINDS.indexOf("introduce") + 1;
 }
 
 function mayCarryMemberList(bytes: Uint8Array): boolean {
-  const [code = 0, , versionMax = 0] = bytes.subarray(KIND_AT);
+  const [code = 0, , versionMax = 0] = bytes.subarray(KIND_OFFSET);
   const kind = HANDSHAKE_KINDS[code - 1];
   return versionMax >= VERSION_MEMBER_LISTS && (kind === "confirm" || kind === "refuse");
 }
@@ -219,6 +223,6 @@ function parseIdField(bytes: Uint8Array, at: number): string | null {
   }
 }
 
-function invalid(reason: string): ParsedHandshake {
+function invalidFrameResult(reason: string): ParsedHandshake {
   return { ok: false, reason };
 }

@@ -131,7 +131,7 @@ export class HandshakeServer {
     const refused = `${refusal} ${peer}`;
     if (
       UNREPORTED_REFUSALS.has(refusal) || this.#reported.has(refused) ||
-      this.#reported.size >= REPORTED_MAX
+      this.#reported.size >= REPORTED_REFUSALS_MAX
     ) return;
     this.#reported.add(refused);
     this.#context.events.onPeerRefused?.(peer, refusal);
@@ -150,7 +150,7 @@ export class HandshakeServer {
   }
 }
 
-const REPORTED_MAX = 16;
+const REPORTED_REFUSALS_MAX = 16;
 
 /**
  * Refusals that are not reported because they are normal between real peers: two dial each other at

@@ -5,8 +5,8 @@
  * @module
  */
 
-export { LOOKUP_MS_MAX, setDialTimer, type TimedDial } from "./dial_timer.ts";
-export type { DiscoveryRounds } from "./discovery_runner.ts";
+export { type DialTimerOptions, DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
+export type { DiscoveryRoundPlanner } from "./discovery_runner.ts";
 export type {
   AuthenticatedDiscoveryMessage,
   DiscoveryHandler,
@@ -15,16 +15,16 @@ export type {
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";
 export { SocketMesh } from "./mesh.ts";
 export { LINK_HEADERS, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
-export { type DialExtras, dialWsWith } from "./open_mesh.ts";
+export { type DialExtras, dialWsWithExtras } from "./open_mesh.ts";
 export { peerSocketOfWs, type WsSocket } from "./peer_socket.ts";
 export { connectTcp, hasTls } from "./tcp.ts";
 export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
 export { connectTls, type ConnectTlsOptions, handshakeAsClient } from "./tls/connect.ts";
-export { hostOf } from "./tls/names.ts";
+export { bareHostOfUrl } from "./tls/names.ts";
 export { CA_AS_PEER_REASON, faultOfDates, isWithinValidity, type Role } from "./tls/path_rules.ts";
 export { PathSearch } from "./tls/path_search.ts";
 export { peerChainOf } from "./tls/peer_chain.ts";
-export { loadSignatures, verifySignature } from "./tls/signature.ts";
+export { loadSignatureLibraries, verifySignature } from "./tls/signature.ts";
 export {
   CertificateVerifier,
   parseCertificates,

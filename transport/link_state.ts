@@ -28,7 +28,7 @@ export type LinkEvent = "dial" | "connected" | "authenticated" | "adopted" | "br
  * - `connect`: dial a new socket.
  * - `handshake`: start the handshake on it.
  * - `drop`: close the socket, and cancel the timer and the handshake.
- * - `adopt`: use the accepted socket.
+ * - `adoptAcceptedSocketStep`: use the accepted socket.
  * - `listen`: receive messages, and detect a silent peer.
  * - `wait`: set the timer for the next attempt, if this node dials.
  * - `reportUp`, `reportDown`: report to the host that the link opened or broke.
@@ -56,45 +56,45 @@ export interface LinkStep {
 
 /** Returns the next phase and the actions for an event. An unexpected event changes nothing. */
 export function stepLink(phase: LinkPhase, event: LinkEvent): LinkStep {
-  if (phase === "closed") return stay(phase);
+  if (phase === "closed") return noChangeStep(phase);
   if (event === "stop") return { phase: "closed", actions: ["drop"] };
   switch (phase) {
     case "waiting":
       if (event === "dial") return { phase: "dialing", actions: ["connect"] };
-      return event === "adopted" ? adopt() : stay(phase);
+      return event === "adopted" ? adoptAcceptedSocketStep() : noChangeStep(phase);
     case "dialing":
       if (event === "connected") return { phase: "greeting", actions: ["handshake"] };
-      return stepAttempt(phase, event);
+      return stepWhileConnecting(phase, event);
     case "greeting":
       if (event === "authenticated") return { phase: "open", actions: ["listen", "reportUp"] };
-      return stepAttempt(phase, event);
+      return stepWhileConnecting(phase, event);
     case "open":
-      return stepOpen(event);
+      return stepWhileOpen(event);
     default:
       return unreachable(phase);
   }
 }
 
-function stepAttempt(phase: LinkPhase, event: LinkEvent): LinkStep {
+function stepWhileConnecting(phase: LinkPhase, event: LinkEvent): LinkStep {
   if (event === "broke") return { phase: "waiting", actions: ["drop", "wait", "reportFailure"] };
-  return event === "adopted" ? adopt() : stay(phase);
+  return event === "adopted" ? adoptAcceptedSocketStep() : noChangeStep(phase);
 }
 
-function stepOpen(event: LinkEvent): LinkStep {
+function stepWhileOpen(event: LinkEvent): LinkStep {
   if (event === "broke") return { phase: "waiting", actions: ["drop", "wait", "reportDown"] };
   if (event === "adopted") {
     // The peer dials again only after the old link broke. Messages on it are lost, so the host gets
     // both reports: a leader must probe the follower again.
     return { phase: "open", actions: ["drop", "adopt", "listen", "reportDown", "reportUp"] };
   }
-  return stay("open");
+  return noChangeStep("open");
 }
 
 /** Opens the link on the accepted socket, in place of any attempt of this node. */
-function adopt(): LinkStep {
+function adoptAcceptedSocketStep(): LinkStep {
   return { phase: "open", actions: ["drop", "adopt", "listen", "reportUp"] };
 }
 
-function stay(phase: LinkPhase): LinkStep {
+function noChangeStep(phase: LinkPhase): LinkStep {
   return { phase, actions: [] };
 }

@@ -20,16 +20,16 @@ export class UnansweredLookupError extends Error {
 }
 
 /** The most shared DNS lookups that run at a time. The runtime's own lookups are not counted. */
-export const LOOKUPS_MAX = 12;
+export const CONCURRENT_LOOKUPS_MAX = 12;
 
-type Waiter = (error: Error | null, addresses: LookupAddress[]) => void;
+type LookupCallback = (error: Error | null, addresses: LookupAddress[]) => void;
 
 /** Starts a DNS lookup, and calls `onDone` asynchronously with the result. */
-export type Resolver = (address: Address, onDone: Waiter) => void;
+export type Resolver = (address: Address, onDone: LookupCallback) => void;
 
-interface Lookup {
+interface PendingDnsLookup {
   readonly address: Address;
-  readonly waiters: Map<Waiter, AbortSignal>;
+  readonly waiters: Map<LookupCallback, AbortSignal>;
   isRunning: boolean;
   /** Whether a caller has stopped waiting for this lookup, which suggests that DNS is slow. */
   isOverdue: boolean;
@@ -42,7 +42,7 @@ interface Lookup {
 export class SharedLookups {
   readonly #resolver: Resolver;
   /** The lookups by host and port: first the running ones, then the queued ones. */
-  readonly #lookups = new Map<string, Lookup>();
+  readonly #lookups = new Map<string, PendingDnsLookup>();
 
   constructor(resolver: Resolver) {
     this.#resolver = resolver;
@@ -78,7 +78,10 @@ export class SharedLookups {
   ): Promise<T> {
     signal.throwIfAborted();
     if (isIP(address.host) !== 0) return await attempt();
-    if (this.#lookups.get(keyOf(address))?.isOverdue || this.#lookups.size >= LOOKUPS_MAX) {
+    if (
+      this.#lookups.get(hostPortKey(address))?.isOverdue ||
+      this.#lookups.size >= CONCURRENT_LOOKUPS_MAX
+    ) {
       await this.lookUp(address, signal).catch((error) => {
         if (signal.aborted) throw error;
       });
@@ -87,8 +90,8 @@ export class SharedLookups {
     let unanswered: Error | undefined;
     // A lookup that was already running ends before the attempt's own, so start another one when it
     // does.
-    let isOlder = this.#lookups.has(keyOf(address));
-    const onLookedUp: Waiter = (error) => {
+    let isOlder = this.#lookups.has(hostPortKey(address));
+    const onLookedUp: LookupCallback = (error) => {
       if (error instanceof UnansweredLookupError && this.isAwaitedBy(signal)) unanswered = error;
       if (isOlder && !signal.aborted) waits.use(this.#join(address, signal, onLookedUp));
       isOlder = false;
@@ -106,9 +109,9 @@ export class SharedLookups {
     return this.#lookups.values().some(({ waiters }) => [...waiters.values()].includes(signal));
   }
 
-  #join(address: Address, signal: AbortSignal, waiter: Waiter): Disposable {
-    const key = keyOf(address);
-    const lookup: Lookup = this.#lookups.get(key) ??
+  #join(address: Address, signal: AbortSignal, waiter: LookupCallback): Disposable {
+    const key = hostPortKey(address);
+    const lookup: PendingDnsLookup = this.#lookups.get(key) ??
       { address, waiters: new Map(), isRunning: false, isOverdue: false };
     const giveUp = () => {
       lookup.isOverdue = true;
@@ -128,7 +131,7 @@ export class SharedLookups {
   }
 
   #startLookups(): void {
-    for (const [key, lookup] of this.#lookups.entries().take(LOOKUPS_MAX)) {
+    for (const [key, lookup] of this.#lookups.entries().take(CONCURRENT_LOOKUPS_MAX)) {
       if (lookup.isRunning) continue;
       lookup.isRunning = true;
       this.#resolver(lookup.address, (error, addresses) => {
@@ -140,7 +143,7 @@ export class SharedLookups {
   }
 }
 
-function keyOf({ host, port }: Address): string {
+function hostPortKey({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 

@@ -61,7 +61,7 @@ export class MemoryHub {
     return {
       setPeers: (peers) => this.#setPeers(node, peers),
       send: (to, message) => this.#send(node, to, message),
-      isUp: (peer) => this.#nodes.get(id) === node && this.#links.has(pairOf(id, peer)),
+      isUp: (peer) => this.#nodes.get(id) === node && this.#links.has(nodePairKey(id, peer)),
       close: () => this.#close(node),
     };
   }
@@ -71,13 +71,13 @@ export class MemoryHub {
    * lost.
    */
   cut(a: NodeId, b: NodeId): void {
-    this.#cuts.add(pairOf(a, b));
+    this.#cuts.add(nodePairKey(a, b));
     this.#updateLinks("Link was cut");
   }
 
   /** Allows the link between two nodes again. */
   heal(a: NodeId, b: NodeId): void {
-    this.#cuts.delete(pairOf(a, b));
+    this.#cuts.delete(nodePairKey(a, b));
     this.#updateLinks("");
   }
 
@@ -88,13 +88,13 @@ export class MemoryHub {
     this.#updateLinks("Peer closed the link");
     for (const id of node.peers.difference(before)) {
       const isRefused = this.#nodes.get(id)?.peers.has(node.id) === false;
-      if (isRefused) this.#report(node, id, (events) => events.onPeerDown(id, REFUSED));
+      if (isRefused) this.#report(node, id, (events) => events.onPeerDown(id, NOT_A_MEMBER_REASON));
     }
   }
 
   #send(from: Node, to: NodeId, message: Uint8Array): boolean {
     invariant(message.length <= LIMITS.messageBytesMax, "a message fits in one frame");
-    const pair = pairOf(from.id, to);
+    const pair = nodePairKey(from.id, to);
     const link = this.#links.get(pair);
     if (link === undefined || !link.ends.includes(from)) return false;
     const waiting = (link.waiting.get(to) ?? 0) + message.length;
@@ -127,7 +127,7 @@ export class MemoryHub {
     for (const node of this.#nodes.values()) {
       for (const id of node.peers) {
         const other = this.#nodes.get(id);
-        const pair = pairOf(node.id, id);
+        const pair = nodePairKey(node.id, id);
         if (other === undefined || this.#links.has(pair)) continue;
         const link: Link = { ends: [node, other], waiting: new Map() };
         if (!this.#isWanted(link)) continue;
@@ -139,7 +139,7 @@ export class MemoryHub {
 
   #isWanted({ ends: [a, b] }: Link): boolean {
     return this.#nodes.get(a.id) === a && this.#nodes.get(b.id) === b &&
-      a.peers.has(b.id) && b.peers.has(a.id) && !this.#cuts.has(pairOf(a.id, b.id));
+      a.peers.has(b.id) && b.peers.has(a.id) && !this.#cuts.has(nodePairKey(a.id, b.id));
   }
 
   #reportBoth(
@@ -158,9 +158,9 @@ export class MemoryHub {
   }
 }
 
-const REFUSED = "Peer refused: not_a_member";
+const NOT_A_MEMBER_REASON = "Peer refused: not_a_member";
 
 /** Returns the same key for a pair of nodes in either order. */
-function pairOf(a: NodeId, b: NodeId): string {
+function nodePairKey(a: NodeId, b: NodeId): string {
   return JSON.stringify(a < b ? [a, b] : [b, a]);
 }

@@ -10,7 +10,7 @@ import {
 import { ClosingSockets } from "./closing_sockets.ts";
 import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
 import { ID_BYTES_MAX, isEncodableId, isIncarnation, type Refusal } from "./handshake_frame.ts";
-import { type DiscoveryRounds, DiscoveryRunner } from "./discovery_runner.ts";
+import { type DiscoveryRoundPlanner, DiscoveryRunner } from "./discovery_runner.ts";
 import { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
 import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
 import type { DialPeer, PeerSocket } from "./peer_socket.ts";
@@ -152,7 +152,7 @@ export class SocketMesh implements Mesh {
    * Starts the periodic rounds of peer discovery, and accepts discovery from other nodes from now
    * on.
    */
-  startDiscovery(rounds: DiscoveryRounds): void {
+  startDiscovery(rounds: DiscoveryRoundPlanner): void {
     invariant(this.#discovery === null, "peer discovery starts only once");
     if (this.#closing !== null) return;
     this.#discovery = new DiscoveryRunner(this.#context, rounds, ({ peer, incarnation, url }) => {

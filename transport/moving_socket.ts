@@ -12,9 +12,9 @@ import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_
 export const LINK_HEADERS = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
 
 /** The one-byte frame with which the acceptor asks the dialer for a new connection. */
-const RENEW_FRAME = 0x23;
+const REDIAL_REQUEST_FRAME = 0x23;
 /** The one-byte frame that each side sends as its last on the old connection. */
-const MOVED_FRAME = 0x24;
+const END_OF_OLD_CONNECTION_FRAME = 0x24;
 
 /**
  * The most bytes of frames from the new connection to hold back until the old one is drained: twice
@@ -22,7 +22,7 @@ const MOVED_FRAME = 0x24;
  */
 export const HELD_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
 /** The memory overhead of a held frame, in addition to its bytes. */
-const FRAME_COST_BYTES = 128;
+const HELD_FRAME_OVERHEAD_BYTES = 128;
 
 /** Options of a `MovingSocket`. They differ between the side that dials and the side that accepts. */
 export interface MovingSocketOptions {
@@ -33,7 +33,7 @@ export interface MovingSocketOptions {
 }
 
 /** The connection to which a link moves. */
-interface Move {
+interface ConnectionMoveState {
   readonly socket: PeerSocket;
   /** The frames that arrived on the new connection before the last frame of the old one. */
   readonly held: Uint8Array[];
@@ -52,7 +52,7 @@ export class MovingSocket implements PeerSocket {
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
   #reading: PeerSocket;
   #writing: PeerSocket;
-  #move: Move | null = null;
+  #move: ConnectionMoveState | null = null;
   /** The connection before the last move, which may still be closing. */
   #previous: PeerSocket | null = null;
   #isOpen: boolean;
@@ -108,7 +108,7 @@ export class MovingSocket implements PeerSocket {
     if (this.#isClosing) return;
     this.#isOutdated = !this.#isOpen || this.#move !== null;
     if (this.#isOutdated) return;
-    if (redial === null) this.send(Uint8Array.of(RENEW_FRAME));
+    if (redial === null) this.send(Uint8Array.of(REDIAL_REQUEST_FRAME));
     else this.#begin(redial(), { isOpen: false });
   }
 
@@ -124,13 +124,13 @@ export class MovingSocket implements PeerSocket {
     this.#writeTo(socket);
   }
 
-  #begin(socket: PeerSocket, { isOpen }: Pick<Move, "isOpen">): void {
+  #begin(socket: PeerSocket, { isOpen }: Pick<ConnectionMoveState, "isOpen">): void {
     this.#move = { socket, held: [], heldBytes: 0, isOpen, isDrained: false };
     this.#listenTo(socket);
   }
 
   #writeTo(socket: PeerSocket): void {
-    this.send(Uint8Array.of(MOVED_FRAME));
+    this.send(Uint8Array.of(END_OF_OLD_CONNECTION_FRAME));
     this.#writing = socket;
   }
 
@@ -157,8 +157,8 @@ export class MovingSocket implements PeerSocket {
 
   #onFrame(bytes: Uint8Array): void {
     const type = bytes.length === 1 ? bytes[0] : undefined;
-    if (type === RENEW_FRAME && this.#options.redial !== null) return this.renew();
-    if (type !== MOVED_FRAME) return this.#handlers.onMessage(bytes);
+    if (type === REDIAL_REQUEST_FRAME && this.#options.redial !== null) return this.renew();
+    if (type !== END_OF_OLD_CONNECTION_FRAME) return this.#handlers.onMessage(bytes);
     if (this.#move === null) return this.terminate();
     this.#move.isDrained = true;
     this.#finishMove();
@@ -166,7 +166,7 @@ export class MovingSocket implements PeerSocket {
 
   #hold(bytes: Uint8Array): void {
     const move = this.#move!;
-    move.heldBytes += bytes.length + FRAME_COST_BYTES;
+    move.heldBytes += bytes.length + HELD_FRAME_OVERHEAD_BYTES;
     if (move.heldBytes > HELD_BYTES_MAX) this.terminate();
     else move.held.push(bytes.slice());
   }

@@ -43,7 +43,7 @@ export interface DialCertificates {
  * @throws {SyntaxError} if `url` is not a WebSocket URL
  */
 export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
-  return dialWsWith(url, tls, {});
+  return dialWsWithExtras(url, tls, {});
 }
 
 /** Extra headers and callbacks for a socket that a node dials. */
@@ -55,7 +55,7 @@ export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
 }
 
 /** Opens a WebSocket like {@linkcode dialWs}, with extra headers and callbacks. */
-export function dialWsWith(
+export function dialWsWithExtras(
   url: string,
   tls: DialCertificates,
   { headers = {}, onServer, onEnd }: DialExtras,

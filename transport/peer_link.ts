@@ -7,7 +7,7 @@ import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelContext } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
-import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
+import { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import { dialHandshake, type Identity } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
@@ -43,7 +43,7 @@ interface Failure {
   readonly reason: string;
   /**
    * Whether the handshake, DNS, TLS or the HTTP upgrade failed in a way that an operator may have to
-   * fix. Each new such reason is reported, up to `REPORTS_MAX`.
+   * fix. Each new such reason is reported, up to `FAILURE_REPORTS_PER_OUTAGE_MAX`.
    */
   readonly refused: boolean;
   /**
@@ -53,11 +53,11 @@ interface Failure {
   readonly isCrossing?: boolean;
 }
 
-const NOT_DIALED_REASON =
+const MUST_DIAL_PEER_CLOSE_REASON =
   "Closed the link, since this node must dial the peer at its configured URL";
 
 /** The most failures that are reported in one outage. */
-const REPORTS_MAX = 16;
+const FAILURE_REPORTS_PER_OUTAGE_MAX = 16;
 
 /** The link to one peer. */
 export class PeerLink {
@@ -152,7 +152,7 @@ export class PeerLink {
     if (this.isUp && !this.accepts(this.#incarnation)) {
       this.#fail("Refused the peer: other_incarnation", true);
     }
-    if (this.isUp && this.#violatesMustBeDialed) this.#fail(NOT_DIALED_REASON);
+    if (this.isUp && this.#violatesMustBeDialed) this.#fail(MUST_DIAL_PEER_CLOSE_REASON);
     if (!dialed) this.start();
   }
 
@@ -304,7 +304,7 @@ export class PeerLink {
     this.#cancelTimer();
     this.#cancelTimer = setDialTimer(timers, {
       limitMs,
-      lookupMsMax: LOOKUP_MS_MAX,
+      lookupMsMax: DNS_LOOKUP_MS_MAX,
       isLookingUp,
       onSlowLookup: () => {
         this.#failure = { reason: slowLookup, refused: true };
@@ -332,7 +332,7 @@ export class PeerLink {
         if (!this.accepts(result.incarnation)) {
           return this.#fail("Refused the peer: other_incarnation", true);
         }
-        if (this.#violatesMustBeDialed) return this.#fail(NOT_DIALED_REASON);
+        if (this.#violatesMustBeDialed) return this.#fail(MUST_DIAL_PEER_CLOSE_REASON);
         this.#incarnation = result.incarnation;
         this.#version = result.version;
         this.#on("authenticated");
@@ -408,7 +408,7 @@ export class PeerLink {
     if (this.#failure?.isCrossing === true) return;
     const isUnreported = this.#reported.size === 0 ||
       (this.#failure?.refused === true && !this.#reported.has(this.#failure.reason));
-    if (isUnreported && this.#reported.size < REPORTS_MAX) this.#report();
+    if (isUnreported && this.#reported.size < FAILURE_REPORTS_PER_OUTAGE_MAX) this.#report();
   }
 
   #report(): void {

@@ -50,8 +50,8 @@ export interface PeerAuthenticator {
   ): Promise<boolean>;
 }
 
-const LINK_PREFIX = new TextEncoder().encode("raftkv peer handshake");
-const DISCOVERY_PREFIX = new TextEncoder().encode("raftkv peer introduction");
+const LINK_TRANSCRIPT_PREFIX = new TextEncoder().encode("raftkv peer handshake");
+const DISCOVERY_TRANSCRIPT_PREFIX = new TextEncoder().encode("raftkv peer introduction");
 
 /**
  * Creates the authenticator of a cluster. Its proofs are HMAC-SHA256 with the secret, or zeros
@@ -60,7 +60,7 @@ const DISCOVERY_PREFIX = new TextEncoder().encode("raftkv peer introduction");
  * @throws {RangeError} if the secret is empty
  */
 export function peerAuthenticatorOf(secret: string | undefined): PeerAuthenticator {
-  if (secret === undefined) return WITHOUT_SECRET;
+  if (secret === undefined) return SECRETLESS_AUTHENTICATOR;
   if (secret === "") throw new RangeError("Cannot use the cluster secret: It is empty");
   // Not Web Crypto: it finishes on another thread, at a time that a simulation cannot reproduce.
   const sign = (transcript: Transcript, role: ProofRole) =>
@@ -93,7 +93,7 @@ export function rotatingAuthenticator(secrets: () => readonly string[]): PeerAut
   };
 }
 
-const WITHOUT_SECRET: PeerAuthenticator = {
+const SECRETLESS_AUTHENTICATOR: PeerAuthenticator = {
   prove: () => Promise.resolve(new Uint8Array(PROOF_BYTES)),
   verify: (_transcript, _role, proof) => Promise.resolve(proof.every((byte) => byte === 0)),
 };
@@ -105,7 +105,7 @@ const WITHOUT_SECRET: PeerAuthenticator = {
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
   const { clusterId, acceptorClusterId = clusterId } = transcript;
   return concatBytes([
-    transcript.isIntroduction === true ? DISCOVERY_PREFIX : LINK_PREFIX,
+    transcript.isIntroduction === true ? DISCOVERY_TRANSCRIPT_PREFIX : LINK_TRANSCRIPT_PREFIX,
     Uint8Array.of(transcript.versionMin, transcript.versionMax, transcript.version),
     Uint8Array.of(role === "dialer" ? 1 : 2),
     encodeIdField(clusterId),

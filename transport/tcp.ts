@@ -19,15 +19,18 @@ export function hasTls(url: string): boolean {
 export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
   // Deno honours a permission for a host name only if it resolves the name itself while it
   // connects.
-  if (!isPermitted()) {
+  if (!hasNetPermission()) {
     return await systemLookups.runWithParallelLookup(
       address,
       signal,
-      () => openPermitted(address, signal),
+      () => connectToPermittedAddresses(address, signal),
     );
   }
   const found = await systemLookups.lookUp(address, signal);
-  return await waitUntilConnected(connect({ ...address, lookup: lookupReturning(found) }), signal);
+  return await waitUntilConnected(
+    connect({ ...address, lookup: fixedResultDnsLookup(found) }),
+    signal,
+  );
 }
 
 /**
@@ -35,21 +38,21 @@ export async function connectTcp(address: Address, signal: AbortSignal): Promise
  * name covers only its first address. For any other, Deno throws in a callback of its own, where no
  * caller can catch the error.
  */
-function openPermitted(address: Address, signal: AbortSignal): Promise<Socket> {
+function connectToPermittedAddresses(address: Address, signal: AbortSignal): Promise<Socket> {
   const blockList = new BlockList();
   const uncovered = new Set<string>();
   let first: string | undefined;
   const socket = connect({ ...address, blockList }).on("lookup", (error, ip, family) => {
     if (error || ip === (first ??= ip)) return;
     const host = `${family === 6 ? `[${ip}]` : ip}:${address.port}`;
-    if (isPermitted(host)) return;
+    if (hasNetPermission(host)) return;
     blockList.addAddress(ip, family === 6 ? "ipv6" : "ipv4");
     uncovered.add(host);
   });
   return waitUntilConnected(socket, signal, uncovered);
 }
 
-function isPermitted(host?: string): boolean {
+function hasNetPermission(host?: string): boolean {
   return Deno.permissions.querySync({ name: "net", ...host && { host } }).state === "granted";
 }
 
@@ -74,7 +77,7 @@ async function waitUntilConnected(
   }
 }
 
-function lookupReturning(found: LookupAddress[]): LookupFunction {
+function fixedResultDnsLookup(found: LookupAddress[]): LookupFunction {
   return (_host, { all }, onDone) =>
     queueMicrotask(() => onDone(null, all ? found : found[0]?.address ?? "", found[0]?.family));
 }

@@ -103,9 +103,9 @@ export class EventLog implements TransportEvents {
   }
 }
 
-const A = "a" as NodeId;
-const B = "b" as NodeId;
-const C = "c" as NodeId;
+const NODE_A = "a" as NodeId;
+const NODE_B = "b" as NodeId;
+const NODE_C = "c" as NodeId;
 
 interface TestNode extends ContractNode {
   readonly id: NodeId;
@@ -124,17 +124,20 @@ export function transportContract(subject: TransportSubject, test: RegisterTest)
       }
     });
 
-  messageRules(rule);
-  linkRules(rule);
-  membershipRules(rule);
-  closingRules(rule);
+  registerMessageTests(rule);
+  registerLinkTests(rule);
+  registerMembershipTests(rule);
+  registerClosingTests(rule);
 }
 
-type Rule = (sentence: string, body: (network: ContractNetwork) => Promise<void>) => void;
+type RegisterContractTest = (
+  sentence: string,
+  body: (network: ContractNetwork) => Promise<void>,
+) => void;
 
-function messageRules(rule: Rule): void {
+function registerMessageTests(rule: RegisterContractTest): void {
   rule("messages of every size arrive whole, in order and unaltered", async (network) => {
-    const [a, b] = await pair(network);
+    const [a, b] = await openLinkedNodePair(network);
     const sizes = [0, 1, 125, 126, 65_535, 65_536, LIMITS.messageBytesMax, 3];
     for (const [from, to] of [[a, b], [b, a]] as const) {
       for (const [index, size] of sizes.entries()) {
@@ -153,16 +156,16 @@ function messageRules(rule: Rule): void {
   rule(
     "many small messages are neither merged nor reordered, both ways at once",
     async (network) => {
-      const [a, b] = await pair(network);
+      const [a, b] = await openLinkedNodePair(network);
       const count = 2_000;
       for (let i = 0; i < count; i++) {
-        a.transport.send(B, numbered(i));
-        b.transport.send(A, numbered(i));
+        a.transport.send(NODE_B, numberedMessage(i));
+        b.transport.send(NODE_A, numberedMessage(i));
       }
       for (const { log } of [a, b]) {
         await log.until("all messages", () => log.messages.length === count);
         log.messages.forEach(({ message }, i) => {
-          invariant(bytesEqual(message, numbered(i)), `message ${i} is in its place`);
+          invariant(bytesEqual(message, numberedMessage(i)), `message ${i} is in its place`);
         });
       }
       await closeAll(a, b);
@@ -170,9 +173,9 @@ function messageRules(rule: Rule): void {
   );
 
   rule("a message is what it was when it was sent", async (network) => {
-    const [a, b] = await pair(network);
+    const [a, b] = await openLinkedNodePair(network);
     const message = pattern(100);
-    a.transport.send(B, message);
+    a.transport.send(NODE_B, message);
     message.fill(0);
     await b.log.until("the message", () => b.log.messages.length === 1);
     const received = b.log.messages[0]?.message ?? new Uint8Array();
@@ -184,44 +187,50 @@ function messageRules(rule: Rule): void {
   });
 
   rule("the send buffer is bounded, and what was taken arrives", async (network) => {
-    const [a, b] = await pair(network);
+    const [a, b] = await openLinkedNodePair(network);
     const message = pattern(LIMITS.snapshotChunkBytes);
     let taken = 0;
-    while (taken < 1_000 && a.transport.send(B, message)) taken += 1;
+    while (taken < 1_000 && a.transport.send(NODE_B, message)) taken += 1;
     invariant(taken > 0 && taken < 1_000, "a flood without a pause is refused at some point");
     await b.log.until("what was taken", () => b.log.messages.length === taken);
-    invariant(a.transport.isUp(B), "a full buffer does not break the link");
-    invariant(a.transport.send(B, numbered(1)), "an emptied buffer takes messages again");
+    invariant(a.transport.isUp(NODE_B), "a full buffer does not break the link");
+    invariant(
+      a.transport.send(NODE_B, numberedMessage(1)),
+      "an emptied buffer takes messages again",
+    );
     await b.log.until("the last message", () => b.log.messages.length === taken + 1);
     await closeAll(a, b);
   });
 }
 
-function linkRules(rule: Rule): void {
+function registerLinkTests(rule: RegisterContractTest): void {
   rule("both ends report a link once, and messages to anyone else are dropped", async (network) => {
-    const [a, b] = await pair(network);
+    const [a, b] = await openLinkedNodePair(network);
     invariant(a.log.changes.join() === "up b", "one end reports the link");
     invariant(b.log.changes.join() === "up a", "the other end reports the link");
-    invariant(!a.transport.isUp(C), "an unknown peer is not up");
-    invariant(!a.transport.send(C, numbered(1)), "a message to an unknown peer is dropped");
+    invariant(!a.transport.isUp(NODE_C), "an unknown peer is not up");
+    invariant(
+      !a.transport.send(NODE_C, numberedMessage(1)),
+      "a message to an unknown peer is dropped",
+    );
     await closeAll(a, b);
   });
 
   rule(
     "a broken link is reported at both ends, drops messages, and comes back",
     async (network) => {
-      const [a, b] = await pair(network);
-      network.cut(A, B);
+      const [a, b] = await openLinkedNodePair(network);
+      network.cut(NODE_A, NODE_B);
       await a.log.until("down at a", () => a.log.count("down b") === 1);
       await b.log.until("down at b", () => b.log.count("down a") === 1);
-      for (const [from, to] of [[a, B], [b, A]] as const) {
+      for (const [from, to] of [[a, NODE_B], [b, NODE_A]] as const) {
         invariant(!from.transport.isUp(to), "a broken link is not up");
-        invariant(!from.transport.send(to, numbered(1)), "a broken link queues nothing");
+        invariant(!from.transport.send(to, numberedMessage(1)), "a broken link queues nothing");
       }
-      network.heal(A, B);
+      network.heal(NODE_A, NODE_B);
       await a.log.until("up at a", () => a.log.count("up b") === 2);
       await b.log.until("up at b", () => b.log.count("up a") === 2);
-      b.transport.send(A, numbered(2));
+      b.transport.send(NODE_A, numberedMessage(2));
       await a.log.until("a message", () => a.log.messages.length === 1);
       invariant(a.log.count("down b") === 1, "one outage is one report");
       await closeAll(a, b);
@@ -229,16 +238,16 @@ function linkRules(rule: Rule): void {
   );
 }
 
-function membershipRules(rule: Rule): void {
+function registerMembershipTests(rule: RegisterContractTest): void {
   rule(
     "a node that its peer does not know is refused, told why, and linked once known",
     async (network) => {
-      const a = await openNode(network, A);
-      const b = await openNode(network, B);
+      const a = await openNode(network, NODE_A);
+      const b = await openNode(network, NODE_B);
       b.transport.setPeers([]);
       a.transport.setPeers([b.member]);
       await a.log.until("a refusal", () => a.log.changes.join().includes("not_a_member"));
-      invariant(!a.transport.isUp(B), "a refused link is not up");
+      invariant(!a.transport.isUp(NODE_B), "a refused link is not up");
       invariant(b.log.changes.length === 0, "an unknown peer is not reported");
       b.transport.setPeers([a.member]);
       await a.log.until("up", () => a.log.count("up b") === 1);
@@ -249,9 +258,9 @@ function membershipRules(rule: Rule): void {
   rule(
     "a removed peer is told; the node that removed it is not, and can add it again",
     async (network) => {
-      const [a, b] = await pair(network);
+      const [a, b] = await openLinkedNodePair(network);
       a.transport.setPeers([]);
-      invariant(!a.transport.isUp(B), "a removed peer is not up");
+      invariant(!a.transport.isUp(NODE_B), "a removed peer is not up");
       await b.log.until("down at b", () => b.log.count("down a") === 1);
       invariant(
         a.log.changes.join() === "up b",
@@ -265,27 +274,27 @@ function membershipRules(rule: Rule): void {
   );
 
   rule("naming the same peers again changes nothing", async (network) => {
-    const [a, b] = await pair(network);
+    const [a, b] = await openLinkedNodePair(network);
     a.transport.setPeers([b.member]);
-    b.transport.send(A, numbered(1));
+    b.transport.send(NODE_A, numberedMessage(1));
     await a.log.until("a message", () => a.log.messages.length === 1);
     invariant(a.log.changes.length === 1 && b.log.changes.length === 1, "the link stays");
     await closeAll(a, b);
   });
 }
 
-function closingRules(rule: Rule): void {
+function registerClosingTests(rule: RegisterContractTest): void {
   rule("a closed transport is silent, and its peer is told", async (network) => {
-    const [a, b] = await pair(network);
-    a.transport.send(B, numbered(1));
-    b.transport.send(A, numbered(2));
+    const [a, b] = await openLinkedNodePair(network);
+    a.transport.send(NODE_B, numberedMessage(1));
+    b.transport.send(NODE_A, numberedMessage(2));
     const closing = a.transport.close();
     const heard = a.log.messages.length + a.log.changes.length;
     await closing;
     await b.log.until("down at b", () => b.log.count("down a") === 1);
     a.transport.setPeers([b.member]);
-    invariant(!a.transport.isUp(B), "a closed transport has no links");
-    invariant(!a.transport.send(B, numbered(3)), "a closed transport sends nothing");
+    invariant(!a.transport.isUp(NODE_B), "a closed transport has no links");
+    invariant(!a.transport.send(NODE_B, numberedMessage(3)), "a closed transport sends nothing");
     await a.transport.close();
     await b.transport.close();
     invariant(
@@ -295,9 +304,9 @@ function closingRules(rule: Rule): void {
   });
 
   rule("one node's links do not depend on each other", async (network) => {
-    const a = await openNode(network, A);
-    const b = await openNode(network, B);
-    const c = await openNode(network, C);
+    const a = await openNode(network, NODE_A);
+    const b = await openNode(network, NODE_B);
+    const c = await openNode(network, NODE_C);
     a.transport.setPeers([b.member, c.member]);
     b.transport.setPeers([a.member, c.member]);
     c.transport.setPeers([a.member, b.member]);
@@ -305,7 +314,7 @@ function closingRules(rule: Rule): void {
     await b.transport.close();
     await a.log.until("down at a", () => a.log.changes.at(-1)?.startsWith("down b") ?? false);
     const before = c.log.count("down a");
-    a.transport.send(C, numbered(7));
+    a.transport.send(NODE_C, numberedMessage(7));
     await c.log.until("a message", () => c.log.messages.length === 1);
     invariant(c.log.count("down a") === before, "a link between others is not touched");
     await closeAll(a, c);
@@ -317,13 +326,13 @@ async function openNode(network: ContractNetwork, id: NodeId): Promise<TestNode>
   return { id, log, ...await network.open(id, log) };
 }
 
-async function pair(network: ContractNetwork): Promise<[TestNode, TestNode]> {
-  const a = await openNode(network, A);
-  const b = await openNode(network, B);
+async function openLinkedNodePair(network: ContractNetwork): Promise<[TestNode, TestNode]> {
+  const a = await openNode(network, NODE_A);
+  const b = await openNode(network, NODE_B);
   a.transport.setPeers([b.member]);
   b.transport.setPeers([a.member]);
-  await a.log.until("up at a", () => a.transport.isUp(B) && a.log.count("up") === 1);
-  await b.log.until("up at b", () => b.transport.isUp(A) && b.log.count("up") === 1);
+  await a.log.until("up at a", () => a.transport.isUp(NODE_B) && a.log.count("up") === 1);
+  await b.log.until("up at b", () => b.transport.isUp(NODE_A) && b.log.count("up") === 1);
   // Attempts before both knew each other may have failed; the tests count from here.
   a.log.changes.splice(0, a.log.changes.length, "up b");
   return [a, b];
@@ -340,6 +349,6 @@ function pattern(size: number): Uint8Array {
   return bytes;
 }
 
-function numbered(i: number): Uint8Array {
+function numberedMessage(i: number): Uint8Array {
   return Uint8Array.of(i & 0xff, i >> 8, 0x55);
 }

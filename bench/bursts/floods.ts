@@ -1,7 +1,7 @@
 // The bytes that a connection of each flood sends. None has a token.
 
 import { Buffer } from "node:buffer";
-import { FLAG, FRAME } from "../../server/listener/http2/frames.ts";
+import { FLAG, FRAME_TYPE } from "../../server/listener/http2/frames.ts";
 
 /** The conduct of a connection after its handshake of TLS. */
 export interface Flood {
@@ -20,7 +20,7 @@ const PATH = "/v1/kv/flood";
 const HTTP1 = "HTTP/1.1\r\nhost: 127.0.0.1\r\n";
 const PREFACE = [
   ...Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
-  ...http2FrameOf({ type: FRAME.settings }, []),
+  ...http2FrameOf({ type: FRAME_TYPE.settings }, []),
 ];
 /** GET, https, the path and the authority, by the static table (RFC 7541, appendix A). */
 const GET_FIELDS = [
@@ -35,7 +35,7 @@ const GET_FIELDS = [
 ];
 const HTTP2 = { protocol: "h2", opening: Buffer.from(PREFACE) } as const;
 const HTTP2_GET = http2FrameOf(
-  { type: FRAME.headers, flags: FLAG.endHeaders | FLAG.endStream },
+  { type: FRAME_TYPE.headers, flags: FLAG.endHeaders | FLAG.endStream },
   GET_FIELDS,
 );
 const WEBSOCKET = {
@@ -62,10 +62,10 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
   "http2 frames": {
     ...HTTP2,
     batchOf: repeat([
-      ...http2FrameOf({ type: FRAME.ping }, new Array(8).fill(0)),
-      ...http2FrameOf({ type: FRAME.settings }, []),
-      ...http2FrameOf({ type: FRAME.windowUpdate }, [0, 0, 0, 1]),
-      ...http2FrameOf({ type: FRAME.priority, streamId: 1 }, [0, 0, 0, 0, 0]),
+      ...http2FrameOf({ type: FRAME_TYPE.ping }, new Array(8).fill(0)),
+      ...http2FrameOf({ type: FRAME_TYPE.settings }, []),
+      ...http2FrameOf({ type: FRAME_TYPE.windowUpdate }, [0, 0, 0, 1]),
+      ...http2FrameOf({ type: FRAME_TYPE.priority, streamId: 1 }, [0, 0, 0, 0, 0]),
     ]),
   },
   "http2 requests": {
@@ -73,7 +73,7 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
     // The window has room for all responses.
     opening: Buffer.from([
       ...PREFACE,
-      ...http2FrameOf({ type: FRAME.windowUpdate }, [0x40, 0, 0, 0]),
+      ...http2FrameOf({ type: FRAME_TYPE.windowUpdate }, [0x40, 0, 0, 0]),
     ]),
     batchOf: http2RequestsOf,
   },

@@ -1,6 +1,6 @@
 // A connection of each protocol that sends puts without waiting for their responses.
 
-import { typeOf } from "../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import type { Decoded } from "../../server/etcd/protocol/messages.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
 import { putCall } from "../compare/grpc.ts";
@@ -72,7 +72,7 @@ async function openGrpc(url: string, timeoutMs: number): Promise<Writer> {
   return {
     async put(key, value) {
       const bytes = await caller.call(putCall(key, value));
-      const { header } = decode(typeOf("PutResponse"), bytes) as Decoded<"PutResponse">;
+      const { header } = decode(messageTypeNamed("PutResponse"), bytes) as Decoded<"PutResponse">;
       return Number(header!.revision);
     },
     [Symbol.dispose]: () => caller[Symbol.dispose](),

@@ -1,7 +1,7 @@
 // The same calls of etcd's API to each system.
 
 import { bytesOf } from "@raftkv/core/codec";
-import { typeOf } from "../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import { CompareTarget, type Decoded } from "../../server/etcd/protocol/messages.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
 import { GrpcClient } from "../../tests/support/harness/protocols/grpc_client.ts";
@@ -110,7 +110,9 @@ function* updates(): Calls<GrpcCall> {
   for (let modRevision = 0;;) {
     const compare = [{ target: CompareTarget.MOD, key, modRevision }];
     const bytes = yield callOf("txn", { compare, success, failure });
-    const { succeeded, header } = decode(typeOf("TxnResponse"), bytes) as Decoded<"TxnResponse">;
+    const { succeeded, header } = decode(messageTypeNamed("TxnResponse"), bytes) as Decoded<
+      "TxnResponse"
+    >;
     if (!succeeded) throw new Error(`Cannot use a load: The update of ${key} has failed`);
     modRevision = Number(header!.revision);
   }

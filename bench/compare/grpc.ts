@@ -3,7 +3,7 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Certificates } from "../../server/config/credential_files.ts";
-import { typeOf } from "../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import type { Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
 import { encode, encodeInChunks } from "../../server/etcd/protocol/protobuf.ts";
@@ -25,7 +25,7 @@ export function callOf<Name extends MethodName>(
   name: Name,
   request: Encodable<typeof METHODS[Name]["request"]>,
 ): GrpcCall {
-  const type = typeOf(METHODS[name].request);
+  const type = messageTypeNamed(METHODS[name].request);
   const body = encode(type, request) ??
     concatBytes([...encodeInChunks(type, request)].filter((piece) => piece !== null));
   return { name, path: METHODS[name].grpcPath, body, responseBytesMin: HEADER_BYTES_MIN };

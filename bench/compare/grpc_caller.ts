@@ -2,10 +2,10 @@
 // writes and reads the frames itself.
 
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
+import { MESSAGE_PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import {
   FLAG,
-  FRAME,
+  FRAME_TYPE,
   HTTP2_FRAME_HEADER_BYTES,
   PAYLOAD_BYTES_MAX,
   u32At,
@@ -73,7 +73,7 @@ export class GrpcCaller implements Caller<GrpcCall> {
   private constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
     this.#frames.raw(new TextEncoder().encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
-    this.#add([FRAME.settings, 0, 0], Uint8Array.of(0, WINDOW_SETTING, ...WINDOW));
+    this.#add([FRAME_TYPE.settings, 0, 0], Uint8Array.of(0, WINDOW_SETTING, ...WINDOW));
   }
 
   /** Connects, and waits for the settings of the server. */
@@ -98,7 +98,7 @@ export class GrpcCaller implements Caller<GrpcCall> {
       : headOf(this.#endpoint, call);
     this.#block.clear();
     this.#hpack.encode(this.#block, null, head);
-    this.#add([FRAME.headers, FLAG.endHeaders, id], this.#block.peek(0));
+    this.#add([FRAME_TYPE.headers, FLAG.endHeaders, id], this.#block.peek(0));
     const result = Promise.withResolvers<Uint8Array>();
     const stream = {
       id,
@@ -126,7 +126,7 @@ export class GrpcCaller implements Caller<GrpcCall> {
       const start = stream.sentBytes;
       const end = Math.min(allowedBytes, start + Math.min(PAYLOAD_BYTES_MAX, this.#windowBytes));
       const flags = end === body.length ? FLAG.endStream : 0;
-      this.#add([FRAME.data, flags, stream.id], body.subarray(start, end));
+      this.#add([FRAME_TYPE.data, flags, stream.id], body.subarray(start, end));
       this.#windowBytes -= end - start;
       stream.sentBytes = end;
     }
@@ -144,16 +144,16 @@ export class GrpcCaller implements Caller<GrpcCall> {
     }
     if (this.#serverWindowBytes < WINDOW_BYTES / 2) {
       this.#serverWindowBytes += WINDOW_BYTES;
-      this.#add([FRAME.windowUpdate, 0, 0], WINDOW);
+      this.#add([FRAME_TYPE.windowUpdate, 0, 0], WINDOW);
     }
     return at;
   }
 
   #onControl([type, flags]: FrameHead, payload: Uint8Array): void {
     if ((flags & FLAG.ack) !== 0) return;
-    if (type === FRAME.ping) return this.#add([type, FLAG.ack, 0], payload);
-    if (type === FRAME.windowUpdate) this.#windowBytes += u32At(payload, 0);
-    if (type === FRAME.settings) {
+    if (type === FRAME_TYPE.ping) return this.#add([type, FLAG.ack, 0], payload);
+    if (type === FRAME_TYPE.windowUpdate) this.#windowBytes += u32At(payload, 0);
+    if (type === FRAME_TYPE.settings) {
       for (let at = 0; at < payload.length; at += 6) {
         if (payload[at + 1] === WINDOW_SETTING) this.#streamWindowBytes = u32At(payload, at + 2);
       }
@@ -166,16 +166,16 @@ export class GrpcCaller implements Caller<GrpcCall> {
   #onStreamFrame([type, flags, id]: FrameHead, payload: Uint8Array): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
-    if (type === FRAME.windowUpdate) {
+    if (type === FRAME_TYPE.windowUpdate) {
       stream.grantedBytes += u32At(payload, 0);
       this.#sendBody(stream);
-    } else if (type === FRAME.data) {
-      const start = stream.call.httpMethod === undefined ? PREFIX_BYTES : 0;
+    } else if (type === FRAME_TYPE.data) {
+      const start = stream.call.httpMethod === undefined ? MESSAGE_PREFIX_BYTES : 0;
       stream.beginning ??= beginnings.copy(payload.subarray(start, BEGINNING_BYTES));
       stream.receivedBytes += payload.length;
       this.#serverWindowBytes -= payload.length;
     }
-    if (type === FRAME.reset || (flags & FLAG.endStream) !== 0) {
+    if (type === FRAME_TYPE.reset || (flags & FLAG.endStream) !== 0) {
       this.#streams.delete(id);
       // A call that fails has no message.
       if (stream.receivedBytes >= stream.call.responseBytesMin) {

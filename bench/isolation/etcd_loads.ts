@@ -2,10 +2,10 @@
 
 import { Buffer } from "node:buffer";
 import { jsonChunks } from "../../server/etcd/protocol/json.ts";
-import { type Message, typeOf } from "../../server/etcd/protocol/message_type.ts";
+import { type Message, messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import { type Method, METHODS } from "../../server/etcd/protocol/methods.ts";
 import { encodeInChunks } from "../../server/etcd/protocol/protobuf.ts";
-import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
+import { MESSAGE_PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import { ETCD_CASES, type EtcdCase } from "./etcd_cases.ts";
 import { gatewaySender, grpcSender } from "./etcd_senders.ts";
 import type { Load, Sender } from "./senders.ts";
@@ -31,7 +31,7 @@ export function etcdLoads(
 
 function legalLoads(methodName: string, method: Method, legal: EtcdCase): Load[] {
   const { name, onceBy, isAtomic, failure, copies, responses, meanwhile } = legal;
-  const type = typeOf(method.request);
+  const type = messageTypeNamed(method.request);
   const loadOf = (over: string, senderOf: (requests: Message[], store: Store) => Sender): Load => ({
     name: [methodName, name ?? [], over].flat().join(", "),
     expected: new RegExp(failure === undefined ? "^ok$" : `^ok$|${failure}`),
@@ -59,9 +59,9 @@ function legalLoads(methodName: string, method: Method, legal: EtcdCase): Load[]
 function malformedLoad(name: string, method: Method): Load {
   const prepare = () => {
     // Field 15 is an integer that no request has. The last one lacks its value.
-    const message = Buffer.alloc(PREFIX_BYTES + 1_500_001, 15 << 3);
+    const message = Buffer.alloc(MESSAGE_PREFIX_BYTES + 1_500_001, 15 << 3);
     message.writeUInt8(0, 0);
-    message.writeUInt32BE(message.length - PREFIX_BYTES, 1);
+    message.writeUInt32BE(message.length - MESSAGE_PREFIX_BYTES, 1);
     const json = Buffer.from(`{"unknown":[${times(700_000, () => 1)}],x}`);
     // The clients of a stream also wait for the failure.
     const unary = { ...method, kind: "unary" } as const;

@@ -3,10 +3,10 @@
 import { Buffer } from "node:buffer";
 import { type ClientHttp2Stream, connect } from "node:http2";
 import { setTimeout as delay } from "node:timers/promises";
-import { typeOf } from "../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import type { Method } from "../../server/etcd/protocol/methods.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
-import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
+import { MESSAGE_PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import type { Sender } from "./senders.ts";
 import { times } from "./store.ts";
 
@@ -96,14 +96,17 @@ function readResponses(
       const skipped = Math.min(skippedBytes, bytes.length);
       if (skipped > 0 && (skippedBytes -= skipped) === 0) onMessage(false);
       unread = Buffer.concat([unread, bytes.subarray(skipped)]);
-      while (unread.length >= PREFIX_BYTES) {
-        const end = PREFIX_BYTES + unread.readUInt32BE(1);
+      while (unread.length >= MESSAGE_PREFIX_BYTES) {
+        const end = MESSAGE_PREFIX_BYTES + unread.readUInt32BE(1);
         if (end <= SHORT_BYTES && end > unread.length) return;
-        const message = unread.subarray(PREFIX_BYTES, end);
+        const message = unread.subarray(MESSAGE_PREFIX_BYTES, end);
         skippedBytes = Math.max(0, end - unread.length);
         unread = unread.subarray(end);
         if (skippedBytes > 0) return;
-        onMessage(end <= SHORT_BYTES && decode(typeOf(method.response), message).canceled === true);
+        onMessage(
+          end <= SHORT_BYTES &&
+            decode(messageTypeNamed(method.response), message).canceled === true,
+        );
       }
     });
   });

@@ -2,7 +2,7 @@
 // values that it would replace.
 
 import type { Client, RawValue, RollbackChange, StoredEntry } from "@raftkv/client";
-import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH } from "@raftkv/client/bulk/internal";
+import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import { MemoryFootprint } from "@raftkv/core/internal";
 import { sizeOfText } from "../sources/stored_form.ts";
@@ -24,16 +24,16 @@ export interface ChangeEstimate {
   readonly isUndoAtomic: boolean;
 }
 
-const UNKNOWN: ChangeEstimate = { footprint: null, unrestorable: 0, isUndoAtomic: false };
+const UNKNOWN_ESTIMATE: ChangeEstimate = { footprint: null, unrestorable: 0, isUndoAtomic: false };
 /** The number of keys in one page of a list, and in one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
-class Measurement implements ChangeEstimate {
+class ChangeEstimateBuilder implements ChangeEstimate {
   readonly footprint = new MemoryFootprint();
   unrestorable = 0;
   isUndoAtomic = true;
-  readonly #undo = new Batch(ROLLBACK_BATCH);
+  readonly #undo = new Batch(ROLLBACK_BATCH_LIMITS);
 
   /**
    * Adds a write. `old` is null if the key is new, and `sizeBytes` is null if the write is a
@@ -57,7 +57,7 @@ export async function measureDeletion(
   client: Client,
   prefixes: readonly string[],
 ): Promise<ChangeEstimate & { readonly keys: number }> {
-  const measured = new Measurement();
+  const measured = new ChangeEstimateBuilder();
   let keys = 0;
   try {
     for (const prefix of prefixes) {
@@ -67,7 +67,7 @@ export async function measureDeletion(
       }
     }
   } catch (error) {
-    return nullIfRefused(error) ?? { ...UNKNOWN, keys: 0 };
+    return nullIfRefused(error) ?? { ...UNKNOWN_ESTIMATE, keys: 0 };
   }
   measured.footprint.revisions = keys <= LIMITS.commitRangeKeysMax
     ? 1
@@ -81,12 +81,12 @@ export function measureRollback(
   changes: readonly RollbackChange[],
 ): Promise<ChangeEstimate> {
   const sizes = new Map(changes.map(({ key, past }) => [key, past && sizeOfValue(past.raw)]));
-  return measureWrites(client, { sizes, revisions: transactionsOf(changes) });
+  return measureWrites(client, { sizes, revisions: countRollbackTransactions(changes) });
 }
 
 /** Returns the number of transactions in which a rollback writes changes. */
-export function transactionsOf(changes: readonly RollbackChange[]): number {
-  return batchesOf(changes, ROLLBACK_BATCH).reduce((count) => count + 1, 0);
+export function countRollbackTransactions(changes: readonly RollbackChange[]): number {
+  return batchesOf(changes, ROLLBACK_BATCH_LIMITS).reduce((count) => count + 1, 0);
 }
 
 /**
@@ -99,17 +99,17 @@ export async function measureWrites(
   client: Client,
   { sizes, revisions }: { sizes: ReadonlyMap<string, number | null>; revisions: number },
 ): Promise<ChangeEstimate & { readonly existing: readonly string[] }> {
-  const measured = new Measurement();
+  const measured = new ChangeEstimateBuilder();
   const existing = new Set<string>();
   try {
-    for await (const old of entriesAmong(client, [...sizes.keys()])) {
+    for await (const old of readEntriesCoveringKeys(client, [...sizes.keys()])) {
       const sizeBytes = sizes.get(old.key);
       if (sizeBytes === undefined || existing.has(old.key)) continue;
       existing.add(old.key);
       measured.add(old.key, { old, sizeBytes });
     }
   } catch (error) {
-    return nullIfRefused(error) ?? { ...UNKNOWN, existing: [] };
+    return nullIfRefused(error) ?? { ...UNKNOWN_ESTIMATE, existing: [] };
   }
   for (const [key, sizeBytes] of sizes) {
     if (!existing.has(key)) measured.add(key, { old: null, sizeBytes });
@@ -123,7 +123,7 @@ export async function measureWrites(
  * starts at the next given key that no page has covered yet, so that a few keys do not cause a scan
  * of a large store.
  */
-async function* entriesAmong(
+async function* readEntriesCoveringKeys(
   client: Client,
   given: readonly string[],
 ): AsyncGenerator<StoredEntry> {
@@ -131,7 +131,9 @@ async function* entriesAmong(
   // byte longer than the last key. Other keys are read by their common prefix.
   const isBound = (key: string) => key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax;
   const others = given.filter((key) => !isBound(key));
-  if (others.length > 0) yield* client.list({ prefix: prefixOfAll(others), pageSize: PAGE_KEYS });
+  if (others.length > 0) {
+    yield* client.list({ prefix: commonKeyPrefix(others), pageSize: PAGE_KEYS });
+  }
   const keys = given.filter((key) => key !== "" && isBound(key)).sort(compareKeys);
   const end = `${keys.at(-1)}\0`;
   for (let at = 0; at < keys.length;) {
@@ -144,7 +146,7 @@ async function* entriesAmong(
 }
 
 /** Returns a common prefix of the keys that is valid UTF-8 and short enough for a request. */
-function prefixOfAll(keys: readonly string[]): string {
+function commonKeyPrefix(keys: readonly string[]): string {
   let prefix = keys[0]!.slice(0, LIMITS.keyBytesMax / 4);
   for (const key of keys) {
     while (!key.startsWith(prefix) || !prefix.isWellFormed()) prefix = prefix.slice(0, -1);

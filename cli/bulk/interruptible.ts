@@ -4,7 +4,7 @@ import type { BulkOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { withProgress } from "../terminal/progress.ts";
 
@@ -42,7 +42,9 @@ export async function runInterruptible<T>(
     const reason = error instanceof CommandFailure
       ? error.message
       : `${reasonWithoutFullStop(error)}; ${advice}`;
-    const message = `The ${name} stopped after ${done} of ${counted(total, "key")}: ${reason}`;
+    const message = `The ${name} stopped after ${done} of ${
+      countWithNoun(total, "key")
+    }: ${reason}`;
     throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
   }
 }

@@ -1,10 +1,10 @@
 // Reports a change of many keys, and the command lines that undo it.
 
 import type { Invocation } from "../command.ts";
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 import type { ChangeEstimate } from "./footprints.ts";
-import { lineToPaste, type RollbackLine, rollbackLine } from "./rollback_line.ts";
-import type { Undoable, UndoCheck } from "./undo_check.ts";
+import { pasteableRollbackLine, type RollbackArguments, rollbackLine } from "./rollback_line.ts";
+import type { UndoCheck, UndoResultFields } from "./undo_check.ts";
 
 /** A bulk change that has been applied, with what is needed to report it. */
 export interface AppliedChange {
@@ -12,7 +12,7 @@ export interface AppliedChange {
   /** How well a rollback could restore the old values, as measured before the change. */
   readonly measured: Pick<ChangeEstimate, "unrestorable" | "isUndoAtomic">;
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
-  readonly rollbacks: readonly RollbackLine[];
+  readonly rollbacks: readonly RollbackArguments[];
   /**
    * Whether to print the rollback commands. False if they would restore nothing, or would also
    * revert the writes of others.
@@ -29,7 +29,7 @@ export interface AppliedChange {
 export async function reportChange(
   invocation: Invocation,
   { check, measured, rollbacks, showsUndo, json, text }: AppliedChange,
-): Promise<Undoable> {
+): Promise<UndoResultFields> {
   const { flags, output } = invocation;
   const outcome = await check.conclude({ to: rollbacks[0]!.to, until: rollbacks.at(-1)!.until });
   if (outcome.undoable === false) {
@@ -43,12 +43,12 @@ export async function reportChange(
     : { undoable: null };
   await output.result({ json: { ...json, ...outcome, ...fields }, text });
   for (const rollback of showsUndo ? rollbacks : []) {
-    await check.offer(outcome, { line: lineToPaste(rollback, invocation), isAtomic });
+    await check.offer(outcome, { line: pasteableRollbackLine(rollback, invocation), isAtomic });
   }
   if (measured.unrestorable > 0) {
     await output.note(
       `a rollback may skip ${
-        counted(measured.unrestorable, "key")
+        countWithNoun(measured.unrestorable, "key")
       } that had a TTL or a lease, or ` +
         "that only etcd's API or Deno KV can write",
     );
@@ -57,5 +57,5 @@ export async function reportChange(
 }
 
 /** The warning before a plan that takes several transactions. */
-export const NOT_ATOMIC: string =
+export const NOT_ATOMIC_WARNING: string =
   "this is too much for one transaction, so it is not atomic: clients may see it partly applied";

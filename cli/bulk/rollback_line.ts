@@ -4,7 +4,7 @@ import type { FlagValues, Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** The arguments of a rollback. */
-export interface RollbackLine {
+export interface RollbackArguments {
   readonly prefix: string;
   readonly to: number;
   readonly until: number;
@@ -32,27 +32,27 @@ const CONNECTION_FLAGS = [
  * @param given The flags of the command that prints it.
  */
 export function rollbackLine(
-  { prefix, to, until, from, includeLeased }: RollbackLine,
+  { prefix, to, until, from, includeLeased }: RollbackArguments,
   given: Pick<FlagValues, "all">,
 ): string {
   const flags = [
     ...CONNECTION_FLAGS.flatMap((name) =>
-      given.all(name).map((value) => `--${name} ${quoted(value)}`)
+      given.all(name).map((value) => `--${name} ${shellQuote(value)}`)
     ),
-    ...from === undefined ? [] : [`--from ${quoted(from)}`],
+    ...from === undefined ? [] : [`--from ${shellQuote(from)}`],
     `--to ${to} --until ${until}`,
     ...includeLeased === true ? ["--include-leased"] : [],
   ].join(" ");
-  if (prefix.startsWith("-")) return `raftkv rollback ${flags} -- ${quoted(prefix)}`;
-  return `raftkv rollback ${prefix === "" ? "--all" : quoted(prefix)} ${flags}`;
+  if (prefix.startsWith("-")) return `raftkv rollback ${flags} -- ${shellQuote(prefix)}`;
+  return `raftkv rollback ${prefix === "" ? "--all" : shellQuote(prefix)} ${flags}`;
 }
 
 /**
  * Returns the rollback command for a person to paste. If the nodes came from `RAFTKV_ENDPOINTS`, it
  * adds them as `--endpoints`, because the variable may have been set for one command only.
  */
-export function lineToPaste(
-  rollback: RollbackLine,
+export function pasteableRollbackLine(
+  rollback: RollbackArguments,
   { flags, context }: Pick<Invocation, "flags" | "context">,
 ): string {
   const endpoints = context.env("RAFTKV_ENDPOINTS")?.trim() ?? "";
@@ -63,15 +63,15 @@ export function lineToPaste(
   });
 }
 
-function quoted(word: string): string {
-  return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, withinQuotes).join("")}'`;
+function shellQuote(word: string): string {
+  return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, escapeForSingleQuotes).join("")}'`;
 }
 
 /**
  * Escapes a character for use between single quotes. A character that could control a terminal is
  * written as a `printf` substitution.
  */
-function withinQuotes(character: string): string {
+function escapeForSingleQuotes(character: string): string {
   if (character === "'") return "'\\''";
   // A substitution would drop a line feed, and older shells lack `$'…'`.
   if (character === "\n" || printable(character) === character) return character;

@@ -2,9 +2,9 @@
 
 import type { Client, NodeAnswer, ReadOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
-import { prefixIn } from "../parse/keys.ts";
+import { resolvePrefixArgument } from "../parse/keys.ts";
 import { readOptionsOf } from "../parse/read_options.ts";
-import { durationMsIn } from "../parse/units.ts";
+import { parseDurationMsFlag } from "../parse/units.ts";
 
 /**
  * The default timeout of a scan. The client gives each attempt a third of it, and a busy node needs
@@ -34,11 +34,11 @@ export async function planScan(
   { client, argument }: { readonly client: Client; readonly argument: string },
 ): Promise<ScanPlan> {
   const { flags, output } = invocation;
-  const timeoutMs = durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const timeoutMs = parseDurationMsFlag(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const options = { ...await readOptionsOf(client, flags), timeoutMs };
-  const prefix = await prefixIn(client, argument);
+  const prefix = await resolvePrefixArgument(client, argument);
   const node = await client.describeNode();
-  const prefixes = readableParts(prefix, node.permissions.read);
+  const prefixes = permittedReadPrefixes(prefix, node.permissions.read);
   if (prefixes[0] !== prefix) await output.note("these are only the keys that your token may read");
   return { prefixes, options, node };
 }
@@ -47,7 +47,7 @@ export async function planScan(
  * Returns the parts of `prefix` that the token may read. Returns `prefix` itself if the token may
  * read all of it, or none of it, in which case the node will refuse the scan.
  */
-function readableParts(prefix: string, readable: readonly string[]): readonly string[] {
+function permittedReadPrefixes(prefix: string, readable: readonly string[]): readonly string[] {
   if (readable.some((each) => prefix.startsWith(each))) return [prefix];
   const below = [...new Set(readable)].filter((each) => each.startsWith(prefix)).sort();
   const outermost = below.filter((each) => below.find((other) => each.startsWith(other)) === each);

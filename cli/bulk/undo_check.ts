@@ -4,17 +4,17 @@
 import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
 import {
-  fillsStore,
   isHistoryMuchShorter,
   MemoryFootprint,
   predictRetentionEffect,
   type RetentionEffect,
-  REVISIONS_SLACK,
+  REVISION_LIMIT_SLACK_FACTOR,
+  wouldExhaustQuota,
 } from "@raftkv/core/internal";
 import type { Invocation } from "../command.ts";
 
 /** The fields of a command's JSON result that say whether it can be undone. */
-export interface Undoable {
+export interface UndoResultFields {
   /** Whether a rollback can undo the change; null if that is uncertain. */
   readonly undoable: boolean | null;
   /** Present if the history has lost many of its earlier revisions. */
@@ -22,12 +22,12 @@ export interface Undoable {
 }
 
 /** The longest wait for the end of a compaction. */
-const SETTLE_MS_MAX = 10_000;
+const COMPACTION_WAIT_MS_MAX = 10_000;
 const POLL_MS = 100;
 /** An undo is reported as certain only if the history will keep the change for at least this long. */
 const UNDO_WINDOW_MS_MIN = 30_000;
 
-const WARNINGS = {
+const HISTORY_LOSS_WARNINGS = {
   lost: "the history cannot keep this change, so that no rollback can undo it or reach an " +
     "earlier state",
   shortened: "the history has no room for this change beside its earlier revisions: " +
@@ -74,7 +74,7 @@ export class UndoCheck {
   /** Whether the store would be full after a change; false if that is not known. */
   fillsStore(change: MemoryFootprint | null): boolean {
     const memory = this.#before?.history?.memory;
-    return memory !== undefined && change !== null && fillsStore(memory, change);
+    return memory !== undefined && change !== null && wouldExhaustQuota(memory, change);
   }
 
   /**
@@ -109,7 +109,7 @@ export class UndoCheck {
     const end = before.revision + change.revisions;
     const { revisionsMax } = before.history.retention;
     return !this.expectsLoss && (end - revision <= revisionsMax ||
-      end - before.compactRevision <= revisionsMax * REVISIONS_SLACK);
+      end - before.compactRevision <= revisionsMax * REVISION_LIMIT_SLACK_FACTOR);
   }
 
   /**
@@ -124,13 +124,13 @@ export class UndoCheck {
     if (before === null || change === null) return null;
     // A new store is at revision 1.
     this.#expectedEffect = change !== "compacts"
-      ? historyEffectAt(before, change)
+      ? predictHistoryEffect(before, change)
       : before.revision > 1
       ? "lost"
       : "kept";
     return this.#expectedEffect === "kept"
       ? null
-      : `${WARNINGS[this.#expectedEffect]}; ${await this.#backup()}`;
+      : `${HISTORY_LOSS_WARNINGS[this.#expectedEffect]}; ${await this.#backup()}`;
   }
 
   /**
@@ -149,11 +149,15 @@ export class UndoCheck {
 
   async #watch(): Promise<void> {
     const node = await this.#client.describeNode();
-    if (historyEffectAt(node, new MemoryFootprint()) === "kept" && !this.#isShortenedAt(node)) {
+    if (
+      predictHistoryEffect(node, new MemoryFootprint()) === "kept" && !this.#isShortenedAt(node)
+    ) {
       return;
     }
     this.#expectedEffect = "shortened";
-    await this.#invocation.output.note(`${WARNINGS.shortened}; ${await this.#backup()}`);
+    await this.#invocation.output.note(
+      `${HISTORY_LOSS_WARNINGS.shortened}; ${await this.#backup()}`,
+    );
   }
 
   /**
@@ -166,7 +170,7 @@ export class UndoCheck {
    */
   async conclude(
     revisions: { readonly to?: number; readonly until?: number } = {},
-  ): Promise<Undoable> {
+  ): Promise<UndoResultFields> {
     await this.#watching;
     const before = this.#before;
     if (this.#expectedEffect === "lost") return { undoable: false };
@@ -194,7 +198,7 @@ export class UndoCheck {
    * may fail.
    */
   async offer(
-    { undoable }: Undoable,
+    { undoable }: UndoResultFields,
     { line, isAtomic }: { readonly line: string; readonly isAtomic: boolean },
   ): Promise<void> {
     const kind = `the undo is ${isAtomic ? "atomic" : "not atomic"}`;
@@ -218,7 +222,7 @@ export class UndoCheck {
     const client = this.#client;
     if (this.#before?.history === undefined) return await client.describeNode();
     const until = given ?? (await client.revisionAt({})).revision;
-    for (const endMs = performance.now() + SETTLE_MS_MAX; performance.now() < endMs;) {
+    for (const endMs = performance.now() + COMPACTION_WAIT_MS_MAX; performance.now() < endMs;) {
       const node = await client.describeNode();
       const isSettled = node.revision >= until && node.history?.isOverLimit !== true;
       if (isSettled || node.compactRevision > to) return node;
@@ -256,7 +260,7 @@ export class UndoCheck {
   }
 }
 
-function historyEffectAt(
+function predictHistoryEffect(
   { history, revision, compactRevision }: NodeAnswer,
   change: MemoryFootprint,
 ): RetentionEffect {

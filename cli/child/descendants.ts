@@ -1,6 +1,6 @@
 // Finds the descendants of a program, even after their parents have died.
 
-import { liveProcesses, processFile, type ProcessStat, processStat } from "../process_table.ts";
+import { liveProcesses, type ProcessStat, processStat, readProcFile } from "../process_table.ts";
 
 /**
  * Returns a unique name for an environment variable that marks the descendants of one program.
@@ -15,7 +15,7 @@ export function newMarkerVariable(): string {
  * Returns a string that identifies a process by pid and start time, so that reuse of the pid does
  * not confuse it with another.
  */
-export function identityOf({ pid, startTicks }: ProcessStat): string {
+export function processIdentityOf({ pid, startTicks }: ProcessStat): string {
   return `${pid}@${startTicks}`;
 }
 
@@ -31,9 +31,10 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
   const program = processStat(pid);
   if (program === null) return () => [];
   const sessions = [processStat("self")?.session, pid];
-  let known = new Set([identityOf(program)]);
+  let known = new Set([processIdentityOf(program)]);
   const isKnownDescendant = (each: ProcessStat) =>
-    known.has(identityOf(each)) || `\0${processFile(each.pid, "environ")}`.includes(`\0${mark}=`);
+    known.has(processIdentityOf(each)) ||
+    `\0${readProcFile(each.pid, "environ")}`.includes(`\0${mark}=`);
   return () => {
     const candidates = liveProcesses()
       .filter((each) => sessions.includes(each.session) && each.startTicks >= program.startTicks)
@@ -43,7 +44,7 @@ export function trackDescendants(pid: number, mark: string): () => ProcessStat[]
     // loop also visits the processes that it adds to the set.
     const children = Map.groupBy(candidates, ({ parent }) => parent);
     for (const parent of found) children.get(parent.pid)?.forEach((child) => found.add(child));
-    known = new Set([...found].map(identityOf));
+    known = new Set([...found].map(processIdentityOf));
     return candidates.filter((each) => found.has(each));
   };
 }

@@ -9,7 +9,7 @@ import { pause } from "../pause.ts";
  * The shell script. It prints the index of each signal that it traps, and a dot for each line of
  * input. It exits when its input ends.
  */
-const SCRIPT = `n=0
+const SIGNAL_TRAP_SCRIPT = `n=0
 for name; do trap "printf $n; trapped=1" "\${name#SIG}"; n=$((n + 1)); done
 while trapped=; do
   if read -r line; then printf .; elif [ -z "$trapped" ]; then exit; fi
@@ -18,8 +18,8 @@ done`;
 /** How long to wait for a sender that signals one process after another, as systemd does. */
 const SENDER_DELAY_MS = 50;
 /** A parent such as `deno task` gets the group's signal too, and repeats it within this time. */
-const REPEAT_MS = 250;
-const RESPONSE_MS_MAX = 1_000;
+const REPEATED_SIGNAL_WINDOW_MS = 250;
+const SHELL_RESPONSE_MS_MAX = 1_000;
 
 /**
  * An idle shell in this process's group that reports the signals it receives. A signal that reaches
@@ -39,7 +39,7 @@ export class GroupSignalDetector implements AsyncDisposable {
 
   /** Whether the shell also gets a signal that this process has just received. */
   async sees(signal: Deno.Signal): Promise<boolean> {
-    const sinceMs = performance.now() - REPEAT_MS;
+    const sinceMs = performance.now() - REPEATED_SIGNAL_WINDOW_MS;
     await this.settle();
     return (this.#seenAtMs.get(signal) ?? -Infinity) >= sinceMs;
   }
@@ -52,12 +52,12 @@ export class GroupSignalDetector implements AsyncDisposable {
     const probe = new AbortController();
     this.#probes.push(probe);
     this.#input?.write(new TextEncoder().encode("\n")).catch(() => {});
-    await pause(RESPONSE_MS_MAX, AbortSignal.any([probe.signal, this.#ended.signal]));
+    await pause(SHELL_RESPONSE_MS_MAX, AbortSignal.any([probe.signal, this.#ended.signal]));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#input?.close().catch(() => {});
-    await pause(RESPONSE_MS_MAX, this.#ended.signal);
+    await pause(SHELL_RESPONSE_MS_MAX, this.#ended.signal);
   }
 
   async #run(signals: readonly Deno.Signal[]): Promise<void> {
@@ -65,7 +65,7 @@ export class GroupSignalDetector implements AsyncDisposable {
     // The shell's command line must not contain "raftkv". Otherwise `pkill -f raftkv` would reach
     // it, and look like a signal for the whole group.
     const shell = new Deno.Command("/bin/sh", {
-      args: ["-c", SCRIPT, "signal-witness", ...signals],
+      args: ["-c", SIGNAL_TRAP_SCRIPT, "signal-witness", ...signals],
       clearEnv: true,
       stdin: "piped",
       stdout: "piped",

@@ -3,13 +3,13 @@
 import { pause } from "../pause.ts";
 import { type ProcessStat, processStat } from "../process_table.ts";
 import { onAbort } from "../stop_signal.ts";
-import { identityOf, signalIfSameProcess, trackDescendants } from "./descendants.ts";
-import type { StartClock } from "./start_clock.ts";
-import { StopDelays } from "./stop_delays.ts";
+import { processIdentityOf, signalIfSameProcess, trackDescendants } from "./descendants.ts";
+import type { ProcessTickClock } from "./start_clock.ts";
+import { SigtermDelayPolicy } from "./stop_delays.ts";
 
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 250;
-const LONG_WAIT_MS = 3_000;
+const SLOW_STOP_NOTICE_MS = 3_000;
 /**
  * How long before this process notices a signal the program's trap handler may already have started
  * a clean-up process, in clock ticks.
@@ -29,19 +29,22 @@ interface StopOptions {
  * A program that runs under a lock, and its descendant processes (its steps), which are stopped
  * together. Where `/proc` cannot be read, only the program itself is stopped.
  */
-export class Job {
+export class ChildProcessTree {
   readonly #listProcesses: () => ProcessStat[];
-  readonly #clock: StartClock;
-  readonly #delays = new StopDelays();
+  readonly #clock: ProcessTickClock;
+  readonly #delays = new SigtermDelayPolicy();
   readonly #pid: number;
   readonly #ended = new AbortController();
-  /** The descendants that have already received SIGTERM, by `identityOf`. */
+  /** The descendants that have already received SIGTERM, by `processIdentityOf`. */
   readonly #signalled = new Set<string>();
   #groupCheck = Promise.resolve();
   /** The earliest time at which the first request to stop may have been sent. */
   #stopTicks = Infinity;
 
-  constructor(child: Deno.ChildProcess, { mark, clock }: { mark: string; clock: StartClock }) {
+  constructor(
+    child: Deno.ChildProcess,
+    { mark, clock }: { mark: string; clock: ProcessTickClock },
+  ) {
     this.#pid = child.pid;
     this.#clock = clock;
     this.#listProcesses = trackDescendants(child.pid, mark);
@@ -73,8 +76,9 @@ export class Job {
       for (const each of members) {
         // A process that has no handler and is still alive probably did not get the signal.
         const delayTicks = each.catchesSigterm ? SIGNAL_DELAY_TICKS : SIGNAL_DELAY_TICKS_MAX;
-        if (each.startTicks < noticedTicks - delayTicks) this.#signalled.add(identityOf(each));
-        else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
+        if (each.startTicks < noticedTicks - delayTicks) {
+          this.#signalled.add(processIdentityOf(each));
+        } else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
       }
     });
   }
@@ -89,7 +93,7 @@ export class Job {
     using _ = onAbort(lost, () => this.scan().forEach((each) => this.#terminate(each)));
     const timer = setTimeout(() => {
       if (processes.length > 0) onLongWait?.(processes.map(({ name, pid }) => `${name} (${pid})`));
-    }, LONG_WAIT_MS);
+    }, SLOW_STOP_NOTICE_MS);
     const ended = this.#ended.signal;
     let pollMs = POLL_MS_MIN;
     // One scan can miss a step that is in `exec`, or whose parent forks it and ends meanwhile.
@@ -110,7 +114,7 @@ export class Job {
     const pids = new Set(processes.map(({ pid }) => pid));
     const steps = processes.filter((each) => {
       const mayBeCleanUp = each.startTicks >= this.#stopTicks && pids.has(each.parent);
-      return !mayBeCleanUp && !this.#signalled.has(identityOf(each));
+      return !mayBeCleanUp && !this.#signalled.has(processIdentityOf(each));
     });
     const times = { nowTicks: this.#clock(), stopTicks: this.#stopTicks };
     const due = lost.aborted ? steps : this.#delays.due(steps, times);
@@ -118,7 +122,7 @@ export class Job {
   }
 
   #terminate(step: ProcessStat): void {
-    this.#signalled.add(identityOf(step));
+    this.#signalled.add(processIdentityOf(step));
     signalIfSameProcess(step, "SIGTERM");
   }
 }

@@ -1,7 +1,7 @@
 // Kills a program on Windows, with its descendants. For a `.cmd` file, killing only the process
 // would end `cmd.exe` and leave its commands running.
 
-import { send } from "./spawn.ts";
+import { sendSignal } from "./spawn.ts";
 
 /**
  * Kills a running program and its descendants. If `killById` fails, it still kills the program
@@ -16,7 +16,7 @@ export function killTree(child: Deno.ChildProcess, killById = taskkill): void {
   } catch {
     // It has ended, or `taskkill` cannot run.
   }
-  send(child, "SIGKILL");
+  sendSignal(child, "SIGKILL");
 }
 
 function taskkill(pid: number): void {

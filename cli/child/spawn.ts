@@ -2,12 +2,12 @@
 // the user had started it directly.
 
 import { CommandFailure, reasonOf } from "../failures.ts";
-import { ignoredAtStart, SIGNAL_NUMBERS } from "../own_process.ts";
-import type { Supervision } from "../supervise.ts";
+import { SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
+import type { SuperviseOptions } from "../supervise.ts";
 
 const SIG_IGN = 1n;
 /** More than the size of `struct sigaction` on any processor. */
-const ACTION_BYTES = 256;
+const SIGACTION_STRUCT_BYTES = 256;
 
 /**
  * Starts a program with the streams and the process group of this process.
@@ -27,7 +27,7 @@ export function spawn(
 }
 
 /** Sends a signal to a program, unless it has ended. */
-export function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
+export function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void {
   try {
     child.kill(signal);
   } catch {
@@ -39,15 +39,15 @@ export function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
  * Starts a program. It gets each variable of `defaults` that is not already set, and does not
  * inherit the variables in `withheld`.
  */
-export function spawnWithDefaults(
+export function spawnWithEnvDefaults(
   program: readonly string[],
-  { defaults, withheld }: Supervision,
+  { defaults, withheld }: SuperviseOptions,
 ): Deno.ChildProcess {
-  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isSet(name)));
+  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isVariableSet(name)));
   return withoutVariables(withheld, () => spawn(program, env));
 }
 
-function isSet(name: string): boolean {
+function isVariableSet(name: string): boolean {
   if (Deno.permissions.querySync({ name: "env", variable: name }).state === "granted") {
     return Deno.env.has(name);
   }
@@ -76,7 +76,7 @@ function withoutVariables<T>(names: readonly string[], work: () => T): T {
  * variables such as `a.b`, and hide that the program is missing.
  */
 function restoreIgnoredSignals(): Disposable | null {
-  const ignored = ignoredAtStart() ?? [];
+  const ignored = signalsIgnoredAtStart() ?? [];
   const libc = ignored.length === 0 ? null : openLibc();
   if (libc === null) return null;
   const { signal, sigaction } = libc.symbols;
@@ -84,7 +84,7 @@ function restoreIgnoredSignals(): Disposable | null {
   undo.defer(() => libc.close());
   for (const name of ignored) {
     const number = SIGNAL_NUMBERS[name];
-    const action = new Uint8Array(ACTION_BYTES);
+    const action = new Uint8Array(SIGACTION_STRUCT_BYTES);
     sigaction(number, null, action);
     signal(number, SIG_IGN);
     undo.defer(() => sigaction(number, action, null));

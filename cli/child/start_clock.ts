@@ -6,15 +6,15 @@
 import { nowTicks, processStat, TICKS_PER_SECOND } from "../process_table.ts";
 
 /** Returns the current time in clock ticks, on the same clock as a process's `startTicks`. */
-export type StartClock = () => number;
+export type ProcessTickClock = () => number;
 
 /**
- * Starts a program, and returns it with a `StartClock` that is calibrated against the program's
+ * Starts a program, and returns it with a `ProcessTickClock` that is calibrated against the program's
  * start time.
  */
 export function spawnWithClock(
   spawn: () => Deno.ChildProcess,
-): { readonly child: Deno.ChildProcess; readonly clock: StartClock } {
+): { readonly child: Deno.ChildProcess; readonly clock: ProcessTickClock } {
   const beforeTicks = nowTicks();
   const child = spawn();
   const spawnedMs = performance.now();

@@ -2,7 +2,7 @@
 // delays only while the lock is held.
 
 import { type ProcessStat, TICKS_PER_SECOND } from "../process_table.ts";
-import { identityOf } from "./descendants.ts";
+import { processIdentityOf } from "./descendants.ts";
 
 /**
  * Grace period for a process started during the program's clean-up, so that it can call `setsid`
@@ -17,14 +17,14 @@ const SHUTDOWN_GRACE_TICKS = 2 * TICKS_PER_SECOND;
 /** Orphans that keep replacing themselves within their first second are stopped after this time. */
 const RESPAWN_TICKS_MAX = 3 * TICKS_PER_SECOND;
 
-interface Times {
+interface NowAndStopTicks {
   readonly nowTicks: number;
   /** The time of the request to stop. */
   readonly stopTicks: number;
 }
 
 /** Decides when each descendant that a stopped program leaves behind should get SIGTERM. */
-export class StopDelays {
+export class SigtermDelayPolicy {
   /** The identities of the processes that any scan has seen with a handler for SIGTERM. */
   readonly #withSigtermHandler = new Set<string>();
   #processes: readonly ProcessStat[] = [];
@@ -42,7 +42,7 @@ export class StopDelays {
   onScan(processes: readonly ProcessStat[]): void {
     this.#processes = processes;
     for (const each of processes) {
-      if (each.catchesSigterm) this.#withSigtermHandler.add(identityOf(each));
+      if (each.catchesSigterm) this.#withSigtermHandler.add(processIdentityOf(each));
     }
   }
 
@@ -52,7 +52,7 @@ export class StopDelays {
    *
    * @param steps The processes of the last scan that still need SIGTERM, parents first.
    */
-  due(steps: readonly ProcessStat[], { nowTicks, stopTicks }: Times): ProcessStat[] {
+  due(steps: readonly ProcessStat[], { nowTicks, stopTicks }: NowAndStopTicks): ProcessStat[] {
     const isNew = ({ startTicks }: ProcessStat) =>
       startTicks >= stopTicks && nowTicks < startTicks + SETSID_GRACE_TICKS;
     this.#programEndTicks ??= nowTicks;
@@ -63,7 +63,7 @@ export class StopDelays {
     const delaysNew = nowTicks < this.#olderSeenTicks + RESPAWN_TICKS_MAX;
     const delayed = new Set<number>();
     for (const step of steps) {
-      const mayShutDown = delaysCatchers && this.#withSigtermHandler.has(identityOf(step));
+      const mayShutDown = delaysCatchers && this.#withSigtermHandler.has(processIdentityOf(step));
       const mayDetach = delaysNew && isNew(step);
       // If a step died before its script got the signal, the script would start its next step.
       if (mayShutDown || mayDetach || delayed.has(step.parent)) delayed.add(step.pid);

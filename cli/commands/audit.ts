@@ -6,8 +6,8 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import {
   type AbsoluteRevisionOrTime,
+  parseRevisionOrTimeFlag,
   resolveRelativeTime,
-  revisionOrTimeIn,
   WHEN_HELP,
 } from "../parse/revision_or_time.ts";
 
@@ -45,7 +45,7 @@ export const auditCommand: Command = {
       details: [WHEN_HELP],
       examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
       job: "print",
-      run: log,
+      run: printAuditLog,
     }),
     defineCommand({
       name: "key",
@@ -53,7 +53,7 @@ export const auditCommand: Command = {
       usage: "KEY",
       arity: [1, 1],
       job: "print",
-      run: key,
+      run: showLastKeyChange,
     }),
   ],
 };
@@ -65,8 +65,8 @@ async function setAudit(invocation: Invocation, audit: boolean): Promise<ExitCod
   return EXIT.ok;
 }
 
-async function log(invocation: Invocation<never, "since">): Promise<ExitCode> {
-  const since = revisionOrTimeIn(invocation.flags, "since");
+async function printAuditLog(invocation: Invocation<never, "since">): Promise<ExitCode> {
+  const since = parseRevisionOrTimeFlag(invocation.flags, "since");
   await using client = connectFor(invocation, { isInOrder: true });
   const point = since && await resolveRelativeTime(client, since);
   const lines = await client.auditLog().catch((error) => {
@@ -100,7 +100,7 @@ async function* linesSince(
   }
 }
 
-async function key(invocation: Invocation, name: string): Promise<ExitCode> {
+async function showLastKeyChange(invocation: Invocation, name: string): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const json = await client.auth.lastChange(name);
   const { modRevision, author } = json;

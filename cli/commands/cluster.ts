@@ -1,13 +1,13 @@
 // `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
 
-import { FirstLeader } from "./cluster/first_leader.ts";
+import { FirstLeaderWaiter } from "./cluster/first_leader.ts";
 import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
-import { DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
+import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import { nodePath } from "../builtins.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { checkNotInProject, nodesBelow } from "./cluster/node_directories.ts";
+import { checkDataNotLeftInProject, listNodeDirectories } from "./cluster/node_directories.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Starts the nodes, waits for a leader, and keeps the nodes running until the command is stopped. */
@@ -53,19 +53,19 @@ async function cluster(
   let plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
-    data: flags.get("data") ?? (project && nodePath().join(project, DATA_DEFAULT)),
+    data: flags.get("data") ?? (project && nodePath().join(project, DATA_DIR_DEFAULT)),
     corsOrigins: flags.all("cors-origin"),
     env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
-  checkNotInProject(plan.dataDir, context);
-  if (nodesBelow(plan.dataDir).length > 0) {
+  checkDataNotLeftInProject(plan.dataDir, context);
+  if (listNodeDirectories(plan.dataDir).length > 0) {
     // Loaded when needed: a new cluster and the help start faster without the storage.
     const { fitToMembers } = await import("./cluster/existing_members.ts");
     plan = await fitToMembers(plan, invocation);
   }
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
-  await using firstLeader = new FirstLeader(nodes, after);
+  await using firstLeader = new FirstLeaderWaiter(nodes, after);
   const supervisor = new Supervisor({
     nodes,
     spawn: context.spawnNode,

@@ -4,7 +4,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import {
-  isBeforeHistory,
+  isCompactedError,
   parseRevisionOrTime,
   revisionAt,
   WHEN_HELP,
@@ -29,7 +29,7 @@ async function compact(invocation: Invocation, text: string): Promise<ExitCode> 
   const when = parseRevisionOrTime(text, "WHEN");
   await using client = connectFor(invocation);
   const until = await revisionAt(client, when).catch(async (error) => {
-    if (!isBeforeHistory(error)) throw error;
+    if (!isCompactedError(error)) throw error;
     await invocation.output.note(`nothing is deleted: ${error.message}`);
     return null;
   });

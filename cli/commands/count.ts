@@ -3,7 +3,7 @@
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { prefixIn } from "../parse/keys.ts";
+import { resolvePrefixArgument } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { noteWildcard } from "./list.ts";
 
@@ -26,7 +26,10 @@ async function count(invocation: Invocation<"stale", "at">, argument = ""): Prom
   const { flags, output } = invocation;
   await using client = connectFor(invocation);
   const options = await readOptionsOf(client, flags);
-  const count = await client.count({ ...options, prefix: await prefixIn(client, argument) });
+  const count = await client.count({
+    ...options,
+    prefix: await resolvePrefixArgument(client, argument),
+  });
   await output.result({ json: { count }, text: `${count}` });
   if (count === 0) await noteWildcard(output, argument);
   return EXIT.ok;

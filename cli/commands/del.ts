@@ -12,15 +12,15 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { keyIn, prefixIn } from "../parse/keys.ts";
-import { counted } from "../parse/units.ts";
+import { resolveKeyArgument, resolvePrefixArgument } from "../parse/keys.ts";
+import { countWithNoun } from "../parse/units.ts";
 import { confirmWarning } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { notFound } from "./get.ts";
+import { keyNotFoundFailure } from "./get.ts";
 import { noteWildcard } from "./list.ts";
 import { runInterruptible } from "../bulk/interruptible.ts";
 import { reportChange } from "../bulk/report.ts";
-import type { RollbackLine } from "../bulk/rollback_line.ts";
+import type { RollbackArguments } from "../bulk/rollback_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
 export const delCommand: Command = defineCommand({
@@ -60,21 +60,23 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
   const isOne = positionals.length === 1 && !isPrefix;
   await using client = connectFor(invocation);
   const given = await Promise.all(
-    positionals.map((each) => (isPrefix ? prefixIn : keyIn)(client, each, { isWrite: true })),
+    positionals.map((each) =>
+      (isPrefix ? resolvePrefixArgument : resolveKeyArgument)(client, each, { isWrite: true })
+    ),
   );
   // A transaction may write each key only once.
   const isCovered = (key: string) =>
     isPrefix && given.some((each) => each !== key && key.startsWith(each));
   const keys = [...new Set(given)].filter((key) => !isCovered(key));
   const [key = ""] = keys;
-  if (flags.has("dry-run")) return await preview(invocation, client, keys);
+  if (flags.has("dry-run")) return await previewDeletion(invocation, client, keys);
   if (isPrefix) return await deletePrefixes(invocation, client, keys);
-  await checkIsNoRange(invocation, client, keys);
+  await confirmIfLikeEtcdRange(invocation, client, keys);
   const response = isOne
     ? await client.delete(key)
     : await deleteInTxn(client, keys.map((key) => remove(key)));
   if (response.deleted === 0) throw await nothingToDeleteFailure(invocation, key);
-  const what = isOne ? printableKey(key) : counted(response.deleted, "key");
+  const what = isOne ? printableKey(key) : countWithNoun(response.deleted, "key");
   await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
   return EXIT.ok;
 }
@@ -86,7 +88,7 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
  *
  * @throws {CommandFailure} if the person does not agree
  */
-async function checkIsNoRange(
+async function confirmIfLikeEtcdRange(
   invocation: Invocation<"yes">,
   client: Client,
   [start = "", end, ...others]: readonly string[],
@@ -109,29 +111,29 @@ async function nothingToDeleteFailure(
   key: string,
 ): Promise<CommandFailure> {
   if (flags.has("prefix")) await noteWildcard(output, key);
-  return notFound(flags.has("prefix") ? `${key}…` : key);
+  return keyNotFoundFailure(flags.has("prefix") ? `${key}…` : key);
 }
 
-async function preview(
+async function previewDeletion(
   invocation: Invocation<"prefix">,
   client: Client,
   keys: readonly string[],
 ): Promise<ExitCode> {
   const count = invocation.flags.has("prefix")
-    ? await countBelow(client, keys)
+    ? await countKeysWithPrefixes(client, keys)
     : (await Promise.all(keys.map((key) => client.get(key)))).filter(Boolean).length;
   if (count === 0) throw await nothingToDeleteFailure(invocation, keys[0]!);
   if (invocation.flags.has("prefix") && !invocation.output.isJson) {
-    const { check, footprint } = await prepare(invocation, client, keys);
+    const { check, footprint } = await measureAndBeginUndoCheck(invocation, client, keys);
     const warning = await check.predictHistoryLoss(footprint);
     if (warning !== null) await invocation.output.note(warning);
   }
-  const text = `would delete ${counted(count, "key")}`;
+  const text = `would delete ${countWithNoun(count, "key")}`;
   await invocation.output.result({ json: { deleted: 0, count }, text });
   return EXIT.ok;
 }
 
-async function countBelow(client: Client, prefixes: readonly string[]): Promise<number> {
+async function countKeysWithPrefixes(client: Client, prefixes: readonly string[]): Promise<number> {
   const counts = await Promise.all(prefixes.map((prefix) => client.count({ prefix })));
   return counts.reduce((sum, count) => sum + count, 0);
 }
@@ -148,7 +150,11 @@ async function deleteInTxn(
  * Measures the deletion, and starts the check of whether it can be undone. The modules are imported
  * here because they would slow down a `del` without `--prefix`.
  */
-async function prepare(invocation: Invocation, client: Client, prefixes: readonly string[]) {
+async function measureAndBeginUndoCheck(
+  invocation: Invocation,
+  client: Client,
+  prefixes: readonly string[],
+) {
   const { measureDeletion } = await import("../bulk/footprints.ts");
   const { UndoCheck } = await import("../bulk/undo_check.ts");
   const measured = await measureDeletion(client, prefixes);
@@ -158,7 +164,7 @@ async function prepare(invocation: Invocation, client: Client, prefixes: readonl
 /** A deletion of prefixes, and the rollbacks that undo it. */
 interface PrefixesDeleted {
   readonly response: Deleted & { readonly atomic?: false };
-  readonly rollbacks: readonly RollbackLine[];
+  readonly rollbacks: readonly RollbackArguments[];
 }
 
 async function deletePrefixes(
@@ -166,24 +172,24 @@ async function deletePrefixes(
   client: Client,
   prefixes: readonly string[],
 ): Promise<ExitCode> {
-  const { check, ...measured } = await prepare(invocation, client, prefixes);
+  const { check, ...measured } = await measureAndBeginUndoCheck(invocation, client, prefixes);
   const { footprint, unrestorable, keys } = measured;
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
-  const subject = `This deletes ${counted(keys, "key")}: ${places}`;
+  const subject = `This deletes ${countWithNoun(keys, "key")}: ${places}`;
   await confirmWarning(invocation, { subject, warning: await check.predictHistoryLoss(footprint) });
-  const { response, rollbacks } = await deleteAtOnce(client, prefixes) ??
+  const { response, rollbacks } = await deletePrefixesInOneTxn(client, prefixes) ??
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;
   if (deleted === 0) throw await nothingToDeleteFailure(invocation, prefixes[0]!);
   // A token that may not read the keys cannot roll them back.
   const showsUndo = footprint !== null && unrestorable < deleted;
-  const text = `deleted ${counted(deleted, "key")} at revision ${revision}`;
+  const text = `deleted ${countWithNoun(deleted, "key")} at revision ${revision}`;
   await reportChange(invocation, { check, measured, rollbacks, showsUndo, json: response, text });
   return EXIT.ok;
 }
 
 /** Deletes the prefixes in one transaction. Returns null if there are too many keys for that. */
-async function deleteAtOnce(
+async function deletePrefixesInOneTxn(
   client: Client,
   prefixes: readonly string[],
 ): Promise<PrefixesDeleted | null> {
@@ -196,12 +202,12 @@ async function deleteAtOnce(
         .map((prefix) => ({ prefix, to: revision - 1, until: revision })),
     };
   } catch (error) {
-    if (isTooLarge(error)) return null;
+    if (isRangeTooLargeError(error)) return null;
     throw error;
   }
 }
 
-function isTooLarge(error: unknown): boolean {
+function isRangeTooLargeError(error: unknown): boolean {
   return error instanceof KvError && error.code === "range_too_large";
 }
 
@@ -218,7 +224,7 @@ async function deleteInBatches(
   { prefixes, mayUndo }: { readonly prefixes: readonly string[]; readonly mayUndo: boolean },
 ): Promise<PrefixesDeleted> {
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
-  const total = await countBelow(client, prefixes);
+  const total = await countKeysWithPrefixes(client, prefixes);
   await invocation.output.note(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,
   );
@@ -226,11 +232,11 @@ async function deleteInBatches(
   const work = async ({ signal, onProgress }: Required<BulkOptions>): Promise<PrefixesDeleted> => {
     let deleted = 0;
     let revision = 0;
-    const rollbacks: RollbackLine[] = [];
+    const rollbacks: RollbackArguments[] = [];
     for (const prefix of prefixes) {
       const options = { signal, onProgress: (keys: number) => onProgress(deleted + keys) };
       const done = await client.deletePrefix(prefix, options).catch((error) => {
-        throw isTooLarge(error)
+        throw isRangeTooLargeError(error)
           ? new CommandFailure(UNSPLITTABLE_KEYS_MESSAGE, { code: error.code })
           : error;
       });

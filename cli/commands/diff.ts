@@ -7,8 +7,12 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { differenceLines } from "../terminal/difference.ts";
-import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
-import { parseRevisionOrTime, revisionToRead, WHEN_HELP } from "../parse/revision_or_time.ts";
+import { DENO_KEY_HELP, resolvePrefixArgument } from "../parse/keys.ts";
+import {
+  parseRevisionOrTime,
+  revisionAtOrEmptyStore,
+  WHEN_HELP,
+} from "../parse/revision_or_time.ts";
 
 /** Prints the differences between two revisions. */
 export const diffCommand: Command = defineCommand({
@@ -42,8 +46,11 @@ async function diff(
   const from = parseRevisionOrTime(first, "WHEN1");
   const to = parseRevisionOrTime(second, "WHEN2");
   await using client = connectFor(invocation, { isLong: true });
-  const revisions = [await revisionToRead(client, from), await revisionToRead(client, to)] as const;
-  const prefix = await prefixIn(client, argument);
+  const revisions = [
+    await revisionAtOrEmptyStore(client, from),
+    await revisionAtOrEmptyStore(client, to),
+  ] as const;
+  const prefix = await resolvePrefixArgument(client, argument);
   const { output, context } = invocation;
   for await (const [before, after] of differences(client, { prefix, revisions })) {
     const key = (before ?? after)?.key;
@@ -56,7 +63,7 @@ async function diff(
   return EXIT.ok;
 }
 
-interface Comparison {
+interface PrefixAndRevisions {
   readonly prefix: string;
   readonly revisions: readonly [number, number];
 }
@@ -68,12 +75,15 @@ type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry 
  * For a large one it asks a node which keys changed and reads only those, or else falls back to the
  * lists.
  */
-async function* differences(client: Client, comparison: Comparison): AsyncGenerator<Difference> {
+async function* differences(
+  client: Client,
+  comparison: PrefixAndRevisions,
+): AsyncGenerator<Difference> {
   const { prefix, revisions } = comparison;
   const from = Math.min(...revisions);
   const revision = Math.max(...revisions);
   const { cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
-  if (cursor === null) return yield* compareLists(client, comparison);
+  if (cursor === null) return yield* diffByListingBoth(client, comparison);
   const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
     // Nodes of early releases lack the route, and a long history may outlast one request.
     const code = error instanceof KvError ? error.code : null;
@@ -81,7 +91,7 @@ async function* differences(client: Client, comparison: Comparison): AsyncGenera
     throw error;
   });
   if (found === null || found.count > found.changes.length) {
-    return yield* compareLists(client, comparison);
+    return yield* diffByListingBoth(client, comparison);
   }
   for (const { key } of found.changes) {
     const read = async (revision: number) =>
@@ -93,9 +103,9 @@ async function* differences(client: Client, comparison: Comparison): AsyncGenera
 }
 
 /** Yields the keys that differ between two revisions, by listing both page by page. */
-async function* compareLists(
+async function* diffByListingBoth(
   client: Client,
-  { prefix, revisions }: Comparison,
+  { prefix, revisions }: PrefixAndRevisions,
 ): AsyncGenerator<Difference> {
   const lists = revisions.map((revision) => client.list({ prefix, revision, limit: PAGE_KEYS }));
   for await (const { entries: [before, after] } of mergeByKey(lists)) {

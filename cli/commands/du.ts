@@ -7,14 +7,14 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { DENO_KEY_HELP } from "../parse/keys.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
-import { countIn } from "../parse/units.ts";
+import { parseCountFlag } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { HEADING, lineOf, sizeText } from "./du/lines.ts";
+import { formatRow, HEADING, sizeText } from "./du/lines.ts";
 import { noteWildcard } from "./list.ts";
 import { planScan, SCAN_HELP } from "../bulk/scan.ts";
 
-const LARGEST_DEFAULT = 10;
-const LARGEST_MAX = 1_000;
+const LARGEST_ROWS_DEFAULT = 10;
+const LARGEST_ROWS_MAX = 1_000;
 
 /** Prints the keys and folders below a prefix with the memory that they take. */
 export const duCommand: Command = defineCommand({
@@ -31,7 +31,8 @@ export const duCommand: Command = defineCommand({
     {
       name: "limit",
       value: "N",
-      summary: `list at most N entries of a folder (default: ${LARGEST_DEFAULT}; by name, all)`,
+      summary:
+        `list at most N entries of a folder (default: ${LARGEST_ROWS_DEFAULT}; by name, all)`,
     },
     AT_FLAG,
     STALE_FLAG,
@@ -61,9 +62,9 @@ async function du(
   if (sort !== "size" && sort !== "name") {
     throw new UsageError(`Cannot read --sort: Expected size or name: "${printableKey(sort)}"`);
   }
-  const limit = countIn(flags, "limit", { min: 1 }) ??
-    (sort === "size" ? LARGEST_DEFAULT : Infinity);
-  if (sort === "size" && limit > LARGEST_MAX) {
+  const limit = parseCountFlag(flags, "limit", { min: 1 }) ??
+    (sort === "size" ? LARGEST_ROWS_DEFAULT : Infinity);
+  if (sort === "size" && limit > LARGEST_ROWS_MAX) {
     throw new UsageError(`Cannot list the ${limit} largest: Use at most 1000, or --sort name`);
   }
   await using client = connectFor(invocation, { isLong: true });
@@ -76,15 +77,15 @@ async function du(
     for await (const row of rowsOf(client, { ...options, prefix, limit })) {
       if (isEmpty && !output.isJson) await output.write(HEADING);
       isEmpty = false;
-      await output.result({ json: row, text: lineOf(row) });
+      await output.result({ json: row, text: formatRow(row) });
     }
   }
-  if (isEmpty) await noteEmpty(invocation, argument);
+  if (isEmpty) await noteNoKeysFound(invocation, argument);
   await noteFullStore(invocation, node.history?.memory);
   return EXIT.ok;
 }
 
-async function noteEmpty({ output }: Invocation, argument: string): Promise<void> {
+async function noteNoKeysFound({ output }: Invocation, argument: string): Promise<void> {
   if (argument.includes("*")) return await noteWildcard(output, argument);
   await output.note(
     argument === "" ? "there are no keys" : `no key starts with ${printableKey(argument)}`,

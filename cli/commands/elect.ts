@@ -7,8 +7,8 @@ import type { Sink } from "../context.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import { describeBytes } from "../terminal/binary.ts";
-import { printable, printableValue, terminalValue } from "../terminal/printable.ts";
-import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
+import { formatValueForTerminal, printable, printableValue } from "../terminal/printable.ts";
+import { LOCK_AND_ELECT_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Runs a program while it is the elected leader, or shows the leader. */
 export const electCommand: Command = defineCommand({
@@ -16,7 +16,7 @@ export const electCommand: Command = defineCommand({
   summary: "Run a program as the elected leader",
   usage: "NAME [VALUE [-- PROGRAM ARGUMENTS]]",
   arity: [1, Infinity],
-  flags: HOLDING_FLAGS,
+  flags: LOCK_AND_ELECT_FLAGS,
   details: [
     "With VALUE, waits to be elected, publishes VALUE and runs PROGRAM like raftkv lock, with " +
     "the same variables and signals. With NAME alone, prints the value of the elected leader.",
@@ -37,7 +37,7 @@ function elect(
   value?: string,
   ...program: string[]
 ): Promise<number> {
-  if (value === undefined) return show(invocation, name);
+  if (value === undefined) return showElectedLeader(invocation, name);
   return runWhileHolding(invocation, {
     claim: (client, options) => client.elect(name, { ...options, value }),
     program,
@@ -46,7 +46,7 @@ function elect(
   });
 }
 
-async function show(invocation: Invocation, name: string): Promise<number> {
+async function showElectedLeader(invocation: Invocation, name: string): Promise<number> {
   await using client = connectFor(invocation);
   const elected = await client.elected(name);
   if (elected === null) {
@@ -63,5 +63,5 @@ async function show(invocation: Invocation, name: string): Promise<number> {
 function describeValue(value: unknown, { isTerminal }: Sink): string {
   if (isTerminal && value instanceof Uint8Array) return describeBytes(value);
   const raw = rawJson(JSON.stringify(value));
-  return isTerminal ? terminalValue({ key: "", raw }) : printableValue(raw);
+  return isTerminal ? formatValueForTerminal({ key: "", raw }) : printableValue(raw);
 }

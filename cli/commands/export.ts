@@ -3,12 +3,12 @@
 import type { StoredEntry } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { writePages } from "./list.ts";
+import { printKeysPageByPage } from "./list.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
 import { DATABASE_FLAG } from "../deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { counted } from "../parse/units.ts";
+import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
+import { countWithNoun } from "../parse/units.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** Writes keys and values in the format that `import` reads. */
@@ -56,19 +56,21 @@ async function exportPairs(invocation: Invocation<"stale", "at" | "database">): 
   let count = 0;
   const line = (entry: StoredEntry) => {
     count++;
-    return pairLine(entry);
+    return formatNdjsonLine(entry);
   };
   // Ctrl-C must end the command even while a write is blocked by a reader that has stalled.
   await Promise.race([
-    anyAborted(stop.signal),
-    writePages(invocation, {
+    waitForAnyAbort(stop.signal),
+    printKeysPageByPage(invocation, {
       read: (client, page) => client.listPage(page),
       line,
       signal: stop.signal,
     }),
   ]);
   if (stop.signal.aborted) {
-    const message = `Interrupted after at most ${counted(count, "key")}: The export is incomplete`;
+    const message = `Interrupted after at most ${
+      countWithNoun(count, "key")
+    }: The export is incomplete`;
     throw new CommandFailure(message, { code: "interrupted" });
   }
   const [prefix = ""] = invocation.positionals;
@@ -80,7 +82,7 @@ async function exportPairs(invocation: Invocation<"stale", "at" | "database">): 
   return EXIT.ok;
 }
 
-function pairLine({ key, raw, lease }: StoredEntry): string {
+function formatNdjsonLine({ key, raw, lease }: StoredEntry): string {
   const { json, encoding } = raw;
   const others = JSON.stringify({ encoding, lease }).slice(1, -1);
   return `{"key":${JSON.stringify(key)},"value":${json}${others === "" ? "" : `,${others}`}}`;

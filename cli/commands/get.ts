@@ -4,16 +4,16 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 import { hexdump } from "../terminal/binary.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
+import { DENO_KEY_HELP, resolveKeyArgument } from "../parse/keys.ts";
 import {
-  binaryOf,
+  binaryValueOrNull,
+  formatPairForPipe,
+  formatPairForSink,
   type Pair,
   printableKey,
-  printablePair,
-  shownPair,
 } from "../terminal/printable.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 
@@ -52,12 +52,12 @@ export const getCommand: Command = defineCommand({
 async function get(invocation: Invocation<"raw" | "stale", "at">): Promise<ExitCode> {
   const { positionals: [argument = ""], flags, output, context } = invocation;
   await using client = connectFor(invocation);
-  const key = await keyIn(client, argument);
+  const key = await resolveKeyArgument(client, argument);
   const response = await client.get(key, await readOptionsOf(client, flags));
-  if (response === null) throw notFound(key, flags.get("at"));
+  if (response === null) throw keyNotFoundFailure(key, flags.get("at"));
   const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {
-    const text = describe(response, stdout);
+    const text = describePair(response, stdout);
     await output.result({ json: response, text });
     return EXIT.ok;
   }
@@ -66,17 +66,17 @@ async function get(invocation: Invocation<"raw" | "stale", "at">): Promise<ExitC
   return EXIT.ok;
 }
 
-function describe(pair: Pair, sink: Sink): string {
-  if (!sink.isTerminal) return printablePair(pair);
+function describePair(pair: Pair, sink: Sink): string {
+  if (!sink.isTerminal) return formatPairForPipe(pair);
   const { columns } = sink;
-  const bytes = binaryOf(pair);
-  if (bytes === null) return shownPair(pair, sink, { columns });
-  const head = `${printableKey(pair.key)} = ${counted(bytes.length, "byte")}`;
+  const bytes = binaryValueOrNull(pair);
+  if (bytes === null) return formatPairForSink(pair, sink, { columns });
+  const head = `${printableKey(pair.key)} = ${countWithNoun(bytes.length, "byte")}`;
   return [head, ...hexdump(bytes, columns)].join("\n");
 }
 
 /** Returns the error for a key that does not exist. `at` is the value of `--at`, if it was given. */
-export function notFound(key: string, at?: string): CommandFailure {
+export function keyNotFoundFailure(key: string, at?: string): CommandFailure {
   const when = at === undefined ? "" : ` (with --at ${printableKey(at)})`;
   return new CommandFailure(`No such key: ${printableKey(key)}${when}`, {
     code: "key_not_found",

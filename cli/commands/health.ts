@@ -3,15 +3,15 @@
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity/internal";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { endpointsOf, namedEndpointsOf, requestEach } from "../connect/connection.ts";
+import { endpointsOf, requestEach, userGivenEndpoints } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
-import { type Split, splitsIn } from "./health/splits.ts";
-import { survey, viewsIn, withoutUnusedEndpoints } from "./health/survey.ts";
+import { findSplitBrains, type SplitBrain } from "./health/splits.ts";
+import { respondingNodeViews, survey, withoutUnusedEndpoints } from "./health/survey.ts";
 import { buildHealthReport, type NodeHealth } from "./health/report.ts";
-import { storeOf, type WriteRefusal } from "./health/views.ts";
+import { storeIdentityOf, type WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = defineCommand({
@@ -55,18 +55,18 @@ export const healthCommand: Command = defineCommand({
 
 async function health(invocation: Invocation<"compare" | "strict", "fail-on">): Promise<ExitCode> {
   const { output } = invocation;
-  const failing = failingLevelsIn(invocation);
+  const failing = parseFailOnLevels(invocation);
   const comparison = invocation.flags.has("compare") ? await compareContents(invocation) : null;
   const compared = comparison instanceof CommandFailure ? null : comparison;
   const responses = await survey(
     endpointsOf(invocation),
     (urls, request) => requestEach(invocation, request, { urls }),
   );
-  const isDefault = namedEndpointsOf(invocation).length === 0;
+  const isDefault = userGivenEndpoints(invocation).length === 0;
   const { nodes, findings } = buildHealthReport(
     isDefault ? withoutUnusedEndpoints(responses) : responses,
   );
-  const views = viewsIn(responses.given);
+  const views = respondingNodeViews(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),
@@ -78,7 +78,7 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
   // Only the given endpoints count here: a split that involves other nodes must not fail the probe
   // of a healthy node.
-  const [split] = splitsIn(views);
+  const [split] = findSplitBrains(views);
   if (split?.kind === "stores") throw differentClustersFailure(split);
   if (comparison instanceof CommandFailure) throw comparison;
   if (split !== undefined || (compared !== null && hasDifference(compared))) return EXIT.failed;
@@ -89,7 +89,9 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
 }
 
 /** Returns the levels of findings that fail the command. */
-function failingLevelsIn({ flags }: Invocation<"strict", "fail-on">): readonly Finding["level"][] {
+function parseFailOnLevels(
+  { flags }: Invocation<"strict", "fail-on">,
+): readonly Finding["level"][] {
   const least = flags.get("fail-on");
   if (least !== undefined && least !== "critical" && least !== "warning") {
     throw new UsageError(`Cannot read --fail-on: Expected critical or warning: "${least}"`);
@@ -109,13 +111,13 @@ function describeFinding({ level, problem, remedy, since }: Finding, style: Styl
  * Returns the `different_clusters` error for endpoints that belong to different stores, as a client
  * that used all of them would get it.
  */
-function differentClustersFailure({ sides }: Split): CommandFailure {
+function differentClustersFailure({ sides }: SplitBrain): CommandFailure {
   const one = sides[0]![0]!;
   const other = sides[1]![0]!;
   return new CommandFailure(
     "The nodes belong to different clusters: " +
-      `${one.endpoint} to ${describeStore(storeOf(one), storeOf(other))}, ` +
-      `${other.endpoint} to ${describeStore(storeOf(other), storeOf(one))}`,
+      `${one.endpoint} to ${describeStore(storeIdentityOf(one), storeIdentityOf(other))}, ` +
+      `${other.endpoint} to ${describeStore(storeIdentityOf(other), storeIdentityOf(one))}`,
     { code: "different_clusters" },
   );
 }
@@ -130,13 +132,13 @@ function describeNodeHealth(node: NodeHealth, style: Style): string {
   }
   const { endpoint, nodeId, role, leaderId } = node;
   const leader = role === "leader" || leaderId === null ? "" : ` of ${leaderId}`;
-  const state = describeState(node, style);
+  const state = describeHealthState(node, style);
   const problem = node.problem === undefined ? "" : `\n  ${node.problem}`;
   // A node gets its id when it has joined.
   return `${endpoint}  ${state}  ${nodeId || "no id yet"}, ${role}${leader}${problem}`;
 }
 
-function describeState(
+function describeHealthState(
   node: Exclude<NodeHealth, { readonly error: string }>,
   style: Style,
 ): string {

@@ -5,19 +5,19 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
+import { DENO_KEY_HELP, resolveKeyArgument } from "../parse/keys.ts";
 import {
   describeTime,
-  isBeforeHistory,
+  isCompactedError,
+  parseRevisionOrTimeFlag,
   revisionAt,
   type RevisionOrTime,
-  revisionOrTimeIn,
   WHEN_HELP,
 } from "../parse/revision_or_time.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
-import { countIn } from "../parse/units.ts";
-import { printableKey, shortened, shownPair } from "../terminal/printable.ts";
-import { notFound } from "./get.ts";
+import { parseCountFlag } from "../parse/units.ts";
+import { formatPairForSink, printableKey, shortened } from "../terminal/printable.ts";
+import { keyNotFoundFailure } from "./get.ts";
 
 /** Prints the writes and deletions of a key. */
 export const historyCommand: Command = defineCommand({
@@ -50,20 +50,23 @@ async function history(
   argument: string,
 ): Promise<ExitCode> {
   const { flags, output, context } = invocation;
-  let left = countIn(flags, "limit", { min: 1 }) ?? Infinity;
-  const since = revisionOrTimeIn(flags, "since") ?? { revision: 0 };
+  let left = parseCountFlag(flags, "limit", { min: 1 }) ?? Infinity;
+  const since = parseRevisionOrTimeFlag(flags, "since") ?? { revision: 0 };
   await using client = connectFor(invocation, { isLong: true });
   const options = await readOptionsOf(client, flags);
-  const key = await keyIn(client, argument);
+  const key = await resolveKeyArgument(client, argument);
   const first = await firstRevisionSince(client, since, options);
   let revision: number | null | undefined = options.revision;
   while (revision !== null && left > 0) {
     const limit = Math.min(PAGE_VERSIONS, left);
     const { versions, next }: Page = await client.history({ ...options, key, revision, limit });
-    if (versions.length === 0) throw notFound(key);
+    if (versions.length === 0) throw keyNotFoundFailure(key);
     for (const version of versions) {
       if (version.revision < first) return EXIT.ok;
-      await output.result({ json: version, text: lineOf(version, { key, sink: context.stdout }) });
+      await output.result({
+        json: version,
+        text: formatVersionLine(version, { key, sink: context.stdout }),
+      });
     }
     left -= versions.length;
     revision = next;
@@ -82,14 +85,14 @@ async function firstRevisionSince(
     // The revision that was current at a time was written before it.
     return await revisionAt(client, since, { consistency }) + 1;
   } catch (error) {
-    if (isBeforeHistory(error)) return 0;
+    if (isCompactedError(error)) return 0;
     throw error;
   }
 }
 
 type Page = ResponseOf<"history">;
 
-function lineOf(
+function formatVersionLine(
   { revision, timeMs, kv }: Page["versions"][number],
   { key, sink }: { readonly key: string; readonly sink: Sink },
 ): string {
@@ -98,13 +101,15 @@ function lineOf(
     : describeTime(timeMs);
   const change = kv === null
     ? `delete ${printableKey(key)}`
-    : `put ${shownPair(kv as StoredEntry, sink)}`;
+    : `put ${formatPairForSink(kv as StoredEntry, sink)}`;
   const line = `${time} ${revision} ${change}`;
-  return sink.isTerminal ? shortened(line, Math.max(sink.columns, key.length + COLUMNS_MIN)) : line;
+  return sink.isTerminal
+    ? shortened(line, Math.max(sink.columns, key.length + NON_KEY_COLUMNS_MIN))
+    : line;
 }
 
 /**
  * The minimum width of a line apart from its key: enough for the time, the revision and the start
  * of a value.
  */
-const COLUMNS_MIN = 64;
+const NON_KEY_COLUMNS_MIN = 64;

@@ -5,17 +5,17 @@ import { UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
-import { ETCD_FLAGS, etcdFlagIn, type EtcdOption, isEtcdServer } from "../etcd/location.ts";
+import { ETCD_FLAGS, etcdFlagIn, type EtcdFlagName, isEtcdServer } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
 import { asEtcdOnlyPair, needsEtcdApi } from "./import/etcd_only_pairs.ts";
-import { counted, countIn, describeSeconds } from "../parse/units.ts";
+import { countWithNoun, describeSeconds, parseCountFlag } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { describeLeased, formatAmong, FORMATS } from "../sources/pair.ts";
+import { describeSkippedLeasedKeys, FORMATS, parseFormatFlag } from "../sources/pair.ts";
 import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
-import { importPairs, writerFor } from "./import/importer.ts";
-import { explainFailure, openSource } from "./import/failure.ts";
-import { confirmWarning, mayAsk } from "../terminal/confirm.ts";
+import { createNativePairWriter, importPairs } from "./import/importer.ts";
+import { openSource, toImportCommandFailure } from "./import/failure.ts";
+import { confirmWarning, shouldPrompt } from "../terminal/confirm.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
 
@@ -83,11 +83,14 @@ export const importCommand: Command = defineCommand({
 });
 
 async function importFile(
-  invocation: Invocation<"dry-run" | "yes", "database" | "format" | "prefix" | "skip" | EtcdOption>,
+  invocation: Invocation<
+    "dry-run" | "yes",
+    "database" | "format" | "prefix" | "skip" | EtcdFlagName
+  >,
 ): Promise<ExitCode> {
   const { flags, positionals: [path = "-"], context } = invocation;
-  const format = formatAmong(FORMAT_NAMES, flags.get("format"));
-  const skip = countIn(flags, "skip") ?? 0;
+  const format = parseFormatFlag(FORMAT_NAMES, flags.get("format"));
+  const skip = parseCountFlag(flags, "skip") ?? 0;
   const prefix = flags.get("prefix") ?? "";
   // An empty prefix, as from an unset shell variable, must not import at the root of the store.
   if (flags.get("prefix") === "") throw new UsageError("Cannot use --prefix: It is empty");
@@ -128,7 +131,7 @@ async function importFile(
   try {
     input = await openInput(content, { format, path, sizeBytes, prefix, skip });
   } catch (error) {
-    throw explainFailure({ before: 0, pair: undefined, error }, { signal });
+    throw toImportCommandFailure({ before: 0, pair: undefined, error }, { signal });
   }
   for (const note of input.notes ?? []) await invocation.output.note(note);
   if (input.warning !== undefined) await invocation.output.note(input.warning);
@@ -136,7 +139,7 @@ async function importFile(
     await openInput((await openSource(context, path)).stream, { format, path, prefix, skip });
   return flags.has("dry-run")
     ? await (await import("./import/dry_run.ts")).dryRun(invocation, { input, skip, signal })
-    : await store(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
+    : await importInput(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
 }
 
 async function importDenoKv(
@@ -148,7 +151,7 @@ async function importDenoKv(
 }
 
 /** An opened input, with the options for importing it. */
-interface Source {
+interface OpenedImport {
   readonly input: Input;
   /** Opens the input again from its start; null for a pipe. */
   readonly reopen: (() => Promise<Input>) | null;
@@ -160,20 +163,20 @@ interface Source {
  * Starts the check of whether the import can be undone. Measuring the input takes an extra pass, so
  * that is done only if a person can be asked to confirm.
  */
-async function checkHistory(invocation: Invocation<"yes">, client: Client, source: Source) {
+async function checkHistory(invocation: Invocation<"yes">, client: Client, source: OpenedImport) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");
   const { input, reopen, signal } = source;
-  const isKnown = mayAsk(invocation) && (Array.isArray(input.pairs) || reopen !== null);
+  const isKnown = shouldPrompt(invocation) && (Array.isArray(input.pairs) || reopen !== null);
   const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
-  const measured = again && await measure(client, { ...source, input: again });
+  const measured = again && await estimateImportEffect(client, { ...source, input: again });
   const check = await UndoCheck.begin(invocation, client);
-  const subject = `The import replaces ${counted(measured?.existing.length ?? 0, "key")}.`;
+  const subject = `The import replaces ${countWithNoun(measured?.existing.length ?? 0, "key")}.`;
   const warning = await check.predictHistoryLoss(measured?.footprint ?? null);
   await confirmWarning(invocation, { subject, warning, signal });
   return check;
 }
 
-async function measure(client: Client, { input, skip, signal }: Source) {
+async function estimateImportEffect(client: Client, { input, skip, signal }: OpenedImport) {
   const { ImportSizes } = await import("./import/sizes.ts");
   const sizes = new ImportSizes();
   let read = 0;
@@ -188,7 +191,7 @@ async function measure(client: Client, { input, skip, signal }: Source) {
   return await sizes.measure(client);
 }
 
-async function store(invocation: Invocation<"yes">, source: Source): Promise<ExitCode> {
+async function importInput(invocation: Invocation<"yes">, source: OpenedImport): Promise<ExitCode> {
   const { input: { format, notes, warning, pairs, end }, skip, signal } = source;
   await using client = connectFor(invocation, { isLong: true });
   const check = await checkHistory(invocation, client, source);
@@ -200,7 +203,7 @@ async function store(invocation: Invocation<"yes">, source: Source): Promise<Exi
   };
   const { output } = invocation;
   let replaced = 0;
-  const putAll = writerFor(client, (count) => replaced += count);
+  const putAll = createNativePairWriter(client, (count) => replaced += count);
   const native: PairWriter = (pairs) => output.track(putAll(pairs));
   const viaEtcd: PairWriter = async (pairs) => {
     const target = await (etcd ??= openEtcd());
@@ -224,18 +227,20 @@ async function store(invocation: Invocation<"yes">, source: Source): Promise<Exi
     },
   });
   await painter.clear();
-  if (failure !== null) throw explainFailure(failure, { stored, unknown: failure.unknown, signal });
+  if (failure !== null) {
+    throw toImportCommandFailure(failure, { stored, unknown: failure.unknown, signal });
+  }
   const elapsedMs = Math.round(performance.now() - startedMs);
   const outcome = stored === 0 ? {} : await check.conclude();
-  const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
+  const text = `stored ${countWithNoun(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
   await output.result({
     json: { stored, leased, format, notes, warning, elapsedMs, ...outcome },
-    text: `${text}, read as ${format}${describeLeased(leased)}`,
+    text: `${text}, read as ${format}${describeSkippedLeasedKeys(leased)}`,
   });
   if (replaced > 0) {
     // Values replaced through etcd's API are not counted.
     const bound = etcd === undefined ? "" : "at least ";
-    await output.note(`replaced ${bound}${counted(replaced, "value")}`);
+    await output.note(`replaced ${bound}${countWithNoun(replaced, "value")}`);
   }
   return EXIT.ok;
 }

@@ -29,13 +29,16 @@ export const incrementCommand: Command = defineCommand({
   run: increment,
 });
 
-type BoundFlag = "by" | "min" | "max";
+type IncrementFlagName = "by" | "min" | "max";
 
-async function increment(invocation: Invocation<never, BoundFlag>, key: string): Promise<ExitCode> {
+async function increment(
+  invocation: Invocation<never, IncrementFlagName>,
+  key: string,
+): Promise<ExitCode> {
   const bounds: IncrementBounds = {
-    ...boundIn(invocation, "by", "delta"),
-    ...boundIn(invocation, "min", "min"),
-    ...boundIn(invocation, "max", "max"),
+    ...parseIncrementFlag(invocation, "by", "delta"),
+    ...parseIncrementFlag(invocation, "min", "min"),
+    ...parseIncrementFlag(invocation, "max", "max"),
   };
   await using client = connectFor(invocation);
   const { value, ...written } = await client.increment(key, bounds);
@@ -44,9 +47,9 @@ async function increment(invocation: Invocation<never, BoundFlag>, key: string):
   return EXIT.ok;
 }
 
-function boundIn(
-  { flags }: Invocation<never, BoundFlag>,
-  flag: BoundFlag,
+function parseIncrementFlag(
+  { flags }: Invocation<never, IncrementFlagName>,
+  flag: IncrementFlagName,
   name: keyof IncrementBounds,
 ): IncrementBounds {
   const text = flags.get(flag);

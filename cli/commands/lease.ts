@@ -2,13 +2,13 @@
 
 import type { LeaseTime } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor, outageNotes } from "../connect/connection.ts";
+import { connectFor, createOutageNotes } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { leaseIdIn } from "../parse/lease_id.ts";
-import { counted, parseSeconds } from "../parse/units.ts";
+import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
+import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
+import { countWithNoun, parseSeconds } from "../parse/units.ts";
 
 /** Grants, renews, revokes and shows leases. */
 export const leaseCommand: Command = {
@@ -82,23 +82,23 @@ async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
 }
 
 async function keepAlive(invocation: Invocation<"once">, argument: string): Promise<ExitCode> {
-  const id = await idOf(argument);
+  const id = await parseLeaseIdArgument(argument);
   const { flags, output, context } = invocation;
   using stop = stopSignal(context);
-  const notes = outageNotes(invocation);
+  const notes = createOutageNotes(invocation);
   await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   const lease = await client.adoptLease(id, { signal: stop.signal });
   notes.start();
   const { ttl } = lease;
   await output.result({ json: { lease: id, ttl }, text: `renewed ${id} for ${ttl} s` });
   if (flags.has("once")) return EXIT.ok;
-  await anyAborted(stop.signal, lease.signal);
+  await waitForAnyAbort(stop.signal, lease.signal);
   if (stop.signal.aborted) return EXIT.ok;
   throw lease.signal.reason;
 }
 
 async function revoke(invocation: Invocation, argument: string): Promise<ExitCode> {
-  const id = await idOf(argument);
+  const id = await parseLeaseIdArgument(argument);
   await using client = connectFor(invocation);
   const lease = await client.adoptLease(id);
   await lease.revoke();
@@ -107,7 +107,7 @@ async function revoke(invocation: Invocation, argument: string): Promise<ExitCod
 }
 
 async function show(invocation: Invocation, argument: string): Promise<ExitCode> {
-  const id = await idOf(argument);
+  const id = await parseLeaseIdArgument(argument);
   await using client = connectFor(invocation);
   const found = await client.leaseTime(id);
   if (found === null) {
@@ -134,7 +134,7 @@ async function list(invocation: Invocation<"long">): Promise<ExitCode> {
     const asked = ids.slice(at, at + LEASES_AT_ONCE);
     for (const found of await Promise.all(asked.map((id) => client.leaseTime(id)))) {
       // It may have ended since the list.
-      if (found !== null) await output.result({ json: found, text: lineOf(found) });
+      if (found !== null) await output.result({ json: found, text: formatLeaseLine(found) });
     }
   }
   return EXIT.ok;
@@ -142,8 +142,8 @@ async function list(invocation: Invocation<"long">): Promise<ExitCode> {
 
 const LEASES_AT_ONCE = 32;
 
-function lineOf({ lease, ttl, grantedTtl, keys: [first, ...others] }: LeaseTime): string {
-  const more = others.length === 0 ? "" : ` and ${counted(others.length, "more key")}`;
+function formatLeaseLine({ lease, ttl, grantedTtl, keys: [first, ...others] }: LeaseTime): string {
+  const more = others.length === 0 ? "" : ` and ${countWithNoun(others.length, "more key")}`;
   const keys = first === undefined ? "no keys" : printableKey(first) + more;
   return `${lease}  ${Math.ceil(ttl)} of ${grantedTtl} s left  ${keys}`;
 }
@@ -153,8 +153,8 @@ function lineOf({ lease, ttl, grantedTtl, keys: [first, ...others] }: LeaseTime)
  *
  * @throws {UsageError} if it is not one
  */
-async function idOf(argument: string): Promise<string> {
-  const id = await leaseIdIn(argument);
+async function parseLeaseIdArgument(argument: string): Promise<string> {
+  const id = await convertEtcdctlLeaseId(argument);
   if (/^[1-9]\d{0,15}$/.test(id)) return id;
   throw new UsageError(`Cannot read ID: Expected the id of a lease, a number: "${argument}"`);
 }

@@ -3,12 +3,12 @@
 import type { Client, ListPageOptions } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
-import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
+import { DENO_KEY_HELP, resolvePrefixArgument } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
-import { countIn } from "../parse/units.ts";
+import { parseCountFlag } from "../parse/units.ts";
 import { type Output, responseJson } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { listedPair, printableKey } from "../terminal/printable.ts";
+import { formatPairForList, printableKey } from "../terminal/printable.ts";
 
 /** Lists keys and values in the order of the keys' bytes. */
 export const listCommand: Command = defineCommand({
@@ -40,16 +40,16 @@ async function list(
   invocation: Invocation<"keys-only" | "stale", "at" | "limit">,
 ): Promise<ExitCode> {
   const { flags, output, context, positionals: [prefix = ""] } = invocation;
-  const countMax = countIn(flags, "limit", { min: 1 });
+  const countMax = parseCountFlag(flags, "limit", { min: 1 });
   const count = flags.has("keys-only")
-    ? await writePages(invocation, {
+    ? await printKeysPageByPage(invocation, {
       read: (client, options) => client.listKeys(options),
       line: output.isJson ? responseJson : ({ key }) => printableKey(key),
       countMax,
     })
-    : await writePages(invocation, {
+    : await printKeysPageByPage(invocation, {
       read: (client, options) => client.listPage(options),
-      line: output.isJson ? responseJson : (item) => listedPair(item, context.stdout),
+      line: output.isJson ? responseJson : (item) => formatPairForList(item, context.stdout),
       countMax,
     });
   if (count === 0) await noteWildcard(output, prefix);
@@ -71,7 +71,7 @@ const PAGE_KEYS = 500;
  * Prints a line for each key that starts with the command's first argument, up to `countMax` keys.
  * Returns the number of keys printed.
  */
-export async function writePages<Item>(
+export async function printKeysPageByPage<Item>(
   invocation: Invocation<"stale", "at">,
   { read, line, countMax = Infinity, ...request }: {
     readonly signal?: AbortSignal;
@@ -85,7 +85,7 @@ export async function writePages<Item>(
 ): Promise<number> {
   await using client = connectFor(invocation, { isLong: true });
   const options = await readOptionsOf(client, invocation.flags);
-  const prefix = await prefixIn(client, invocation.positionals[0] ?? "");
+  const prefix = await resolvePrefixArgument(client, invocation.positionals[0] ?? "");
   let count = 0;
   let cursor: string | null | undefined;
   while (cursor !== null && count < countMax) {

@@ -2,7 +2,7 @@
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";
-import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
+import { LOCK_AND_ELECT_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Holds a lock for as long as a program runs. */
 export const lockCommand: Command = defineCommand({
@@ -10,7 +10,7 @@ export const lockCommand: Command = defineCommand({
   summary: "Run a program while holding a lock",
   usage: "NAME [-- PROGRAM ARGUMENTS]",
   arity: [1, Infinity],
-  flags: HOLDING_FLAGS,
+  flags: LOCK_AND_ELECT_FLAGS,
   details: [
     "Waits for the lock, runs PROGRAM and releases the lock. The exit code is that of PROGRAM. " +
     "Without PROGRAM, the lock is held until Ctrl-C.",

@@ -4,11 +4,11 @@ import { type Command, defineCommand } from "../command.ts";
 import type { Flag } from "../flag.ts";
 import { add, list, move, promote, remove, replace } from "./member/subcommands.ts";
 
-const WAIT = {
+const WAIT_FLAG = {
   name: "wait",
   summary: "wait until the member is a voter, or until --timeout",
 } as const satisfies Flag;
-const EXPECTED_INDEX = {
+const EXPECTED_INDEX_FLAG = {
   name: "expected-index",
   value: "N",
   summary: "fail if the members have changed since member list showed this index",
@@ -36,8 +36,8 @@ export const memberCommand: Command = {
       arity: [1, 1],
       flags: [
         { name: "learner", summary: "keep the new member a learner, without a vote" },
-        WAIT,
-        EXPECTED_INDEX,
+        WAIT_FLAG,
+        EXPECTED_INDEX_FLAG,
       ],
       details: [
         "Start the new node at URL with raftkv serve --join, which also adds it if it is not a " +
@@ -54,7 +54,7 @@ export const memberCommand: Command = {
       summary: "Remove a member",
       usage: "ID",
       arity: [1, 1],
-      flags: [EXPECTED_INDEX],
+      flags: [EXPECTED_INDEX_FLAG],
       details: [
         "Any member can be removed, including the leader. Its node exits with code 8.",
       ],
@@ -66,7 +66,7 @@ export const memberCommand: Command = {
       summary: "Make a learner a voter",
       usage: "ID",
       arity: [1, 1],
-      flags: [WAIT, EXPECTED_INDEX],
+      flags: [WAIT_FLAG, EXPECTED_INDEX_FLAG],
       run: promote,
     }),
     defineCommand({
@@ -74,7 +74,7 @@ export const memberCommand: Command = {
       summary: "Replace a member with a new node",
       usage: "ID URL",
       arity: [2, 2],
-      flags: [WAIT, EXPECTED_INDEX],
+      flags: [WAIT_FLAG, EXPECTED_INDEX_FLAG],
       details: [
         "Start the new node at URL with raftkv serve --join. When it has caught up, it becomes a " +
         "voter and the old member is removed. URL may be that of the old member if its machine " +
@@ -91,7 +91,7 @@ export const memberCommand: Command = {
       summary: "Change the URL of a member",
       usage: "ID URL",
       arity: [2, 2],
-      flags: [EXPECTED_INDEX],
+      flags: [EXPECTED_INDEX_FLAG],
       run: move,
     }),
   ],

@@ -8,9 +8,9 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
 import { parseJsonFile, parseJsonValue } from "../parse/json_value.ts";
-import { keyIn } from "../parse/keys.ts";
-import { leaseIdIn } from "../parse/lease_id.ts";
-import { counted, countIn, secondsIn } from "../parse/units.ts";
+import { resolveKeyArgument } from "../parse/keys.ts";
+import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
+import { countWithNoun, parseCountFlag, parseSecondsFlag } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 
@@ -70,13 +70,15 @@ async function put(
   invocation: Invocation<"value-deno" | "value-json", "file" | "if-revision" | "lease" | "ttl">,
   argument: string,
 ): Promise<ExitCode> {
-  const value = await valueOf(invocation);
+  const value = await readValueToStore(invocation);
   await using client = connectFor(invocation);
-  const key = await keyIn(client, argument, { isWrite: true });
-  const response = await client.put(key, value, await optionsOf(invocation));
+  const key = await resolveKeyArgument(client, argument, { isWrite: true });
+  const response = await client.put(key, value, await parsePutOptions(invocation));
   const text = `stored ${printableKey(key)} at revision ${response.revision}`;
   // With --json there are no notes.
-  const json = lacksValue(invocation) ? { ...response, source: "standard input" } : response;
+  const json = lacksValueArgument(invocation)
+    ? { ...response, source: "standard input" }
+    : response;
   await invocation.output.result({ json, text });
   if (response.version === 1 && isHiddenFromPrograms(key)) {
     await invocation.output.note(HIDDEN_KEY_WARNING);
@@ -100,32 +102,32 @@ function mistakeWarningFor(
     "to store a file, use raftkv put KEY --file FILE";
 }
 
-async function optionsOf(
+async function parsePutOptions(
   { flags }: Invocation<never, "if-revision" | "lease" | "ttl">,
 ): Promise<PutOptions> {
-  const ttl = secondsIn(flags, "ttl");
+  const ttl = parseSecondsFlag(flags, "ttl");
   const lease = flags.get("lease");
-  const revision = countIn(flags, "if-revision");
+  const revision = parseCountFlag(flags, "if-revision");
   return {
     ...ttl === undefined ? {} : { ttl },
-    ...lease === undefined ? {} : { lease: await leaseIdIn(lease) },
+    ...lease === undefined ? {} : { lease: await convertEtcdctlLeaseId(lease) },
     ...revision === undefined ? {} : { ifRevision: revision === 0 ? null : revision },
   };
 }
 
 /** Whether the command line names neither a value nor its source. */
-function lacksValue({ positionals: [, given], flags }: Invocation<never, "file">): boolean {
+function lacksValueArgument({ positionals: [, given], flags }: Invocation<never, "file">): boolean {
   return given === undefined && flags.get("file") === undefined;
 }
 
 /** Returns the value to store: text, bytes, or JSON with all its digits. */
-async function valueOf(
+async function readValueToStore(
   invocation: Invocation<"value-deno" | "value-json", "file">,
 ): Promise<string | Uint8Array | RawValue> {
   const { positionals: [, given], flags } = invocation;
   const path = flags.get("file");
-  const isImplicit = lacksValue(invocation);
-  if (isImplicit && invocation.context.isInteractive) throw new UsageError(NO_VALUE);
+  const isImplicit = lacksValueArgument(invocation);
+  if (isImplicit && invocation.context.isInteractive) throw new UsageError(MISSING_VALUE_MESSAGE);
   if (given !== undefined && path !== undefined) {
     throw new UsageError("Cannot use VALUE together with --file");
   }
@@ -135,7 +137,7 @@ async function valueOf(
   const parse = flags.has("value-json")
     ? parseJsonValue
     : flags.has("value-deno")
-    ? denoValueOf
+    ? parseDenoValue
     : null;
   if (given !== undefined && given !== "-") return parse?.(given) ?? given;
   const source = path ?? "-";
@@ -143,44 +145,46 @@ async function valueOf(
     const bytes = await readInput(invocation.context, source);
     // A missing VALUE, as from an unset shell variable, must not overwrite the key with an empty
     // value.
-    if (isImplicit && bytes.length === 0) throw new UsageError(NO_VALUE);
+    if (isImplicit && bytes.length === 0) throw new UsageError(MISSING_VALUE_MESSAGE);
     // In a loop over a file, an unset variable makes the command take the rest of that file.
     if (isImplicit) {
-      const size = counted(bytes.length, "byte");
+      const size = countWithNoun(bytes.length, "byte");
       await invocation.output.note(`read ${size} from standard input, because no VALUE was given`);
     }
     if (flags.has("value-json")) return await parseJsonFile(decodeText(bytes));
     if (parse !== null) return parse(decodeText(bytes));
-    return given === "-" ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
+    return given === "-" ? decodeUtf8OrUtf16(bytes) : decodeUtf8OrNull(bytes) ?? bytes;
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    const [shown, hint] = source === "-" ? ["standard input", HINT] : [`"${source}"`, ""];
+    const [shown, hint] = source === "-"
+      ? ["standard input", USE_FILE_FLAG_HINT]
+      : [`"${source}"`, ""];
     throw new CommandFailure(`Cannot store ${shown}: ${reasonOf(error)}${hint}`, {
       code: "invalid_body",
     });
   }
 }
 
-const NO_VALUE =
+const MISSING_VALUE_MESSAGE =
   "Too few arguments: raftkv put KEY VALUE, KEY --file FILE, or KEY - for standard input";
-const HINT = "; use --file to store bytes unchanged";
+const USE_FILE_FLAG_HINT = "; use --file to store bytes unchanged";
 
-function denoValueOf(text: string): string | Uint8Array | RawValue {
+function parseDenoValue(text: string): string | Uint8Array | RawValue {
   try {
     const { encoding, value } = parseValue(text);
     if (encoding === "bytes") return value;
-    return encoding === "json" ? rawJson(textOf(value)) : textOf(value);
+    return encoding === "json" ? rawJson(decodeUtf8OrUtf16(value)) : decodeUtf8OrUtf16(value);
   } catch (error) {
     throw new UsageError(`Cannot read VALUE: ${reasonOf(error)}`);
   }
 }
 
 /** Decodes a text; UTF-8 keeps its byte-order mark, so that get --raw returns the same bytes. */
-function textOf(bytes: Uint8Array): string {
-  return exactTextOf(bytes) ?? decodeText(bytes);
+function decodeUtf8OrUtf16(bytes: Uint8Array): string {
+  return decodeUtf8OrNull(bytes) ?? decodeText(bytes);
 }
 
-function exactTextOf(bytes: Uint8Array): string | null {
+function decodeUtf8OrNull(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {

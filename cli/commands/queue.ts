@@ -3,10 +3,10 @@
 import { type Command, defineCommand } from "../command.ts";
 
 /** Loaded on demand, because these modules would slow down the help, which loads all commands. */
-const views = () => import("./queue/views.ts");
-const changes = () => import("./queue/changes.ts");
+const importViewCommands = () => import("./queue/views.ts");
+const importChangeCommands = () => import("./queue/changes.ts");
 
-const ALL = { name: "all", summary: "select all failed messages, instead of giving ids" };
+const ALL_FLAG = { name: "all", summary: "select all failed messages, instead of giving ids" };
 
 /** Shows queues, and retries or discards failed messages. */
 export const queueCommand: Command = {
@@ -22,7 +22,7 @@ export const queueCommand: Command = {
       summary: "List the queues with their backlogs and failures",
       examples: [{ line: "raftkv queue list", meaning: "Find queues that are stuck or failing" }],
       job: "print",
-      run: async (invocation) => await (await views()).list(invocation),
+      run: async (invocation) => await (await importViewCommands()).list(invocation),
     }),
     defineCommand({
       name: "show",
@@ -36,14 +36,15 @@ export const queueCommand: Command = {
       }],
       examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
       job: "print",
-      run: async (invocation, database) => await (await views()).show(invocation, database),
+      run: async (invocation, database) =>
+        await (await importViewCommands()).show(invocation, database),
     }),
     defineCommand({
       name: "retry",
       summary: "Put failed messages back into their queue",
       usage: "DATABASE [ID…]",
       arity: [1, Infinity],
-      flags: [ALL],
+      flags: [ALL_FLAG],
       details: [
         "Each message gets all its attempts again. --all skips messages that fail after the " +
         "command has started. Exits with code 4, and changes nothing, if an id is unknown.",
@@ -52,14 +53,14 @@ export const queueCommand: Command = {
         line: "raftkv queue retry default --all",
         meaning: "Retry all failed messages",
       }],
-      run: async (invocation) => await (await changes()).retry(invocation),
+      run: async (invocation) => await (await importChangeCommands()).retry(invocation),
     }),
     defineCommand({
       name: "discard",
       summary: "Delete failed messages",
       usage: "DATABASE [ID…]",
       arity: [1, Infinity],
-      flags: [ALL, { name: "yes", summary: "do not ask for confirmation" }],
+      flags: [ALL_FLAG, { name: "yes", summary: "do not ask for confirmation" }],
       details: [
         "Asks for confirmation first. --all skips messages that fail after the command has " +
         "counted them. Exits with code 4, and changes nothing, if an id is unknown.",
@@ -68,7 +69,7 @@ export const queueCommand: Command = {
         line: "raftkv queue discard default mjn3k2xq-4f-1a2",
         meaning: "Delete the failed message with an id from raftkv queue show",
       }],
-      run: async (invocation) => await (await changes()).discard(invocation),
+      run: async (invocation) => await (await importChangeCommands()).discard(invocation),
     }),
   ],
 };

@@ -6,14 +6,14 @@ import { timeoutMsOf } from "../connect/connection.ts";
 import { EXIT } from "../exit_code.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 import { parseJsonValue } from "../parse/json_value.ts";
-import { programIn } from "../parse/program_line.ts";
-import { secondsIn } from "../parse/units.ts";
+import { programAfterDashes } from "../parse/program_line.ts";
+import { parseSecondsFlag } from "../parse/units.ts";
 import { pause } from "../pause.ts";
-import { anyAborted, stopSignal } from "../stop_signal.ts";
+import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
 import { supervise } from "../supervise.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { connectWaiting } from "../waiting_client.ts";
-import { checkUntil, parseCheck } from "./register/check.ts";
+import { connectOutageTolerant } from "../waiting_client.ts";
+import { checkUntil, parseCheckUrl } from "./register/check.ts";
 import { RegisteredKey } from "./register/registered_key.ts";
 
 /**
@@ -67,19 +67,19 @@ async function register(
   text: string,
 ): Promise<number> {
   const { flags, context, output } = invocation;
-  const program = programIn(invocation, ["KEY", "VALUE"]);
+  const program = programAfterDashes(invocation, ["KEY", "VALUE"]);
   if (key === "") throw new UsageError("Cannot use an empty KEY");
   const value = flags.has("value-json") ? parseJsonValue(text) : text;
-  const ttl = secondsIn(flags, "ttl");
-  const check = parseCheck(flags.get("check"));
+  const ttl = parseSecondsFlag(flags, "ttl");
+  const check = parseCheckUrl(flags.get("check"));
   const timeoutMs = timeoutMsOf(invocation);
   // Listen for signals until the command ends, so that a late one does not prevent the deletion of
   // the key.
   using stop = stopSignal(context, { holdsKey: true });
   const mustWait = new AbortController();
-  await using waiting = connectWaiting(invocation, {
+  await using waiting = connectOutageTolerant(invocation, {
     onAllRefused: () => mustWait.abort(),
-    onError: (error) => isTaken(error) && mustWait.abort(),
+    onError: (error) => isKeyTakenError(error) && mustWait.abort(),
   });
   const { client, tell } = waiting;
   await using registeredKey = new RegisteredKey((signal) =>
@@ -92,11 +92,11 @@ async function register(
   else void checkUntil(registeredKey.closed, { url: check, registeredKey, tell });
 
   if (program.length === 0) {
-    await Promise.race([registeredKey.first, anyAborted(stop.signal)]);
+    await Promise.race([registeredKey.first, waitForAnyAbort(stop.signal)]);
     if (stop.signal.aborted) return EXIT.ok;
     reportRefusals();
     await output.result({ json: { key }, text: `${printableKey(key)} is registered` });
-    await anyAborted(stop.signal);
+    await waitForAnyAbort(stop.signal);
     return EXIT.ok;
   }
 
@@ -116,6 +116,6 @@ async function register(
   });
 }
 
-function isTaken(error: Error): boolean {
+function isKeyTakenError(error: Error): boolean {
   return error instanceof KvError && error.code === "precondition_failed";
 }

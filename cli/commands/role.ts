@@ -7,7 +7,7 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
-import { lossNotes, prefixNotes } from "./role/notes.ts";
+import { lostPermissionWarnings, missingSlashWarnings } from "./role/notes.ts";
 import { textTable } from "../terminal/table.ts";
 
 /** Creates, deletes and lists roles. */
@@ -88,9 +88,12 @@ async function put(
   await using client = connectFor(invocation);
   const old = (await client.auth.roles()).find((each) => each.name === name);
   await client.auth.putRole(name, role);
-  const warnings = [...old === undefined ? [] : lossNotes(old, role), ...prefixNotes(role)];
+  const warnings = [
+    ...old === undefined ? [] : lostPermissionWarnings(old, role),
+    ...missingSlashWarnings(role),
+  ];
   const json = warnings.length === 0 ? role : { ...role, warnings };
-  await output.result({ json, text: await tableOf([role]) });
+  await output.result({ json, text: await formatRoleTable([role]) });
   for (const warning of warnings) await output.note(warning);
   return EXIT.ok;
 }
@@ -105,7 +108,7 @@ async function del(invocation: Invocation, name: string): Promise<ExitCode> {
 async function list(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const roles = await client.auth.roles();
-  await invocation.output.result({ json: roles, text: await tableOf(roles) });
+  await invocation.output.result({ json: roles, text: await formatRoleTable(roles) });
   return EXIT.ok;
 }
 
@@ -132,7 +135,7 @@ function parseRight(text: string): Right {
   throw new UsageError(`Cannot read --right: Expected one of ${RIGHTS.join(", ")}: "${text}"`);
 }
 
-function tableOf(roles: readonly RoleJson[]): Promise<string> {
+function formatRoleTable(roles: readonly RoleJson[]): Promise<string> {
   const cell = (items: readonly string[]) =>
     items.map((item) => item === "" ? "*" : printable(item)).join(" ") || "-";
   return textTable(

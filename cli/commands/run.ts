@@ -4,17 +4,17 @@ import type { RawValue } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { UsageError } from "../failures.ts";
-import { programIn } from "../parse/program_line.ts";
-import { counted } from "../parse/units.ts";
+import { programAfterDashes } from "../parse/program_line.ts";
+import { countWithNoun } from "../parse/units.ts";
 import { sizeOfText } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
-import { namesOf } from "../terminal/names.ts";
+import { formatNameList } from "../terminal/names.ts";
 
 /**
  * The variables that the program does not inherit, because it could authenticate with them. They
  * include the client certificate, which may be bound to a token.
  */
-const CREDENTIALS: readonly string[] = [
+const WITHHELD_CREDENTIAL_VARIABLES: readonly string[] = [
   "RAFTKV_TOKEN",
   "RAFTKV_ACCESS_TOKEN",
   "RAFTKV_TOKEN_FILE",
@@ -26,7 +26,7 @@ const CREDENTIALS: readonly string[] = [
 /** The maximum size of `NAME=value`. Linux refuses to start a program with a longer variable. */
 const VARIABLE_BYTES_MAX = 131_071;
 
-const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
+const VARIABLE_NAME_PATTERN = /^[A-Za-z_]\w*$/;
 
 /** A key that may become a variable. */
 interface Setting {
@@ -59,11 +59,14 @@ export const runCommand: Command = defineCommand({
 });
 
 async function run(invocation: Invocation, prefix: string): Promise<number> {
-  const program = programIn(invocation, ["PREFIX"]);
+  const program = programAfterDashes(invocation, ["PREFIX"]);
   // An empty prefix, as from an unset shell variable, must not mean the whole store.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
   const defaults = await readVariables(invocation, prefix);
-  return await supervise(invocation.context, program, { defaults, withheld: CREDENTIALS });
+  return await supervise(invocation.context, program, {
+    defaults,
+    withheld: WITHHELD_CREDENTIAL_VARIABLES,
+  });
 }
 
 async function readVariables(
@@ -75,35 +78,40 @@ async function readVariables(
   const all = entries.map(({ key, raw }) => ({
     key,
     name: key.slice(prefix.length),
-    text: textOf(raw),
+    text: variableTextOrNull(raw),
     isNull: raw.json === "null",
   }));
-  if (lacksSlash(prefix, all)) {
-    const [given, meant] = [prefix, `${prefix}/`].map((each) => namesOf([each]));
+  if (prefixLacksTrailingSlash(prefix, all)) {
+    const [given, meant] = [prefix, `${prefix}/`].map((each) => formatNameList([each]));
     throw new UsageError(`Cannot use any key of ${given}: The slash is missing; write ${meant}`);
   }
-  const warnings = all.length === 0 ? [`${namesOf([prefix])} has no keys`] : [];
-  const byRefusal = Map.groupBy(all, (setting) => refusalOf(setting, invocation));
+  const warnings = all.length === 0 ? [`${formatNameList([prefix])} has no keys`] : [];
+  const byRefusal = Map.groupBy(all, (setting) => whyVariableIsSkipped(setting, invocation));
   for (const [reason, skipped] of byRefusal) {
     if (reason === null) continue;
-    const keys = namesOf(skipped.map(({ key }) => key));
-    warnings.push(`skipped ${counted(skipped.length, "key")} ${reason}: ${keys}`);
+    const keys = formatNameList(skipped.map(({ key }) => key));
+    warnings.push(`skipped ${countWithNoun(skipped.length, "key")} ${reason}: ${keys}`);
   }
   await invocation.output.warn(warnings);
   return Object.fromEntries(byRefusal.get(null)?.map(({ name, text }) => [name, text!]) ?? []);
 }
 
 /** Whether no key has the name of a variable, and a slash at the end of the prefix would find keys. */
-function lacksSlash(prefix: string, settings: readonly Setting[]): boolean {
-  if (prefix.endsWith("/") || settings.some(({ name }) => VARIABLE_NAME.test(name))) return false;
+function prefixLacksTrailingSlash(prefix: string, settings: readonly Setting[]): boolean {
+  if (prefix.endsWith("/") || settings.some(({ name }) => VARIABLE_NAME_PATTERN.test(name))) {
+    return false;
+  }
   return settings.some(({ name }) => name.startsWith("/"));
 }
 
 /** Returns why a key is not passed to the program as a variable; null if it is passed. */
-function refusalOf({ name, text, isNull }: Setting, { context }: Invocation): string | null {
-  if (!VARIABLE_NAME.test(name)) return "whose name cannot be that of a variable";
+function whyVariableIsSkipped(
+  { name, text, isNull }: Setting,
+  { context }: Invocation,
+): string | null {
+  if (!VARIABLE_NAME_PATTERN.test(name)) return "whose name cannot be that of a variable";
   // Windows ignores the case of names.
-  if (CREDENTIALS.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
+  if (WITHHELD_CREDENTIAL_VARIABLES.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
     return "named like a credential of raftkv";
   }
   if (context.env(name) !== undefined) return "whose variable is already set";
@@ -114,7 +122,7 @@ function refusalOf({ name, text, isNull }: Setting, { context }: Invocation): st
 }
 
 /** Returns a value as `get --raw` prints it; null if no variable can hold it. */
-function textOf({ bytes }: RawValue): string | null {
+function variableTextOrNull({ bytes }: RawValue): string | null {
   if (bytes.includes(0)) return null;
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);

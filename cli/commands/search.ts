@@ -7,7 +7,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { DENO_KEY_HELP } from "../parse/keys.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
-import { countIn } from "../parse/units.ts";
+import { parseCountFlag } from "../parse/units.ts";
 import { printable, printableJson, printableKey } from "../terminal/printable.ts";
 import { planScan, SCAN_HELP } from "../bulk/scan.ts";
 
@@ -48,12 +48,12 @@ async function search(
 ): Promise<ExitCode> {
   const { flags, output } = invocation;
   if (contains === "") throw new UsageError("Cannot search: TEXT is empty");
-  const countMax = countIn(flags, "limit", { min: 1 }) ?? Infinity;
+  const countMax = parseCountFlag(flags, "limit", { min: 1 }) ?? Infinity;
   const details = !flags.has("keys-only");
   await using client = connectFor(invocation, { isLong: true });
   const { prefixes, options } = await planScan(invocation, { client, argument });
   const wanted = { ...options, contains, values: !flags.has("skip-values"), details };
-  const line = output.isJson ? printableJson : lineOf;
+  const line = output.isJson ? printableJson : formatMatchLine;
   let count = 0;
   for (const prefix of prefixes) {
     for (let position = {}; count < countMax;) {
@@ -86,6 +86,8 @@ async function searchPage(client: Client, options: Parameters<Client["search"]>[
   }
 }
 
-function lineOf({ key, preview }: { readonly key: string; readonly preview?: string }): string {
+function formatMatchLine(
+  { key, preview }: { readonly key: string; readonly preview?: string },
+): string {
   return preview === undefined ? printableKey(key) : `${printableKey(key)} = ${printable(preview)}`;
 }

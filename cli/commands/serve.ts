@@ -2,7 +2,7 @@
 
 import type { ConfigSources } from "@raftkv/server";
 import { reasonOf, UsageError } from "../failures.ts";
-import { checkNotInProject } from "./cluster/node_directories.ts";
+import { checkDataNotLeftInProject } from "./cluster/node_directories.ts";
 import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
@@ -84,8 +84,8 @@ async function waitToBeStopped(
     readonly stopped: Promise<unknown>;
   },
 ): Promise<ExitCode> {
-  await waitForReader(output.fail(failure));
-  await waitForReader(output.result({
+  await awaitOutputWithTimeout(output.fail(failure));
+  await awaitOutputWithTimeout(output.result({
     json: { event: "stays", exitCode },
     text:
       `not running; waits to be stopped, because a restart would not help (exit code ${exitCode})`,
@@ -107,8 +107,11 @@ function isPaused({ flags, context }: Invocation<never, "pause">): boolean {
 }
 
 /** Keeps a container running without a node, until the process is asked to stop. */
-async function pause({ output }: OutputAndContext, stopped: Promise<unknown>): Promise<ExitCode> {
-  await waitForReader(output.result({
+async function stayPausedUntilStopped(
+  { output }: OutputAndContext,
+  stopped: Promise<unknown>,
+): Promise<ExitCode> {
+  await awaitOutputWithTimeout(output.result({
     json: { event: "paused" },
     text: "paused; to run the node, start it without --pause and RAFTKV_PAUSE",
   }));
@@ -116,12 +119,12 @@ async function pause({ output }: OutputAndContext, stopped: Promise<unknown>): P
   return EXIT.ok;
 }
 
-const READER_MS_MAX = 2_000;
+const OUTPUT_WAIT_MS_MAX = 2_000;
 
 /** Waits a limited time for a write, so that a reader that hangs cannot keep the process alive. */
-async function waitForReader(write: Promise<unknown>): Promise<void> {
+async function awaitOutputWithTimeout(write: Promise<unknown>): Promise<void> {
   const timeout = Promise.withResolvers<void>();
-  const timer = setTimeout(timeout.resolve, READER_MS_MAX);
+  const timer = setTimeout(timeout.resolve, OUTPUT_WAIT_MS_MAX);
   // If the reader has exited, the exit code still tells the outcome.
   await Promise.race([write.catch(() => {}), timeout.promise]);
   clearTimeout(timer);
@@ -181,15 +184,15 @@ async function serve(
     // it to the supervisor to stop it by closing its input.
     if (!isSupervised || reason === "terminate") stop.resolve("stop");
   }, { isServer: true });
-  if (isSupervised) inputEnd(invocation).then(() => stop.resolve("stop"));
+  if (isSupervised) waitForStdinEnd(invocation).then(() => stop.resolve("stop"));
   let sources: ConfigSources | null = null;
   try {
-    if (isPaused(invocation)) return await pause(invocation, stop.promise);
+    if (isPaused(invocation)) return await stayPausedUntilStopped(invocation, stop.promise);
     // Only a process with all permissions may read the limits of its cgroup's parents.
     const memory = await findMemory();
     invocation.context.giveUpPermissions?.({ measuresDisk: true });
     const foundMemoryBytes = memoryShareOf(invocation, memory);
-    sources = await sourcesOf(invocation);
+    sources = await readConfigSources(invocation);
     await runNode(invocation, { sources, foundMemoryBytes, stopped: stop.promise, log });
     return EXIT.ok;
   } catch (error) {
@@ -206,11 +209,11 @@ async function serve(
     if (isFinal && invocation.flags.has("stay")) {
       return await waitToBeStopped(invocation, { failure, exitCode, stopped: stop.promise });
     }
-    await waitForReader(invocation.output.fail(failure));
+    await awaitOutputWithTimeout(invocation.output.fail(failure));
     return exitCode;
   } finally {
     unlisten();
-    await waitForReader(log.flush());
+    await awaitOutputWithTimeout(log.flush());
   }
 }
 
@@ -225,7 +228,9 @@ async function runNode(
 ): Promise<void> {
   const { loadNodeConfig, startNode } = await loadServer();
   const config = { ...loadNodeConfig(sources), foundMemoryBytes };
-  if (config.dataDirectory !== null) checkNotInProject(config.dataDirectory, invocation.context);
+  if (config.dataDirectory !== null) {
+    checkDataNotLeftInProject(config.dataDirectory, invocation.context);
+  }
   log.configure({ node: config.id, level: config.logLevel ?? "info" });
   const giveUp = new AbortController();
   const starting = startNode(config, {
@@ -246,7 +251,7 @@ async function runNode(
   await node.finished;
 }
 
-async function sourcesOf({ flags, context }: Invocation<never, string>) {
+async function readConfigSources({ flags, context }: Invocation<never, string>) {
   const { NODE_SETTINGS, variableOf } = await loadServer();
   const path = flags.get("config");
   const names = NODE_SETTINGS.map((setting) => setting.name);
@@ -255,11 +260,11 @@ async function sourcesOf({ flags, context }: Invocation<never, string>) {
     env: Object.fromEntries(
       names.map(variableOf).map((variable) => [variable, context.env(variable)]),
     ),
-    file: path === undefined ? null : { path, text: await readFile(context, path) },
+    file: path === undefined ? null : { path, text: await readConfigFile(context, path) },
   };
 }
 
-async function readFile(context: Invocation["context"], path: string): Promise<string> {
+async function readConfigFile(context: Invocation["context"], path: string): Promise<string> {
   try {
     const text = decodeText(await readInput(context, path));
     const { checkJson } = await import("../parse/json_check.ts");
@@ -270,7 +275,7 @@ async function readFile(context: Invocation["context"], path: string): Promise<s
   }
 }
 
-async function inputEnd({ context }: Invocation): Promise<void> {
+async function waitForStdinEnd({ context }: Invocation): Promise<void> {
   try {
     for await (const _ of context.stdin);
   } catch {

@@ -58,21 +58,21 @@ const COLUMNS: readonly Column[] = [
 export function describeStatus(response: ClusterStatusAnswer, style: Style): string {
   const { clusterId, nodeId, leaderId, term, nodes } = response;
   const leader = leaderId === null ? style.red("no leader") : `leader ${style.bold(leaderId)}`;
-  const [titles = "", ...rows] = tableLines(COLUMNS, nodes.map(cells));
+  const [titles = "", ...rows] = tableLines(COLUMNS, nodes.map(nodeRowCells));
   return [
     `cluster ${clusterId}, term ${term}, ${leader} (as ${nodeId} sees it)`,
     style.dim(titles),
-    ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
-    ...memoryLines(response).map(style.red),
+    ...rows.map((row, index) => colorNodeRow(row, { node: nodes[index], style })),
+    ...memoryWarningLines(response).map(style.red),
     ...skewLines(response).map(style.red),
     ...backupLines(response, style),
-    ...versionLines(response),
-    ...machineLines(response),
+    ...pendingUpgradeLines(response),
+    ...stateMachineVersionLines(response),
     ...downgradeWarningLines(response),
   ].join("\n");
 }
 
-function memoryLines({ memory }: ClusterStatusAnswer): readonly string[] {
+function memoryWarningLines({ memory }: ClusterStatusAnswer): readonly string[] {
   return memory === undefined || memory.level === "ok" ? [] : [`the ${describeMemory(memory)}`];
 }
 
@@ -101,7 +101,9 @@ function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
 const BASELINE_CLUSTER_VERSION = 3;
 
 /** Names the members that an upgrade of the cluster version waits for. */
-function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+function pendingUpgradeLines(
+  { clusterVersion, leaderId, nodes }: ClusterStatusAnswer,
+): readonly string[] {
   // Without a leader, a restarted node has not applied its log.
   if (clusterVersion === undefined || leaderId === null) return [];
   const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
@@ -114,7 +116,9 @@ function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer):
 }
 
 /** Gives the version of a program's state machine, and names the members that a later one waits for. */
-function machineLines({ machineVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+function stateMachineVersionLines(
+  { machineVersion, leaderId, nodes }: ClusterStatusAnswer,
+): readonly string[] {
   if (machineVersion === undefined || leaderId === null) return [];
   const line = `version ${machineVersion} of the state machine`;
   const newest = Math.max(...nodes.map((node) => node.machineVersionMax ?? 0));
@@ -140,7 +144,7 @@ function downgradeWarningLines(
   );
 }
 
-function cells(node: NodeStatusJson): readonly string[] {
+function nodeRowCells(node: NodeStatusJson): readonly string[] {
   if (!node.reachable) return [node.id, node.url, "unreachable"];
   const { lastIndex, commitIndex, appliedIndex, revision } = node;
   const numbers = [node.term, lastIndex, commitIndex, appliedIndex, revision];
@@ -153,7 +157,7 @@ function cells(node: NodeStatusJson): readonly string[] {
 }
 
 /** Colours a row after its alignment, because colour codes have no width. */
-function paint(
+function colorNodeRow(
   row: string,
   { node, style }: { readonly node: NodeStatusJson | undefined; readonly style: Style },
 ): string {

@@ -8,7 +8,7 @@ import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
 import { showToken } from "../terminal/show_token.ts";
 import { textTable } from "../terminal/table.ts";
-import { secondsIn } from "../parse/units.ts";
+import { parseSecondsFlag } from "../parse/units.ts";
 
 const TOKEN_FLAGS = [
   { name: "role", value: "ROLE", summary: "a role of the token; may be repeated" },
@@ -86,7 +86,7 @@ function tokenOptionsOf({ flags }: Invocation<never, "role" | "ttl">): TokenOpti
   if (roles.length === 0) {
     throw new UsageError("A token needs a --role; raftkv role list shows them");
   }
-  return { roles, ttl: secondsIn(flags, "ttl") };
+  return { roles, ttl: parseSecondsFlag(flags, "ttl") };
 }
 
 async function create(

@@ -4,7 +4,7 @@ import { type ConnectedClient, KvError } from "@raftkv/client";
 import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { namedEndpointsOf, type NodeResult, requestEach } from "../connect/connection.ts";
+import { type NodeResult, requestEach, userGivenEndpoints } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import type { Style } from "../terminal/style.ts";
@@ -31,7 +31,7 @@ export const topCommand: Command = defineCommand({
   run: top,
 });
 
-type Load = TypeOf<"ClientLoad">;
+type ClientLoad = TypeOf<"ClientLoad">;
 
 /**
  * One node's client counts and member list. A node that reports no counts may still list the
@@ -43,7 +43,7 @@ interface Reply {
 }
 
 /** A node that reported no counts, so that the totals lack its clients. */
-interface Missing {
+interface UncountedNode {
   readonly endpoint: string;
   readonly error: string;
 }
@@ -51,28 +51,31 @@ interface Missing {
 async function top(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
   const results = await askNodes(invocation);
-  const counts = countsIn(results);
-  if (counts.size === 0) throw failureOf(results);
+  const counts = clientLoadsByNode(results);
+  if (counts.size === 0) throw noCountsFailure(results);
   const nodes = [...counts.keys()].sort();
-  const clients = sumOf([...counts.values()].flat());
+  const clients = sumLoadsByClient([...counts.values()].flat());
   // A cluster of one node does not use all default endpoints.
-  const isComplete = namedEndpointsOf(invocation).length === 0 && absentIn(results).length === 0;
-  const missing = isComplete ? [] : results.flatMap(missingOf);
+  const isComplete = userGivenEndpoints(invocation).length === 0 &&
+    membersWithoutCounts(results).length === 0;
+  const missing = isComplete ? [] : results.flatMap(asUncountedNode);
   const report = { nodes, missing, clients };
-  await output.result({ json: report, text: await describe(report, output.style) });
+  await output.result({ json: report, text: await describeClientLoads(report, output.style) });
   return EXIT.ok;
 }
 
 /** Asks the endpoints, and then the members that were not among them. */
 async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Reply>[]> {
-  const given = await requestEach(invocation, ask);
+  const given = await requestEach(invocation, fetchLoadsAndMembers);
   if (invocation.flags.get("node") !== undefined) return given;
-  const urls = new Set(absentIn(given).map(({ url }) => url).filter((url) => /^https?:/.test(url)));
+  const urls = new Set(
+    membersWithoutCounts(given).map(({ url }) => url).filter((url) => /^https?:/.test(url)),
+  );
   for (const { endpoint } of given) urls.delete(endpoint.replace(/\/$/, ""));
-  return [...given, ...await requestEach(invocation, ask, { urls: [...urls] })];
+  return [...given, ...await requestEach(invocation, fetchLoadsAndMembers, { urls: [...urls] })];
 }
 
-async function ask(client: ConnectedClient): Promise<Reply> {
+async function fetchLoadsAndMembers(client: ConnectedClient): Promise<Reply> {
   const [counts, listed] = await Promise.all([
     client.clients().catch(asKvError),
     client.members({ consistency: "stale" }).catch(asKvError),
@@ -86,8 +89,10 @@ function asKvError(thrown: unknown): KvError {
 }
 
 /** Returns the clients by node, so that a node with two URLs counts once. */
-function countsIn(results: readonly NodeResult<Reply>[]): Map<string, readonly Load[]> {
-  const counts = new Map<string, readonly Load[]>();
+function clientLoadsByNode(
+  results: readonly NodeResult<Reply>[],
+): Map<string, readonly ClientLoad[]> {
+  const counts = new Map<string, readonly ClientLoad[]>();
   for (const result of results) {
     if ("error" in result || result.counts instanceof KvError) continue;
     counts.set(result.counts.nodeId, result.counts.clients);
@@ -96,42 +101,46 @@ function countsIn(results: readonly NodeResult<Reply>[]): Map<string, readonly L
 }
 
 /** Returns the members that have given no counts. */
-function absentIn(results: readonly NodeResult<Reply>[]): readonly MemberJson[] {
-  const counts = countsIn(results);
+function membersWithoutCounts(results: readonly NodeResult<Reply>[]): readonly MemberJson[] {
+  const counts = clientLoadsByNode(results);
   const members = results.flatMap((result) => "error" in result ? [] : result.members);
   return members.filter(({ id }) => !counts.has(id));
 }
 
-function missingOf(result: NodeResult<Reply>): readonly Missing[] {
+function asUncountedNode(result: NodeResult<Reply>): readonly UncountedNode[] {
   if ("error" in result) return [result];
   const { endpoint, counts } = result;
   if (!(counts instanceof KvError)) return [];
-  return [{ endpoint, error: counts.code === "route_not_found" ? LACKS_ROUTE : counts.message }];
+  return [{
+    endpoint,
+    error: counts.code === "route_not_found" ? NO_CLIENT_COUNTS_MESSAGE : counts.message,
+  }];
 }
 
-const LACKS_ROUTE = "It does not count clients: it runs an older release, or its own state machine";
+const NO_CLIENT_COUNTS_MESSAGE =
+  "It does not count clients: it runs an older release, or its own state machine";
 
 /**
  * Returns the error to report if no node gave counts. It prefers one that is not retryable, because
  * that comes from a node which has responded.
  */
-function failureOf(results: readonly NodeResult<Reply>[]): Error {
+function noCountsFailure(results: readonly NodeResult<Reply>[]): Error {
   const errors = results.flatMap((result) =>
     "counts" in result && result.counts instanceof KvError ? [result.counts] : []
   );
   const error = errors.find(({ retryable }) => !retryable) ?? errors[0]!;
   if (error.code !== "route_not_found") return error;
-  return new CommandFailure(`Cannot ask a node: ${LACKS_ROUTE}`, { code: error.code });
+  return new CommandFailure(`Cannot ask a node: ${NO_CLIENT_COUNTS_MESSAGE}`, { code: error.code });
 }
 
 /**
  * Adds up each client's rows from all nodes. The busiest client comes first, and the row for all
  * others last.
  */
-function sumOf(rows: readonly Load[]): readonly Load[] {
+function sumLoadsByClient(rows: readonly ClientLoad[]): readonly ClientLoad[] {
   const groups = Map.groupBy(rows, ({ kind, name }) => `${kind} ${name}`);
-  const sums = [...groups.values()].map((group): Load => {
-    const total = (figure: Exclude<keyof Load, "kind" | "name">) =>
+  const sums = [...groups.values()].map((group): ClientLoad => {
+    const total = (figure: Exclude<keyof ClientLoad, "kind" | "name">) =>
       group.reduce((sum, row) => sum + row[figure], 0);
     return {
       ...group[0]!,
@@ -155,16 +164,16 @@ const COLUMNS: readonly Column[] = [
   { title: "WATCHES", align: "right" },
 ];
 
-async function describe(
+async function describeClientLoads(
   { nodes, missing, clients }: {
     readonly nodes: readonly string[];
-    readonly missing: readonly Missing[];
-    readonly clients: readonly Load[];
+    readonly missing: readonly UncountedNode[];
+    readonly clients: readonly ClientLoad[];
   },
   style: Style,
 ): Promise<string> {
   const { default: widthOf } = await import("string-width");
-  const [titles = "", ...rows] = tableLines(COLUMNS, clients.map(cellsOf), { widthOf });
+  const [titles = "", ...rows] = tableLines(COLUMNS, clients.map(clientRowCells), { widthOf });
   return [
     `clients of ${nodes.map(printable).join(", ")}`,
     style.dim(titles),
@@ -175,7 +184,9 @@ async function describe(
   ].join("\n");
 }
 
-function cellsOf({ kind, name, requestsPerSecond, connections, watches }: Load): readonly string[] {
+function clientRowCells(
+  { kind, name, requestsPerSecond, connections, watches }: ClientLoad,
+): readonly string[] {
   const figures = [requestsPerSecond.toFixed(1), `${connections}`, `${watches}`];
   return [printable(name) || "-", kind, ...figures];
 }

@@ -9,7 +9,12 @@ import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import { connectFor } from "../connect/connection.ts";
-import { binaryOf, listedPair, type Pair, printableJsonText } from "../terminal/printable.ts";
+import {
+  binaryValueOrNull,
+  formatPairForList,
+  type Pair,
+  printableJsonText,
+} from "../terminal/printable.ts";
 
 /** Runs a transaction from a file. */
 export const txnCommand: Command = defineCommand({
@@ -41,13 +46,15 @@ export const txnCommand: Command = defineCommand({
 
 async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
   const fields = await readJsonFile(invocation, path);
-  const unknown = [...fields.keys()].find((name) => !BRANCHES.has(name));
+  const unknown = [...fields.keys()].find((name) => !TXN_FIELD_NAMES.has(name));
   if (unknown !== undefined) {
     throw new UsageError(`Cannot use ${path}: No such field: "${unknown}"`);
   }
   const operations = (name: string): readonly TxnOperation<unknown>[] => {
     const list = fields.get(name) ?? "[]";
-    if (list.startsWith("[")) return Array.from(jsonParts(list), ({ json }) => operationOf(json));
+    if (list.startsWith("[")) {
+      return Array.from(jsonParts(list), ({ json }) => wrapRawTxnOperation(json));
+    }
     throw new UsageError(`Cannot use ${path}: "${name}" is not a list`);
   };
   await using client = connectFor(invocation);
@@ -59,7 +66,7 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
   const { stdout } = invocation.context;
   const lines = result.results.flatMap((each) => [
     printableJsonText(responseJson(each)),
-    ...stdout.isTerminal ? binaryPairsIn(each).map((pair) => listedPair(pair, stdout)) : [],
+    ...stdout.isTerminal ? binaryPairsIn(each).map((pair) => formatPairForList(pair, stdout)) : [],
   ]);
   const head = `${result.succeeded ? "success" : "failure"} at revision ${result.revision}`;
   await invocation.output.result({ json: result, text: [head, ...lines].join("\n") });
@@ -70,16 +77,18 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
 function binaryPairsIn(response: unknown): readonly Pair[] {
   if (typeof response !== "object" || response === null) return [];
   if (!("raw" in response)) return Object.values(response).flatMap(binaryPairsIn);
-  return "key" in response && binaryOf(response as Pair) !== null ? [response as Pair] : [];
+  return "key" in response && binaryValueOrNull(response as Pair) !== null
+    ? [response as Pair]
+    : [];
 }
 
-const BRANCHES: ReadonlySet<string> = new Set(["compare", "success", "failure"]);
+const TXN_FIELD_NAMES: ReadonlySet<string> = new Set(["compare", "success", "failure"]);
 
 /**
  * Wraps the JSON text of a condition or operation so that it is sent unchanged. Its result is the
  * node's raw response.
  */
-function operationOf(json: string): TxnOperation<unknown> {
+function wrapRawTxnOperation(json: string): TxnOperation<unknown> {
   const fields = new RawValue(json) as object as Readonly<Record<string, unknown>>;
   return { json: fields, read: (response: unknown) => response };
 }
@@ -103,11 +112,11 @@ async function readJsonFile(
       return new Map(Array.from(jsonParts(text), ({ name, json }) => [name, json]));
     }
   } catch (error) {
-    throw unusable(`Cannot read ${shown}: ${reasonOf(error)}`);
+    throw invalidTxnFileFailure(`Cannot read ${shown}: ${reasonOf(error)}`);
   }
-  throw unusable(`Cannot read ${shown}: It is not a JSON object`);
+  throw invalidTxnFileFailure(`Cannot read ${shown}: It is not a JSON object`);
 }
 
-function unusable(message: string): CommandFailure {
+function invalidTxnFileFailure(message: string): CommandFailure {
   return new CommandFailure(message, { code: "invalid_body" });
 }

@@ -3,27 +3,27 @@
 import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor, outageNotes } from "../connect/connection.ts";
+import { connectFor, createOutageNotes } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import {
+  formatPairForSink,
+  formatValueForTerminal,
   printableDenoValue,
   printableJsonText,
   printableKey,
   printableValue,
-  shownPair,
-  terminalValue,
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
-import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
+import { DENO_KEY_HELP, resolveKeyArgument, resolvePrefixArgument } from "../parse/keys.ts";
 import {
+  parseRevisionOrTimeFlag,
+  revisionAtOrEmptyStore,
   type RevisionOrTime,
-  revisionOrTimeIn,
-  revisionToRead,
   WHEN_HELP,
 } from "../parse/revision_or_time.ts";
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
 export const watchCommand: Command = defineCommand({
@@ -74,7 +74,7 @@ async function watch(
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
   const [from, other] = (["from", "since"] as const).flatMap((name) =>
-    revisionOrTimeIn(flags, name) ?? []
+    parseRevisionOrTimeFlag(flags, name) ?? []
   );
   if (other !== undefined) throw new UsageError("Cannot use --since together with --from");
   if (key !== undefined && invocation.positionals.length > 0) {
@@ -84,7 +84,7 @@ async function watch(
     throw new UsageError("Cannot use --initial together with --from or --since");
   }
   const stop = stopSignal(context);
-  const notes = outageNotes(invocation);
+  const notes = createOutageNotes(invocation);
   await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   const options: WatchOptions = {
     initial: flags.has("initial"),
@@ -97,10 +97,14 @@ async function watch(
     await client.health({ signal: stop.signal });
     notes.start();
     const keys = key === undefined
-      ? { prefix: await prefixIn(client, prefix) }
-      : { key: await keyIn(client, key) };
+      ? { prefix: await resolvePrefixArgument(client, prefix) }
+      : { key: await resolveKeyArgument(client, key) };
     for await (
-      const event of client.watch({ ...keys, ...options, ...await startOf(client, from) })
+      const event of client.watch({
+        ...keys,
+        ...options,
+        ...await resolveStartRevision(client, from),
+      })
     ) {
       await output.write(
         output.isJson ? responseJson(event) : describeEvent(event, context.stdout),
@@ -114,34 +118,41 @@ async function watch(
   return EXIT.ok;
 }
 
-async function startOf(client: Client, from: RevisionOrTime | undefined): Promise<WatchOptions> {
+async function resolveStartRevision(
+  client: Client,
+  from: RevisionOrTime | undefined,
+): Promise<WatchOptions> {
   if (from === undefined) return {};
   // The revision that was current at a time was written before it.
-  return "revision" in from ? from : { revision: await revisionToRead(client, from) + 1 };
+  return "revision" in from ? from : { revision: await revisionAtOrEmptyStore(client, from) + 1 };
 }
 
 function describeEvent(event: WatchEvent, sink: Sink): string {
   switch (event.type) {
     case "put":
-      return `${event.revision} put ${shownPair(event.entry, sink)}${before(event, sink)}`;
+      return `${event.revision} put ${formatPairForSink(event.entry, sink)}${
+        describePreviousValue(event, sink)
+      }`;
     case "delete":
-      return `${event.revision} delete ${printableKey(event.key)}${before(event, sink)}`;
+      return `${event.revision} delete ${printableKey(event.key)}${
+        describePreviousValue(event, sink)
+      }`;
     case "reset":
       return [
-        `${event.revision} all keys (${counted(event.entries.length, "key")})`,
-        ...event.entries.map((entry) => `${event.revision} is ${shownPair(entry, sink)}`),
+        `${event.revision} all keys (${countWithNoun(event.entries.length, "key")})`,
+        ...event.entries.map((entry) => `${event.revision} is ${formatPairForSink(entry, sink)}`),
       ].join("\n");
     case "bookmark":
       return `${event.revision} bookmark`;
   }
 }
 
-function before(
+function describePreviousValue(
   { prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>,
   sink: Sink,
 ): string {
   if (prevKv === undefined || prevKv === null) return "";
-  if (sink.isTerminal) return ` (was ${terminalValue(prevKv)})`;
+  if (sink.isTerminal) return ` (was ${formatValueForTerminal(prevKv)})`;
   const { raw } = prevKv;
   const text = printableDenoValue(prevKv) ??
     (raw.encoding === undefined ? printableJsonText(raw.json) : printableValue(raw));

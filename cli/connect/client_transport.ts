@@ -7,24 +7,24 @@ import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
 import {
   denoSockets,
+  type DnsLookupTracker,
   fetchLookups,
-  type Lookups,
   sendingOnce,
 } from "@raftkv/client/runtime/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
-import { saysRefused } from "../failures.ts";
-import { proxyHint, type ReadVariable } from "./proxies.ts";
+import { mentionsConnectionRefused } from "../failures.ts";
+import { proxyHint, type ReadEnvVariable } from "./proxies.ts";
 import type { ClientCredentials } from "./credentials.ts";
 
 /**
  * The options of {@linkcode clientTransport}: endpoints, credentials, and callbacks that report
  * problems.
  */
-export interface TransportHost extends ClientCredentials {
+export interface ClientTransportOptions extends ClientCredentials {
   readonly endpoints: readonly string[];
   /** Reads a variable of the environment. */
-  readonly env: ReadVariable;
+  readonly env: ReadEnvVariable;
   /** Called once if all endpoints refuse connections before any response has arrived. */
   readonly onAllRefused: () => void;
   /**
@@ -39,11 +39,11 @@ export interface TransportHost extends ClientCredentials {
  * connections to this machine, use the command's certificates, and diagnose failed connections.
  */
 export function clientTransport(
-  host: TransportHost,
+  host: ClientTransportOptions,
 ): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> & {
-  readonly lookups: Lookups;
+  readonly lookups: DnsLookupTracker;
 } {
-  const connections = new DirectConnections(host.tls);
+  const connections = new HttpClientCache(host.tls);
   const fetchDirectly = (url: string, init: RequestInit) =>
     fetch(url, { ...init, ...connections.to(url) });
   const refusing = new Set<string>();
@@ -64,16 +64,18 @@ export function clientTransport(
       isSettled = hasResponse = true;
       if (!response.headers.has("raftkv-node")) return response;
       host.onHint("");
-      const endpoint = host.endpoints.find((each) => isBelow(url, each));
+      const endpoint = host.endpoints.find((each) => isUnderEndpointPath(url, each));
       const isRefused = response.status >= 400 && response.status < 500;
       const get = (url: string) => fetchDirectly(url, { signal: init.signal ?? null });
-      if (endpoint === undefined || !isRefused || await isNode(endpoint, get)) return response;
+      if (endpoint === undefined || !isRefused || await hasNodeAtEndpoint(endpoint, get)) {
+        return response;
+      }
       await response.body?.cancel();
-      return wrongPath(endpoint);
+      return wrongEndpointPathResponse(endpoint);
     } catch (error) {
-      if (hint === "" && isRefusal(error)) refused(url);
+      if (hint === "" && isConnectionRefused(error)) refused(url);
       host.onHint(tlsHint(error) || hint);
-      const reason = TLS_FAILURE.exec(causeOf(error))?.[0];
+      const reason = PERMANENT_TLS_ERROR_PATTERN.exec(causeOf(error))?.[0];
       // A command that has reached a node keeps trying: certificates may be changing.
       if (reason === undefined || hasResponse) throw error;
       untrusted.add(originOf(url));
@@ -81,7 +83,7 @@ export function clientTransport(
       host.onHint("");
       const advice = tlsHint(error) || "check the URL and the node's log";
       const shown = reason.replace(/Other\(OtherError\((\w+)\)\)/, "$1");
-      return finalFailure(`Cannot connect to ${originOf(url)}: ${shown}; ${advice}`);
+      return nonRetryableErrorResponse(`Cannot connect to ${originOf(url)}: ${shown}; ${advice}`);
     }
   };
   return {
@@ -98,7 +100,7 @@ export function clientTransport(
  * A cache of HTTP clients by origin. Plain connections to this machine bypass any proxy, and TLS
  * connections use the command's certificates.
  */
-export class DirectConnections {
+export class HttpClientCache {
   readonly #ways = new Map<string, DirectWay>();
   readonly #tls: ClientCredentials["tls"];
 
@@ -132,14 +134,17 @@ function tlsHttpClient({ ca, ...own }: ClientCredentials["tls"] = {}): DirectWay
 }
 
 /** Whether a URL belongs to an endpoint with a path: a proxy may serve a node under one. */
-function isBelow(url: string, endpoint: string): boolean {
+function isUnderEndpointPath(url: string, endpoint: string): boolean {
   const base = URL.parse(endpoint);
   return base !== null && base.pathname !== "/" &&
     url.startsWith(base.href.replace(/(?<!\/)\/*$/, "/"));
 }
 
 /** Whether a node responds below the endpoint's path. */
-async function isNode(endpoint: string, get: (url: string) => Promise<Response>): Promise<boolean> {
+async function hasNodeAtEndpoint(
+  endpoint: string,
+  get: (url: string) => Promise<Response>,
+): Promise<boolean> {
   const url = `${endpoint.replace(/(?<!\/)\/*$/, "")}/health`;
   const response = await get(url);
   await response.body?.cancel();
@@ -150,16 +155,16 @@ async function isNode(endpoint: string, get: (url: string) => Promise<Response>)
  * Returns the error response for an endpoint URL with a wrong path. The node cannot diagnose this
  * itself.
  */
-function wrongPath(endpoint: string): Response {
+function wrongEndpointPathResponse(endpoint: string): Response {
   const { origin, pathname } = new URL(endpoint);
-  return finalFailure(
+  return nonRetryableErrorResponse(
     `Cannot use endpoint "${endpoint}": ${pathname} is a path of the node, not its address; ` +
       `give ${origin}`,
   );
 }
 
 /** Returns a response that ends the client's retries. */
-function finalFailure(reason: string): Response {
+function nonRetryableErrorResponse(reason: string): Response {
   const { code, message, retryable, outcome } = new ApiError("invalid_argument", reason);
   return Response.json({ error: { code, message, retryable, outcome } }, { status: 400 });
 }
@@ -169,7 +174,7 @@ function originOf(url: string): string {
 }
 
 /** Matches the TLS handshake errors that a retry would not fix. */
-const TLS_FAILURE =
+const PERMANENT_TLS_ERROR_PATTERN =
   /invalid peer certificate: .*|received corrupt message of type (?:InvalidContentType|HandshakePayloadTooLarge)/;
 
 function causeOf(error: unknown): string {
@@ -180,6 +185,6 @@ function tlsHint(error: unknown): string {
   return explainTlsFailure(causeOf(error), "--cacert") ?? "";
 }
 
-function isRefusal(error: unknown): boolean {
-  return saysRefused(causeOf(error));
+function isConnectionRefused(error: unknown): boolean {
+  return mentionsConnectionRefused(causeOf(error));
 }

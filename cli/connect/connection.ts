@@ -9,9 +9,9 @@ import {
 } from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
-import { asUsage, UsageError } from "../failures.ts";
+import { UsageError, withTypeErrorsAsUsage } from "../failures.ts";
 import { proxyHint } from "./proxies.ts";
-import { describeSeconds, durationMsIn } from "../parse/units.ts";
+import { describeSeconds, parseDurationMsFlag } from "../parse/units.ts";
 import { credentialsOf, hasCertificates, tokenSourceOf } from "./credentials.ts";
 import { printable } from "../terminal/printable.ts";
 
@@ -33,12 +33,12 @@ const TIMEOUT_MS_BULK = 30_000;
  * `https`.
  */
 export function endpointsOf(invocation: Invocation): readonly string[] {
-  const urls = namedEndpointsOf(invocation);
+  const urls = userGivenEndpoints(invocation);
   return (urls.length > 0 ? urls : ENDPOINTS_DEFAULT).map((url) => withScheme(invocation, url));
 }
 
 /** Returns the addresses that the user has named; none if the default applies. */
-export function namedEndpointsOf({ flags, context }: Invocation): readonly string[] {
+export function userGivenEndpoints({ flags, context }: Invocation): readonly string[] {
   const given = [...flags.all("endpoints"), ...flags.all("node")];
   const fromEnv = context.env("RAFTKV_ENDPOINTS") ?? "";
   const lists = given.length > 0 ? given : [fromEnv];
@@ -63,7 +63,7 @@ export function withScheme(invocation: Invocation, address: string): string {
  * @throws {UsageError} if `--timeout` is not a duration
  */
 export function timeoutMsOf({ flags }: Invocation, { isBulk = false } = {}): number {
-  return durationMsIn(flags, "timeout") ?? (isBulk ? TIMEOUT_MS_BULK : TIMEOUT_MS_DEFAULT);
+  return parseDurationMsFlag(flags, "timeout") ?? (isBulk ? TIMEOUT_MS_BULK : TIMEOUT_MS_DEFAULT);
 }
 
 /**
@@ -73,7 +73,7 @@ export function timeoutMsOf({ flags }: Invocation, { isBulk = false } = {}): num
  * @throws {UsageError} if an endpoint is not a URL
  */
 export function connectFor(invocation: Invocation, options: ClientOptions = {}): ConnectedClient {
-  return asUsage(() => connect(connectOptionsOf(invocation, options)));
+  return withTypeErrorsAsUsage(() => connect(connectOptionsOf(invocation, options)));
 }
 
 /** Prints why a long-running command is waiting during an outage. */
@@ -85,7 +85,7 @@ export interface OutageNotes {
 }
 
 /** Prints a note with the error that the client is retrying. */
-export function noteWait({ output }: Invocation, { message }: Error): void {
+export function noteRetriedError({ output }: Invocation, { message }: Error): void {
   void output.note(`still trying: ${printable(message)}`);
 }
 
@@ -93,11 +93,11 @@ export function noteWait({ output }: Invocation, { message }: Error): void {
  * Returns an `onError` callback that prints why the command is waiting, once `start` has been
  * called.
  */
-export function outageNotes(invocation: Invocation): OutageNotes {
+export function createOutageNotes(invocation: Invocation): OutageNotes {
   let hasStarted = false;
   return {
     onError(error) {
-      if (hasStarted) noteWait(invocation, error);
+      if (hasStarted) noteRetriedError(invocation, error);
     },
     start: () => hasStarted = true,
   };
@@ -120,7 +120,7 @@ export function requestEach<T>(
   const onRefused = (endpoint: string) => {
     refusing.add(endpoint);
     if (!endpoints.every((each) => refusing.has(each))) return;
-    void noteRefusal(invocation, { endpoints, timeoutMs: timeoutMsOf(invocation) });
+    void noteNoNodeRunning(invocation, { endpoints, timeoutMs: timeoutMsOf(invocation) });
   };
   return Promise.all(
     urls.map(async (endpoint): Promise<NodeResult<T>> => {
@@ -172,7 +172,7 @@ export function connectOptionsOf(
       onHint: (hint) => invocation.output.explain(hint),
       endpoints,
       onAllRefused: options.onAllRefused ??
-        (() => void noteRefusal(invocation, { endpoints, timeoutMs })),
+        (() => void noteNoNodeRunning(invocation, { endpoints, timeoutMs })),
     }),
     token: options.token ?? (credentials.token && tokenSourceOf(invocation, credentials.token)),
     ...onError === undefined ? {} : { onError },
@@ -180,7 +180,7 @@ export function connectOptionsOf(
 }
 
 /** Tells a person early that no node is running, while the client still tries to connect. */
-async function noteRefusal(
+async function noteNoNodeRunning(
   invocation: Invocation,
   { endpoints, timeoutMs }: { readonly endpoints: readonly string[]; readonly timeoutMs: number },
 ): Promise<void> {

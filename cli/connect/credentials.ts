@@ -2,7 +2,7 @@
 
 import type { TlsOptions, TokenSource } from "@raftkv/client";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
-import type { CommonOption, Invocation } from "../command.ts";
+import type { CommonOptionName, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 
 /** The credentials of a command. */
@@ -17,7 +17,10 @@ export interface ClientCredentials {
  * @throws {UsageError} if a file cannot be used
  */
 export function credentialsOf(invocation: Invocation): ClientCredentials {
-  return withUsageErrors(() => ({ token: tokenOf(invocation), tls: tlsOf(invocation, TLS_FLAGS) }));
+  return withUsageErrors(() => ({
+    token: tokenOf(invocation),
+    tls: readTlsOptions(invocation, TLS_FLAGS),
+  }));
 }
 
 /**
@@ -40,9 +43,9 @@ export function tokenSourceOf(invocation: Invocation, token: string): TokenSourc
 
 /** The names of the flags for a CA certificate, a client certificate and its key. */
 type TlsFlags<Name extends string> = readonly [
-  ca: Name | CommonOption,
-  cert: Name | CommonOption,
-  key: Name | CommonOption,
+  ca: Name | CommonOptionName,
+  cert: Name | CommonOptionName,
+  key: Name | CommonOptionName,
 ];
 
 const TLS_FLAGS: TlsFlags<never> = ["cacert", "client-cert", "client-key"];
@@ -56,7 +59,7 @@ export function certificatesOf<Name extends string>(
   invocation: Invocation<never, Name>,
   names: TlsFlags<NoInfer<Name>>,
 ): TlsOptions | undefined {
-  return withUsageErrors(() => tlsOf(invocation, names));
+  return withUsageErrors(() => readTlsOptions(invocation, names));
 }
 
 function withUsageErrors<T>(read: () => T): T {
@@ -70,12 +73,13 @@ function withUsageErrors<T>(read: () => T): T {
 /** Returns the paths of the files with the token and the certificates of a command. */
 export function credentialPathsOf(invocation: Invocation): string[] {
   const names = ["token-file", ...TLS_FLAGS] as const;
-  return names.flatMap((name) => fileOf(invocation, name)?.path ?? []);
+  return names.flatMap((name) => fileFromFlagOrEnv(invocation, name)?.path ?? []);
 }
 
 /** Whether a command has certificates, so that an endpoint without a scheme means `https`. */
 export function hasCertificates(invocation: Invocation): boolean {
-  return (fileOf(invocation, "cacert") ?? fileOf(invocation, "client-cert")) !== null;
+  return (fileFromFlagOrEnv(invocation, "cacert") ??
+    fileFromFlagOrEnv(invocation, "client-cert")) !== null;
 }
 
 /**
@@ -99,14 +103,16 @@ function tokenOf(invocation: Invocation): string | undefined {
 function tokenFileOf(invocation: Invocation) {
   const isInVariable = tokenFromEnvironment(invocation) !== "" &&
     invocation.flags.get("token-file") === undefined;
-  return isInVariable ? null : fileOf(invocation, "token-file");
+  return isInVariable ? null : fileFromFlagOrEnv(invocation, "token-file");
 }
 
-function tlsOf<Name extends string>(
+function readTlsOptions<Name extends string>(
   invocation: Invocation<never, Name>,
   names: TlsFlags<NoInfer<Name>>,
 ): TlsOptions | undefined {
-  const [ca = null, cert = null, key = null] = names.map((name) => fileOf(invocation, name));
+  const [ca = null, cert = null, key = null] = names.map((name) =>
+    fileFromFlagOrEnv(invocation, name)
+  );
   if (cert !== null && key !== null) return readCertificates({ ca, cert, key });
   if (cert !== key) {
     throw new UsageError(`A client certificate needs both --${names[1]} and --${names[2]}`);
@@ -114,9 +120,9 @@ function tlsOf<Name extends string>(
   return ca === null ? undefined : { ca: readChain(ca) };
 }
 
-function fileOf<Name extends string>(
+function fileFromFlagOrEnv<Name extends string>(
   { flags, context }: Invocation<never, Name>,
-  name: NoInfer<Name> | CommonOption,
+  name: NoInfer<Name> | CommonOptionName,
 ) {
   const flag = flags.get(name);
   if (flag !== undefined) return { path: flag, source: `--${name}` };

@@ -1,19 +1,19 @@
 // Detects the proxies that the runtime uses for requests.
 
-import { proxyFor } from "@raftkv/client/runtime/internal";
+import { findProxyVariable } from "@raftkv/client/runtime/internal";
 import { isLoopback } from "@raftkv/server/direct";
 
 /** Reads a variable of the environment. */
-export type ReadVariable = (name: string) => string | undefined;
+export type ReadEnvVariable = (name: string) => string | undefined;
 
 /**
  * Returns a hint if requests to a URL go through a proxy, and how to avoid it; otherwise an empty
  * text.
  */
-export function proxyHint(url: string, env: ReadVariable): string {
+export function proxyHint(url: string, env: ReadEnvVariable): string {
   const { hostname, protocol } = new URL(url);
   const isDirect = protocol === "http:" && isLoopback(hostname);
-  const found = isDirect ? null : proxyFor(new URL(url), env);
+  const found = isDirect ? null : findProxyVariable(new URL(url), env);
   if (found === null || found.isBypassed) return "";
   const value = env(found.variable)!;
   // Without the user and password.

@@ -9,7 +9,7 @@ import type { Entry, Source, Target } from "./entry.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
 
 /** The limits of a write that every server of KV Connect accepts. */
-const BATCH: BatchLimits<Entry> = {
+const WRITE_BATCH_LIMITS: BatchLimits<Entry> = {
   itemsMax: 500,
   sizeMax: 80_000,
   sizeOf: ({ key, value }) => key.length + value.length,
@@ -33,7 +33,7 @@ export async function copy(
   const startedMs = performance.now();
   let count = 0;
   try {
-    for await (const batch of batchesOfStream(source.entries(), BATCH)) {
+    for await (const batch of batchesOfStream(source.entries(), WRITE_BATCH_LIMITS)) {
       // Reading a file never yields to the event loop, so yield here to let Ctrl-C be handled.
       await setImmediate();
       signal.throwIfAborted();

@@ -13,7 +13,7 @@ import type { Entry, Source } from "./entry.ts";
  * The file name suffixes of a SQLite database and of its write-ahead log, which has the latest
  * writes.
  */
-const SUFFIXES = ["", "-wal"];
+const SQLITE_FILE_SUFFIXES = ["", "-wal"];
 
 /** A row of the table `kv`. Files of early releases have no expiry. */
 type Row = { k: Uint8Array; v: Uint8Array; v_encoding: bigint; expiration_ms?: bigint };
@@ -38,7 +38,7 @@ export async function openFileSource(path: string): Promise<Source & Disposable>
       new DatabaseSync(copy, { readOnly: true }),
       (each) => each.close(),
     );
-    const counts = inspect(database);
+    const counts = checkAndCountEntries(database);
     const kept = stack.move();
     return {
       ...counts,
@@ -54,7 +54,7 @@ export async function openFileSource(path: string): Promise<Source & Disposable>
 }
 
 async function copyDatabase(from: string, to: string): Promise<void> {
-  const present = () => SUFFIXES.filter((suffix) => existsSync(from + suffix));
+  const present = () => SQLITE_FILE_SUFFIXES.filter((suffix) => existsSync(from + suffix));
   const state = () =>
     JSON.stringify(present().map((suffix) => Deno.statSync(from + suffix)), ["size", "mtime"]);
   const before = state();
@@ -65,7 +65,7 @@ async function copyDatabase(from: string, to: string): Promise<void> {
 }
 
 /** Checks all pages and the columns, and counts keys and messages. */
-function inspect(database: DatabaseSync): { size: number; queued: number } {
+function checkAndCountEntries(database: DatabaseSync): { size: number; queued: number } {
   const column = (sql: string) => database.prepare(sql).all().map((row) => Object.values(row)[0]);
   const countOf = (table: unknown) => Number(column(`SELECT count(*) FROM ${table}`)[0]);
   const [checkResult] = column("PRAGMA quick_check(1)");

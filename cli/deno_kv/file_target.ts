@@ -7,7 +7,7 @@ import { bytesOf } from "@raftkv/core/codec";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import type { Target } from "./entry.ts";
 
-const MESSAGE_COLUMNS =
+const QUEUE_MESSAGE_COLUMNS_SQL =
   "id TEXT NOT NULL, data BLOB NOT NULL, backoff_schedule TEXT NOT NULL, keys_if_undelivered BLOB NOT NULL";
 
 /**
@@ -26,9 +26,9 @@ const SCHEMA = `
     seq INTEGER NOT NULL DEFAULT 0, expiration_ms INTEGER NOT NULL DEFAULT -1
   ) WITHOUT ROWID;
   CREATE INDEX kv_expiration_ms_idx ON kv (expiration_ms);
-  CREATE TABLE queue (ts INTEGER NOT NULL, ${MESSAGE_COLUMNS}, PRIMARY KEY (ts, id));
+  CREATE TABLE queue (ts INTEGER NOT NULL, ${QUEUE_MESSAGE_COLUMNS_SQL}, PRIMARY KEY (ts, id));
   CREATE TABLE queue_running (
-    deadline INTEGER NOT NULL, ${MESSAGE_COLUMNS}, PRIMARY KEY (deadline, id)
+    deadline INTEGER NOT NULL, ${QUEUE_MESSAGE_COLUMNS_SQL}, PRIMARY KEY (deadline, id)
   );
 `;
 
@@ -41,11 +41,11 @@ export async function writeFileTarget<T>(
   path: string,
   fill: (target: Target) => Promise<T>,
 ): Promise<T> {
-  checkIsFree(path);
-  const partial = await createPartial(path);
+  checkFileDoesNotExist(path);
+  const partial = await createPartialFile(path);
   try {
     const result = await fillDatabase(partial, fill);
-    checkIsFree(path);
+    checkFileDoesNotExist(path);
     await Deno.rename(partial, path);
     return result;
   } catch (error) {
@@ -77,22 +77,22 @@ async function fillDatabase<T>(path: string, fill: (target: Target) => Promise<T
  * Throws if the file or its `-wal` file exists. SQLite would apply a leftover log to the new
  * database.
  */
-function checkIsFree(path: string): void {
+function checkFileDoesNotExist(path: string): void {
   const taken = [path, `${path}-wal`].find((each) => existsSync(each));
-  if (taken !== undefined) throw unwritable(path, `"${taken}" exists; name a new file`);
+  if (taken !== undefined) throw fileNotWritableFailure(path, `"${taken}" exists; name a new file`);
 }
 
-async function createPartial(path: string): Promise<string> {
+async function createPartialFile(path: string): Promise<string> {
   try {
     return await Deno.makeTempFile({ dir: dirname(path), prefix: "raftkv_", suffix: ".partial" });
   } catch (error) {
-    throw unwritable(
+    throw fileNotWritableFailure(
       path,
       error instanceof Deno.errors.NotFound ? "There is no such directory" : reasonOf(error),
     );
   }
 }
 
-function unwritable(path: string, reason: string): CommandFailure {
+function fileNotWritableFailure(path: string, reason: string): CommandFailure {
   return new CommandFailure(`Cannot write "${path}": ${reason}`, { code: "file_not_writable" });
 }

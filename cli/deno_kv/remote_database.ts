@@ -13,8 +13,8 @@ import {
 import type { Entry, Source, Target } from "./entry.ts";
 import type { Invocation } from "../command.ts";
 import { connectOptionsOf } from "../connect/connection.ts";
-import { asUsage } from "../failures.ts";
-import { durationMsIn } from "../parse/units.ts";
+import { withTypeErrorsAsUsage } from "../failures.ts";
+import { parseDurationMsFlag } from "../parse/units.ts";
 
 /** The number of entries per read, which fit in one response however large they are. */
 const PAGE_SIZE = 100;
@@ -26,16 +26,16 @@ export const TIMEOUT_MS_DEFAULT: number = 30_000;
  * The `snapshot_read` and `atomic_write` endpoints of a KV Connect database. They take and return
  * encoded messages.
  */
-export interface DataPaths extends AsyncDisposable {
+export interface KvConnectTransport extends AsyncDisposable {
   read(message: Uint8Array): Promise<Uint8Array>;
   write(message: Uint8Array): Promise<Uint8Array>;
 }
 
 /** A Deno KV database that is read and written over KV Connect, in the cluster or on another server. */
 export class RemoteDatabase implements Source, Target, AsyncDisposable {
-  readonly #paths: DataPaths;
+  readonly #paths: KvConnectTransport;
 
-  constructor(paths: DataPaths) {
+  constructor(paths: KvConnectTransport) {
     this.#paths = paths;
   }
 
@@ -81,15 +81,17 @@ export class RemoteDatabase implements Source, Target, AsyncDisposable {
  */
 export function databaseOf({ flags }: Invocation<never, "database">): string {
   const name = flags.get("database") ?? "default";
-  asUsage(() => checkDatabaseName(name));
+  withTypeErrorsAsUsage(() => checkDatabaseName(name));
   return name;
 }
 
 /** Returns the KV Connect read and write endpoints of one of the cluster's databases. */
-export function clusterPaths(invocation: Invocation, database: string): DataPaths {
-  const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+export function openClusterTransport(invocation: Invocation, database: string): KvConnectTransport {
+  const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const options = connectOptionsOf(invocation, { isLong: true });
-  const client = asUsage(() => new KvConnectClient({ ...options, timeoutMs, webSocket: false }));
+  const client = withTypeErrorsAsUsage(() =>
+    new KvConnectClient({ ...options, timeoutMs, webSocket: false })
+  );
   return {
     read: (message) => client.read(database, message),
     write: (message) => client.write(database, message),

@@ -1,19 +1,19 @@
 // Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
 
-import { DirectConnections } from "../connect/client_transport.ts";
+import { HttpClientCache } from "../connect/client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { credentialsOf } from "../connect/credentials.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable, shortened } from "../terminal/printable.ts";
-import { durationMsIn } from "../parse/units.ts";
-import { type DataPaths, TIMEOUT_MS_DEFAULT } from "./remote_database.ts";
+import { parseDurationMsFlag } from "../parse/units.ts";
+import { type KvConnectTransport, TIMEOUT_MS_DEFAULT } from "./remote_database.ts";
 
 /** How long before its token expires the metadata exchange of KV Connect is repeated. */
-const RENEWAL_MS = 60_000;
-const REASON_COLUMNS_MAX = 200;
+const TOKEN_RENEWAL_MARGIN_MS = 60_000;
+const ERROR_TEXT_LENGTH_MAX = 200;
 
 /** The endpoint and credentials that the metadata exchange of KV Connect has returned. */
-interface Access {
+interface EndpointAndCredentials {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly expiresAtMs: number;
@@ -23,13 +23,13 @@ interface Access {
  * The read and write endpoints of a database on any KV Connect server. It authenticates with
  * `DENO_KV_ACCESS_TOKEN`.
  */
-export class ServerPaths implements DataPaths {
+export class KvConnectServerTransport implements KvConnectTransport {
   readonly #url: string;
   readonly #token: string;
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
-  readonly #connections: DirectConnections;
-  #access: Access | undefined;
+  readonly #connections: HttpClientCache;
+  #access: EndpointAndCredentials | undefined;
 
   /** @throws {UsageError} if the URL is invalid, or there is no token */
   constructor(invocation: Invocation, { url, signal }: { url: string; signal: AbortSignal }) {
@@ -39,10 +39,10 @@ export class ServerPaths implements DataPaths {
     if (this.#token === "") {
       throw new UsageError(`Cannot use the Deno KV server at ${url}: Set DENO_KV_ACCESS_TOKEN`);
     }
-    this.#timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+    this.#timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
     this.#signal = signal;
     const ca = credentialsOf(invocation).tls?.ca;
-    this.#connections = new DirectConnections(ca === undefined ? undefined : { ca });
+    this.#connections = new HttpClientCache(ca === undefined ? undefined : { ca });
   }
 
   read(message: Uint8Array): Promise<Uint8Array> {
@@ -58,14 +58,16 @@ export class ServerPaths implements DataPaths {
   }
 
   async #call(path: string, message: Uint8Array): Promise<Uint8Array> {
-    if (this.#access === undefined || this.#access.expiresAtMs < Date.now() + RENEWAL_MS) {
+    if (
+      this.#access === undefined || this.#access.expiresAtMs < Date.now() + TOKEN_RENEWAL_MARGIN_MS
+    ) {
       this.#access = await this.#exchangeMetadata();
     }
     const { endpoint, headers } = this.#access;
     return await this.#post(`${endpoint}/${path}`, { headers, body: message as BodyInit });
   }
 
-  async #exchangeMetadata(): Promise<Access> {
+  async #exchangeMetadata(): Promise<EndpointAndCredentials> {
     const body = await this.#post(this.#url, {
       headers: { "authorization": `Bearer ${this.#token}`, "content-type": "application/json" },
       body: JSON.stringify({ supportedVersions: [2, 3] }),
@@ -103,7 +105,7 @@ export class ServerPaths implements DataPaths {
         signal,
       });
       if (response.ok) return await response.bytes();
-      const reason = shortened(printable((await response.text()).trim()), REASON_COLUMNS_MAX);
+      const reason = shortened(printable((await response.text()).trim()), ERROR_TEXT_LENGTH_MAX);
       const advice = response.status === 401 ? " (check DENO_KV_ACCESS_TOKEN)" : "";
       throw new Error(`HTTP ${response.status}: ${reason}${advice}`);
     } catch (error) {

@@ -1,7 +1,7 @@
 // The limits and the failures of calls over gRPC.
 
 /** The timeout of each gRPC call, and a signal that aborts all calls. */
-export interface CallLimits {
+export interface CallTimeoutAndSignal {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -15,6 +15,6 @@ const STATUS = {
 };
 
 /** Whether a call has failed with a status of gRPC. */
-export function hasStatus(error: unknown, status: keyof typeof STATUS): boolean {
+export function hasGrpcStatus(error: unknown, status: keyof typeof STATUS): boolean {
   return !(error instanceof DOMException) && (error as { code?: unknown }).code === STATUS[status];
 }

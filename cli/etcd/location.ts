@@ -2,7 +2,7 @@
 
 import type { Invocation } from "../command.ts";
 import type { Flag, OptionName } from "../flag.ts";
-import { DirectConnections } from "../connect/client_transport.ts";
+import { HttpClientCache } from "../connect/client_transport.ts";
 import { timeoutMsOf } from "../connect/connection.ts";
 
 /** The flags with the credentials for etcd. The global ones are for the cluster. */
@@ -18,23 +18,23 @@ export const ETCD_FLAGS = [
 ] as const satisfies readonly Flag[];
 
 /** The name of one of {@linkcode ETCD_FLAGS}. */
-export type EtcdOption = OptionName<(typeof ETCD_FLAGS)[number]>;
+export type EtcdFlagName = OptionName<(typeof ETCD_FLAGS)[number]>;
 
 /** Returns the name of a flag for etcd that the command line has; undefined if it has none. */
-export function etcdFlagIn({ flags }: Invocation<never, EtcdOption>): string | undefined {
+export function etcdFlagIn({ flags }: Invocation<never, EtcdFlagName>): string | undefined {
   return ETCD_FLAGS.find(({ name }) => flags.get(name) !== undefined)?.name;
 }
 
 /** Whether a URL names etcd, not a server of Deno KV. It asks the server if the command line does not tell. */
 export async function isEtcdServer(
-  invocation: Invocation<never, EtcdOption | "database">,
+  invocation: Invocation<never, EtcdFlagName | "database">,
   url: string,
 ): Promise<boolean> {
   if (etcdFlagIn(invocation) !== undefined) return true;
   if (URL.parse(url)?.pathname !== "/" || invocation.flags.get("database") !== undefined) {
     return false;
   }
-  const connections = new DirectConnections(undefined);
+  const connections = new HttpClientCache(undefined);
   try {
     const signal = AbortSignal.timeout(timeoutMsOf(invocation));
     const response = await fetch(new URL("/version", url), { ...connections.to(url), signal });

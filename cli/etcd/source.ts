@@ -2,19 +2,19 @@
 
 import { EtcdClient, type EtcdPage, type EtcdPair } from "@raftkv/server/etcd-client";
 import type { Invocation } from "../command.ts";
-import type { EtcdOption } from "./location.ts";
+import type { EtcdFlagName } from "./location.ts";
 import { certificatesOf } from "../connect/credentials.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
-import { type CallLimits, hasStatus } from "./calls.ts";
+import { type CallTimeoutAndSignal, hasGrpcStatus } from "./calls.ts";
 
 /**
  * The limits of a page. etcd counts all remaining keys for each page that it returns, so pages
  * should be large.
  */
-const PAGE = { keysFirst: 16, keysMax: 10_000, bytes: 8 * 1_048_576 };
+const PAGE_LIMITS = { keysFirst: 16, keysMax: 10_000, bytes: 8 * 1_048_576 };
 
-const ADVICE: readonly (readonly [RegExp, string])[] = [
+const ADVICE_BY_ERROR_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/has been compacted/, "stop the programs that write to etcd or compact it, and import again"],
   [/user name is empty/, "give --user"],
   [/permission denied/, "give a --user who may read all keys"],
@@ -36,15 +36,15 @@ export class EtcdSource implements Disposable {
 
   /** @throws {UsageError} if the URL or a flag cannot be used */
   constructor(
-    invocation: Invocation<never, EtcdOption>,
-    { url, ...limits }: CallLimits & { readonly url: string },
+    invocation: Invocation<never, EtcdFlagName>,
+    { url, ...limits }: CallTimeoutAndSignal & { readonly url: string },
   ) {
     const parsed = URL.parse(url);
     if (parsed === null || parsed.href !== `${parsed.origin}/`) {
       throw new UsageError("Cannot use the URL of etcd: Expected one like http://10.0.0.1:2379");
     }
     const tls = certificatesOf(invocation, ["etcd-cacert", "etcd-cert", "etcd-key"]);
-    this.#user = userOf(invocation);
+    this.#user = parseUserAndPassword(invocation);
     this.#client = new EtcdClient(parsed.origin, { tls, ...limits });
   }
 
@@ -56,10 +56,10 @@ export class EtcdSource implements Disposable {
   /** Yields the keys of a revision in their order. */
   async *pairs(revision: number): AsyncGenerator<EtcdPair> {
     let after: Uint8Array | undefined;
-    for (let limit = PAGE.keysFirst;;) {
+    for (let limit = PAGE_LIMITS.keysFirst;;) {
       const page = await this.#call(() =>
         this.#client.page({ after, limit, revision }).catch((error) => {
-          if (limit === 1 || !hasStatus(error, "resourceExhausted")) throw error;
+          if (limit === 1 || !hasGrpcStatus(error, "resourceExhausted")) throw error;
         })
       );
       if (page === undefined) {
@@ -69,8 +69,11 @@ export class EtcdSource implements Disposable {
       yield* page.pairs;
       if (page.pairs.length >= page.count) return;
       after = page.pairs.at(-1)?.key;
-      const bytes = page.pairs.reduce((sum, pair) => sum + sizeOf(pair), 0);
-      limit = Math.min(PAGE.keysMax, Math.ceil(limit * Math.min(4, PAGE.bytes / bytes)));
+      const bytes = page.pairs.reduce((sum, pair) => sum + etcdPairBytes(pair), 0);
+      limit = Math.min(
+        PAGE_LIMITS.keysMax,
+        Math.ceil(limit * Math.min(4, PAGE_LIMITS.bytes / bytes)),
+      );
     }
   }
 
@@ -99,7 +102,7 @@ export class EtcdSource implements Disposable {
     } catch (error) {
       if (error instanceof DOMException) throw error;
       const reason = printable(reasonOf(error));
-      const advice = ADVICE.find(([pattern]) => pattern.test(reason))?.[1];
+      const advice = ADVICE_BY_ERROR_PATTERN.find(([pattern]) => pattern.test(reason))?.[1];
       throw new CommandFailure(
         `Cannot read etcd at ${this.#client.url}: ${reason}${advice ? ` (${advice})` : ""}`,
         { code: "server_failed" },
@@ -109,12 +112,12 @@ export class EtcdSource implements Disposable {
 }
 
 /** Returns the size of a key with its value. */
-export function sizeOf({ key, value }: EtcdPair): number {
+export function etcdPairBytes({ key, value }: EtcdPair): number {
   return key.length + value.length;
 }
 
-function userOf(
-  { flags, context }: Invocation<never, EtcdOption>,
+function parseUserAndPassword(
+  { flags, context }: Invocation<never, EtcdFlagName>,
 ): [name: string, password: string] | undefined {
   const [name, ...rest] = flags.get("user")?.split(":") ?? [];
   if (name === undefined) return undefined;

@@ -9,7 +9,7 @@ import { credentialsOf } from "../connect/credentials.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure, hasUnknownOutcome, reasonOf } from "../failures.ts";
 import { printable, shortened } from "../terminal/printable.ts";
-import { type CallLimits, hasStatus } from "./calls.ts";
+import { type CallTimeoutAndSignal, hasGrpcStatus } from "./calls.ts";
 
 const RETRY_MS = 100;
 const KEY_COLUMNS_MAX = 100;
@@ -22,10 +22,10 @@ export class EtcdTarget implements Disposable {
   /** The revision of the last write; 0 before the first. */
   revision = 0;
   readonly #clients: readonly EtcdClient[];
-  readonly #limits: CallLimits;
+  readonly #limits: CallTimeoutAndSignal;
   #current = 0;
 
-  constructor(invocation: Invocation, limits: CallLimits) {
+  constructor(invocation: Invocation, limits: CallTimeoutAndSignal) {
     // Ctrl-C must not abort a write that is in flight, because its outcome would then be unknown.
     const options = {
       ...credentialsOf(invocation),
@@ -49,7 +49,7 @@ export class EtcdTarget implements Disposable {
       this.revision = Math.max(this.revision, revision);
       return true;
     } catch (error) {
-      if (hasStatus(error, "notFound")) return false;
+      if (hasGrpcStatus(error, "notFound")) return false;
       if (!isUnknown) throw commandFailureOf(error);
       // Neither a refused retry nor Ctrl-C says what became of an earlier attempt.
       const isStopped = error === this.#limits.signal.reason;
@@ -65,7 +65,7 @@ export class EtcdTarget implements Disposable {
     try {
       await this.#call((client) =>
         client.grant(id, seconds).catch(async (error) => {
-          if (!hasStatus(error, "failedPrecondition")) throw error;
+          if (!hasGrpcStatus(error, "failedPrecondition")) throw error;
           if ((await client.grantedSeconds(id) ?? seconds) !== seconds) throw error;
         })
       );
@@ -91,7 +91,7 @@ export class EtcdTarget implements Disposable {
       try {
         return await call(this.#clients[current]!);
       } catch (error) {
-        const isTransient = hasStatus(error, "unavailable") ||
+        const isTransient = hasGrpcStatus(error, "unavailable") ||
           reasonOf(error).endsWith("too many requests");
         const isOver = attempt >= this.#clients.length && performance.now() > deadlineMs;
         if (!isTransient || isOver) throw error;
@@ -124,6 +124,6 @@ export function commandFailureOf(error: unknown, what = ""): unknown {
  * status as one that never connected, so only `ECONNREFUSED` in the message rules that out.
  */
 function mayBeApplied(error: unknown): boolean {
-  return hasUnknownOutcome(error) || hasStatus(error, "internal") ||
-    (hasStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));
+  return hasUnknownOutcome(error) || hasGrpcStatus(error, "internal") ||
+    (hasGrpcStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));
 }

@@ -20,7 +20,7 @@ import { lostDashesHint, splitAtDashes } from "./dashes.ts";
 import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
-export interface SplitLine {
+export interface CommandNameAndRest {
   /** The name of the command; undefined if the line has none. */
   readonly name: string | undefined;
   /** All other words. */
@@ -47,7 +47,7 @@ const VERSION_FLAGS: readonly string[] = ["--version", "-V", "-v"];
  *
  * @throws {UsageError} for any other flag before the name
  */
-export function splitLine(args: readonly string[]): SplitLine {
+export function splitOffCommandName(args: readonly string[]): CommandNameAndRest {
   const end = args.indexOf("--");
   const head = end < 0 ? args : args.slice(0, end);
   const { words, unknown } = parse(head, { flags: COMMON_FLAGS, stopEarly: true });
@@ -55,7 +55,9 @@ export function splitLine(args: readonly string[]): SplitLine {
     return { name: "version", rest: args.toSpliced(args.indexOf(unknown), 1) };
   }
   if (unknown !== undefined) {
-    throw unknownFlag(unknown, COMMON_FLAGS, { advice: "a command's own flags follow its name" });
+    throw unknownFlagError(unknown, COMMON_FLAGS, {
+      advice: "a command's own flags follow its name",
+    });
   }
   if (words.length === 0) return { name: undefined, rest: args };
   const place = head.length - words.length;
@@ -68,10 +70,10 @@ export function splitLine(args: readonly string[]): SplitLine {
  * @throws {UsageError} if there is no such command
  */
 export async function findCommand(
-  { name, rest }: SplitLine & { readonly name: string },
+  { name, rest }: CommandNameAndRest & { readonly name: string },
 ): Promise<FoundCommand> {
   const command = await loadCommand(name);
-  if (command === undefined) throw unknownCommand(name, COMMAND_NAMES);
+  if (command === undefined) throw unknownCommandError(name, COMMAND_NAMES);
   if (command.subcommands === undefined) return { path: name, command };
   const flags = [...COMMON_FLAGS, ...await flagsOf(command)];
   const [word] = parse(rest, { flags, stopEarly: false }).words;
@@ -79,10 +81,10 @@ export async function findCommand(
   const path = `${name} ${word}`;
   const subcommand = command.subcommands.find((each) => each.name === word);
   if (subcommand !== undefined) return { path, command: subcommand, parent: command };
-  throw unknownCommand(word, command.subcommands.map((each) => each.name), path);
+  throw unknownCommandError(word, command.subcommands.map((each) => each.name), path);
 }
 
-function unknownCommand(name: string, names: readonly string[], path = name): UsageError {
+function unknownCommandError(name: string, names: readonly string[], path = name): UsageError {
   const advice = path === name ? adviceOnCommand(name) : undefined;
   if (advice !== undefined) return new UsageError(`Unknown command "${name}"; ${advice}`);
   const near = closestCommand(name.toLowerCase(), names);
@@ -109,8 +111,8 @@ export async function parseLine(
     if (advice !== undefined) throw new UsageError(`Unknown flag "${flag}"; ${advice}`);
     const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
     if (isOfSibling) throw new UsageError(`Flag ${flag} does not apply to ${path}`);
-    if (!namesProgram(command, words)) throw unknownFlag(unknown, known);
-    const { message } = unknownFlag(unknown, known, { advice: "put -- before a program" });
+    if (!hasProgramArgument(command, words)) throw unknownFlagError(unknown, known);
+    const { message } = unknownFlagError(unknown, known, { advice: "put -- before a program" });
     throw new UsageError(message + lostDashesHint(args));
   }
   for (const { name, value } of known) {
@@ -125,7 +127,7 @@ export async function parseLine(
  * Whether there are enough arguments to reach the `-- PROGRAM` part of the command's usage, so that
  * an unknown flag may be meant for that program.
  */
-function namesProgram(command: Command, words: readonly string[]): boolean {
+function hasProgramArgument(command: Command, words: readonly string[]): boolean {
   const usage = command.subcommands === undefined ? command.usage ?? "" : "";
   return usage.split(" ", words.length).some((word) => word.endsWith("--"));
 }
@@ -149,32 +151,34 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   }
   const extra = positionals[command.ignoresArgument ? 1 : max];
   if (extra === undefined) return command;
-  const advice = positionals.slice(1).some(endsTime) || endsTime(extra)
-    ? QUOTE_TIME
+  const advice = positionals.slice(1).some(isLikeEndOfTimePhrase) || isLikeEndOfTimePhrase(extra)
+    ? QUOTE_TIME_ADVICE
     : command.mistakes?.arguments ?? adviceOnOption(found.path, extra) ??
       (max === 0 ? null : "put arguments with spaces in quotes");
   const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);
 }
 
-const QUOTE_TIME = "put a time with spaces in quotes, as in '2 days ago'";
+const QUOTE_TIME_ADVICE = "put a time with spaces in quotes, as in '2 days ago'";
 
 /**
  * Returns a warning if an argument seems to belong to the time before it, as in `--ttl 90 min`; null
  * otherwise. The line is valid, since `min` may be a key or a value.
  */
-export async function splitTimeWarning(
+export async function unquotedTimeWarning(
   command: Command,
   args: readonly string[],
 ): Promise<string | null> {
   const timed = [...COMMON_FLAGS, ...await flagsOf(command)]
     .flatMap(({ name, value }) => value === "TIME" || value === "WHEN" ? `--${name}` : []);
-  const word = args.find((arg, at) => timed.includes(args[at - 2] ?? "") && endsTime(arg));
-  return word === undefined ? null : `"${word}" is taken as an argument; ${QUOTE_TIME}`;
+  const word = args.find((arg, at) =>
+    timed.includes(args[at - 2] ?? "") && isLikeEndOfTimePhrase(arg)
+  );
+  return word === undefined ? null : `"${word}" is taken as an argument; ${QUOTE_TIME_ADVICE}`;
 }
 
 /** Whether a word looks like the end of a time that was not quoted, such as `ago`, `pm` or `days`. */
-function endsTime(word: string): boolean {
+function isLikeEndOfTimePhrase(word: string): boolean {
   return /^(?:ago|[ap]m|\d\d?:\d\d(?::\d\d)?)$/.test(word) ||
     word.length > 2 && parseDuration(`1 ${word}`) !== null;
 }
@@ -185,7 +189,7 @@ export function asksForHelp(args: readonly string[]): boolean {
   return before.includes("--help") || before.includes("-h");
 }
 
-interface Parsed {
+interface ParsedFlagsAndWords {
   readonly values: FlagValues<string, string>;
   /** The arguments; with `stopEarly`, all words from the first argument on. */
   readonly words: readonly string[];
@@ -196,12 +200,12 @@ interface Parsed {
 function parse(
   args: readonly string[],
   { flags, stopEarly }: { readonly flags: readonly Flag[]; readonly stopEarly: boolean },
-): Parsed {
+): ParsedFlagsAndWords {
   const switches = flags.filter((flag) => flag.value === undefined).map((flag) => flag.name);
   const valued = flags.filter((flag) => flag.value !== undefined).map((flag) => flag.name);
   let unknown: string | undefined;
   const parsed: Record<string, unknown> & { _: (string | number)[]; "--": string[] } = parseArgs(
-    explicitSwitches(args, switches).map(masked),
+    withExplicitSwitchValues(args, switches).map(maskNegativeNumber),
     {
       "--": true,
       alias: { help: "h" },
@@ -217,7 +221,7 @@ function parse(
   );
   return {
     values: flagValues(parsed),
-    words: [...parsed._, ...parsed["--"]].map(unmasked),
+    words: [...parsed._, ...parsed["--"]].map(unmaskNegativeNumber),
     unknown,
   };
 }
@@ -227,7 +231,7 @@ function parse(
  * `true` as its value, so that `put --value-json on true` would lose its VALUE. It would also turn
  * `--prefix=0` on.
  */
-function explicitSwitches(args: readonly string[], switches: readonly string[]): string[] {
+function withExplicitSwitchValues(args: readonly string[], switches: readonly string[]): string[] {
   const end = args.indexOf("--");
   return args.map((arg, index) => {
     const name = switches.find((name) => arg === `--${name}` || arg.startsWith(`--${name}=`));
@@ -252,11 +256,11 @@ export function parseSwitch(text: string, flag: string): boolean {
  * Prefixes a negative number with NUL, which no real argument contains, so that the parser does not
  * take it for a flag.
  */
-function masked(arg: string): string {
+function maskNegativeNumber(arg: string): string {
   return /^-\d/.test(arg) ? `\0${arg}` : arg;
 }
 
-function unmasked(word: unknown): string {
+function unmaskNegativeNumber(word: unknown): string {
   const text = String(word);
   return text.startsWith("\0-") ? text.slice(1) : text;
 }
@@ -264,12 +268,12 @@ function unmasked(word: unknown): string {
 function flagValues(parsed: Readonly<Record<string, unknown>>): FlagValues<string, string> {
   const all = (name: string): string[] => {
     const value = parsed[name];
-    return Array.isArray(value) ? value.map(unmasked) : [];
+    return Array.isArray(value) ? value.map(unmaskNegativeNumber) : [];
   };
   return { all, has: (name) => parsed[name] === true, get: (name) => all(name).at(-1) };
 }
 
-function unknownFlag(flag: string, known: readonly Flag[], { advice = "" } = {}): UsageError {
+function unknownFlagError(flag: string, known: readonly Flag[], { advice = "" } = {}): UsageError {
   const name = /^--([^=]*)/.exec(flag)?.[1];
   if (name === undefined) {
     const meant = known.find((each) => flag.split("=")[0] === `-${each.name}`);

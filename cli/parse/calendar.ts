@@ -5,7 +5,7 @@
 export type ParsedTime = { readonly timeMs: number } | { readonly fault: string };
 
 /** The parsed components of a date and time. */
-interface Parts {
+interface DateTimeParts {
   readonly daysAgo?: number;
   readonly year?: number;
   readonly month?: number;
@@ -25,16 +25,16 @@ export function parseTime(text: string, now: Temporal.ZonedDateTime): ParsedTime
   if (/^\d{1,2}[./-]\d{1,2}(?:[./-]\d{2,4})?\.?(?: |$)/.test(text)) {
     return { fault: "Day and month could be in either order" };
   }
-  const instant = unlessInvalid(() => Temporal.Instant.from(text));
+  const instant = nullOnRangeError(() => Temporal.Instant.from(text));
   if (instant !== null) return { timeMs: instant.epochMilliseconds };
-  return unlessInvalid(() => {
+  return nullOnRangeError(() => {
     const parts = partsOfIso(text) ?? partsOfWords(text);
-    return parts && timeOf(parts, now);
+    return parts && resolveTimeFromParts(parts, now);
   });
 }
 
 /** Runs `read`, and returns null if Temporal rejects a date, a time or a zone. */
-function unlessInvalid<T>(read: () => T): T | null {
+function nullOnRangeError<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
@@ -43,8 +43,8 @@ function unlessInvalid<T>(read: () => T): T | null {
   }
 }
 
-function partsOfIso(text: string): Parts | null {
-  const time = unlessInvalid(() => Temporal.PlainDateTime.from(text));
+function partsOfIso(text: string): DateTimeParts | null {
+  const time = nullOnRangeError(() => Temporal.PlainDateTime.from(text));
   if (time === null) return null;
   const { year, month, day } = time;
   const [, zone] = /\[([\w/+:-]{1,40})\]$/.exec(text) ?? [];
@@ -56,15 +56,15 @@ function partsOfIso(text: string): Parts | null {
  * Parses a date and time word by word. Returns null if a word is unknown, or gives a component
  * twice.
  */
-function partsOfWords(text: string): Parts | null {
+function partsOfWords(text: string): DateTimeParts | null {
   const words = text.toLowerCase()
     .replace(/ ([ap]m)\b/, "$1")
     .replace(/(\d)t(\d)/, "$1 $2")
     .replace(/(:\d\d(?:\.\d{1,9})?)([z+-])/, "$1 $2")
     .split(/, | /).filter((word) => word !== "at");
-  let all: Parts | null = null;
+  let all: DateTimeParts | null = null;
   for (const word of words) {
-    const parts = dateIn(word) ?? clockIn(word) ?? zoneIn(word);
+    const parts = parseDateWord(word) ?? parseTimeOfDayWord(word) ?? parseTimeZoneWord(word);
     if (parts === null || Object.keys(parts).some((name) => name in (all ?? {}))) return null;
     all = Object.assign(all ?? {}, parts);
   }
@@ -76,7 +76,7 @@ const MONTHS =
     .split(" ");
 const WEEKDAYS = "monday tuesday wednesday thursday friday saturday sunday".split(" ");
 
-function dateIn(word: string): Parts | null {
+function parseDateWord(word: string): DateTimeParts | null {
   if (word === "today") return { daysAgo: 0 };
   if (word === "yesterday") return { daysAgo: 1 };
   const [, year, month, day] = /^(\d{4})[./-](\d\d?)[./-](\d\d?)$/.exec(word) ?? [];
@@ -89,7 +89,7 @@ function dateIn(word: string): Parts | null {
   return numberIn(WEEKDAYS) > 0 ? { dayOfWeek: numberIn(WEEKDAYS) } : null;
 }
 
-function clockIn(word: string): Parts | null {
+function parseTimeOfDayWord(word: string): DateTimeParts | null {
   if (word === "noon") return { clock: new Temporal.PlainTime(12) };
   if (word === "midnight") return { clock: new Temporal.PlainTime(0) };
   const [, digits, rest, half] = /^(\d\d?)(:\d\d(?::\d\d(?:\.\d{1,9})?)?)?([ap]m)?$/.exec(word) ??
@@ -107,7 +107,7 @@ function clockIn(word: string): Parts | null {
  * Parses a time zone. The only abbreviations accepted are Z, UTC and GMT, because CST and IST have
  * three meanings each.
  */
-function zoneIn(word: string): Parts | null {
+function parseTimeZoneWord(word: string): DateTimeParts | null {
   if (word === "z" || word === "utc" || word === "gmt") return { zone: "UTC" };
   return /^[+-]\d\d(?::?\d\d)?$/.test(word) || /^[a-z]{1,12}\/./.test(word) ? { zone: word } : null;
 }
@@ -115,16 +115,19 @@ function zoneIn(word: string): Parts | null {
 /** A time of day may be this far in the future before it is rejected, to allow for a slow clock. */
 const FUTURE_MS_MAX = 5_000;
 
-function timeOf(parts: Parts, now: Temporal.ZonedDateTime): ParsedTime | null {
+function resolveTimeFromParts(
+  parts: DateTimeParts,
+  now: Temporal.ZonedDateTime,
+): ParsedTime | null {
   const { zone = now.timeZoneId, clock, ...days } = parts;
   const today = now.withTimeZone(zone).toPlainDate();
   const hasDate = Object.keys(days).length > 0;
-  const date = hasDate ? dateOf(days, today) : today;
+  const date = hasDate ? resolveDateFromParts(days, today) : today;
   if (date === null) return null;
   if (clock === undefined) {
     return hasDate ? { timeMs: date.toZonedDateTime(zone).epochMilliseconds } : null;
   }
-  const zoned = unlessInvalid(() =>
+  const zoned = nullOnRangeError(() =>
     date.toPlainDateTime(clock).toZonedDateTime(zone, { disambiguation: "reject" })
   );
   if (zoned === null) {
@@ -138,8 +141,8 @@ function timeOf(parts: Parts, now: Temporal.ZonedDateTime): ParsedTime | null {
     : { fault: "That is later today; put yesterday before it if you mean that" };
 }
 
-function dateOf(
-  { daysAgo, year, month, day, dayOfWeek }: Parts,
+function resolveDateFromParts(
+  { daysAgo, year, month, day, dayOfWeek }: DateTimeParts,
   today: Temporal.PlainDate,
 ): Temporal.PlainDate | null {
   if (daysAgo !== undefined) {

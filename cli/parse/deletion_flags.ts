@@ -2,8 +2,8 @@
 
 import type { FlagValues } from "../command.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { namesOf } from "../terminal/names.ts";
-import { counted } from "./units.ts";
+import { formatNameList } from "../terminal/names.ts";
+import { countWithNoun } from "./units.ts";
 
 /** Whether a prefix ends in a separator, so that `shop` does not also cover `shop-old/`. */
 export function endsInSeparator(prefix: string): boolean {
@@ -33,14 +33,15 @@ export function asksToDelete(flags: FlagValues<"delete", "max-delete">, prefix: 
  *
  * @throws {CommandFailure} if there are more
  */
-export function checkDeletions(
+export function checkDeletionLimit(
   names: readonly string[],
   { deletionsMax, unit }: { readonly deletionsMax: number; readonly unit: "key" | "file" },
 ): void {
   if (names.length <= deletionsMax) return;
   // A sync has shown its keys already.
-  const named = unit === "file" ? `: ${namesOf(names)}` : "";
-  const message = `Nothing was changed: The plan deletes ${counted(names.length, unit)}, and ` +
+  const named = unit === "file" ? `: ${formatNameList(names)}` : "";
+  const message =
+    `Nothing was changed: The plan deletes ${countWithNoun(names.length, unit)}, and ` +
     `--max-delete allows ${deletionsMax}${named}`;
   throw new CommandFailure(message, { code: "too_many_deletions" });
 }

@@ -4,7 +4,12 @@
 import { UsageError } from "../failures.ts";
 import { parseSwitch } from "./arguments.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
-import { type Habit, HABITS, RANGE_DELETION_ADVICE, SHORT_FLAGS } from "./etcdctl_habits.ts";
+import {
+  ETCDCTL_TRANSLATION_RULES,
+  type EtcdctlTranslationRule,
+  RANGE_DELETION_ADVICE,
+  SHORT_FLAGS,
+} from "./etcdctl_habits.ts";
 
 /**
  * The commands whose lines are never translated, because a flag such as `--cert` would be meant for
@@ -19,13 +24,13 @@ const UNTRANSLATED_COMMANDS: readonly string[] = ["serve", "cluster", "proxy", "
  */
 export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
   const end = args.includes("--") ? args.indexOf("--") : args.length;
-  const given = tokensOf(args.slice(0, end));
-  if (UNTRANSLATED_COMMANDS.includes(wordsOf(given)[0] ?? "")) return null;
-  const tokens = HABITS.reduce(applyHabit, given);
+  const given = tokenizeArguments(args.slice(0, end));
+  if (UNTRANSLATED_COMMANDS.includes(positionalWordsOf(given)[0] ?? "")) return null;
+  const tokens = ETCDCTL_TRANSLATION_RULES.reduce(applyTranslationRule, given);
   if (tokens.length === given.length && tokens.every((token, at) => token === given[at])) {
     return null;
   }
-  const [command, ...positionals] = [...wordsOf(tokens), ...args.slice(end + 1)];
+  const [command, ...positionals] = [...positionalWordsOf(tokens), ...args.slice(end + 1)];
   if (command === "del" && positionals.length > 1) {
     // We would delete the end of the range, which etcdctl keeps.
     throw new UsageError(`Unsupported range of etcdctl: ${RANGE_DELETION_ADVICE}`);
@@ -45,8 +50,8 @@ interface Token {
   readonly value?: string | undefined;
 }
 
-/** Splits the `typed` or `means` pattern of a {@linkcode Habit} into its commands, flag and value. */
-function partsOf(text: string) {
+/** Splits the `typed` or `means` pattern of a {@linkcode EtcdctlTranslationRule} into its commands, flag and value. */
+function parseRulePattern(text: string) {
   const start = text.includes("--") ? text.indexOf("--") : text.length;
   const [flag = "", value] = text.slice(start).split("=");
   const commands = text.slice(0, start).trim().split("|");
@@ -54,13 +59,13 @@ function partsOf(text: string) {
 }
 
 const VALUED_FLAGS: ReadonlySet<string> = new Set([
-  ...HABITS.map(({ typed }) => partsOf(typed)).flatMap(({ flag, value }) =>
-    value === "*" ? flag : []
-  ),
+  ...ETCDCTL_TRANSLATION_RULES.map(({ typed }) => parseRulePattern(typed)).flatMap((
+    { flag, value },
+  ) => value === "*" ? flag : []),
   ...COMMON_FLAGS.flatMap(({ name, value }) => value === undefined ? [] : `--${name}`),
 ]);
 
-function tokensOf(args: readonly string[]): readonly Token[] {
+function tokenizeArguments(args: readonly string[]): readonly Token[] {
   const tokens: Token[] = [];
   for (let at = 0; at < args.length; at++) {
     const arg = args[at]!;
@@ -83,20 +88,23 @@ function tokensOf(args: readonly string[]): readonly Token[] {
   return tokens;
 }
 
-function wordsOf(tokens: readonly Token[]): readonly string[] {
+function positionalWordsOf(tokens: readonly Token[]): readonly string[] {
   return tokens.flatMap((token) => token.flag === undefined ? token.args : []);
 }
 
 /** Applies one translation rule, and returns the resulting tokens. */
-function applyHabit(tokens: readonly Token[], habit: Habit): readonly Token[] {
-  const typed = partsOf(habit.typed);
-  const words = wordsOf(tokens);
+function applyTranslationRule(
+  tokens: readonly Token[],
+  habit: EtcdctlTranslationRule,
+): readonly Token[] {
+  const typed = parseRulePattern(habit.typed);
+  const words = positionalWordsOf(tokens);
   const path = typed.commands.find((each) => each.every((word, at) => word === words[at]));
   if (path === undefined) return tokens;
   // `raftkv watch` has its own `--key` flag.
   if (typed.flag === "--key" && words[0] === "watch") return tokens;
   const found = tokens.filter((token) => typed.flag !== "" && token.flag === typed.flag);
-  const matches = found.filter((token) => hasValue(token, typed.value));
+  const matches = found.filter((token) => hasExpectedFlagValue(token, typed.value));
   // A switch that is turned off has no effect.
   const isOff = (token: Token) => typed.value === undefined && !matches.includes(token);
   const rest = tokens.filter((token) => !(found.includes(token) && isOff(token)));
@@ -107,7 +115,7 @@ function applyHabit(tokens: readonly Token[], habit: Habit): readonly Token[] {
       : `flag "${matches[0]!.args[0]!.split("=")[0]}"`;
     throw new UsageError(`Unsupported ${what} of etcdctl: ${habit.answer}`);
   }
-  const { commands: [command = []], flag, value } = partsOf(habit.means);
+  const { commands: [command = []], flag, value } = parseRulePattern(habit.means);
   const translated = rest.flatMap((token): readonly Token[] => {
     if (!matches.includes(token)) return [token];
     return flag === "" ? [] : [{ args: [value ? `${flag}=${token.value}` : flag], flag: "" }];
@@ -124,7 +132,7 @@ function applyHabit(tokens: readonly Token[], habit: Habit): readonly Token[] {
  * Whether a flag has the value that a rule expects. A rule without a value matches a switch that is
  * on.
  */
-function hasValue({ flag = "", value }: Token, expected: string | undefined): boolean {
+function hasExpectedFlagValue({ flag = "", value }: Token, expected: string | undefined): boolean {
   if (VALUED_FLAGS.has(flag)) return expected === "*" || expected === value?.toLowerCase();
   return parseSwitch(value ?? "true", flag) === (expected !== "false");
 }

@@ -7,18 +7,20 @@
  * value. `means` is the raftkv command or flag to use instead, or empty to drop the flag. `answer`
  * is the advice to print if there is no translation.
  */
-export type Habit =
+export type EtcdctlTranslationRule =
   | { readonly typed: string; readonly means: string }
   | { readonly typed: string; readonly answer: string };
 
-const TOKENS = "tokens take the place of users and passwords";
-const TOKEN_SOURCE = `${TOKENS}; set RAFTKV_TOKEN, or use --token-file`;
-const NEW_TOKEN =
-  `${TOKENS}; run raftkv token revoke NAME, then raftkv token create NAME --role ROLE`;
-const PERMISSIONS = "raftkv role put NAME --read PREFIX --write PREFIX replaces all permissions " +
+const TOKENS_REPLACE_USERS_ADVICE = "tokens take the place of users and passwords";
+const SUPPLY_TOKEN_ADVICE = `${TOKENS_REPLACE_USERS_ADVICE}; set RAFTKV_TOKEN, or use --token-file`;
+const RECREATE_TOKEN_ADVICE =
+  `${TOKENS_REPLACE_USERS_ADVICE}; run raftkv token revoke NAME, then raftkv token create NAME --role ROLE`;
+const ROLE_PERMISSIONS_ADVICE =
+  "raftkv role put NAME --read PREFIX --write PREFIX replaces all permissions " +
   "of a role; raftkv role list shows them";
-const ENDPOINTS = "name the nodes with --endpoints or RAFTKV_ENDPOINTS";
-const SORTED = "raftkv list sorts by ascending keys; sort the lines of raftkv list --json with jq";
+const ENDPOINTS_ADVICE = "name the nodes with --endpoints or RAFTKV_ENDPOINTS";
+const SORT_ORDER_ADVICE =
+  "raftkv list sorts by ascending keys; sort the lines of raftkv list --json with jq";
 
 /** The advice for a user who tries to delete a range of keys, as etcdctl can. */
 export const RANGE_DELETION_ADVICE =
@@ -29,7 +31,7 @@ export const RANGE_DELETION_ADVICE =
  * The rules for etcdctl's commands and flags. They are applied in this order, each to the result of
  * the earlier ones.
  */
-export const HABITS: readonly Habit[] = [
+export const ETCDCTL_TRANSLATION_RULES: readonly EtcdctlTranslationRule[] = [
   { typed: "alarm list", means: "health" },
   {
     typed: "alarm",
@@ -76,9 +78,9 @@ export const HABITS: readonly Habit[] = [
   { typed: "list --limit=0", means: "" },
   { typed: "get|count --limit=*", means: "" },
   { typed: "get|list|count --order=ascend", means: "" },
-  { typed: "get|list|count --order=*", answer: SORTED },
+  { typed: "get|list|count --order=*", answer: SORT_ORDER_ADVICE },
   { typed: "get|list|count --sort-by=key", means: "" },
-  { typed: "get|list|count --sort-by=*", answer: SORTED },
+  { typed: "get|list|count --sort-by=*", answer: SORT_ORDER_ADVICE },
   { typed: "get|list|count|export|history --consistency=l", means: "" },
   { typed: "get|list|count|export|history --consistency=s", means: "--stale" },
   { typed: "get|list|count|export|history --consistency=*", answer: "--stale reads from any node" },
@@ -121,12 +123,21 @@ export const HABITS: readonly Habit[] = [
   { typed: "role delete", means: "role del" },
   { typed: "role get", answer: "raftkv role list shows each role with its permissions" },
   // Unlike these, `role put` would take away the permissions that the role has.
-  { typed: "role add|role grant-permission|role revoke-permission", answer: PERMISSIONS },
+  {
+    typed: "role add|role grant-permission|role revoke-permission",
+    answer: ROLE_PERMISSIONS_ADVICE,
+  },
   { typed: "user list", means: "token list" },
-  { typed: "user add", answer: `${TOKENS}; use raftkv token create NAME --role ROLE` },
-  { typed: "user delete", answer: `${TOKENS}; use raftkv token revoke NAME` },
-  { typed: "user passwd|user grant-role|user revoke-role", answer: NEW_TOKEN },
-  { typed: "user", answer: `${TOKENS}; raftkv token list shows them with their roles` },
+  {
+    typed: "user add",
+    answer: `${TOKENS_REPLACE_USERS_ADVICE}; use raftkv token create NAME --role ROLE`,
+  },
+  { typed: "user delete", answer: `${TOKENS_REPLACE_USERS_ADVICE}; use raftkv token revoke NAME` },
+  { typed: "user passwd|user grant-role|user revoke-role", answer: RECREATE_TOKEN_ADVICE },
+  {
+    typed: "user",
+    answer: `${TOKENS_REPLACE_USERS_ADVICE}; raftkv token list shows them with their roles`,
+  },
 
   { typed: "snapshot status", means: "snapshot inspect" },
   { typed: "snapshot restore --data-dir=*", means: "--data=*" },
@@ -166,17 +177,17 @@ export const HABITS: readonly Habit[] = [
   { typed: "--keepalive-timeout=*", means: "" },
   { typed: "--cert=*", means: "--client-cert=*" },
   { typed: "--key=*", means: "--client-key=*" },
-  { typed: "--user=*", answer: TOKEN_SOURCE },
-  { typed: "--password=*", answer: TOKEN_SOURCE },
+  { typed: "--user=*", answer: SUPPLY_TOKEN_ADVICE },
+  { typed: "--password=*", answer: SUPPLY_TOKEN_ADVICE },
   { typed: "--insecure-transport=false", answer: "for TLS, write https:// in --endpoints" },
   { typed: "--insecure-transport", means: "" },
   {
     typed: "--insecure-skip-tls-verify",
     answer: "certificates are always checked; name their CA with --cacert",
   },
-  { typed: "--insecure-discovery", answer: ENDPOINTS },
-  { typed: "--discovery-srv=*", answer: ENDPOINTS },
-  { typed: "--discovery-srv-name=*", answer: ENDPOINTS },
+  { typed: "--insecure-discovery", answer: ENDPOINTS_ADVICE },
+  { typed: "--discovery-srv=*", answer: ENDPOINTS_ADVICE },
+  { typed: "--discovery-srv-name=*", answer: ENDPOINTS_ADVICE },
 ];
 
 /** The flags that etcdctl also takes as one letter. */

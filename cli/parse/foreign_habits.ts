@@ -1,18 +1,18 @@
 // Advice for the commands and options of `consul` and `redis-cli`. It is only printed, so it
 // changes the meaning of no line.
 
-const WITH_TTL = "use raftkv put KEY VALUE --ttl 30s";
-const ENDPOINTS = "use --endpoints URL";
-const IF_ABSENT = "use raftkv put KEY VALUE --if-revision 0";
+const PUT_WITH_TTL_ADVICE = "use raftkv put KEY VALUE --ttl 30s";
+const ENDPOINTS_ADVICE = "use --endpoints URL";
+const PUT_IF_ABSENT_ADVICE = "use raftkv put KEY VALUE --if-revision 0";
 
-type Advice = readonly (readonly [words: readonly string[], advice: string])[];
+type AdviceTable = readonly (readonly [words: readonly string[], advice: string])[];
 
-const COMMANDS: Advice = [
+const FOREIGN_COMMAND_ADVICE: AdviceTable = [
   [["kv"], "leave out kv, as in raftkv get KEY, raftkv put KEY VALUE and raftkv del KEY"],
   [["agent"], "raftkv serve runs one node, and raftkv cluster three"],
   [["operator"], "use raftkv status or raftkv member list"],
-  [["setex", "psetex", "expire", "pexpire"], WITH_TTL],
-  [["setnx"], IF_ABSENT],
+  [["setex", "psetex", "expire", "pexpire"], PUT_WITH_TTL_ADVICE],
+  [["setnx"], PUT_IF_ABSENT_ADVICE],
   [["ttl", "pttl"], "raftkv get KEY --json names the lease, and raftkv lease show ID its time"],
   [["persist"], "raftkv put KEY VALUE without --ttl keeps the key"],
   [["exists"], "raftkv get KEY exits with 4 if there is no such key"],
@@ -28,15 +28,15 @@ const COMMANDS: Advice = [
  * Advice for options of other tools. Each pattern is a raftkv command, followed by a Consul flag or
  * a Redis argument.
  */
-const OPTIONS: Advice = [
+const FOREIGN_OPTION_ADVICE: AdviceTable = [
   [["get recurse"], "use raftkv list PREFIX"],
   [["list recurse"], "leave it out, since raftkv list reads all levels"],
   [["del recurse"], "use raftkv del --prefix PREFIX"],
   [["get keys"], "use raftkv list PREFIX --keys-only"],
   [["get detailed"], "use raftkv get KEY --json"],
   [["put cas", "put modify-index"], "use raftkv put KEY VALUE --if-revision REV"],
-  [["put ex", "put px"], WITH_TTL],
-  [["put nx"], IF_ABSENT],
+  [["put ex", "put px"], PUT_WITH_TTL_ADVICE],
+  [["put nx"], PUT_IF_ABSENT_ADVICE],
 ];
 
 /**
@@ -44,7 +44,7 @@ const OPTIONS: Advice = [
  * none.
  */
 export function adviceOnCommand(name: string): string | undefined {
-  return lookUp(COMMANDS, name);
+  return lookUpAdvice(FOREIGN_COMMAND_ADVICE, name);
 }
 
 /**
@@ -53,15 +53,19 @@ export function adviceOnCommand(name: string): string | undefined {
  */
 export function adviceOnOption(command: string, option: string): string | undefined {
   const name = option.replace(/^--?/, "");
-  return name === "http-addr" ? ENDPOINTS : lookUp(OPTIONS, `${command} ${name}`);
+  return name === "http-addr"
+    ? ENDPOINTS_ADVICE
+    : lookUpAdvice(FOREIGN_OPTION_ADVICE, `${command} ${name}`);
 }
 
 /** Returns a warning for `-http-addr=HOST`, which the parser accepts as a form of `-h`; else null. */
 export function ignoredAddressWarning(args: readonly string[]): string | null {
   const found = args.find((arg) => arg === "--" || arg.startsWith("-http-addr="));
-  return found === undefined || found === "--" ? null : `-http-addr is ignored; ${ENDPOINTS}`;
+  return found === undefined || found === "--"
+    ? null
+    : `-http-addr is ignored; ${ENDPOINTS_ADVICE}`;
 }
 
-function lookUp(table: Advice, word: string): string | undefined {
+function lookUpAdvice(table: AdviceTable, word: string): string | undefined {
   return table.find(([words]) => words.includes(word.toLowerCase()))?.[1];
 }

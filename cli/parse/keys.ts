@@ -18,7 +18,7 @@ export const DENO_KEY_HELP: string =
   `'deno/NAME/["users", 1]', or as '["users", 1]' in the database ${DEFAULT_DATABASE}.`;
 
 /** How a command uses a key argument. */
-export interface KeyUse {
+export interface KeyArgumentOptions {
   /**
    * Whether the command writes. A Deno KV key must then name its database, because a bare `["a"]`
    * is also a valid ordinary key.
@@ -32,8 +32,12 @@ export interface KeyUse {
  *
  * @throws {UsageError} if it begins like a key of a database, and is none
  */
-export async function keyIn(client: Kv, argument: string, use: KeyUse = {}): Promise<string> {
-  const key = await denoKeyIn(client, argument, use);
+export async function resolveKeyArgument(
+  client: Kv,
+  argument: string,
+  use: KeyArgumentOptions = {},
+): Promise<string> {
+  const key = await resolveDenoKeyArgument(client, argument, use);
   if (key?.parts.length === 0) {
     throw new UsageError("Cannot use the key: A Deno KV key needs at least one part");
   }
@@ -46,8 +50,12 @@ export async function keyIn(client: Kv, argument: string, use: KeyUse = {}): Pro
  *
  * @throws {UsageError} if it begins like a key of a database, and is none
  */
-export async function prefixIn(client: Kv, argument: string, use: KeyUse = {}): Promise<string> {
-  const key = await denoKeyIn(client, argument, use);
+export async function resolvePrefixArgument(
+  client: Kv,
+  argument: string,
+  use: KeyArgumentOptions = {},
+): Promise<string> {
+  const key = await resolveDenoKeyArgument(client, argument, use);
   return key === null ? argument : `${storedKeyOf(key)}/`;
 }
 
@@ -55,18 +63,22 @@ export async function prefixIn(client: Kv, argument: string, use: KeyUse = {}): 
  * Parses an argument as a Deno KV key. Returns null if it is to be taken literally: it is not in
  * that notation, or a stored key begins with exactly that text.
  */
-async function denoKeyIn(client: Kv, argument: string, use: KeyUse): Promise<DenoKey | null> {
+async function resolveDenoKeyArgument(
+  client: Kv,
+  argument: string,
+  use: KeyArgumentOptions,
+): Promise<DenoKey | null> {
   let key: DenoKey | null;
   try {
     key = parseKey(argument, use.isWrite ? null : DEFAULT_DATABASE);
   } catch (error) {
-    if (databaseOf(argument) === null || await isStored(client, argument)) return null;
+    if (databaseOf(argument) === null || await hasKeyWithPrefix(client, argument)) return null;
     throw new UsageError(`Cannot read the key ${printable(argument)}: ${(error as Error).message}`);
   }
-  return key === null || await isStored(client, argument) ? null : key;
+  return key === null || await hasKeyWithPrefix(client, argument) ? null : key;
 }
 
-async function isStored(client: Kv, prefix: string): Promise<boolean> {
+async function hasKeyWithPrefix(client: Kv, prefix: string): Promise<boolean> {
   try {
     // A stale read also works without a leader, as the command itself may.
     return (await client.listPage({ prefix, limit: 1, consistency: "stale" })).items.length > 0;

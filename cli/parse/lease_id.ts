@@ -4,7 +4,7 @@
  * Converts a lease id in etcdctl's form, 16 hexadecimal digits, into the store's id. Returns any
  * other text unchanged. The store's ids are decimal, and never begin with 0.
  */
-export async function leaseIdIn(text: string): Promise<string> {
+export async function convertEtcdctlLeaseId(text: string): Promise<string> {
   if (!/^[\da-f]{16}$/.test(text) || /^[1-9]\d*$/.test(text)) return text;
   // Imported here, because the module would slow down the start of `put` and `lease`.
   const { leaseIdOf } = await import("@raftkv/core/kv");

@@ -11,7 +11,7 @@ import { lostDashesHint, splitAtDashes } from "./dashes.ts";
  * @throws {UsageError} unless exactly those come before it, so that no argument is run by mistake, and
  * no program is taken for an argument
  */
-export function programIn(
+export function programAfterDashes(
   { positionals, context }: Invocation,
   own: readonly string[],
 ): readonly string[] {

@@ -3,7 +3,7 @@
 import type { Client, ReadOptions } from "@raftkv/client";
 import type { FlagValues } from "../command.ts";
 import type { Flag } from "../flag.ts";
-import { revisionOrTimeIn, revisionToRead } from "./revision_or_time.ts";
+import { parseRevisionOrTimeFlag, revisionAtOrEmptyStore } from "./revision_or_time.ts";
 
 /** Reads the store as it was at an earlier revision or time. */
 export const AT_FLAG = {
@@ -23,8 +23,8 @@ export async function readOptionsOf(
   client: Client,
   flags: FlagValues<"stale", "at">,
 ): Promise<ReadOptions> {
-  const when = revisionOrTimeIn(flags, AT_FLAG.name);
+  const when = parseRevisionOrTimeFlag(flags, AT_FLAG.name);
   const consistency = flags.has(STALE_FLAG.name) ? "stale" : "linearizable";
   if (when === undefined) return { consistency };
-  return { consistency, revision: await revisionToRead(client, when, { consistency }) };
+  return { consistency, revision: await revisionAtOrEmptyStore(client, when, { consistency }) };
 }

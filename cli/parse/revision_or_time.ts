@@ -2,7 +2,7 @@
 
 import { type Client, KvError, type ReadOptions } from "@raftkv/client";
 import { parseDuration } from "@raftkv/core/duration/internal";
-import type { CommonOption, FlagValues } from "../command.ts";
+import type { CommonOptionName, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 import { parseTime } from "./calendar.ts";
 import { parseCount } from "./units.ts";
@@ -16,13 +16,13 @@ export type RevisionOrTime =
   | { readonly agoMs: number }
   | { readonly timeMs: number };
 
-const WHEN_FORMATS =
+const WHEN_FORMATS_TEXT =
   "a revision (1200), a time ago (10m, 1h30m, '2 days ago'), a time of today (09:30, " +
   "2pm), a day (yesterday, 2027-01-04), both ('yesterday 14:30', 2027-01-04T09:30:00Z), or now";
 
 /** A paragraph for the help of commands that take a `WHEN` argument. */
 export const WHEN_HELP: string =
-  `WHEN is ${WHEN_FORMATS}. A day alone means its start. A time without a zone is local.`;
+  `WHEN is ${WHEN_FORMATS_TEXT}. A day alone means its start. A time without a zone is local.`;
 
 /**
  * Parses a revision or time. A bare number is a revision. Ambiguous times are refused:
@@ -41,16 +41,16 @@ export function parseRevisionOrTime(
   const text = given.trim().replace(/\s+/g, " ");
   if (/^\d+$/.test(text)) return { revision: parseCount(text, name, { min: 1 }) };
   if (/^@\d{1,11}$/.test(text)) return { timeMs: Number(text.slice(1)) * 1_000 };
-  const agoMs = agoMsIn(text);
+  const agoMs = parseTimeAgoMs(text);
   if (agoMs !== null) return { agoMs: Math.round(agoMs) };
   const time = parseTime(text, now ?? Temporal.Now.zonedDateTimeISO());
   if (time !== null && "timeMs" in time && time.timeMs >= 0) return time;
   const fault = time !== null && "fault" in time ? `${time.fault}. ` : "";
-  throw new UsageError(`Cannot read ${name}: ${fault}Expected ${WHEN_FORMATS}: "${given}"`);
+  throw new UsageError(`Cannot read ${name}: ${fault}Expected ${WHEN_FORMATS_TEXT}: "${given}"`);
 }
 
 /** Reads `10m`, `10m ago`, and `-10m` and `now-10m` as journalctl and Grafana write it. */
-function agoMsIn(text: string): number | null {
+function parseTimeAgoMs(text: string): number | null {
   if (/^now$/i.test(text)) return 0;
   return parseDuration(text.replace(/^(?:now ?)?- ?| ago$/i, ""));
 }
@@ -60,9 +60,9 @@ function agoMsIn(text: string): number | null {
  *
  * @throws {UsageError} if the value is invalid or ambiguous
  */
-export function revisionOrTimeIn<Name extends string>(
+export function parseRevisionOrTimeFlag<Name extends string>(
   flags: FlagValues<never, Name>,
-  name: NoInfer<Name> | CommonOption,
+  name: NoInfer<Name> | CommonOptionName,
 ): RevisionOrTime | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseRevisionOrTime(text, `--${name}`);
@@ -86,7 +86,7 @@ export async function resolveRelativeTime(
   return { timeMs: (await client.revisionAt({})).timeMs - when.agoMs };
 }
 
-type Options = Omit<ReadOptions, "revision">;
+type RevisionLookupOptions = Omit<ReadOptions, "revision">;
 
 /**
  * Resolves a `WHEN` argument to a revision. For a time, that is the revision that was current then.
@@ -96,14 +96,14 @@ type Options = Omit<ReadOptions, "revision">;
 export async function revisionAt(
   client: Client,
   when: RevisionOrTime,
-  options: Options = {},
+  options: RevisionLookupOptions = {},
 ): Promise<number> {
   return ("revision" in when ? when : await client.revisionAt({ ...when, ...options }))
     .revision;
 }
 
 /** The revision of a store before its first write. */
-const EMPTY_REVISION = 1;
+const EMPTY_STORE_REVISION = 1;
 
 /**
  * Like {@linkcode revisionAt}, but a time before the store was created gives the revision of the
@@ -111,21 +111,23 @@ const EMPTY_REVISION = 1;
  *
  * @throws {KvError} `compacted` for a time whose state the store has lost
  */
-export async function revisionToRead(
+export async function revisionAtOrEmptyStore(
   client: Client,
   when: RevisionOrTime,
-  options: Options = {},
+  options: RevisionLookupOptions = {},
 ): Promise<number> {
   try {
     return await revisionAt(client, when, options);
   } catch (error) {
-    if (isBeforeHistory(error) && await hasWholeHistory(client, options)) return EMPTY_REVISION;
+    if (isCompactedError(error) && await hasWholeHistory(client, options)) {
+      return EMPTY_STORE_REVISION;
+    }
     throw error;
   }
 }
 
 /** Whether a node has refused a revision or time because its history begins later. */
-export function isBeforeHistory(error: unknown): error is KvError {
+export function isCompactedError(error: unknown): error is KvError {
   return error instanceof KvError && error.code === "compacted";
 }
 
@@ -133,11 +135,16 @@ export function isBeforeHistory(error: unknown): error is KvError {
  * Whether the history reaches back to the store's first write and has its time, which earlier
  * releases did not record. It is also true for a store without any write.
  */
-async function hasWholeHistory(client: Client, options: Options): Promise<boolean> {
+async function hasWholeHistory(client: Client, options: RevisionLookupOptions): Promise<boolean> {
   try {
     // Any prefix that the token may read will do.
     const [prefix = ""] = (await client.describeNode()).permissions.read;
-    const first = { prefix, from: EMPTY_REVISION, revision: EMPTY_REVISION + 1, limit: 1 };
+    const first = {
+      prefix,
+      from: EMPTY_STORE_REVISION,
+      revision: EMPTY_STORE_REVISION + 1,
+      limit: 1,
+    };
     return (await client.diff({ ...options, ...first })).timeMs !== undefined;
   } catch (error) {
     if (!(error instanceof KvError) || error.retryable) throw error;

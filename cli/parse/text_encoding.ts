@@ -15,7 +15,7 @@ const UTF_16_MARKS: readonly (readonly [string, number, number])[] = [
  * @throws {BadLine} for any other encoding
  */
 export function decodeText(bytes: Uint8Array): string {
-  const utf16 = utf16Of(bytes);
+  const utf16 = detectUtf16Encoding(bytes);
   if (utf16 !== undefined) {
     try {
       return new TextDecoder(utf16, { fatal: true }).decode(bytes);
@@ -30,7 +30,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** The name of the encoding if the bytes begin with the mark of UTF-16. */
-export function utf16Of(bytes: Uint8Array): string | undefined {
+export function detectUtf16Encoding(bytes: Uint8Array): string | undefined {
   const found = UTF_16_MARKS.find(([, first, second]) => bytes[0] === first && bytes[1] === second);
   return found?.[0];
 }
@@ -45,7 +45,7 @@ export function decodeUtf8(bytes: Uint8Array, firstLine = 1): string {
   try {
     return strictDecoder.decode(bytes);
   } catch {
-    const at = firstWrongByte(bytes);
+    const at = firstInvalidUtf8Offset(bytes);
     const before = bytes.subarray(0, at);
     const line = before.reduce((count, byte) => byte === LINE_FEED ? count + 1 : count, firstLine);
     const column = at - before.lastIndexOf(LINE_FEED);
@@ -61,7 +61,7 @@ export function decodeUtf8(bytes: Uint8Array, firstLine = 1): string {
 const LINE_FEED = 10;
 
 /** Returns the offset of the first byte that is not valid UTF-8, found by binary search. */
-function firstWrongByte(bytes: Uint8Array): number {
+function firstInvalidUtf8Offset(bytes: Uint8Array): number {
   const isValidUtf8 = (length: number, stream: boolean) => {
     try {
       new TextDecoder("utf-8", { fatal: true }).decode(bytes.subarray(0, length), { stream });

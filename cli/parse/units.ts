@@ -1,7 +1,7 @@
 // Numbers, durations and revisions on the command line.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
-import type { CommonOption, FlagValues } from "../command.ts";
+import type { CommonOptionName, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 
 /** Parses a duration or a number of seconds into milliseconds; returns null for 0 and anything else. */
@@ -14,9 +14,9 @@ export function parseDurationMs(text: string): number | null {
  *
  * @throws {UsageError} if it is not a duration
  */
-export function durationMsIn<Name extends string>(
+export function parseDurationMsFlag<Name extends string>(
   flags: FlagValues<never, Name>,
-  name: NoInfer<Name> | CommonOption,
+  name: NoInfer<Name> | CommonOptionName,
 ): number | undefined {
   const text = flags.get(name);
   const durationMs = text === undefined ? undefined : parseDurationMs(text);
@@ -45,9 +45,9 @@ export function parseSeconds(text: string, name: string): number {
  *
  * @throws as {@linkcode parseSeconds}
  */
-export function secondsIn<Name extends string>(
+export function parseSecondsFlag<Name extends string>(
   flags: FlagValues<never, Name>,
-  name: NoInfer<Name> | CommonOption,
+  name: NoInfer<Name> | CommonOptionName,
 ): number | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseSeconds(text, `--${name}`);
@@ -83,9 +83,9 @@ export function parseCount(text: string, name: string, { min = 0 } = {}): number
  *
  * @throws {UsageError} if it is not a whole number of at least `min`
  */
-export function countIn<Name extends string>(
+export function parseCountFlag<Name extends string>(
   flags: FlagValues<never, Name>,
-  name: NoInfer<Name> | CommonOption,
+  name: NoInfer<Name> | CommonOptionName,
   { min = 0 } = {},
 ): number | undefined {
   const text = flags.get(name);
@@ -98,6 +98,10 @@ export function describeSeconds(durationMs: number): string {
 }
 
 /** Returns a count with its noun: `1 voter`, `2 voters`, `1 entry`, `3 entries`. */
-export function counted(count: number, singular: string, plural: string = `${singular}s`): string {
+export function countWithNoun(
+  count: number,
+  singular: string,
+  plural: string = `${singular}s`,
+): string {
   return `${count} ${count === 1 ? singular : plural}`;
 }

@@ -3,7 +3,7 @@
 
 import { CsvError, parse } from "csv-parse/sync";
 import { BadLine } from "../failures.ts";
-import { type Pair, type Pairs, textValue } from "./pair.ts";
+import { type Pair, type PairsWithNotes, textValue } from "./pair.ts";
 
 interface Row {
   readonly cells: readonly string[];
@@ -21,44 +21,48 @@ interface Table {
 
 const DELIMITERS = [",", ";", "\t"];
 /** The number of characters at the start of a file that are searched for a header. */
-const HEAD_LENGTH = 4_096;
-const AFTER_QUOTE = "Unexpected text before or after a quoted cell";
+const HEADER_SEARCH_CHARACTERS = 4_096;
+const MISQUOTED_CELL_MESSAGE = "Unexpected text before or after a quoted cell";
 
 /**
  * Reads the pairs of a table.
  *
  * @throws {BadLine} if a row is invalid, or the columns are ambiguous
  */
-export function readCsv(text: string): Pairs {
+export function readCsv(text: string): PairsWithNotes {
   // The line that sets the delimiter for Excel.
   const [mark = "", declared] = /^sep=(.)(?=\r?\n)/.exec(text) ?? [];
-  const tables = (declared === undefined ? delimitersOf(text) : [declared]).map((delimiter) => {
-    const body = text.slice(mark.length);
-    const header = headOf(body, delimiter).find(isHeader);
-    // Under the header "key, value", spaces around a cell are not part of it.
-    const names = header?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
-    const trim = names.some((name) => name !== name.trim());
-    return parseTable(body, { delimiter, trim, width: header?.cells.length });
-  });
-  const fitting = tables.filter(({ rows, error }) => error === undefined && rows.every(isSplit));
+  const tables = (declared === undefined ? plausibleDelimiters(text) : [declared]).map(
+    (delimiter) => {
+      const body = text.slice(mark.length);
+      const header = parseFirstRows(body, delimiter).find(isHeader);
+      // Under the header "key, value", spaces around a cell are not part of it.
+      const names = header?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
+      const trim = names.some((name) => name !== name.trim());
+      return parseTable(body, { delimiter, trim, width: header?.cells.length });
+    },
+  );
+  const fitting = tables.filter(({ rows, error }) =>
+    error === undefined && rows.every(hasSeveralCells)
+  );
   if (fitting.filter(({ rows }) => rows.length > 0).length > 1) {
     throw new BadLine(1, "The delimiter is ambiguous: add a header such as key,value");
   }
   const { rows, error } = fitting[0] ?? tables.find(({ rows }) => rows.some(isHeader)) ??
-    tables.find(({ rows }) => rows.slice(0, 1).every(isSplit)) ?? tables[0]!;
+    tables.find(({ rows }) => rows.slice(0, 1).every(hasSeveralCells)) ?? tables[0]!;
   if (error !== undefined) throw error;
   const start = rows.findIndex(isHeader);
   return {
     notes: start < 0
       ? ["no header such as key,value: every row is read as data"]
-      : rows.slice(0, start).map(skipTitle),
-    pairs: pairsOf(rows.slice(start + 1), rows[start]),
+      : rows.slice(0, start).map(skippedTitleNote),
+    pairs: rowsToPairs(rows.slice(start + 1), rows[start]),
   };
 }
 
 /** Whether one of the first rows names the columns of keys and values. */
 export function hasCsvHeader(text: string): boolean {
-  return DELIMITERS.some((delimiter) => headOf(text, delimiter).some(isHeader));
+  return DELIMITERS.some((delimiter) => parseFirstRows(text, delimiter).some(isHeader));
 }
 
 /** Whether the first row has a delimiter. */
@@ -71,15 +75,15 @@ export function isLikeCsv(text: string): boolean {
  * Returns the note that a title row above the header was skipped. Throws if the row may be data
  * instead.
  */
-function skipTitle({ cells, line }: Row): string {
+function skippedTitleNote({ cells, line }: Row): string {
   if (cells.filter((cell) => cell.trim() !== "").length === 1) {
     return `skipped line ${line}, a title above the header`;
   }
   throw new BadLine(line, "The row is above the header, but may be data: move or delete it");
 }
 
-function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[] {
-  const names = header === undefined ? ["key", "value"] : namesOf(header);
+function rowsToPairs(rows: readonly Row[], header: Row | undefined): readonly Pair[] {
+  const names = header === undefined ? ["key", "value"] : normalizedColumnNames(header);
   const [keyAt = 0, valueAt = 1] = [names.includes("key") ? "key" : "name", "value"].map((name) => {
     if (names.indexOf(name) === names.lastIndexOf(name)) return names.indexOf(name);
     throw new BadLine(header?.line ?? 1, `Two columns are named "${name}"`);
@@ -103,30 +107,30 @@ function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[]
 }
 
 /** Returns the delimiters that are plausible for the first rows, or else the comma. */
-function delimitersOf(text: string): readonly string[] {
+function plausibleDelimiters(text: string): readonly string[] {
   const possible = DELIMITERS.filter((delimiter) => {
-    const rows = headOf(text, delimiter);
+    const rows = parseFirstRows(text, delimiter);
     // The last of these rows may be cut off.
     return text.includes(delimiter) &&
-      (rows.length < 2 || isSplit(rows[0]!) || rows.some(isHeader));
+      (rows.length < 2 || hasSeveralCells(rows[0]!) || rows.some(isHeader));
   });
   return possible.length > 0 ? possible : [","];
 }
 
-function isSplit({ cells }: Row): boolean {
+function hasSeveralCells({ cells }: Row): boolean {
   return cells.length > 1;
 }
 
-function headOf(text: string, delimiter: string): readonly Row[] {
-  return parseTable(text.slice(0, HEAD_LENGTH), { delimiter, trim: true }).rows;
+function parseFirstRows(text: string, delimiter: string): readonly Row[] {
+  return parseTable(text.slice(0, HEADER_SEARCH_CHARACTERS), { delimiter, trim: true }).rows;
 }
 
 function isHeader(row: Row): boolean {
-  const names = namesOf(row);
+  const names = normalizedColumnNames(row);
   return names.includes("value") && (names.includes("key") || names.includes("name"));
 }
 
-function namesOf({ cells }: Row): readonly string[] {
+function normalizedColumnNames({ cells }: Row): readonly string[] {
   return cells.map((cell) => cell.trim().toLowerCase());
 }
 
@@ -145,7 +149,7 @@ function parseTable(
     // Relaxed quotes admit 5" and {"a":1}, but also a quoted cell that closes too early.
     const isMisquoted = (cell: string) =>
       cell.trimStart().startsWith('"') && !raw.includes(`"${cell.replaceAll('"', '""')}"`);
-    if (cells.some(isMisquoted)) throw new BadLine(line, AFTER_QUOTE);
+    if (cells.some(isMisquoted)) throw new BadLine(line, MISQUOTED_CELL_MESSAGE);
     if (cells.some((cell) => cell.trim() !== "")) rows.push({ cells, raw, line });
     line += raw.match(/\r\n?|\n/g)?.length ?? 0;
     return null;
@@ -166,7 +170,7 @@ function parseTable(
     const isOpen = error.code === "CSV_QUOTE_NOT_CLOSED";
     return {
       rows,
-      error: new BadLine(line, isOpen ? "The closing quote is missing" : AFTER_QUOTE),
+      error: new BadLine(line, isOpen ? "The closing quote is missing" : MISQUOTED_CELL_MESSAGE),
     };
   }
 }

@@ -4,18 +4,19 @@ import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, textValue } from "./pair.ts";
 
 /** A name and the equals sign. */
-const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
+const NAME_AND_EQUALS_PATTERN = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
 /** A value in quotes, and the rest of its line. */
-const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)(?:[ \t]+(?:#[^\r\n]*)?)?(?=\r|\n|$)/y;
-const PLAIN = /[^\r\n]*/y;
-const BETWEEN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
+const QUOTED_VALUE_PATTERN =
+  /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)(?:[ \t]+(?:#[^\r\n]*)?)?(?=\r|\n|$)/y;
+const UNQUOTED_VALUE_PATTERN = /[^\r\n]*/y;
+const SPACE_AND_COMMENTS_PATTERN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
 /** Escape sequences between double quotes. */
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /** Whether the first line that is not a comment sets a variable. */
 export function isLikeEnv(text: string): boolean {
-  const start = match(BETWEEN, text, 0)?.[0].length ?? 0;
-  return match(NAME, text, start) !== null;
+  const start = matchAt(SPACE_AND_COMMENTS_PATTERN, text, 0)?.[0].length ?? 0;
+  return matchAt(NAME_AND_EQUALS_PATTERN, text, start) !== null;
 }
 
 /**
@@ -26,28 +27,28 @@ export function isLikeEnv(text: string): boolean {
 export function readEnv(text: string): readonly Pair[] {
   const pairs: Pair[] = [];
   const lines = new LineCounter(text);
-  let at = match(BETWEEN, text, 0)?.[0].length ?? 0;
+  let at = matchAt(SPACE_AND_COMMENTS_PATTERN, text, 0)?.[0].length ?? 0;
   while (at < text.length) {
     const line = lines.lineAt(at);
-    const [start, key = ""] = match(NAME, text, at) ?? [];
+    const [start, key = ""] = matchAt(NAME_AND_EQUALS_PATTERN, text, at) ?? [];
     if (start === undefined) throw new BadLine(line, "The line is not of the form NAME=VALUE");
     at += start.length;
     const isQuoted = /["'`]/.test(text.charAt(at));
-    const found = match(isQuoted ? QUOTED : PLAIN, text, at);
+    const found = matchAt(isQuoted ? QUOTED_VALUE_PATTERN : UNQUOTED_VALUE_PATTERN, text, at);
     if (found === null) throw new BadLine(line, "The closing quote is missing, or text follows it");
     const value = isQuoted
       ? unquoted(found, line)
-      : plainValue(start.slice(start.indexOf("=") + 1) + found[0], line);
+      : parseUnquotedValue(start.slice(start.indexOf("=") + 1) + found[0], line);
     pairs.push({ key, value: textValue(value), line });
     at += found[0].length;
-    at += match(BETWEEN, text, at)?.[0].length ?? 0;
+    at += matchAt(SPACE_AND_COMMENTS_PATTERN, text, at)?.[0].length ?? 0;
   }
   return pairs;
 }
 
 function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
   if (value === undefined) return asIs.join("");
-  checkVariables(value, line);
+  checkNoVariableReference(value, line);
   return value.replace(
     /\\([^])/g,
     (both, next) => ESCAPES[next] ?? (/["\\$]/.test(next) ? next : both),
@@ -55,7 +56,7 @@ function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
 }
 
 /** Reads the unquoted text after the equals sign. */
-function plainValue(text: string, line: number): string {
+function parseUnquotedValue(text: string, line: number): string {
   const [comment = ""] = /[ \t]#.*/s.exec(text) ?? [];
   const value = text.slice(0, text.length - comment.length).trim();
   // As in `COLOR = #ff0000`, `JSON={"a": "b #c"}` and `A=b\ #c`.
@@ -65,19 +66,19 @@ function plainValue(text: string, line: number): string {
   if (value.includes("#") || (comment !== "" && mayContinue)) {
     throw new BadLine(line, "The # may be a comment or part of the value: put the value in quotes");
   }
-  checkVariables(value, line);
+  checkNoVariableReference(value, line);
   return value;
 }
 
 /** Refuses references to variables, which only some programs replace. */
-function checkVariables(value: string, line: number): void {
+function checkNoVariableReference(value: string, line: number): void {
   if (!/(?<!\\)\$[\w{]/.test(value)) return;
   const advice = "put the value in single quotes to store it as it is, or write what it stands for";
   // It may also be a part of a password, so the message does not quote it.
   throw new BadLine(line, `A $ may refer to a variable: ${advice}`);
 }
 
-function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
   pattern.lastIndex = at;
   return pattern.exec(text);
 }

@@ -9,7 +9,7 @@ export type IsExcluded = (name: string) => boolean;
  * Returns a predicate that matches names against the patterns, which have the syntax of
  * `.gitignore`.
  */
-export function matcherOf(patterns: readonly string[]): IsExcluded {
+export function createExcludeMatcher(patterns: readonly string[]): IsExcluded {
   // A leading `#` does not start a comment here, and `./a` means `/a`. `allowRelativePaths` is
   // needed because the part of a key after the prefix may begin with a slash or a full stop.
   const rules = ignore({ ignoreCase: false, allowRelativePaths: true })

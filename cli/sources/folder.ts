@@ -10,7 +10,7 @@ import { decodeText } from "../parse/text_encoding.ts";
 import { printable } from "../terminal/printable.ts";
 import { bytesValue } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
-import { OPERATION_BYTES, sizeOfText } from "./stored_form.ts";
+import { OPERATION_OVERHEAD_BYTES, sizeOfText } from "./stored_form.ts";
 
 /**
  * The maximum size of a `.json` file. It exceeds that of a value, because JSON is stored without
@@ -18,17 +18,18 @@ import { OPERATION_BYTES, sizeOfText } from "./stored_form.ts";
  */
 const JSON_FILE_BYTES_MAX = 8 * LIMITS.valueBytesMax;
 /** The largest JSON of a value that fits in a request together with any key. */
-const ESCAPED_BYTES_MAX = LIMITS.requestBytesMax - 13 * LIMITS.keyBytesMax - OPERATION_BYTES;
+const ESCAPED_VALUE_BYTES_MAX = LIMITS.requestBytesMax - 13 * LIMITS.keyBytesMax -
+  OPERATION_OVERHEAD_BYTES;
 
 /**
  * The symbolic link to the current version of a Kubernetes volume. An update switches this link,
  * then adds and removes the links of single files next to it, and finally deletes the old version.
  */
-const VOLUME_LINK = "..data";
-const READS_MAX = 5;
+const KUBERNETES_DATA_LINK = "..data";
+const READ_ATTEMPTS_MAX = 5;
 
 /** The contents of a folder. Names are paths within it, with slashes, and those of folders end in one. */
-export interface Folder {
+export interface FolderContents {
   readonly values: ReadonlyMap<string, RawValue>;
   /** The hidden and the excluded files and folders, which were not read. */
   readonly leftOut: readonly string[];
@@ -52,8 +53,8 @@ interface SourceItem {
  *
  * @throws {CommandFailure} if a file cannot be read, or a link leaves the folder
  */
-export function readFolder(path: string, isExcluded: (name: string) => boolean): Folder {
-  for (let reads = 0; reads < READS_MAX; reads++) {
+export function readFolder(path: string, isExcluded: (name: string) => boolean): FolderContents {
+  for (let reads = 0; reads < READ_ATTEMPTS_MAX; reads++) {
     const reader = new FolderReader(path, isExcluded);
     try {
       reader.visit({ path, name: "", ancestors: [] });
@@ -62,16 +63,19 @@ export function readFolder(path: string, isExcluded: (name: string) => boolean):
       if (reader.hasOneVersion()) throw error;
     }
   }
-  throw unreadable(path, "A link keeps switching the folder to new versions during the read");
+  throw fileNotReadableFailure(
+    path,
+    "A link keeps switching the folder to new versions during the read",
+  );
 }
 
 /** Returns `a/`, `a/b/` and `a/b/c` for `a/b/c`. */
-export function withItsFolders(name: string): string[] {
+export function pathAndAncestorFolders(name: string): string[] {
   return [...Array.from(name.matchAll(/\//g), ({ index }) => name.slice(0, index + 1)), name];
 }
 
 /** Reads a folder tree once, and detects whether a link switched it to another version meanwhile. */
-class FolderReader implements Folder {
+class FolderReader implements FolderContents {
   readonly values = new Map<string, RawValue>();
   readonly leftOut: string[] = [];
   readonly empty: string[] = [];
@@ -97,14 +101,14 @@ class FolderReader implements Folder {
     let children: SourceItem[] = [];
     try {
       const real = Deno.realPathSync(path);
-      checkTarget(real, ancestors);
+      checkSymlinkTarget(real, ancestors);
       const { isDirectory, isFile, size } = Deno.statSync(real);
       if (isFile) this.values.set(name, readValue(real, { name, size }));
       else if (isDirectory) children = this.#childrenOf(item, real);
       else throw new Error("It is neither a file nor a folder");
     } catch (error) {
       const isMissing = error instanceof Deno.errors.NotFound;
-      throw unreadable(
+      throw fileNotReadableFailure(
         path,
         isMissing ? "It is a link to nothing, or its name is not UTF-8" : reasonOf(error),
       );
@@ -128,18 +132,18 @@ class FolderReader implements Folder {
   #entriesOf(path: string): Map<string, string> {
     const entriesIn = (folder: string) =>
       readdirSync(folder).sort().map((name) => [name, join(folder, name)] as const);
-    const link = join(path, VOLUME_LINK);
+    const link = join(path, KUBERNETES_DATA_LINK);
     const version = realPathOrNull(link);
     if (version === null || !isFolder(version)) return new Map(entriesIn(path));
     this.#versions.set(link, version);
     const others = entriesIn(path).filter(([name, entry]) =>
-      !name.startsWith("..") && !isOfVolume(entry, name)
+      !name.startsWith("..") && !isKubernetesVolumeLink(entry, name)
     );
     return new Map([...entriesIn(link), ...others]);
   }
 }
 
-function unreadable(path: string, reason: string): CommandFailure {
+function fileNotReadableFailure(path: string, reason: string): CommandFailure {
   const message = `Cannot read "${printable(path)}": ${printable(reason)}; nothing was changed`;
   return new CommandFailure(message, { code: "file_not_readable" });
 }
@@ -166,9 +170,9 @@ function isFolder(path: string): boolean {
  * Whether an entry is a Kubernetes link to the file of the same name in `..data`. An entry that has
  * just disappeared counts as one.
  */
-function isOfVolume(path: string, name: string): boolean {
+function isKubernetesVolumeLink(path: string, name: string): boolean {
   try {
-    return readlinkSync(path) === join(VOLUME_LINK, name);
+    return readlinkSync(path) === join(KUBERNETES_DATA_LINK, name);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "ENOENT";
   }
@@ -178,7 +182,7 @@ function isOfVolume(path: string, name: string): boolean {
  * Refuses a symbolic link that forms a cycle, leaves the folder, or leads to a hidden file, such as
  * a token in `.git`.
  */
-function checkTarget(real: string, ancestors: readonly string[]): void {
+function checkSymlinkTarget(real: string, ancestors: readonly string[]): void {
   const [root] = ancestors;
   if (root === undefined) return;
   if (ancestors.includes(real)) throw new Error("It is a link to a folder that contains it");
@@ -211,6 +215,6 @@ export function readValue(path: string, { name, size }: { name: string; size: nu
     return new RawValue(text);
   }
   const value = bytesValue(bytes);
-  const isText = !bytes.includes(0) && sizeOfText(value.json) <= ESCAPED_BYTES_MAX;
+  const isText = !bytes.includes(0) && sizeOfText(value.json) <= ESCAPED_VALUE_BYTES_MAX;
   return isText ? value : new RawValue(`"${bytes.toBase64()}"`, "base64");
 }

@@ -6,12 +6,12 @@ import { readEtcdSimple } from "./etcd_simple.ts";
 import { readJson } from "./json_text.ts";
 import { BadLine } from "../failures.ts";
 import { checkJson } from "../parse/json_check.ts";
-import type { Format, Pairs } from "./pair.ts";
+import type { Format, PairsWithNotes } from "./pair.ts";
 import { readProperties } from "./properties.ts";
 import { isLikeRedis, readRedis } from "./redis.ts";
 
 /** The pairs of a text, and its format. */
-export interface ReadText extends Pairs {
+export interface PairsWithFormat extends PairsWithNotes {
   readonly format: Format;
 }
 
@@ -21,13 +21,13 @@ export interface ReadText extends Pairs {
  * @param format The format; detected if not given.
  * @throws {BadLine} if it has another format, or the format is not clear
  */
-export function readText(text: string, format?: Exclude<Format, "yaml">): ReadText {
+export function parseTextToPairs(text: string, format?: Exclude<Format, "yaml">): PairsWithFormat {
   if (format === undefined && isLikeIni(text)) {
     const advice = "write each line as SECTION.NAME=VALUE, and remove the [SECTION] lines";
     throw new BadLine(1, `INI and TOML are not supported: ${advice}`);
   }
   if (format === undefined && isLikeJson(text)) return readJson(text);
-  const known = format ?? formatOf(text);
+  const known = format ?? detectNonJsonFormat(text);
   switch (known) {
     case "csv":
       return { format: known, ...readCsv(text) };
@@ -35,7 +35,7 @@ export function readText(text: string, format?: Exclude<Format, "yaml">): ReadTe
       return {
         format: known,
         pairs: readEnv(text),
-        warning: format ? undefined : javaWarning(text),
+        warning: format ? undefined : propertiesEscapesWarning(text),
       };
     case "properties":
       return { format: known, ...readProperties(text) };
@@ -55,29 +55,29 @@ export function isLikeJson(text: string): boolean {
 
 /** Whether the first line that is not a comment begins a section. */
 function isLikeIni(text: string): boolean {
-  const lines = text.split("\n", INI_LINES_MAX).map((line) => line.trim());
+  const lines = text.split("\n", INI_DETECTION_LINES_MAX).map((line) => line.trim());
   const first = lines.find((line) => /^[^#;]/.test(line)) ?? "";
   return /^\[[a-z_][\w .:"/-]*\]$/i.test(first);
 }
 
 /** The number of lines that are searched for the first INI section. */
-const INI_LINES_MAX = 1_000;
+const INI_DETECTION_LINES_MAX = 1_000;
 
 /**
  * Warns if a text that is read as `.env` has the escapes of a Java `.properties` file. Only the
  * file name tells the two formats apart, and a pipe has none.
  */
-function javaWarning(text: string): string | undefined {
+function propertiesEscapesWarning(text: string): string | undefined {
   if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
   return "escapes such as \\: and \\u00e9 stay as they are; " +
     "for a Java properties file, add --format properties";
 }
 
-const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
+const YAML_START_PATTERN = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
 const JSON_AFTER_COMMENT_OR_FENCE = /^\s*(?:(?:#|```)[^\n]*\n\s*)+[{[][\s"{]/;
 
 /** Detects the format of a text that is not JSON. */
-function formatOf(text: string): Exclude<Format, "yaml"> {
+function detectNonJsonFormat(text: string): Exclude<Format, "yaml"> {
   if (/^\s*\/[/*]/.test(text) && /(?:^|\*\/)[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
     throw new BadLine(1, "Invalid JSON: comments are not allowed");
   }
@@ -90,7 +90,7 @@ function formatOf(text: string): Exclude<Format, "yaml"> {
   if (/^sep=.\r?\n/.test(text)) return "csv";
   if (isLikeEnv(text)) return "env";
   if (hasCsvHeader(text)) return "csv";
-  if (YAML.test(text)) {
+  if (YAML_START_PATTERN.test(text)) {
     throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
   if (JSON_AFTER_COMMENT_OR_FENCE.test(text)) checkJson(text);

@@ -8,7 +8,7 @@ import type { Exporter, Fields } from "./json_pairs.ts";
 export type ExportFormat = Exporter | "etcd-response";
 
 /** The field names that each export format has. */
-const EXPORTED: Readonly<Record<ExportFormat, RegExp>> = {
+const FIELD_NAMES_BY_EXPORT_FORMAT: Readonly<Record<ExportFormat, RegExp>> = {
   "raftkv": /^(?:key|value|encoding|lease)$/,
   "etcd": /^(?:key|value|create_revision|mod_revision|version|lease)$/,
   "etcd-response": /^(?:header|kvs|more|count)$/,
@@ -17,23 +17,26 @@ const EXPORTED: Readonly<Record<ExportFormat, RegExp>> = {
 };
 
 /** The names that `get --json` and `list --json` add. Without `modRevision`, a `version` is a setting. */
-const REVISIONS = /^(?:createRevision|modRevision|version|revision)$/;
+const REVISION_FIELD_PATTERN = /^(?:createRevision|modRevision|version|revision)$/;
 
-const NAMES_MAX = 5;
+const SHOWN_NAMES_MAX = 5;
 const NAME_LENGTH_MAX = 40;
 
 /**
  * Returns a warning if an object has fields that its export format lacks, and that the import
  * therefore ignores.
  */
-export function ignoredNamesWarning(fields: Fields, reading: ExportFormat): string | undefined {
+export function ignoredFieldsWarning(fields: Fields, reading: ExportFormat): string | undefined {
   const hasRevisions = reading === "raftkv" && fields.has("modRevision");
   const ignored = [...fields.keys()].filter((name) =>
-    !EXPORTED[reading].test(name) && !(hasRevisions && REVISIONS.test(name))
+    !FIELD_NAMES_BY_EXPORT_FORMAT[reading].test(name) &&
+    !(hasRevisions && REVISION_FIELD_PATTERN.test(name))
   );
   if (ignored.length === 0) return undefined;
-  const more = ignored.length > NAMES_MAX ? ` and ${ignored.length - NAMES_MAX} more` : "";
-  const names = ignored.slice(0, NAMES_MAX).map(shortened).join(", ") + more;
+  const more = ignored.length > SHOWN_NAMES_MAX
+    ? ` and ${ignored.length - SHOWN_NAMES_MAX} more`
+    : "";
+  const names = ignored.slice(0, SHOWN_NAMES_MAX).map(shortened).join(", ") + more;
   return `this is read as exported pairs, which ignores ${names}; ` +
     "to read every name of one object as a key, add --format json";
 }

@@ -2,18 +2,30 @@
 // whole, so that nothing is stored if it has an error.
 
 import { concatBytes } from "@raftkv/core/bytes";
-import { decodeText, utf16Of } from "../parse/text_encoding.ts";
+import { decodeText, detectUtf16Encoding } from "../parse/text_encoding.ts";
 import { LINE_BYTES_MAX, readLines } from "./lines.ts";
-import { isLikeJson, type ReadText, readText } from "./formats.ts";
-import { ignoredNamesWarning } from "./ignored_names.ts";
-import { type Exporter, exporterOf, fieldsOf, pairOf } from "./json_pairs.ts";
+import { isLikeJson, type PairsWithFormat, parseTextToPairs } from "./formats.ts";
+import { ignoredFieldsWarning } from "./ignored_names.ts";
+import {
+  detectExporter,
+  type Exporter,
+  pairFromExportedFields,
+  parseObjectFields,
+} from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
-import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
+import {
+  BadPair,
+  type Format,
+  isYamlName,
+  type Pair,
+  type PairsWithNotes,
+  textValue,
+} from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
 import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
-export interface PlacedPair {
+export interface PairWithPosition {
   readonly pair: Pair;
   /**
    * The position for the progress bar: in bytes for a streamed input, or in pairs for one that was
@@ -23,9 +35,9 @@ export interface PlacedPair {
 }
 
 /** An opened import file or stream: its format, and its key-value pairs. */
-export interface Input extends Pick<Pairs, "notes" | "warning"> {
+export interface Input extends Pick<PairsWithNotes, "notes" | "warning"> {
   readonly format: Format;
-  readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
+  readonly pairs: AsyncIterable<PairWithPosition> | Iterable<PairWithPosition>;
   /** The `place` of the end of the input; undefined if it is not known, as for standard input. */
   readonly end: number | undefined;
 }
@@ -63,18 +75,18 @@ export async function openInput(
 ): Promise<Input> {
   const chunks = stream[Symbol.asyncIterator]();
   const head = await readHead(chunks);
-  const lines = detectLines(head, format);
+  const lines = detectNdjsonFormat(head, format);
   if (lines !== null) {
     const { writer, warning } = lines;
     return {
       format: writer,
-      pairs: pairsIn(rest(head, chunks), { writer, prefix, skip }),
+      pairs: streamNdjsonPairs(headThenRemainingChunks(head, chunks), { writer, prefix, skip }),
       end: sizeBytes,
       warning,
     };
   }
   const start = new TextDecoder().decode(head);
-  if (start.startsWith(BACKUP_START)) {
+  if (start.startsWith(BACKUP_MAGIC)) {
     throw new BadLine(
       1,
       "This is a backup: raftkv rollback PREFIX --from FILE brings back its keys, and " +
@@ -87,7 +99,11 @@ export async function openInput(
   const bytes = await readAll(head, chunks);
   const read = format === undefined && isYamlName(path)
     ? await readYamlFile(bytes)
-    : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined), bytesPerPair);
+    : await parseWholeInput(
+      bytes,
+      format ?? (isProperties ? "properties" : undefined),
+      bytesPerPair,
+    );
   const pairs = read.pairs.map((pair, index) => ({
     pair: withPrefix(prefix, pair),
     place: index + 1,
@@ -96,13 +112,13 @@ export async function openInput(
 }
 
 /** The first bytes of a file of `raftkv snapshot save`. */
-const BACKUP_START = "RaftKVbk";
+const BACKUP_MAGIC = "RaftKVbk";
 
-async function readWhole(
+async function parseWholeInput(
   bytes: Uint8Array,
   format: Format | undefined,
   bytesPerPair = 0,
-): Promise<ReadText> {
+): Promise<PairsWithFormat> {
   if (format === "yaml") {
     const { readYaml } = await import("./yaml.ts");
     const { MemoryBudget } = await import("./yaml_memory.ts");
@@ -111,7 +127,7 @@ async function readWhole(
     budget.take(pairs.length * bytesPerPair);
     return { format, pairs };
   }
-  const read = (text: string) => readText(text, format);
+  const read = (text: string) => parseTextToPairs(text, format);
   if (format !== "properties") return withPasteHints(decodeText(bytes), read);
   const { text, ...decoding } = decodeProperties(bytes);
   return { ...withPasteHints(text, read), ...decoding };
@@ -121,15 +137,15 @@ async function readWhole(
  * Reads a file with a YAML extension. If another format is detected in it, that format wins,
  * because scripts may rely on it.
  */
-async function readYamlFile(bytes: Uint8Array): Promise<ReadText> {
+async function readYamlFile(bytes: Uint8Array): Promise<PairsWithFormat> {
   const text = decodeText(bytes);
   try {
-    const read = readText(text);
+    const read = parseTextToPairs(text);
     if (isLikeJson(text)) return read;
     return { ...read, warning: `this is read as ${read.format}; for YAML, add --format yaml` };
   } catch (error) {
     if (!(error instanceof BadLine)) throw error;
-    return await readWhole(bytes, "yaml");
+    return await parseWholeInput(bytes, "yaml");
   }
 }
 
@@ -138,10 +154,10 @@ function withPrefix(prefix: string, pair: Pair): Pair {
   return prefix === "" || pair.key === "" ? pair : { ...pair, key: prefix + pair.key };
 }
 
-async function* pairsIn(
+async function* streamNdjsonPairs(
   chunks: AsyncIterable<Uint8Array>,
   { writer, prefix, skip }: { writer: Exporter; prefix: string; skip: number },
-): AsyncGenerator<PlacedPair> {
+): AsyncGenerator<PairWithPosition> {
   let read = 0;
   for await (const { text, number: line, endBytes } of readLines(chunks)) {
     const pair = read++ < skip
@@ -153,27 +169,27 @@ async function* pairsIn(
 
 function pairOfLine(text: string, { writer, line }: { writer: Exporter; line: number }): Pair {
   try {
-    return pairOf(fieldsOf(text, line), { writer, line });
+    return pairFromExportedFields(parseObjectFields(text, line), { writer, line });
   } catch (error) {
     throw error instanceof BadLine ? new BadPair(error.line, error.message) : error;
   }
 }
 
 /** The format of an input with one JSON object per line, as detected from its first line. */
-interface Lines extends Pick<Pairs, "warning"> {
+interface NdjsonFormat extends Pick<PairsWithNotes, "warning"> {
   readonly writer: Exporter;
 }
 
 /** Detects an input with one object a line; null for any other input. */
-function detectLines(head: Uint8Array, format: Format | undefined): Lines | null {
-  if (utf16Of(head) !== undefined) return null;
+function detectNdjsonFormat(head: Uint8Array, format: Format | undefined): NdjsonFormat | null {
+  if (detectUtf16Encoding(head) !== undefined) return null;
   const [line = ""] = new TextDecoder().decode(head).trimStart().split("\n", 1);
   try {
-    const fields = fieldsOf(line, 1);
+    const fields = parseObjectFields(line, 1);
     if (!fields.has("key") && !fields.has("Key")) return null;
-    const writer = format ?? exporterOf(fields);
+    const writer = format ?? detectExporter(fields);
     if (writer !== "raftkv" && writer !== "etcd" && writer !== "consul") return null;
-    const warning = format === undefined ? ignoredNamesWarning(fields, writer) : undefined;
+    const warning = format === undefined ? ignoredFieldsWarning(fields, writer) : undefined;
     return { writer, warning };
   } catch {
     return null;
@@ -185,7 +201,7 @@ function detectLines(head: Uint8Array, format: Format | undefined): Lines | null
  */
 async function readHead(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
   let head = new Uint8Array();
-  while (head.length < LINE_BYTES_MAX && !hasLine(head)) {
+  while (head.length < LINE_BYTES_MAX && !hasCompleteNonBlankLine(head)) {
     const { done, value } = await chunks.next();
     if (done === true) break;
     head = concatBytes([head, value]);
@@ -193,7 +209,7 @@ async function readHead(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> 
   return head;
 }
 
-function hasLine(bytes: Uint8Array): boolean {
+function hasCompleteNonBlankLine(bytes: Uint8Array): boolean {
   const start = bytes.findIndex((byte) => byte > SPACE);
   return start >= 0 && bytes.includes(LINE_FEED, start);
 }
@@ -207,7 +223,7 @@ async function readAll(
 ): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of rest(head, chunks)) {
+  for await (const chunk of headThenRemainingChunks(head, chunks)) {
     all.push(chunk);
     length += chunk.length;
     if (length > TEXT_BYTES_MAX) {
@@ -220,7 +236,7 @@ async function readAll(
   return concatBytes(all);
 }
 
-async function* rest(
+async function* headThenRemainingChunks(
   head: Uint8Array,
   chunks: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {

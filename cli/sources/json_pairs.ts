@@ -18,7 +18,7 @@ export type Fields = ReadonlyMap<string, string>;
  *
  * @throws {BadLine} if the text is not an object
  */
-export function fieldsOf(json: string, line: number): Fields {
+export function parseObjectFields(json: string, line: number): Fields {
   checkJson(json, line);
   if (!json.trimStart().startsWith("{")) {
     throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
@@ -37,19 +37,19 @@ export function fieldsOf(json: string, line: number): Fields {
  * Matches the numeric `flags` field that Consul stores with a key, also as other programs may
  * rewrite it.
  */
-const FLAGS = /^(?:"?\d+(?:\.0*)?"?|null)$/;
+const CONSUL_FLAGS_PATTERN = /^(?:"?\d+(?:\.0*)?"?|null)$/;
 
 /**
  * Detects which program exported an object, by its fields. Only Consul writes `flags` next to a key
  * and a base64 value.
  */
-export function exporterOf(fields: Fields): Exporter {
+export function detectExporter(fields: Fields): Exporter {
   const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
-  if (isEtcd && bytesIn(fields.get("key")) !== null) return "etcd";
+  if (isEtcd && decodeJsonBase64OrNull(fields.get("key")) !== null) return "etcd";
   const value = consulField(fields, "value");
   const isConsul = consulField(fields, "key") !== undefined &&
-    FLAGS.test(consulField(fields, "flags") ?? "") &&
-    (value === "null" || bytesIn(value) !== null);
+    CONSUL_FLAGS_PATTERN.test(consulField(fields, "flags") ?? "") &&
+    (value === "null" || decodeJsonBase64OrNull(value) !== null);
   return isConsul ? "consul" : "raftkv";
 }
 
@@ -58,7 +58,7 @@ export function exporterOf(fields: Fields): Exporter {
  *
  * @throws {BadLine} if it is not an object of this writer
  */
-export function pairOf(
+export function pairFromExportedFields(
   fields: Fields,
   { writer, line }: { readonly writer: Exporter; readonly line: number },
 ): Pair {
@@ -66,9 +66,9 @@ export function pairOf(
     case "raftkv":
       return raftkvPairOf(fields, line);
     case "etcd": {
-      const key = bytesIn(fields.get("key"));
+      const key = decodeJsonBase64OrNull(fields.get("key"));
       // etcd omits an empty value.
-      const value = bytesIn(fields.get("value") ?? '""');
+      const value = decodeJsonBase64OrNull(fields.get("value") ?? '""');
       if (key === null || value === null) {
         throw new BadLine(line, "Expected a base64 key and value of etcd");
       }
@@ -76,9 +76,9 @@ export function pairOf(
       return { key: escapeBytes(toBinaryString(key)), value: bytesValue(value), line, isLeased };
     }
     case "consul": {
-      const key = textIn(consulField(fields, "key"));
+      const key = parseJsonStringOrNull(consulField(fields, "key"));
       const value = consulField(fields, "value");
-      const bytes = value === "null" ? new Uint8Array() : bytesIn(value);
+      const bytes = value === "null" ? new Uint8Array() : decodeJsonBase64OrNull(value);
       if (key === null || bytes === null) {
         throw new BadLine(line, "Expected a key and a base64 value of Consul");
       }
@@ -90,10 +90,10 @@ export function pairOf(
 const FORMAT_JSON_HINT = "if the names are the keys, add --format json";
 
 /** Matches the keys of the holders and waiters of locks and elections. */
-const CLAIM = /^raftkv\/(?:locks|elections)\//;
+const LOCK_OR_ELECTION_KEY_PATTERN = /^raftkv\/(?:locks|elections)\//;
 
 function raftkvPairOf(fields: Fields, line: number): Pair {
-  const key = textIn(fields.get("key"));
+  const key = parseJsonStringOrNull(fields.get("key"));
   const value = fields.get("value");
   const encoding = fields.get("encoding");
   if (key === null) {
@@ -105,10 +105,10 @@ function raftkvPairOf(fields: Fields, line: number): Pair {
   if (encoding !== undefined && encoding !== '"base64"') {
     throw new BadLine(line, `The field "encoding" is not "base64"; ${FORMAT_JSON_HINT}`);
   }
-  if (encoding !== undefined && bytesIn(value) === null) {
+  if (encoding !== undefined && decodeJsonBase64OrNull(value) === null) {
     throw new BadLine(line, `The field "value" is not valid base64; ${FORMAT_JSON_HINT}`);
   }
-  const isLeased = fields.has("lease") || CLAIM.test(key);
+  const isLeased = fields.has("lease") || LOCK_OR_ELECTION_KEY_PATTERN.test(key);
   return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };
 }
 
@@ -120,13 +120,13 @@ function consulField(fields: Fields, name: string): string | undefined {
   return fields.get(name) ?? fields.get(name.charAt(0).toUpperCase() + name.slice(1));
 }
 
-function textIn(json: string | undefined): string | null {
+function parseJsonStringOrNull(json: string | undefined): string | null {
   return json?.startsWith('"') === true ? JSON.parse(json) : null;
 }
 
 /** Returns the bytes of a base64 string; null for any other JSON. */
-function bytesIn(json: string | undefined): Uint8Array | null {
-  const text = textIn(json);
+function decodeJsonBase64OrNull(json: string | undefined): Uint8Array | null {
+  const text = parseJsonStringOrNull(json);
   try {
     return text === null ? null : Uint8Array.fromBase64(text, { lastChunkHandling: "strict" });
   } catch {

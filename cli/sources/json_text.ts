@@ -4,18 +4,24 @@
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../parse/json_check.ts";
 import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
-import { ignoredNamesWarning } from "./ignored_names.ts";
-import { type Exporter, exporterOf, type Fields, fieldsOf, pairOf } from "./json_pairs.ts";
+import { ignoredFieldsWarning } from "./ignored_names.ts";
+import {
+  detectExporter,
+  type Exporter,
+  type Fields,
+  pairFromExportedFields,
+  parseObjectFields,
+} from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
-import { LineCounter, type Pair, type Pairs } from "./pair.ts";
+import { LineCounter, type Pair, type PairsWithNotes } from "./pair.ts";
 
 /** The pairs of a JSON text. */
-export interface JsonPairs extends Pairs {
+export interface JsonPairs extends PairsWithNotes {
   /** `json` if the names of one object are the keys. */
   readonly format: Exporter | "json";
 }
 
-interface Item {
+interface JsonTextWithLine {
   readonly json: string;
   readonly line: number;
 }
@@ -27,36 +33,42 @@ interface Item {
  * @throws {BadLine} if it is not JSON, or has no keys
  */
 export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs {
-  const texts = [...textsIn(text)];
+  const texts = [...splitConcatenatedJson(text)];
   const [first] = texts;
   if (first === undefined) return { format: format ?? "raftkv", pairs: [] };
   if (texts.length === 1 && first.json.startsWith("{")) {
-    const fields = fieldsOf(first.json, first.line);
+    const fields = parseObjectFields(first.json, first.line);
     if (format === "json" || (format === undefined && hasKeysAsFieldNames(fields))) {
-      return { format: "json", pairs: namedPairs(first) };
+      return { format: "json", pairs: objectMembersAsPairs(first) };
     }
   }
   if (format === "json") {
     const { line } = texts[1] ?? first;
     throw new BadLine(line, "The file does not hold one object, whose names are the keys");
   }
-  const items = texts.flatMap(itemsOf);
-  const writer = format ?? exporterOfAll(items, first);
-  const pairs = items.map(({ json, line }) => pairOf(fieldsOf(json, line), { writer, line }));
-  const isPartial = writer === "etcd" && hasMore(texts.at(-1)!);
+  const items = texts.flatMap(extractPairObjects);
+  const writer = format ?? detectExporterOfItems(items, first);
+  const pairs = items.map(({ json, line }) =>
+    pairFromExportedFields(parseObjectFields(json, line), { writer, line })
+  );
+  const isPartial = writer === "etcd" && etcdResponseHasMore(texts.at(-1)!);
   const isGuessed = format === undefined && texts.length === 1 && first.json.startsWith("{");
-  const ignored = isGuessed ? warningOf(first, writer) : undefined;
-  return { format: writer, pairs, warning: isPartial ? PARTIAL : ignored };
+  const ignored = isGuessed ? ignoredFieldsWarningFor(first, writer) : undefined;
+  return { format: writer, pairs, warning: isPartial ? PARTIAL_ETCD_EXPORT_WARNING : ignored };
 }
 
-function warningOf({ json, line }: Item, writer: Exporter): string | undefined {
-  const fields = fieldsOf(json, line);
-  return ignoredNamesWarning(fields, isEtcdResponse(fields) ? "etcd-response" : writer);
+function ignoredFieldsWarningFor(
+  { json, line }: JsonTextWithLine,
+  writer: Exporter,
+): string | undefined {
+  const fields = parseObjectFields(json, line);
+  return ignoredFieldsWarning(fields, isEtcdResponse(fields) ? "etcd-response" : writer);
 }
 
-const PARTIAL = "etcd has more keys than this file: run etcdctl get without --limit";
+const PARTIAL_ETCD_EXPORT_WARNING =
+  "etcd has more keys than this file: run etcdctl get without --limit";
 
-function hasMore({ json }: Item): boolean {
+function etcdResponseHasMore({ json }: JsonTextWithLine): boolean {
   return jsonParts(json).some((part) => part.name === "more" && part.json === "true");
 }
 
@@ -72,7 +84,7 @@ function isEtcdResponse(fields: Fields): boolean {
   return fields.get("header")?.includes('"cluster_id"') === true;
 }
 
-function namedPairs({ json, line }: Item): readonly Pair[] {
+function objectMembersAsPairs({ json, line }: JsonTextWithLine): readonly Pair[] {
   const lines = new LineCounter(json);
   return Array.from(jsonParts(json), ({ name, json: value, at }) => ({
     key: name,
@@ -81,12 +93,15 @@ function namedPairs({ json, line }: Item): readonly Pair[] {
   }));
 }
 
-function exporterOfAll([first]: readonly Item[], { json }: Item): Exporter {
-  if (first !== undefined) return exporterOf(fieldsOf(first.json, first.line));
+function detectExporterOfItems(
+  [first]: readonly JsonTextWithLine[],
+  { json }: JsonTextWithLine,
+): Exporter {
+  if (first !== undefined) return detectExporter(parseObjectFields(first.json, first.line));
   return json.startsWith("{") ? "etcd" : "raftkv";
 }
 
-function* textsIn(text: string): Generator<Item> {
+function* splitConcatenatedJson(text: string): Generator<JsonTextWithLine> {
   const lines = new LineCounter(text);
   for (let at = skipSpace(text, 0); at < text.length;) {
     const end = endOfValue(text, at);
@@ -99,18 +114,18 @@ function* textsIn(text: string): Generator<Item> {
 }
 
 /** Returns the objects of an array or of a response of etcd, otherwise the text itself. */
-function itemsOf(text: Item): readonly Item[] {
-  if (text.json.startsWith("[")) return elementsOf(text);
-  if (!isEtcdResponse(fieldsOf(text.json, text.line))) return [text];
+function extractPairObjects(text: JsonTextWithLine): readonly JsonTextWithLine[] {
+  if (text.json.startsWith("[")) return splitJsonArray(text);
+  if (!isEtcdResponse(parseObjectFields(text.json, text.line))) return [text];
   // Without results, etcd leaves out the list.
   const list = [...jsonParts(text.json)].find(({ name }) => name === "kvs");
   const lines = new LineCounter(text.json);
   return list === undefined
     ? []
-    : elementsOf({ json: list.json, line: text.line + lines.lineAt(list.at) - 1 });
+    : splitJsonArray({ json: list.json, line: text.line + lines.lineAt(list.at) - 1 });
 }
 
-function elementsOf({ json, line }: Item): readonly Item[] {
+function splitJsonArray({ json, line }: JsonTextWithLine): readonly JsonTextWithLine[] {
   const lines = new LineCounter(json);
   return Array.from(jsonParts(json), (element) => ({
     json: element.json,

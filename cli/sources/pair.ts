@@ -2,7 +2,7 @@
 
 import { RawValue } from "@raftkv/client";
 import { BadLine, UsageError } from "../failures.ts";
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 
 /** The names of the text formats. */
 export const FORMATS = [
@@ -26,7 +26,7 @@ export type Format = typeof FORMATS[number];
  *
  * @throws {UsageError} if it is none of the names
  */
-export function formatAmong<Name extends string>(
+export function parseFormatFlag<Name extends string>(
   names: readonly Name[],
   given: string | undefined,
 ): Name | undefined {
@@ -44,7 +44,7 @@ export function isYamlName(path: string): boolean {
 export class BadPair extends BadLine {}
 
 /** The pairs of a file. */
-export interface Pairs {
+export interface PairsWithNotes {
   readonly pairs: readonly Pair[];
   /** Notes for the user on how the file was read. */
   readonly notes?: readonly string[];
@@ -70,8 +70,8 @@ export interface Pair {
  * Returns the clause about skipped keys with a lease, to append to the result; empty if there were
  * none.
  */
-export function describeLeased(leased: number): string {
-  return leased === 0 ? "" : `; skipped ${counted(leased, "key")} with a lease`;
+export function describeSkippedLeasedKeys(leased: number): string {
+  return leased === 0 ? "" : `; skipped ${countWithNoun(leased, "key")} with a lease`;
 }
 
 /** Returns a text as a value. */

@@ -5,7 +5,7 @@ import { Properties } from "properties-file/parser";
 import { toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
 import { decodeText } from "../parse/text_encoding.ts";
-import { type Pairs, textValue } from "./pair.ts";
+import { type PairsWithNotes, textValue } from "./pair.ts";
 
 /**
  * Decodes a file. One that is not UTF-8 is ISO-8859-1, as for Java's resource bundles.
@@ -14,7 +14,7 @@ import { type Pairs, textValue } from "./pair.ts";
  */
 export function decodeProperties(
   bytes: Uint8Array,
-): { readonly text: string } & Pick<Pairs, "notes"> {
+): { readonly text: string } & Pick<PairsWithNotes, "notes"> {
   try {
     return { text: decodeText(bytes) };
   } catch (error) {
@@ -30,7 +30,7 @@ export function decodeProperties(
  *
  * @throws {BadLine} if an escape is malformed, or a key is empty
  */
-export function readProperties(text: string): Pairs {
+export function readProperties(text: string): PairsWithNotes {
   const properties = parse(text).getProperties();
   const pairs = properties.map(({ key, value, startingLineNumber: line }) => {
     if (key === "") throw new BadLine(line, "The key is empty");

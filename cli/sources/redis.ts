@@ -4,9 +4,10 @@
 import { BadLine } from "../failures.ts";
 import { bytesValue, LineCounter, type Pair } from "./pair.ts";
 
-const TEXT = /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
-const ESCAPED = /\\(?:x([\da-f]{2})|(.))/gi;
-const CONTROLS: Readonly<Record<string, string>> = {
+const QUOTED_STRING_PATTERN =
+  /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
+const ESCAPE_SEQUENCE_PATTERN = /\\(?:x([\da-f]{2})|(.))/gi;
+const CONTROL_CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",
   n: "\n",
@@ -22,7 +23,7 @@ export function isLikeRedis(text: string): boolean {
   const row = text.trim();
   if (row.includes("\n") || !row.startsWith('"')) return false;
   try {
-    return textsIn(row).length !== 2 || row.includes("\\");
+    return parseQuotedStrings(row).length !== 2 || row.includes("\\");
   } catch {
     return false;
   }
@@ -34,7 +35,7 @@ export function isLikeRedis(text: string): boolean {
  * @throws {BadLine} if there is something else, or a key without a value
  */
 export function readRedis(text: string): readonly Pair[] {
-  const texts = textsIn(text);
+  const texts = parseQuotedStrings(text);
   return texts.flatMap(({ bytes, line }, place) => {
     if (place % 2 === 1) return [];
     const value = texts[place + 1];
@@ -45,13 +46,15 @@ export function readRedis(text: string): readonly Pair[] {
   });
 }
 
-function textsIn(text: string): readonly { readonly bytes: Uint8Array; readonly line: number }[] {
+function parseQuotedStrings(
+  text: string,
+): readonly { readonly bytes: Uint8Array; readonly line: number }[] {
   const texts = [];
   const lines = new LineCounter(text);
   for (let at = text.length - text.trimStart().length; at < text.length;) {
     const line = lines.lineAt(at);
-    TEXT.lastIndex = at;
-    const [all, escaped = ""] = TEXT.exec(text) ?? [];
+    QUOTED_STRING_PATTERN.lastIndex = at;
+    const [all, escaped = ""] = QUOTED_STRING_PATTERN.exec(text) ?? [];
     if (all === undefined) {
       throw new BadLine(line, "Expected quoted strings, as redis-cli --csv writes them");
     }
@@ -66,9 +69,11 @@ function bytesOf(escaped: string): Uint8Array {
   let latin = "";
   for (const byte of new TextEncoder().encode(escaped)) latin += String.fromCharCode(byte);
   const text = latin.replace(
-    ESCAPED,
+    ESCAPE_SEQUENCE_PATTERN,
     (_, hex: string | undefined, letter: string) =>
-      hex === undefined ? CONTROLS[letter] ?? letter : String.fromCharCode(parseInt(hex, 16)),
+      hex === undefined
+        ? CONTROL_CHARACTER_BY_ESCAPE[letter] ?? letter
+        : String.fromCharCode(parseInt(hex, 16)),
   );
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

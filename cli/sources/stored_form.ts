@@ -7,7 +7,7 @@ import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import type { Pair } from "./pair.ts";
 
 /** An upper bound on the bytes that each operation adds to a request, apart from its key and value. */
-export const OPERATION_BYTES = 128;
+export const OPERATION_OVERHEAD_BYTES = 128;
 
 /** Returns a value as a node sends it back: JSON without white space, and text with the fewest escapes. */
 export function storedFormOf(value: RawValue): RawValue {
@@ -18,7 +18,7 @@ export function storedFormOf(value: RawValue): RawValue {
 }
 
 /** Returns the reason why a node refuses a pair; null if there is none. */
-export function refusalOf({ key, value }: Pick<Pair, "key" | "value">): string | null {
+export function whyNodeWouldRejectPair({ key, value }: Pick<Pair, "key" | "value">): string | null {
   if (key === "") return "The key is empty";
   if (!key.isWellFormed()) return "The key is not UTF-8";
   if (sizeOfText(key) > LIMITS.keyBytesMax) return "The key is longer than 2,048 bytes";
@@ -26,7 +26,7 @@ export function refusalOf({ key, value }: Pick<Pair, "key" | "value">): string |
   if (jsonBytes > LIMITS.valueBytesMax && storedFormOf(value).bytes.length > LIMITS.valueBytesMax) {
     return "The value is larger than 1,048,576 bytes";
   }
-  if (jsonBytes + OPERATION_BYTES > LIMITS.requestBytesMax) {
+  if (jsonBytes + OPERATION_OVERHEAD_BYTES > LIMITS.requestBytesMax) {
     return "The value with its escapes is too large for a request";
   }
   return nestsTooDeep(value.json) ? `The value nests deeper than ${VALUE_DEPTH_MAX} levels` : null;

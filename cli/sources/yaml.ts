@@ -5,17 +5,21 @@ import { RawValue } from "@raftkv/client";
 import { isAlias, isMap, isScalar, type ParsedNode, type Scalar, type YAMLMap } from "yaml";
 import { BadLine } from "../failures.ts";
 import type { Pair } from "./pair.ts";
-import { LENGTH_MAX, withinStack, YamlText } from "./yaml_documents.ts";
+import {
+  BoundedYamlParser,
+  withStackOverflowGuard,
+  YAML_TEXT_LENGTH_MAX,
+} from "./yaml_documents.ts";
 import type { MemoryBudget } from "./yaml_memory.ts";
 
 /** A YAML node converted to JSON text. */
-interface Converted {
+interface NodeAsJson {
   readonly json: string;
   /** The members of a mapping. */
-  readonly members?: Members;
+  readonly members?: MappingMembers;
 }
 
-type Members = ReadonlyMap<string, { readonly json: string; readonly line: number }>;
+type MappingMembers = ReadonlyMap<string, { readonly json: string; readonly line: number }>;
 
 /**
  * Reads the pairs of a document. Empty documents may surround it.
@@ -24,7 +28,7 @@ type Members = ReadonlyMap<string, { readonly json: string; readonly line: numbe
  * take too much memory
  */
 export function readYaml(text: string, budget?: MemoryBudget): readonly Pair[] {
-  const yaml = new YamlText(text, budget);
+  const yaml = new BoundedYamlParser(text, budget);
   const { json, members } = convertOnlyDocument(yaml);
   if (members === undefined && json !== "null") {
     throw new BadLine(1, "The file does not hold one mapping, whose names are the keys");
@@ -35,25 +39,26 @@ export function readYaml(text: string, budget?: MemoryBudget): readonly Pair[] {
   );
 }
 
-const SEVERAL_DOCUMENTS = "The file has several YAML documents: give each a file, or store it " +
+const SEVERAL_DOCUMENTS_MESSAGE =
+  "The file has several YAML documents: give each a file, or store it " +
   "whole as one key by syncing its folder with raftkv sync FOLDER PREFIX";
 
-function convertOnlyDocument(yaml: YamlText): Converted {
+function convertOnlyDocument(yaml: BoundedYamlParser): NodeAsJson {
   let root: ParsedNode | null = null;
   let warning: BadLine | undefined;
   yaml.forEachDocument((document) => {
     const { contents, warnings: [first] } = document;
     if (first !== undefined) warning ??= yaml.refusalOf(first);
-    if (isEmpty(contents)) return;
-    if (root !== null) throw new BadLine(yaml.lineOf(document), SEVERAL_DOCUMENTS);
+    if (isEmptyDocument(contents)) return;
+    if (root !== null) throw new BadLine(yaml.lineOf(document), SEVERAL_DOCUMENTS_MESSAGE);
     root = contents;
   });
   if (warning !== undefined) throw warning;
-  return withinStack(() => new Converter(yaml).convert(root));
+  return withStackOverflowGuard(() => new YamlToJsonConverter(yaml).convert(root));
 }
 
 /** Whether a document has nothing but markers and comments. */
-function isEmpty(root: ParsedNode | null): boolean {
+function isEmptyDocument(root: ParsedNode | null): boolean {
   return root === null ||
     (isScalar(root) && root.type === "PLAIN" && root.source === "" && root.tag === undefined);
 }
@@ -62,26 +67,27 @@ function isEmpty(root: ParsedNode | null): boolean {
  * The estimated memory for each member that `<<` merges into a mapping, which holds it both in its
  * table and in the parts of its JSON text.
  */
-const MERGED_MEMBER_BYTES = 170;
+const MERGED_MEMBER_MEMORY_BYTES = 170;
 
-const JSON_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq))$/;
+const JSON_COMPATIBLE_TAG_PATTERN =
+  /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq))$/;
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Converts the nodes of a document in their order, so that each alias finds its anchor. */
-class Converter {
-  readonly #yaml: YamlText;
-  readonly #anchors = new Map<string, Converted>();
+class YamlToJsonConverter {
+  readonly #yaml: BoundedYamlParser;
+  readonly #anchors = new Map<string, NodeAsJson>();
   /**
    * The number of characters that the expansion of aliases may still add. It is limited because
    * nested aliases grow exponentially.
    */
-  #aliasCharactersLeft = 4 * LENGTH_MAX;
+  #aliasCharactersLeft = 4 * YAML_TEXT_LENGTH_MAX;
 
-  constructor(yaml: YamlText) {
+  constructor(yaml: BoundedYamlParser) {
     this.#yaml = yaml;
   }
 
-  convert(node: ParsedNode | null): Converted {
+  convert(node: ParsedNode | null): NodeAsJson {
     if (node === null) return { json: "null" };
     if (isAlias(node)) {
       const target = this.#anchors.get(node.source) ??
@@ -91,7 +97,7 @@ class Converter {
         ? this.#refuse(node, "The aliases expand to too much data")
         : target;
     }
-    if (node.tag !== undefined && !JSON_TAG.test(node.tag)) {
+    if (node.tag !== undefined && !JSON_COMPATIBLE_TAG_PATTERN.test(node.tag)) {
       this.#refuse(node, "JSON has no type for this tag");
     }
     const converted = isScalar(node)
@@ -114,9 +120,9 @@ class Converter {
     );
   }
 
-  #mapping({ items }: YAMLMap.Parsed): Converted {
+  #mapping({ items }: YAMLMap.Parsed): NodeAsJson {
     const own = new Map<string, { json: string; line: number }>();
-    const merged: Members[] = [];
+    const merged: MappingMembers[] = [];
     for (const { key, value } of items) {
       if (!isScalar(key)) {
         this.#refuse(key, "A mapping key is not a scalar; put a template's {{ in quotes");
@@ -132,7 +138,7 @@ class Converter {
       else own.set(name, { json: this.convert(value).json, line: this.#yaml.lineOf(key) });
     }
     for (const members of merged) {
-      this.#yaml.budget.take(members.size * MERGED_MEMBER_BYTES);
+      this.#yaml.budget.take(members.size * MERGED_MEMBER_MEMORY_BYTES);
       for (const [name, member] of members) if (!own.has(name)) own.set(name, member);
     }
     const texts = Array.from(own, ([name, { json }]) => `${JSON.stringify(name)}:${json}`);

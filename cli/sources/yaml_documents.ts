@@ -18,19 +18,19 @@ import { MemoryBudget, TooComplex } from "./yaml_memory.ts";
  * The maximum length of a YAML text. It bounds the time to count its tokens, and the memory for a
  * single token.
  */
-export const LENGTH_MAX = 8 * 2 ** 20;
+export const YAML_TEXT_LENGTH_MAX = 8 * 2 ** 20;
 
 /** Replacements for those messages of the YAML parser that quote the input, which may be a secret. */
-const REASONS: Readonly<Record<string, string>> = {
+const MESSAGES_BY_YAML_ERROR_CODE: Readonly<Record<string, string>> = {
   BAD_DIRECTIVE: "Unknown directive; put a text that begins with % in quotes",
   BAD_DQ_ESCAPE: "Unknown escape in double quotes; use single quotes",
   TAG_RESOLVE_FAILED: "Unknown tag; put a text that begins with ! in quotes",
 };
 
-const TOO_DEEP = "The YAML file is nested too deeply: flatten it";
+const TOO_DEEP_MESSAGE = "The YAML file is nested too deeply: flatten it";
 
 /** A YAML text that has been checked to fit the limits on length and memory, ready to be parsed. */
-export class YamlText {
+export class BoundedYamlParser {
   /** The memory that is left after parsing. */
   readonly budget: MemoryBudget;
   readonly #text: string;
@@ -38,7 +38,7 @@ export class YamlText {
 
   /** @throws {TooComplex} if parsing it would take too much memory */
   constructor(text: string, budget: MemoryBudget = new MemoryBudget()) {
-    if (text.length > LENGTH_MAX) {
+    if (text.length > YAML_TEXT_LENGTH_MAX) {
       throw new TooComplex(
         1,
         "The YAML file is larger than 8 MiB: split it, or convert it to JSON",
@@ -62,9 +62,9 @@ export class YamlText {
     const { env } = process;
     process.env = {};
     try {
-      const tokens = untilError(new Parser(this.#lines.addNewLine).parse(this.#text));
+      const tokens = tokensUpToFirstError(new Parser(this.#lines.addNewLine).parse(this.#text));
       const documents = newComposer(options).compose(tokens, true, this.#text.length);
-      withinStack(() => {
+      withStackOverflowGuard(() => {
         for (const document of documents) {
           const [error] = document.errors;
           if (error !== undefined) throw this.refusalOf(error);
@@ -82,8 +82,11 @@ export class YamlText {
    */
   refusalOf({ code, message, pos }: YAMLError): BadLine {
     const { line } = this.#lines.linePos(pos[0]);
-    if (code === "RESOURCE_EXHAUSTION") return new TooComplex(line, TOO_DEEP);
-    return new BadLine(line, `Invalid YAML: ${REASONS[code] ?? message.split(/: |\n/)[0]}`);
+    if (code === "RESOURCE_EXHAUSTION") return new TooComplex(line, TOO_DEEP_MESSAGE);
+    return new BadLine(
+      line,
+      `Invalid YAML: ${MESSAGES_BY_YAML_ERROR_CODE[code] ?? message.split(/: |\n/)[0]}`,
+    );
   }
 
   /** Returns the line in which a node or document begins, counted from 1. */
@@ -97,11 +100,11 @@ export class YamlText {
  *
  * @throws {TooComplex} if it overflows the stack
  */
-export function withinStack<Result>(descend: () => Result): Result {
+export function withStackOverflowGuard<Result>(descend: () => Result): Result {
   try {
     return descend();
   } catch (error) {
-    throw error instanceof RangeError ? new TooComplex(1, TOO_DEEP) : error;
+    throw error instanceof RangeError ? new TooComplex(1, TOO_DEEP_MESSAGE) : error;
   }
 }
 
@@ -130,7 +133,7 @@ function newComposer(options: SchemaOptions | undefined): Composer {
  * Yields tokens up to and including the first error token. Errors between documents bypass
  * `onError`, so they are limited here.
  */
-function* untilError(tokens: Iterable<CST.Token>): Generator<CST.Token> {
+function* tokensUpToFirstError(tokens: Iterable<CST.Token>): Generator<CST.Token> {
   for (const token of tokens) {
     yield token;
     if (token.type === "error") return;

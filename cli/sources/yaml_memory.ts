@@ -8,14 +8,14 @@ import { BadLine } from "../failures.ts";
  * The limit on the estimated memory for one text. The runtime and uncollected garbage come on top,
  * and with them the worst inputs keep the process below 1.5 GiB.
  */
-const BYTES_MAX = 1_120_000_000;
+const PARSE_MEMORY_BYTES_MAX = 1_120_000_000;
 
 /**
  * The heap memory that the `yaml` package holds for each type of token, in its syntax tree and its
  * document together, as measured. The figure for an indicator such as `-` includes its item, and a
  * collection that it may open.
  */
-const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
+const MEMORY_BYTES_BY_TOKEN_TYPE: Readonly<Partial<Record<CST.TokenType, number>>> = {
   "doc-start": 2_000,
   "doc-end": 2_000,
   "flow-seq-start": 1_500,
@@ -40,16 +40,16 @@ const OTHER_TOKEN_BYTES = 90;
  * The extra memory for a mapping key at the end of its line. It has an empty value or opens a
  * collection, and neither has a token of its own.
  */
-const UNWRITTEN_VALUE_BYTES = 260;
+const IMPLICIT_VALUE_MEMORY_BYTES = 260;
 
 /**
  * The extra memory for a top-level mapping key. It becomes a key-value pair, which a command holds
  * in several forms.
  */
-const PAIR_BYTES = 200;
+const TOP_LEVEL_KEY_MEMORY_BYTES = 200;
 
 /** The extra memory for the mapping that the first key in a list item opens. */
-const ITEM_MAPPING_BYTES = 450;
+const LIST_ITEM_MAPPING_MEMORY_BYTES = 450;
 
 /** The extra memory for each line of a scalar, which the `yaml` package splits into lines. */
 const SCALAR_LINE_BYTES = 170;
@@ -64,7 +64,7 @@ export class TooComplex extends BadLine {}
 export class MemoryBudget {
   #bytes: number;
 
-  constructor(bytes: number = BYTES_MAX) {
+  constructor(bytes: number = PARSE_MEMORY_BYTES_MAX) {
     this.#bytes = bytes;
   }
 
@@ -82,17 +82,19 @@ export class MemoryBudget {
       // The text of a scalar follows a marker, and may look like any other token.
       const isScalar: boolean = previous === "scalar";
       const type: CST.TokenType | null = isScalar ? null : CST.tokenType(token);
-      if (!isScalar) this.take((type && TOKEN_BYTES[type]) ?? OTHER_TOKEN_BYTES);
+      if (!isScalar) this.take((type && MEMORY_BYTES_BY_TOKEN_TYPE[type]) ?? OTHER_TOKEN_BYTES);
       if (type === "double-quoted-scalar") this.take(token.length * QUOTED_CHARACTER_BYTES);
-      if (type !== "newline") this.take(lineBreaksIn(token) * SCALAR_LINE_BYTES);
-      if (type === "newline" && previous === "map-value-ind") this.take(UNWRITTEN_VALUE_BYTES);
-      if (type === "map-value-ind" && isInItem) this.take(ITEM_MAPPING_BYTES);
+      if (type !== "newline") this.take(countLineBreaks(token) * SCALAR_LINE_BYTES);
+      if (type === "newline" && previous === "map-value-ind") {
+        this.take(IMPLICIT_VALUE_MEMORY_BYTES);
+      }
+      if (type === "map-value-ind" && isInItem) this.take(LIST_ITEM_MAPPING_MEMORY_BYTES);
       if (type === "map-value-ind" || type === "seq-item-ind") isInItem = type === "seq-item-ind";
       if (type === "newline") indent = 0;
       if (type === "space" && previous === "newline") indent = token.length;
       if (type === "map-value-ind" && indent <= indentMin) {
         indentMin = indent;
-        this.take(PAIR_BYTES);
+        this.take(TOP_LEVEL_KEY_MEMORY_BYTES);
       }
       if (type !== "space" && type !== "comment") previous = type;
     }
@@ -113,7 +115,7 @@ export class MemoryBudget {
   }
 }
 
-function lineBreaksIn(text: string): number {
+function countLineBreaks(text: string): number {
   let count = 0;
   for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
   return count;

@@ -3,7 +3,7 @@
 import { isAlias, isMap, isScalar, type ParsedNode } from "yaml";
 import { BadLine } from "../failures.ts";
 import { LineCounter } from "./pair.ts";
-import { YamlText } from "./yaml_documents.ts";
+import { BoundedYamlParser } from "./yaml_documents.ts";
 import { TooComplex } from "./yaml_memory.ts";
 
 /** The first syntax error in a YAML text. */
@@ -19,12 +19,12 @@ export interface SyntaxFault {
  * number of documents, with any roots and tags. The function never throws.
  */
 export function syntaxFaultOf(text: string): SyntaxFault | null {
-  const line = conflictLineOf(text);
+  const line = findGitConflictLine(text);
   if (line !== null) return { line, reason: "Invalid YAML: The file has conflict markers of git" };
   try {
-    const yaml = new YamlText(text);
+    const yaml = new BoundedYamlParser(text);
     yaml.forEachDocument(
-      ({ contents }) => checkNode(contents, { yaml, anchors: new Set() }),
+      ({ contents }) => checkAliasesAndDuplicateKeys(contents, { yaml, anchors: new Set() }),
       // The content of a tag such as !!binary is no matter of syntax.
       { schema: "core", resolveKnownTags: false },
     );
@@ -39,20 +39,20 @@ export function syntaxFaultOf(text: string): SyntaxFault | null {
  * Returns the line of the first git conflict marker, or null. The parser would accept some
  * conflicts as a multi-line string, and report others at a later line.
  */
-function conflictLineOf(text: string): number | null {
+function findGitConflictLine(text: string): number | null {
   const start = text.search(/^\uFEFF?<{7} /m);
   const isConflict = start >= 0 && /^>{7} /m.test(text.slice(start));
   return isConflict ? new LineCounter(text).lineAt(start) : null;
 }
 
-interface Scope {
-  readonly yaml: YamlText;
+interface YamlAndAnchors {
+  readonly yaml: BoundedYamlParser;
   /** The anchors of the document so far. */
   readonly anchors: Set<string>;
 }
 
 /** Throws for what the parser lets pass: an alias without an anchor, and a name that occurs twice. */
-function checkNode(node: ParsedNode | null, scope: Scope): void {
+function checkAliasesAndDuplicateKeys(node: ParsedNode | null, scope: YamlAndAnchors): void {
   if (node === null) return;
   const { yaml, anchors } = scope;
   if (isAlias(node)) {
@@ -64,7 +64,7 @@ function checkNode(node: ParsedNode | null, scope: Scope): void {
   }
   if (node.anchor !== undefined) anchors.add(node.anchor);
   if (isScalar(node)) return;
-  if (!isMap(node)) return node.items.forEach((item) => checkNode(item, scope));
+  if (!isMap(node)) return node.items.forEach((item) => checkAliasesAndDuplicateKeys(item, scope));
   const names = new Set<string>();
   for (const { key, value } of node.items) {
     const name = nameOf(key);
@@ -72,8 +72,8 @@ function checkNode(node: ParsedNode | null, scope: Scope): void {
       throw new BadLine(yaml.lineOf(key), "Invalid YAML: The name occurs twice in its mapping");
     }
     if (name !== null) names.add(name);
-    checkNode(key, scope);
-    checkNode(value, scope);
+    checkAliasesAndDuplicateKeys(key, scope);
+    checkAliasesAndDuplicateKeys(value, scope);
   }
 }
 

@@ -1,6 +1,6 @@
 // Shows the readable parts of bytes on a terminal.
 
-import { counted } from "../parse/units.ts";
+import { countWithNoun } from "../parse/units.ts";
 
 /**
  * Returns bytes in one line: their number, and their text with a dot for all that is unreadable, as in
@@ -9,17 +9,17 @@ import { counted } from "../parse/units.ts";
  * @param lengthMax The length after which the rest may be left out.
  */
 export function describeBytes(bytes: Uint8Array, lengthMax = Infinity): string {
-  const text = decoder.decode(bytes.subarray(0, UTF_8_BYTES_MAX * lengthMax));
+  const text = decoder.decode(bytes.subarray(0, UTF_8_CHARACTER_BYTES_MAX * lengthMax));
   // Control characters, combining marks and right-to-left letters become dots too, because they
   // would displace the rest of the line.
   const readable = text.replace(
     /[^\p{L}\p{N}\p{P}\p{S} ]|[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\ufffd\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/gu,
     ".",
   );
-  return `${counted(bytes.length, "byte")} |${readable}|`;
+  return `${countWithNoun(bytes.length, "byte")} |${readable}|`;
 }
 
-const UTF_8_BYTES_MAX = 4;
+const UTF_8_CHARACTER_BYTES_MAX = 4;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Returns the lines of `hexdump -C`, in which `*` stands for lines that repeat the one before. */
@@ -28,7 +28,7 @@ export function hexdump(bytes: Uint8Array, columns: number): readonly string[] {
   const lines: string[] = [];
   let last = "";
   for (let offset = 0; offset < bytes.length; offset += rowBytes) {
-    const row = rowAt(bytes, { offset, rowBytes });
+    const row = formatHexdumpRow(bytes, { offset, rowBytes });
     if (row !== last) lines.push(`${hex(offset, OFFSET_DIGITS)}  ${row}`);
     else if (lines.at(-1) !== "*") lines.push("*");
     last = row;
@@ -44,7 +44,9 @@ export function hexdumpDifference(
   const rowBytes = rowBytesFor(columns - "- ".length);
   const lines: string[] = [];
   for (let offset = 0; offset < Math.max(before.length, after.length); offset += rowBytes) {
-    const [old, current] = [before, after].map((bytes) => rowAt(bytes, { offset, rowBytes }));
+    const [old, current] = [before, after].map((bytes) =>
+      formatHexdumpRow(bytes, { offset, rowBytes })
+    );
     const place = hex(offset, OFFSET_DIGITS);
     if (old !== current) lines.push(`- ${place}  ${old}`, `+ ${place}  ${current}`);
   }
@@ -52,15 +54,15 @@ export function hexdumpDifference(
 }
 
 const OFFSET_DIGITS = 8;
-const GROUP_BYTES = 8;
+const HEXDUMP_GROUP_BYTES = 8;
 /** The width of a line with two groups. */
-const WIDE_COLUMNS = 78;
+const WIDE_HEXDUMP_COLUMNS = 78;
 
 function rowBytesFor(columns: number): number {
-  return columns < WIDE_COLUMNS ? GROUP_BYTES : 2 * GROUP_BYTES;
+  return columns < WIDE_HEXDUMP_COLUMNS ? HEXDUMP_GROUP_BYTES : 2 * HEXDUMP_GROUP_BYTES;
 }
 
-function rowAt(
+function formatHexdumpRow(
   bytes: Uint8Array,
   { offset, rowBytes }: { readonly offset: number; readonly rowBytes: number },
 ): string {
@@ -68,7 +70,7 @@ function rowAt(
   let digits = "";
   for (let at = 0; at < rowBytes; at++) {
     digits += at < row.length ? `${hex(row[at]!, 2)} ` : "   ";
-    if ((at + 1) % GROUP_BYTES === 0) digits += " ";
+    if ((at + 1) % HEXDUMP_GROUP_BYTES === 0) digits += " ";
   }
   return `${digits}|${String.fromCharCode(...row).replace(/[^ -~]/g, ".")}|`;
 }

@@ -12,7 +12,7 @@ const EDITS_MAX = 1_000;
  * values are texts, and one of them has several lines.
  */
 export function changedLinesOf(before: RawValue, after: RawValue): string[] | null {
-  const [old, next] = [before, after].map(linesOf);
+  const [old, next] = [before, after].map(splitStringValueIntoLines);
   if (!old || !next || ![old, next].some((lines) => lines.slice(1).some(Boolean))) return null;
   const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
     [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
@@ -29,7 +29,7 @@ export function changedLinesOf(before: RawValue, after: RawValue): string[] | nu
   });
 }
 
-function linesOf({ json, encoding }: RawValue): string[] | null {
+function splitStringValueIntoLines({ json, encoding }: RawValue): string[] | null {
   const text: unknown = encoding === undefined && json.startsWith('"') ? JSON.parse(json) : null;
   return typeof text === "string" ? text.split("\n") : null;
 }

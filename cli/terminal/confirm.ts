@@ -25,7 +25,7 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
   const { context, flags, output } = invocation;
   const { explanation, word = "yes", refusal = "Nothing was changed", signal } = question;
   if (flags.has("yes")) return;
-  if (!canAnswer(invocation)) {
+  if (!canPrompt(invocation)) {
     throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
   }
   try {
@@ -60,20 +60,20 @@ export async function confirmWarning(
   },
 ): Promise<void> {
   if (warning === null) return;
-  if (!mayAsk(invocation)) return await invocation.output.note(warning);
+  if (!shouldPrompt(invocation)) return await invocation.output.note(warning);
   const explanation = `${subject === undefined ? "" : `${subject}\n`}warning: ${warning}`;
   await confirm(invocation, { explanation, signal });
 }
 
 /** Whether a prompt is possible: standard input is a terminal, and `--json` is not given. */
-export function canAnswer({ context, output }: Invocation): boolean {
+export function canPrompt({ context, output }: Invocation): boolean {
   return context.isInteractive && !output.isJson;
 }
 
 /** Whether a person sees a question, can answer it, and has not passed `--yes`. */
-export function mayAsk(invocation: Invocation<"yes">): boolean {
+export function shouldPrompt(invocation: Invocation<"yes">): boolean {
   const { context, flags } = invocation;
-  return canAnswer(invocation) && context.stderr.isTerminal && !flags.has("yes");
+  return canPrompt(invocation) && context.stderr.isTerminal && !flags.has("yes");
 }
 
 async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {

@@ -12,23 +12,25 @@ export function helpWidthOf({ isTerminal, columns }: Sink): number {
 }
 
 /** Returns the text of `raftkv --help`. */
-export async function describeProgram(width: number = COLUMNS): Promise<string> {
+export async function programHelpText(width: number = COLUMNS): Promise<string> {
   const groups = await loadCommandGroups();
   return [
     ...wrapped("RaftKV: a strongly consistent, replicated key-value store", width),
     "",
     ...wrapped("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
     "",
-    ...groups.flatMap(({ title, commands }) => section(title, commandLines(commands, width))),
+    ...groups.flatMap(({ title, commands }) =>
+      section(title, commandSummaryLines(commands, width))
+    ),
     ...section("Global flags", flagLines(COMMON_FLAGS, width)),
     "Exit codes:",
-    ...columns(EXIT_CODES.map((meaning, code) => [`${code}`, meaning]), width),
+    ...formatTwoColumns(EXIT_CODE_MEANINGS.map((meaning, code) => [`${code}`, meaning]), width),
     "",
     ...wrapped("Run raftkv COMMAND --help for details and examples.", width),
   ].join("\n");
 }
 
-const EXIT_CODES: readonly string[] = [
+const EXIT_CODE_MEANINGS: readonly string[] = [
   "success",
   "failed; nothing changed, except for any steps that the error reports as done",
   "wrong usage or configuration",
@@ -60,7 +62,7 @@ export async function describeCommand(
   return [
     ...[summary, `Usage: raftkv ${usage} [FLAGS]`, ...details].flatMap(paragraph),
     ...subcommands
-      ? section("Commands", commandLines(subcommands, width))
+      ? section("Commands", commandSummaryLines(subcommands, width))
       : section("Flags", flagLines(await flagsOf(command), width)),
     ...isBrief ? [] : section("Global flags", flagLines(COMMON_FLAGS, width)),
     ...isBrief && subcommands ? [] : section("Examples", examples),
@@ -72,15 +74,15 @@ function section(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [`${title}:`, ...lines, ""];
 }
 
-function commandLines(commands: readonly Command[], width: number): readonly string[] {
-  return columns(
+function commandSummaryLines(commands: readonly Command[], width: number): readonly string[] {
+  return formatTwoColumns(
     commands.map((command) => [usageOf({ path: command.name, command }), command.summary]),
     width,
   );
 }
 
 function flagLines(flags: readonly Flag[], width: number): readonly string[] {
-  return columns(
+  return formatTwoColumns(
     flags.map((flag) => [
       flag.value === undefined ? `--${flag.name}` : `--${flag.name} ${flag.value}`,
       flag.summary,
@@ -89,9 +91,12 @@ function flagLines(flags: readonly Flag[], width: number): readonly string[] {
   );
 }
 
-function columns(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
+function formatTwoColumns(
+  rows: readonly (readonly [string, string])[],
+  width: number,
+): readonly string[] {
   const leftWidth = Math.min(
-    Math.floor(width * LEFT_SHARE),
+    Math.floor(width * LEFT_COLUMN_FRACTION_MAX),
     Math.max(0, ...rows.map(([left]) => left.length)),
   );
   const indent = " ".repeat(leftWidth + 4);
@@ -105,7 +110,7 @@ function columns(rows: readonly (readonly [string, string])[], width: number): r
 }
 
 const COLUMNS = 80;
-const LEFT_SHARE = 0.4;
+const LEFT_COLUMN_FRACTION_MAX = 0.4;
 
 /** Breaks a text between words into lines of at most `columns` characters. */
 function wrapped(text: string, columns: number): readonly string[] {

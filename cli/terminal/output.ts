@@ -6,16 +6,16 @@ import { printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import {
   CommandFailure,
   hasUnknownOutcome,
+  mentionsConnectionRefused,
   reasonOf,
   reasonWithoutFullStop,
-  saysRefused,
   UsageError,
 } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { priorityPrefix } from "./priority.ts";
-import { REMEDIES } from "./remedies.ts";
+import { REMEDIES_BY_ERROR_CODE } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
-import type { Streams } from "./streams.ts";
+import type { FailureTolerantStreams } from "./streams.ts";
 import type { CliContext, Sink } from "../context.ts";
 
 /** The result of a command, as JSON and as text. */
@@ -35,14 +35,14 @@ export class Output {
   /** The style of text on standard output. */
   readonly style: Style;
   /** Standard output and standard error. */
-  readonly streams: Streams;
+  readonly streams: FailureTolerantStreams;
   readonly #context: CliContext;
   /** A possible reason why the last request failed; empty if none is known. */
   #explanation = "";
   /** Whether a step of the command has taken effect, or may have. */
   #mayBeApplied = false;
 
-  constructor(streams: Streams, { isJson }: { readonly isJson: boolean }) {
+  constructor(streams: FailureTolerantStreams, { isJson }: { readonly isJson: boolean }) {
     const { context } = streams;
     this.streams = streams;
     this.#context = context;
@@ -130,7 +130,7 @@ export class Output {
   /** Writes in one line why the command failed, and returns its exit code. */
   async fail(error: unknown): Promise<ExitCode> {
     const { stderr } = this.#context;
-    const { exitCode, hint: usual, ...report } = reportOf(error);
+    const { exitCode, hint: usual, ...report } = failureReportOf(error);
     if (this.#mayBeApplied) report.outcome = "unknown";
     const hint = error instanceof UsageError
       ? `see raftkv ${this.command === undefined ? "" : `${this.command} `}--help`
@@ -151,7 +151,7 @@ export class Output {
   }
 }
 
-interface Report {
+interface FailureReport {
   readonly code: string;
   readonly message: string;
   readonly retryable: boolean;
@@ -161,10 +161,10 @@ interface Report {
   readonly hint: string;
 }
 
-function reportOf(error: unknown): Report {
+function failureReportOf(error: unknown): FailureReport {
   const message = reasonOf(error);
   const certain = { message, retryable: false, outcome: "not_applied", hint: "" } as const;
-  if (error instanceof KvError) return reportOfRequest(error);
+  if (error instanceof KvError) return failureReportOfKvError(error);
   if (error instanceof UsageError) return { ...certain, code: "usage", exitCode: EXIT.usage };
   if (error instanceof CommandFailure) {
     const outcome = hasUnknownOutcome(error) ? "unknown" : "not_applied";
@@ -192,7 +192,7 @@ const CORRUPTION_ERRORS: ReadonlySet<string> = new Set([
 ]);
 
 /** The error codes for something that does not exist, which give exit code 4. */
-const MISSING: ReadonlySet<string> = new Set([
+const NOT_FOUND_ERROR_CODES: ReadonlySet<string> = new Set([
   "key_not_found",
   "lease_not_found",
   "member_not_found",
@@ -200,7 +200,7 @@ const MISSING: ReadonlySet<string> = new Set([
   "token_not_found",
 ]);
 
-function reportOfRequest({ code, message, retryable, outcome }: KvError): Report {
+function failureReportOfKvError({ code, message, retryable, outcome }: KvError): FailureReport {
   const report = { code, message, retryable, outcome };
   if (outcome === "unknown") {
     return { ...report, exitCode: EXIT.unknown, hint: "the write may have been applied" };
@@ -221,13 +221,13 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   if (code === "route_not_found" && !message.includes(FAILURES.route_not_found.meaning)) {
     return { ...report, exitCode: EXIT.failed, hint: "" };
   }
-  const isRefused = code === "timeout" && saysRefused(message);
+  const isRefused = code === "timeout" && mentionsConnectionRefused(message);
   return {
     ...report,
-    exitCode: MISSING.has(code) ? EXIT.notFound : EXIT.failed,
+    exitCode: NOT_FOUND_ERROR_CODES.has(code) ? EXIT.notFound : EXIT.failed,
     hint: isRefused
       ? "no node is running there; start a cluster with raftkv cluster"
-      : REMEDIES[code] ?? "",
+      : REMEDIES_BY_ERROR_CODE[code] ?? "",
   };
 }
 

@@ -19,14 +19,14 @@ export { printable, printableJson, printableJsonText, printKey as printableKey }
 
 /** Returns a value in one line: text, bytes as `base64:` and their base64, or JSON. */
 export function printableValue({ json, encoding }: Pick<RawValue, "json" | "encoding">): string {
-  if (!json.startsWith('"')) return printableJsonText(readableJson(json));
+  if (!json.startsWith('"')) return printableJsonText(minifyJson(json));
   const text: string = JSON.parse(json);
   if (encoding === "base64") return `base64:${text}`;
   return printable(text);
 }
 
 /** Returns the same JSON in one line and with the fewest escapes. */
-function readableJson(json: string): string {
+function minifyJson(json: string): string {
   return Array.from(
     jsonTokens(json),
     (token) => token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : token,
@@ -49,29 +49,29 @@ export function printableDenoValue({ key, raw }: Pair, options: PrintOptions = {
 }
 
 /** Returns `key = value` for a pipe. */
-export function printablePair(pair: Pair): string {
+export function formatPairForPipe(pair: Pair): string {
   return `${printKey(pair.key)} = ${printableDenoValue(pair) ?? printableValue(pair.raw)}`;
 }
 
 /** Returns `key = value` for a terminal or a pipe. The options apply to a terminal. */
-export function shownPair(pair: Pair, sink: Sink, options: PrintOptions = {}): string {
-  if (!sink.isTerminal) return printablePair(pair);
-  return `${printKey(pair.key)} = ${terminalValue(pair, options)}`;
+export function formatPairForSink(pair: Pair, sink: Sink, options: PrintOptions = {}): string {
+  if (!sink.isTerminal) return formatPairForPipe(pair);
+  return `${printKey(pair.key)} = ${formatValueForTerminal(pair, options)}`;
 }
 
 /** Returns a value for a terminal: a string that looks like another value has quotes. */
-export function terminalValue(pair: Pair, options: PrintOptions = {}): string {
+export function formatValueForTerminal(pair: Pair, options: PrintOptions = {}): string {
   const { raw } = pair;
-  const bytes = binaryOf(pair);
+  const bytes = binaryValueOrNull(pair);
   if (bytes !== null) return describeBytes(bytes, options.lengthMax);
   const notation = printableDenoValue(pair, options);
   if (notation !== null) return notation;
   if (raw.encoding !== undefined) return describeBytes(raw.bytes, options.lengthMax);
-  return raw.json.startsWith('"') ? terminalString(JSON.parse(raw.json)) : printableValue(raw);
+  return raw.json.startsWith('"') ? quoteIfAmbiguous(JSON.parse(raw.json)) : printableValue(raw);
 }
 
 /** Returns the bytes of a value that is neither text, JSON nor an object of Deno KV; otherwise null. */
-export function binaryOf({ key, raw }: Pair): Uint8Array | null {
+export function binaryValueOrNull({ key, raw }: Pair): Uint8Array | null {
   const isOfDenoKv = denoKeyOf(key) !== null;
   if (raw.encoding === undefined) return !isOfDenoKv && isBinaryString(raw) ? raw.bytes : null;
   const value = raw.bytes;
@@ -89,7 +89,7 @@ function isBinaryString({ json }: RawValue): boolean {
   return /[\x00-\x08\x0e-\x1a\x1c-\x1f]/.test(text) && text.isWellFormed();
 }
 
-function terminalString(text: string): string {
+function quoteIfAmbiguous(text: string): string {
   if (printable(text) !== text) return printableJson(text);
   const isPlain = text !== "" && text.trim() === text && !/^(?:["']|\d+ bytes?\b)/.test(text);
   if (isPlain && !isJson(text)) return text;
@@ -112,10 +112,10 @@ export function shortened(text: string, length: number): string {
 }
 
 /** Returns `key = value` for a list. On a terminal the value is cut to the rest of the line. */
-export function listedPair(pair: Pair, sink: Sink): string {
-  if (!sink.isTerminal) return printablePair(pair);
+export function formatPairForList(pair: Pair, sink: Sink): string {
+  if (!sink.isTerminal) return formatPairForPipe(pair);
   const lengthMax = Math.max(sink.columns, printKey(pair.key).length + VALUE_COLUMNS_MIN);
-  return shortened(shownPair(pair, sink, { lengthMax }), lengthMax);
+  return shortened(formatPairForSink(pair, sink, { lengthMax }), lengthMax);
 }
 
 const VALUE_COLUMNS_MIN = 24;

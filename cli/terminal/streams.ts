@@ -11,18 +11,18 @@ import { type CliContext, OutputClosed, type Sink } from "../context.ts";
  *   the result.
  * - `print`: The command is useless without a reader, so it ends at once with 0 if the reader exits.
  */
-export type Job = "change" | "check" | "print";
+export type CommandPurpose = "change" | "check" | "print";
 
 /**
  * Wraps standard output and standard error, so that a failed write is thrown or ignored according
- * to the command's `Job`.
+ * to the command's `CommandPurpose`.
  */
-export class Streams {
+export class FailureTolerantStreams {
   /**
    * The kind of the running command. It is `print` until a command runs, because only help is
    * printed before that.
    */
-  job: Job = "print";
+  job: CommandPurpose = "print";
   /** Whether output was dropped because the reader of standard output has exited. */
   hasLostReader = false;
   /**
@@ -75,7 +75,7 @@ function withFailureHandler(sink: Sink, onFailure: (error: unknown) => void): Si
  * Copies a context with other output streams. An object spread would lose the methods of a class,
  * and would open standard input for every command.
  */
-function withSinks(context: CliContext, sinks: Streams["strict"]): CliContext {
+function withSinks(context: CliContext, sinks: FailureTolerantStreams["strict"]): CliContext {
   const { args, isInteractive, projectDirectory, denoVersion } = context;
   const superviseProgram = context.superviseProgram?.bind(context);
   return {

@@ -23,13 +23,13 @@ export interface RollbackResult {
 }
 
 /** The fields of a rollback change from which its size in a transaction is estimated. */
-export type Write = Pick<RollbackChange, "key" | "past">;
+export type RollbackWrite = Pick<RollbackChange, "key" | "past">;
 
 /**
  * The limits of one transaction of a rollback. Sizes are in characters, each of which takes at most
  * six bytes in JSON.
  */
-export const ROLLBACK_BATCH: BatchLimits<Write> = {
+export const ROLLBACK_BATCH_LIMITS: BatchLimits<RollbackWrite> = {
   itemsMax: 128,
   sizeMax: 200_000,
   sizeOf: ({ key, past }) => 2 * key.length + (past?.raw.json.length ?? 0),
@@ -38,7 +38,7 @@ export const ROLLBACK_BATCH: BatchLimits<Write> = {
 /**
  * The number of transactions in flight: enough to hide round trips, but not crowd out other clients.
  */
-const CONCURRENCY = 4;
+const CONCURRENT_TXNS_MAX = 4;
 
 /**
  * Writes the changes of a plan as new revisions. If it fails, some of the changes may have been
@@ -81,8 +81,8 @@ async function writeBatches(
     }
     onProgress?.(restored + skipped.length - plan.skipped.length);
   };
-  const batches = batchesOf(plan.changes, ROLLBACK_BATCH);
-  await forEachConcurrently(batches, { width: CONCURRENCY, signal, work });
+  const batches = batchesOf(plan.changes, ROLLBACK_BATCH_LIMITS);
+  await forEachConcurrently(batches, { width: CONCURRENT_TXNS_MAX, signal, work });
   return { restored, skipped, revision };
 }
 

@@ -1,7 +1,7 @@
 // Deletes a prefix with any number of keys.
 
 import type { TypeOf } from "@raftkv/core/api";
-import { orNull } from "../kv_error.ts";
+import { nullOnErrorCode } from "../kv_error.ts";
 import { under } from "../txn/selection.ts";
 import {
   type BulkOptions,
@@ -52,9 +52,9 @@ async function deleteInBatches(
   let limit = PAGE_KEYS;
   for (let isFirst = true;; isFirst = false) {
     signal?.throwIfAborted();
-    const end = isFirst ? null : await boundAfter(send, { prefix, limit });
+    const end = isFirst ? null : await findBatchEndKey(send, { prefix, limit });
     const deleting = send("deleteRange", end === null ? all : { start: prefix, end });
-    const done = limit === 1 ? await deleting : await orNull("range_too_large", deleting);
+    const done = limit === 1 ? await deleting : await nullOnErrorCode("range_too_large", deleting);
     if (done === null) {
       // The range is too large because its keys are long, so try fewer of them.
       if (!isFirst) limit = Math.ceil(limit / 2);
@@ -72,7 +72,7 @@ async function deleteInBatches(
  * Returns an exclusive range end that covers about the first `limit` keys of a prefix. Returns null
  * if the prefix has no more keys than that, or if no valid bound lies between them.
  */
-async function boundAfter(
+async function findBatchEndKey(
   send: Send,
   { prefix, limit }: { readonly prefix: string; readonly limit: number },
 ): Promise<string | null> {

@@ -5,6 +5,6 @@
  * @module
  */
 
-export { ROLLBACK_BATCH, type Write } from "./apply_rollback.ts";
+export { ROLLBACK_BATCH_LIMITS, type RollbackWrite } from "./apply_rollback.ts";
 export { Batch, batchesOf, batchesOfStream, type BatchLimits } from "./batch.ts";
 export { compareKeys, mergeByKey } from "./key_order.ts";

@@ -114,7 +114,7 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   const { prefix, to, includeLeased, signal, onProgress } = options;
   const { revision } = await send("range", { prefix, countOnly: true });
   const { until = revision } = options;
-  const list = (revision: number) => entriesAt(send, { prefix, revision, signal });
+  const list = (revision: number) => readEntriesAtRevision(send, { prefix, revision, signal });
   const lists = [typeof to === "number" ? list(to) : to, list(revision)];
   if (until !== revision) lists.push(list(until));
   const changes: RollbackChange[] = [];
@@ -163,7 +163,7 @@ function conflictReasonOf(
   return typeof present?.lease === "string" && includeLeased !== true ? "leased" : null;
 }
 
-async function* entriesAt(
+async function* readEntriesAtRevision(
   send: Send,
   { signal, ...range }: { prefix: string; revision: number; signal: AbortSignal | undefined },
 ): AsyncGenerator<PastEntry & { readonly modRevision: number }> {

@@ -66,10 +66,10 @@ export async function withCombinedOutcome<T>(
     return await work(async (op, fields) => {
       try {
         const response = await send(op, fields);
-        mayBeApplied ||= IS_WRITE[op];
+        mayBeApplied ||= IS_WRITE_BY_OPERATION[op];
         return response;
       } catch (error) {
-        mayBeApplied ||= IS_WRITE[op] && !isNotApplied(error);
+        mayBeApplied ||= IS_WRITE_BY_OPERATION[op] && !isNotApplied(error);
         throw error;
       }
     });
@@ -83,7 +83,7 @@ export async function withCombinedOutcome<T>(
   }
 }
 
-const IS_WRITE: Readonly<Record<BulkOperation, boolean>> = {
+const IS_WRITE_BY_OPERATION: Readonly<Record<BulkOperation, boolean>> = {
   range: false,
   txn: true,
   deleteRange: true,

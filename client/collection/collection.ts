@@ -2,7 +2,7 @@
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
 import { KeyPrefix } from "../wire/key_prefix.ts";
-import { keepRaw, rawOf } from "../wire/raw_json.ts";
+import { attachRawValue, rawOf } from "../wire/raw_json.ts";
 import {
   type ListOptions,
   PAGE_SIZE_MAX,
@@ -11,10 +11,10 @@ import {
   type RemoveOptions,
 } from "../options.ts";
 import {
-  outputOf,
   SchemaError,
   schemaErrorOf,
   type StandardSchema,
+  unwrapValidationResult,
   validated,
 } from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
@@ -120,7 +120,7 @@ export class Collection<Input, Output> {
   async put(name: string, value: Input, options: PutOptions = {}): Promise<PutAnswer> {
     const result = this.#schema["~standard"].validate(value);
     // A needless `await` would let a later write of the same key start first.
-    const output = outputOf(name, "then" in result ? await result : result);
+    const output = unwrapValidationResult(name, "then" in result ? await result : result);
     return await this.#kv.put(this.#prefix.add(name), output as Json, options);
   }
 
@@ -282,6 +282,6 @@ export class Collection<Input, Output> {
   async #typed(entry: Entry): Promise<StoredEntry<Output>> {
     const key = this.#prefix.remove(entry.key);
     const value = await validated(this.#schema, { key, value: entry.value });
-    return keepRaw({ ...entry, key, value }, rawOf(entry));
+    return attachRawValue({ ...entry, key, value }, rawOf(entry));
   }
 }

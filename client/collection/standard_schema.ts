@@ -67,7 +67,7 @@ export async function validated<Output>(
   schema: StandardSchema<unknown, Output>,
   { key, value }: { readonly key: string; readonly value: unknown },
 ): Promise<Output> {
-  return outputOf(key, await schema["~standard"].validate(value));
+  return unwrapValidationResult(key, await schema["~standard"].validate(value));
 }
 
 /**
@@ -75,7 +75,10 @@ export async function validated<Output>(
  *
  * @throws {SchemaError} if the result has issues
  */
-export function outputOf<Output>(key: string, result: StandardResult<Output>): Output {
+export function unwrapValidationResult<Output>(
+  key: string,
+  result: StandardResult<Output>,
+): Output {
   if (result.issues !== undefined) throw new SchemaError(key, result.issues);
   return result.value;
 }

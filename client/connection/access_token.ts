@@ -17,9 +17,9 @@ export type TokenSource = string | (() => string | Promise<string>);
  * The shortest time between two token function calls that refusals cause, however many requests are
  * refused.
  */
-const PAUSE_MS = 250;
+const TOKEN_REFRESH_INTERVAL_MS_MIN = 250;
 /** The timeout of a call of the token function. After it, the next refusal can start a new call. */
-const CALL_MS_MAX = 15_000;
+const TOKEN_REFRESH_TIMEOUT_MS = 15_000;
 /**
  * The number of consecutive token refusals after which a request or watch still retries: one for a
  * token that was already outdated, and one for the current token. A limit is needed because the
@@ -99,16 +99,16 @@ export class AccessToken {
   }
 
   async #callTokenFunction(): Promise<void> {
-    const pauseMs = this.#lastCallMs + PAUSE_MS - this.#timers.nowMs();
+    const pauseMs = this.#lastCallMs + TOKEN_REFRESH_INTERVAL_MS_MIN - this.#timers.nowMs();
     if (pauseMs > 0) {
       await new Promise<void>((end) => this.#cancelTimer = this.#timers.after(pauseMs, end));
     }
-    // The first call is not caused by a refusal, so the second call need not wait for `PAUSE_MS`.
+    // The first call is not caused by a refusal, so the second call need not wait for `TOKEN_REFRESH_INTERVAL_MS_MIN`.
     if (!this.isPending) this.#lastCallMs = this.#timers.nowMs();
     const source = this.#source!;
     const overdue = new Promise<never>((_, reject) => {
       this.#cancelTimer = this.#timers.after(
-        CALL_MS_MAX,
+        TOKEN_REFRESH_TIMEOUT_MS,
         () => reject(new Error("It timed out")),
       );
     });
@@ -126,7 +126,7 @@ export class AccessToken {
 }
 
 /** Whether a failure is about authentication or permissions, so that another token may succeed. */
-export function isRefusal(failure: AttemptFailure | KvError): boolean {
+export function isAuthFailure(failure: AttemptFailure | KvError): boolean {
   return "code" in failure &&
     (failure.code === "unauthenticated" || failure.code === "permission_denied");
 }

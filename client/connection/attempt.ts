@@ -3,7 +3,7 @@
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
 import { bytesOfBase64 } from "../wire/base64.ts";
-import { isTimed, type OperationRequest } from "../wire/operation.ts";
+import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 
 /**
@@ -53,7 +53,7 @@ export function silenceFailure(silentMs: number): AttemptFailure {
 }
 
 /** Returns the result of an attempt that got no response. */
-export function noResponse(failure: AttemptFailure): AttemptResult {
+export function noResponseResult(failure: AttemptFailure): AttemptResult {
   return { kind: "failure", failure, from: null };
 }
 
@@ -82,7 +82,7 @@ export type AttemptResult =
  * Converts a successful response on a WebSocket or a direct channel into a result. Returns null for
  * a Deno KV read whose response is too large for that, and which must be repeated over HTTP.
  */
-export function messageSuccessOf(
+export function resultOfSuccessMessage(
   { op, message }: OperationRequest,
   { body, from }: { readonly body: unknown; readonly from: ResponseSource },
 ): AttemptResult | null {
@@ -98,9 +98,9 @@ export function messageSuccessOf(
  * The share of a request's remaining time that is sent to the server as its timeout, so that the
  * server's response arrives before the client gives up.
  */
-const SERVER_SHARE = 0.9;
+const SERVER_TIMEOUT_SHARE = 0.9;
 /** The longest timeout that the server accepts. */
-export const SERVER_MS_MAX = 60_000;
+export const SERVER_TIMEOUT_MS_MAX = 60_000;
 
 /** One try of a request at one endpoint: the operation, and how to send it. */
 export interface Attempt {
@@ -156,7 +156,7 @@ export const ABORT_REASONS: Readonly<Record<"needless" | "overtaken" | "replaced
 export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
 
 /** Returns the failure of a response that is not of this API. */
-export function unrecognized(status: number): AttemptFailure {
+export function unrecognizedResponseFailure(status: number): AttemptFailure {
   const message = status === 401
     ? "A proxy or middleware in front of the node refused the credentials (HTTP 401)"
     : `The response (HTTP ${status}) is not from RaftKV, or from a version that this client does not support`;
@@ -164,9 +164,12 @@ export function unrecognized(status: number): AttemptFailure {
 }
 
 /** Returns the timeout to send to the node with an attempt, in milliseconds; undefined to send none. */
-export function serverMsOf({ operation, remainingMs }: Attempt): number | undefined {
-  const limitMs = Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(remainingMs() * SERVER_SHARE)));
-  return isTimed(operation.op, limitMs) ? limitMs : undefined;
+export function serverTimeoutMsOf({ operation, remainingMs }: Attempt): number | undefined {
+  const limitMs = Math.max(
+    1,
+    Math.min(SERVER_TIMEOUT_MS_MAX, Math.floor(remainingMs() * SERVER_TIMEOUT_SHARE)),
+  );
+  return shouldSendTimeout(operation.op, limitMs) ? limitMs : undefined;
 }
 
 /**
@@ -179,12 +182,12 @@ const NOT_FORWARDED_STATUSES: ReadonlySet<number> = new Set(
 );
 
 /** Returns what one failed attempt says about the outcome of a write. */
-export function outcomeOf(failure: AttemptFailure): Outcome {
+export function writeOutcomeOf(failure: AttemptFailure): Outcome {
   return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
 }
 
 /**
- * Like {@linkcode outcomeOf}, but ignores that `fetch` may have sent an earlier copy of the request.
+ * Like {@linkcode writeOutcomeOf}, but ignores that `fetch` may have sent an earlier copy of the request.
  */
 export function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
   switch (failure.kind) {

@@ -16,7 +16,7 @@ import type { Timers } from "../time/timers.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";
 import { Channel, type ChannelContext, type Transport } from "./channel.ts";
 import type { Fetch } from "./http.ts";
-import { IDLE_MS, SLOW_MS } from "./limits.ts";
+import { REFERENCED_SOCKET_IDLE_MS_MAX, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
 import type { OpenWatch } from "./watch_stream.ts";
 
 export type ConnectionsContext = Pick<
@@ -72,7 +72,7 @@ export class Connections {
     let cancel = () => {};
     // A node that hangs never confirms the close, so the wait is limited.
     const longEnough = new Promise<void>((resolve) =>
-      cancel = this.#timers.after(SLOW_MS, resolve)
+      cancel = this.#timers.after(SLOW_RESPONSE_THRESHOLD_MS, resolve)
     );
     await Promise.race([Promise.all(closing), longEnough]);
     cancel();
@@ -105,7 +105,9 @@ export class Connections {
   }
 
   #onChange(): void {
-    if (this.#channels.some((each) => each.hasTimeouts)) return this.#scheduleTimeoutCheck(IDLE_MS);
+    if (this.#channels.some((each) => each.hasTimeouts)) {
+      return this.#scheduleTimeoutCheck(REFERENCED_SOCKET_IDLE_MS_MAX);
+    }
     this.#cancelTimeoutCheck?.();
     this.#cancelTimeoutCheck = null;
   }
@@ -125,6 +127,10 @@ export class Connections {
     this.#cancelTimeoutCheck = null;
     if (!channels.some((channel) => channel.hasTimeouts)) return;
     // The sockets of a script close as soon as it has been idle for long enough.
-    this.#scheduleTimeoutCheck(idleMs < IDLE_MS ? Math.ceil(IDLE_MS - idleMs) : IDLE_MS);
+    this.#scheduleTimeoutCheck(
+      idleMs < REFERENCED_SOCKET_IDLE_MS_MAX
+        ? Math.ceil(REFERENCED_SOCKET_IDLE_MS_MAX - idleMs)
+        : REFERENCED_SOCKET_IDLE_MS_MAX,
+    );
   }
 }

@@ -8,17 +8,17 @@ import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
-import { isMessage, locationsOf, messageFieldsOf } from "../wire/operation.ts";
-import { messageText } from "../wire/raw_json.ts";
+import { httpFieldLocationsOf, maySendOverWebSocket, messageFieldsOf } from "../wire/operation.ts";
+import { stringifyWithRawValues } from "../wire/raw_json.ts";
 import { parseJson } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { AccessToken } from "./access_token.ts";
 import {
   type Attempt,
   type AttemptResult,
-  messageSuccessOf,
-  noResponse,
-  serverMsOf,
+  noResponseResult,
+  resultOfSuccessMessage,
+  serverTimeoutMsOf,
   silenceFailure,
 } from "./attempt.ts";
 
@@ -27,7 +27,7 @@ export { systemTimers } from "../time/timers.ts";
 /**
  * Passes a request to the node in the same process. Resolves to null if the node declines to handle it.
  */
-export type SendDirect = (request: {
+export type SendToEmbeddedNode = (request: {
   readonly op: OperationName;
   readonly fields: Readonly<Record<string, unknown>>;
   readonly body: string | undefined;
@@ -47,7 +47,7 @@ export type DirectChannel = (
 ) => Promise<AttemptResult | null> | null;
 
 /** A callback that receives the session and sequence number that were assigned to a write. */
-export type OnSequence = (
+export type OnSequenceAssigned = (
   write: { readonly session: string; readonly sequence: number; readonly idempotencyKey: string },
 ) => void;
 
@@ -57,29 +57,29 @@ export type OnSequence = (
  * may proceed, or has timed out. `send` sends the write with retries, and calls `onSequence` when
  * the write first gets a sequence number.
  */
-export type InOrder = <T>(
+export type WriteOrderingHook = <T>(
   scope: RequestScope,
-  send: (onSequence: OnSequence) => Promise<T>,
+  send: (onSequence: OnSequenceAssigned) => Promise<T>,
 ) => Promise<T>;
 
 /** Builds the client option `direct` from a function that passes requests to the embedded node. */
-export function directChannel(send: SendDirect): DirectChannel {
+export function directChannel(send: SendToEmbeddedNode): DirectChannel {
   return (attempt, { token, timers }) => {
     const { operation, signal, store = {} } = attempt;
     // The node decides whether a write of Deno KV is too large.
-    const isOffered = isMessage(operation) || operation.op === "atomicWrite";
+    const isOffered = maySendOverWebSocket(operation) || operation.op === "atomicWrite";
     if (!isOffered || attempt.request === "admin" || signal.aborted) return null;
     return new Promise((resolve, reject) => {
       const sentMs = timers.nowMs();
-      const onAbort = () => resolve(noResponse(silenceFailure(timers.nowMs() - sentMs)));
+      const onAbort = () => resolve(noResponseResult(silenceFailure(timers.nowMs() - sentMs)));
       signal.addEventListener("abort", onAbort);
-      const { fields, body } = partsOf(attempt);
+      const { fields, body } = splitBodyFromFields(attempt);
       send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
         if (response === null) return resolve(null);
         const { content, from } = response;
         resolve(
           typeof content === "string"
-            ? messageSuccessOf(operation, { body: parseJson(content), from })
+            ? resultOfSuccessMessage(operation, { body: parseJson(content), from })
             : { kind: "failure", failure: { ...content, kind: "responded" }, from },
         );
       }).catch(reject);
@@ -88,14 +88,19 @@ export function directChannel(send: SendDirect): DirectChannel {
 }
 
 /** Splits an attempt's fields into the JSON body and the other fields, as an HTTP request would. */
-function partsOf(attempt: Attempt): Pick<Parameters<SendDirect>[0], "fields" | "body"> {
+function splitBodyFromFields(
+  attempt: Attempt,
+): Pick<Parameters<SendToEmbeddedNode>[0], "fields" | "body"> {
   const { op, fields: given, message } = attempt.operation;
-  const all = messageFieldsOf({ op, fields: given }, serverMsOf(attempt));
+  const all = messageFieldsOf({ op, fields: given }, serverTimeoutMsOf(attempt));
   const fields: Record<string, unknown> = message === undefined ? {} : { message };
   const inBody: Record<string, unknown> = {};
   for (const name of Object.keys(all)) {
     if (all[name] === undefined) continue;
-    (locationsOf(op).get(name) === "body" ? inBody : fields)[name] = all[name];
+    (httpFieldLocationsOf(op).get(name) === "body" ? inBody : fields)[name] = all[name];
   }
-  return { fields, body: specOf(op).body === undefined ? undefined : messageText(inBody) };
+  return {
+    fields,
+    body: specOf(op).body === undefined ? undefined : stringifyWithRawValues(inBody),
+  };
 }

@@ -10,18 +10,18 @@ import {
   type Attempt,
   type AttemptFailure,
   type AttemptResult,
-  noResponse,
-  serverMsOf,
-  unrecognized,
+  noResponseResult,
+  serverTimeoutMsOf,
+  unrecognizedResponseFailure,
 } from "./attempt.ts";
 import { classifyNetworkError } from "../wire/network_failure.ts";
-import { afterResending } from "./resending.ts";
+import { adjustFailureForResend } from "./resending.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** The two `fetch` functions of a client, which differ in whether they may resend a request. */
-export interface Fetches {
+export interface FetchFunctions {
   /** Sends a request, and may send it again when a connection breaks. */
   readonly fetch: Fetch;
   /**
@@ -48,9 +48,13 @@ export interface Exchange {
 const DRAIN_BYTES_MAX = 65_536;
 
 /** Prepares the HTTP request of an attempt. */
-export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches): Exchange {
+export function prepareExchange(
+  endpoint: string,
+  attempt: Attempt,
+  fetches: FetchFunctions,
+): Exchange {
   const { operation, request, signal, store = {} } = attempt;
-  const serverMs = serverMsOf(attempt);
+  const serverMs = serverTimeoutMsOf(attempt);
   const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
   const { target, ...init } = httpRequestOf({ ...operation, fields });
   const range = encodeStoreMediaRange(store);
@@ -67,7 +71,7 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
     });
     isSmall &&= Number(response.headers.get("content-length") ?? Infinity) <= DRAIN_BYTES_MAX;
     if (signal.aborted && !isSmall) connection.abort(signal.reason);
-    return await resultOf(response, operation.op);
+    return await readAttemptResult(response, operation.op);
   };
   return {
     mayFinish() {
@@ -78,22 +82,25 @@ export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches)
     },
     async run(connection) {
       const result = await send(connection).catch((error) =>
-        noResponse(classifyNetworkError(error))
+        noResponseResult(classifyNetworkError(error))
       );
       if (!mayBeResent || result.kind === "success") return result;
       const hasIdempotencyKey = request === "write";
-      return { ...result, failure: afterResending(result.failure, { hasIdempotencyKey }) };
+      return { ...result, failure: adjustFailureForResend(result.failure, { hasIdempotencyKey }) };
     },
   };
 }
 
 /** Cancels the body stream of a result that nobody will read, which releases its connection. */
-export function discard(result: AttemptResult): void {
+export function cancelResultBody(result: AttemptResult): void {
   if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
 }
 
 /** Reads the response to an operation. */
-export async function resultOf(response: Response, op: OperationName): Promise<AttemptResult> {
+export async function readAttemptResult(
+  response: Response,
+  op: OperationName,
+): Promise<AttemptResult> {
   const { media = {}, statuses = {} } = specOf(op);
   const { headers, ok, status } = response;
   const from = sourceOf(headers);
@@ -107,7 +114,7 @@ export async function resultOf(response: Response, op: OperationName): Promise<A
   }
   const failure: AttemptFailure = isFailureBody(body)
     ? { ...body.error, kind: "responded" }
-    : unrecognized(status);
+    : unrecognizedResponseFailure(status);
   return { kind: "failure", failure, from };
 }
 

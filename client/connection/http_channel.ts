@@ -12,17 +12,17 @@ import {
   ABORT_REASONS,
   type AttemptFailure,
   type AttemptResult,
-  noResponse,
+  noResponseResult,
   silenceFailure,
 } from "./attempt.ts";
-import { discard, type Exchange, exchangeOf, type Fetches } from "./http.ts";
+import { cancelResultBody, type Exchange, type FetchFunctions, prepareExchange } from "./http.ts";
 import { DIAL_MS_MAX, mustAbortDial } from "./limits.ts";
-import type { Lookups } from "./lookups.ts";
+import type { DnsLookupTracker } from "./lookups.ts";
 import { type HttpState, nextHttpState } from "./states.ts";
 
-export interface HttpChannelContext extends Fetches {
+export interface HttpChannelContext extends FetchFunctions {
   readonly timers: Timers;
-  readonly lookups: Lookups;
+  readonly lookups: DnsLookupTracker;
   /**
    * Called after a state change that waiting attempts, or the timer of the timeout checks, must see.
    */
@@ -46,7 +46,7 @@ interface RunningExchange {
  */
 const DETACHED_EXCHANGES_MAX = 8;
 
-const HEALTH = { op: "health", fields: {} } as const;
+const HEALTH_REQUEST = { op: "health", fields: {} } as const;
 
 /** Sends the HTTP requests to one node, and tracks whether that node responds. */
 export class HttpChannel {
@@ -107,7 +107,7 @@ export class HttpChannel {
     });
     signal.removeEventListener("abort", onEnded);
     if (result !== null && (result.from !== null || !signal.aborted)) return result;
-    return noResponse(this.silenceSince(running.startMs));
+    return noResponseResult(this.silenceSince(running.startMs));
   }
 
   /**
@@ -132,12 +132,12 @@ export class HttpChannel {
     if (!mayBeConnected && lookups.waitReasonOf(this.#endpoint) !== null) return;
     const { signal } = new AbortController();
     const attempt = {
-      operation: HEALTH,
+      operation: HEALTH_REQUEST,
       request: "read",
       signal,
       remainingMs: () => DIAL_MS_MAX,
     } as const;
-    const running = this.#run(exchangeOf(this.#endpoint, attempt, this.#context), {
+    const running = this.#run(prepareExchange(this.#endpoint, attempt, this.#context), {
       isProbe: true,
       isDial: true,
     });
@@ -202,7 +202,7 @@ export class HttpChannel {
 
   #detach(running: RunningExchange): void {
     this.#detached.add(running);
-    void running.result.then(discard);
+    void running.result.then(cancelResultBody);
     this.#context.onChange();
   }
 

@@ -4,22 +4,22 @@
  * The idle time, without a request or watch, after which the client closes a socket that would keep
  * the process alive.
  */
-export const IDLE_MS = 500;
+export const REFERENCED_SOCKET_IDLE_MS_MAX = 500;
 
 /**
  * The idle time after which a socket closes if it does not keep the process alive
  * (../runtime/idle_sockets.ts). A node keeps an idle HTTP connection for the same time.
  */
-export const IDLE_SOCKET_MS_MAX = 60_000;
+export const UNREFERENCED_SOCKET_IDLE_MS_MAX = 60_000;
 
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
-export const SLOW_MS = 1_000;
+export const SLOW_RESPONSE_THRESHOLD_MS = 1_000;
 
 /**
  * The shortest time that the client waits for a socket to respond to a ping, before it tries
  * another connection.
  */
-export const CHECK_MS_MIN = 50;
+export const PING_WAIT_MS_MIN = 50;
 
 /**
  * The transfer time to allow for each character of a frame, which corresponds to a link of 64 kbit/s.

@@ -7,15 +7,15 @@
 /**
  * Tracks the pending DNS lookups of the process, so that dials can be held back while DNS is silent.
  */
-export interface Lookups {
+export interface DnsLookupTracker {
   /** Returns the reason why a new connection to a URL would wait for DNS; null if there is none. */
   waitReasonOf(url: string): string | null;
   /** Records that a URL is being dialed again without having responded, so DNS may be the cause. */
   onRedial(url: string): void;
 }
 
-/** A `Lookups` that never reports a pending lookup. It is for a `fetch` whose use of DNS is unknown. */
-export const UNKNOWN_LOOKUPS: Lookups = { waitReasonOf: () => null, onRedial() {} };
+/** A `DnsLookupTracker` that never reports a pending lookup. It is for a `fetch` whose use of DNS is unknown. */
+export const NOOP_DNS_TRACKER: DnsLookupTracker = { waitReasonOf: () => null, onRedial() {} };
 
 /** Returns the message that a host's DNS lookup is still pending. */
 export function dnsWaitMessage(host: string): string {

@@ -47,7 +47,7 @@ const STORE_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
  * Adjusts the failure of a write that `fetch` may have sent twice, so that it counts as
  * `not_applied` only if both copies must have failed.
  */
-export function afterResending(
+export function adjustFailureForResend(
   failure: AttemptFailure,
   { hasIdempotencyKey }: { readonly hasIdempotencyKey: boolean },
 ): AttemptFailure {

@@ -2,7 +2,7 @@
 
 import { endOfString } from "@raftkv/core/api/json-scanner";
 import { parseJson } from "../wire/response_checks.ts";
-import { messageText } from "../wire/raw_json.ts";
+import { stringifyWithRawValues } from "../wire/raw_json.ts";
 
 /** The part of `WebSocket` that the client uses. */
 export interface SocketLike {
@@ -58,18 +58,18 @@ const FRAME_LENGTH_MAX = 520_000;
  */
 const BATCH_LENGTH_MAX = 65_536;
 
-/** The callbacks through which a {@linkcode Socket} sends frames and reports its use. */
-export interface SocketContext {
+/** The callbacks through which a {@linkcode SocketMultiplexer} sends frames and reports its use. */
+export interface SocketMultiplexerContext {
   readonly send: (frame: string) => void;
   /** Called after a request has been queued for sending. */
   readonly onRequest: (listener: Listener | undefined) => void;
-  /** Called after {@linkcode Socket.forget} has dropped a request or watch. */
+  /** Called after {@linkcode SocketMultiplexer.forget} has dropped a request or watch. */
   readonly onForget: () => void;
 }
 
 /** Multiplexes requests and watches over one WebSocket, and passes each response to its listener. */
-export class Socket {
-  readonly #context: SocketContext;
+export class SocketMultiplexer {
+  readonly #context: SocketMultiplexerContext;
   readonly #requests = new Map<number, Listener>();
   readonly #watches = new Map<number, Listener>();
   /** The requests without a response, oldest first. */
@@ -79,19 +79,19 @@ export class Socket {
   #outgoing: string[] | null = [];
   #ids = 0;
 
-  constructor(context: SocketContext) {
+  constructor(context: SocketMultiplexerContext) {
     this.#context = context;
   }
 
   /**
    * Sends a request. `listener` is called with the response, or null.
    *
-   * @returns The request's id, for {@linkcode Socket.forget}. Null if it was not sent, because it
+   * @returns The request's id, for {@linkcode SocketMultiplexer.forget}. Null if it was not sent, because it
    *   is too large or too deeply nested for a frame.
    */
   request(fields: Readonly<Record<string, unknown>>, listener?: Listener): number | null {
     const id = this.#ids + 1;
-    const text = messageText({ id, ...fields });
+    const text = stringifyWithRawValues({ id, ...fields });
     if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
     if (this.#outgoing === null) {
@@ -120,7 +120,7 @@ export class Socket {
 
   /** Passes the messages of a frame to their listeners, and those without an id to `onNotice`. */
   receive(frame: unknown, onNotice: (message: SocketMessage) => void): void {
-    for (const message of messagesIn(frame)) {
+    for (const message of parseFrameMessages(frame)) {
       const { id, watch } = message;
       if (typeof watch === "number") this.#watches.get(watch)?.(message);
       else if (typeof id === "number") {
@@ -144,7 +144,7 @@ export class Socket {
     const outgoing = this.#outgoing?.splice(0) ?? [];
     // The waiting messages have the most recent ids, in order.
     let id = this.#ids - outgoing.length;
-    for (const messages of framesOf(outgoing)) {
+    for (const messages of groupIntoFrames(outgoing)) {
       const [first = ""] = messages;
       const frame = messages.length === 1 ? first : `[${messages.join(",")}]`;
       for (const _ of messages) {
@@ -178,7 +178,7 @@ function isTooDeep(text: string): boolean {
 }
 
 /** Groups messages into frames, within the limits on a frame's length and number of messages. */
-function framesOf(messages: readonly string[]): readonly string[][] {
+function groupIntoFrames(messages: readonly string[]): readonly string[][] {
   const frames: string[][] = [];
   let left = 0;
   for (const message of messages) {
@@ -193,7 +193,7 @@ function framesOf(messages: readonly string[]): readonly string[][] {
   return frames;
 }
 
-function messagesIn(data: unknown): readonly SocketMessage[] {
+function parseFrameMessages(data: unknown): readonly SocketMessage[] {
   if (typeof data !== "string") return [];
   const parsed = parseJson(data);
   const all: readonly unknown[] = Array.isArray(parsed) ? parsed : [parsed];

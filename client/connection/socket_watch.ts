@@ -1,11 +1,11 @@
 // Watches over a WebSocket.
 
 import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
-import { unrecognized } from "./attempt.ts";
+import { unrecognizedResponseFailure } from "./attempt.ts";
 import { SILENT_MS_MAX } from "./limits.ts";
 import { LimitError } from "../time/request_scope.ts";
 import type { SocketMessage } from "./socket.ts";
-import type { Subchannel } from "./subchannel.ts";
+import type { SocketConnection } from "./subchannel.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 import { WatchBroken, type WatchFields } from "./watch_stream.ts";
 
@@ -13,18 +13,18 @@ import { WatchBroken, type WatchFields } from "./watch_stream.ts";
  * The greatest number of messages buffered for a slow consumer. Beyond it the watch is canceled,
  * and opened again once the consumer has caught up.
  */
-const WAITING_MAX = 1_024;
+const BUFFERED_MESSAGES_MAX = 1_024;
 
 /** A watch on an open socket. */
 export class SocketWatch {
-  readonly #subchannel: Subchannel;
+  readonly #subchannel: SocketConnection;
   readonly #waiting: (SocketMessage | null)[] = [];
   #wake: () => void = () => {};
   readonly #watch: number | null;
   #isFull = false;
   #isCanceled = false;
 
-  constructor(subchannel: Subchannel, fields: WatchFields, signal: AbortSignal) {
+  constructor(subchannel: SocketConnection, fields: WatchFields, signal: AbortSignal) {
     this.#subchannel = subchannel;
     const { socket } = subchannel;
     const { prevKv, ...others } = fields;
@@ -48,20 +48,20 @@ export class SocketWatch {
   async *messages(): AsyncGenerator<WatchMessage, void, undefined> {
     try {
       const first = await this.#next();
-      if (first === null) throw broken();
+      if (first === null) throw connectionLostError();
       yield { type: "opened", from: this.#subchannel.from, isAnnounced: true };
-      const begun = startOf(first);
+      const begun = firstWatchMessageOf(first);
       yield begun;
       if (begun.type === "compacted") return;
       for (;;) {
         if (this.#isFull && this.#waiting.length === 0) return;
         const message = await this.#next();
-        if (message === null) throw broken();
+        if (message === null) throw connectionLostError();
         // The token is no longer permitted to watch these keys.
         if (isFailure(message.error)) {
           throw new WatchBroken({ ...message.error, kind: "responded" });
         }
-        if (!isWatchMessage(message)) throw new WatchBroken(unrecognized(200));
+        if (!isWatchMessage(message)) throw new WatchBroken(unrecognizedResponseFailure(200));
         const { leaderId } = this.#subchannel.from;
         yield message.type === "bookmark" ? { ...message, leaderId } : message;
       }
@@ -73,7 +73,7 @@ export class SocketWatch {
   #push(message: SocketMessage | null): void {
     if (this.#isFull) return;
     this.#waiting.push(message);
-    if (this.#waiting.length > WAITING_MAX) {
+    if (this.#waiting.length > BUFFERED_MESSAGES_MAX) {
       this.#isFull = true;
       this.#cancel();
     }
@@ -97,7 +97,7 @@ export class SocketWatch {
  * Converts the response to a watch request into the watch's first message: a bookmark for the
  * revision before its start, or `compacted`. Throws if the node refused the watch.
  */
-function startOf({ result, error }: SocketMessage): WatchMessage {
+function firstWatchMessageOf({ result, error }: SocketMessage): WatchMessage {
   if (isFailure(error)) {
     const { compactRevision } = error;
     if (error.code === "compacted" && compactRevision !== undefined) {
@@ -108,10 +108,10 @@ function startOf({ result, error }: SocketMessage): WatchMessage {
   const revision = typeof result === "object" && result !== null && "revision" in result
     ? result.revision
     : undefined;
-  if (typeof revision !== "number") throw new WatchBroken(unrecognized(200));
+  if (typeof revision !== "number") throw new WatchBroken(unrecognizedResponseFailure(200));
   return { type: "bookmark", revision: revision - 1 };
 }
 
-function broken(): WatchBroken {
+function connectionLostError(): WatchBroken {
   return new WatchBroken({ kind: "lost", message: "The connection broke" });
 }

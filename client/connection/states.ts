@@ -19,7 +19,7 @@
 //                          └────────────────────── lost ─────────────────────┘
 
 import { redialDelayMs } from "../time/backoff.ts";
-import { CHECK_MS_MIN, SLOW_MS } from "./limits.ts";
+import { PING_WAIT_MS_MIN, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
 
 /** When a socket was dialed, and when the node's `hello` arrived on it. */
 interface OpeningTimes {
@@ -72,7 +72,9 @@ export function nextSocketState(
     case "pinged":
       return askedMs === null ? { ...state, askedMs: nowMs } : state;
     case "time_passed":
-      if (kind !== "ready" || askedMs === null || nowMs - askedMs < SLOW_MS) return state;
+      if (kind !== "ready" || askedMs === null || nowMs - askedMs < SLOW_RESPONSE_THRESHOLD_MS) {
+        return state;
+      }
       return { ...state, kind: "suspect", askedMs, cause: "slow_ping" };
     case "long_idle":
     case "unanswered_request":
@@ -86,23 +88,23 @@ export function nextSocketState(
 }
 
 /** Returns how long after a socket's dial or ping requests wait for it, before they also try HTTP. */
-export function graceMsOf(state: SocketState): number {
-  if (state.kind === "connecting") return SLOW_MS;
+export function httpFallbackDelayMsOf(state: SocketState): number {
+  if (state.kind === "connecting") return SLOW_RESPONSE_THRESHOLD_MS;
   if (state.kind !== "suspect" || state.cause !== "long_idle") return 0;
   // The dial has taken at least two round trips, and the ping takes one.
   const { dialedMs, openedMs } = state.opening;
-  return Math.min(Math.max(CHECK_MS_MIN, openedMs - dialedMs), SLOW_MS);
+  return Math.min(Math.max(PING_WAIT_MS_MIN, openedMs - dialedMs), SLOW_RESPONSE_THRESHOLD_MS);
 }
 
 /** The state between two dials. In `backoff`, the next dial is allowed from `untilMs` on. */
-type BetweenDials =
+type IdleOrBackoffState =
   | { readonly kind: "idle" }
   | { readonly kind: "backoff"; readonly failures: number; readonly untilMs: number };
 
 /** The state of a channel's dial. */
 export type DialState<Socket> =
-  | BetweenDials
-  | { readonly kind: "connecting"; readonly socket: Socket; readonly after: BetweenDials };
+  | IdleOrBackoffState
+  | { readonly kind: "connecting"; readonly socket: Socket; readonly after: IdleOrBackoffState };
 
 /**
  * An event of a dial. `needless` is a failure while another socket is ready, which causes no backoff.
@@ -117,7 +119,7 @@ export function nextDialState<Socket>(
   state: DialState<Socket>,
   event: DialEvent<Socket>,
 ): DialState<Socket> {
-  const pause = betweenDialsOf(state);
+  const pause = idleOrBackoffStateOf(state);
   switch (event.kind) {
     case "started":
       return { kind: "connecting", socket: event.socket, after: pause };
@@ -134,7 +136,7 @@ export function nextDialState<Socket>(
 }
 
 /** Returns the idle or backoff state that the last finished dial left, ignoring a dial in progress. */
-export function betweenDialsOf(state: DialState<unknown>): BetweenDials {
+export function idleOrBackoffStateOf(state: DialState<unknown>): IdleOrBackoffState {
   return state.kind === "connecting" ? state.after : state;
 }
 

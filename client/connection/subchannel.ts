@@ -3,8 +3,13 @@
 import { OPERATIONS } from "@raftkv/core/api";
 import type { Timers } from "../time/timers.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
-import { SLOW_MS, TRANSFER_MS_PER_CHARACTER } from "./limits.ts";
-import { type ClientSocket, type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
+import { SLOW_RESPONSE_THRESHOLD_MS, TRANSFER_MS_PER_CHARACTER } from "./limits.ts";
+import {
+  type ClientSocket,
+  type OpenSocket,
+  type SocketMessage,
+  SocketMultiplexer,
+} from "./socket.ts";
 import {
   nextSocketState,
   type SocketEvent,
@@ -14,7 +19,7 @@ import {
 
 const PROTOCOL = "raftkv.v1";
 
-export interface SubchannelContext {
+export interface SocketConnectionContext {
   readonly open: OpenSocket;
   readonly timers: Timers;
   /** Called when a node announces a new leader, new members or the id of its store. */
@@ -26,14 +31,14 @@ export interface SubchannelContext {
 }
 
 /** One WebSocket connection to a node, with its state and the times that show whether it is alive. */
-export class Subchannel {
-  readonly socket: Socket;
+export class SocketConnection {
+  readonly socket: SocketMultiplexer;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
   /** Whether the node said in its `hello` that it accepts Deno KV reads and writes on this socket. */
   servesDenoKv = false;
   readonly #endpoint: string;
-  readonly #context: SubchannelContext;
+  readonly #context: SocketConnectionContext;
   readonly #webSocket: ClientSocket;
   #state: SocketState;
   #from: ResponseSource = { nodeId: null, leaderId: null };
@@ -51,7 +56,7 @@ export class Subchannel {
   #awaitingSinceMs: number | null = null;
 
   /** Connects to the node at a base URL. */
-  constructor(endpoint: string, context: SubchannelContext) {
+  constructor(endpoint: string, context: SocketConnectionContext) {
     const { open, timers } = context;
     this.#endpoint = endpoint;
     this.#context = context;
@@ -59,7 +64,7 @@ export class Subchannel {
     this.#state = { kind: "connecting", askedMs: this.#heardMs };
     const webSocket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
     this.#webSocket = webSocket;
-    this.socket = new Socket({
+    this.socket = new SocketMultiplexer({
       send: (frame) => webSocket.send(frame),
       onRequest: (listener) => {
         const nowMs = timers.nowMs();
@@ -93,7 +98,7 @@ export class Subchannel {
   /**
    * How the socket is being used. `busy`: it carries a request or a watch. `parked`: no response is
    * pending, it does not keep the process alive, and it closes by itself after
-   * `IDLE_SOCKET_MS_MAX`. `unused`: it is neither, so an idle client must close it.
+   * `UNREFERENCED_SOCKET_IDLE_MS_MAX`. `unused`: it is neither, so an idle client must close it.
    */
   get use(): "busy" | "unused" | "parked" {
     if (this.socket.requests.size + this.socket.watches.size > 0) return "busy";
@@ -103,16 +108,16 @@ export class Subchannel {
 
   /**
    * Why another node would serve better than this one; null if there is no reason. A problem counts
-   * only after `SLOW_MS`, since most elections end sooner. `stuck` counts from the oldest request
+   * only after `SLOW_RESPONSE_THRESHOLD_MS`, since most elections end sooner. `stuck` counts from the oldest request
    * instead: a node whose disk hangs has already let a request wait by the time it reports no leader.
    */
   get problem(): "stuck" | "leaderless" | "silent" | null {
     if (this.#from.leaderId === null) {
       const [oldest] = this.socket.requests.values();
-      if (this.#ageOf(oldest?.sentMs ?? null) >= SLOW_MS) return "stuck";
-      if (this.#ageOf(this.#hadLeaderMs) >= SLOW_MS) return "leaderless";
+      if (this.#ageOf(oldest?.sentMs ?? null) >= SLOW_RESPONSE_THRESHOLD_MS) return "stuck";
+      if (this.#ageOf(this.#hadLeaderMs) >= SLOW_RESPONSE_THRESHOLD_MS) return "leaderless";
     }
-    return this.silentMs >= SLOW_MS ? "silent" : null;
+    return this.silentMs >= SLOW_RESPONSE_THRESHOLD_MS ? "silent" : null;
   }
 
   /** The time since the dial or ping that has had no response yet; 0 if there is none. */
@@ -142,11 +147,11 @@ export class Subchannel {
   }
 
   /**
-   * Pings the node if it has sent nothing for `SLOW_MS` while a response is pending. The ping tells a
+   * Pings the node if it has sent nothing for `SLOW_RESPONSE_THRESHOLD_MS` while a response is pending. The ping tells a
    * slow request from a dead connection.
    */
   maybePing(): void {
-    if (this.#ageOf(this.#awaitingSinceMs) >= SLOW_MS) this.#ping();
+    if (this.#ageOf(this.#awaitingSinceMs) >= SLOW_RESPONSE_THRESHOLD_MS) this.#ping();
   }
 
   /**
@@ -164,7 +169,7 @@ export class Subchannel {
    * responses.
    */
   retire({ isStranded = false } = {}): void {
-    if (hasEnded(this.#state)) return;
+    if (isDrainingOrClosed(this.#state)) return;
     this.#apply("retired");
     this.#context.onChange();
     this.#endWatches();
@@ -212,13 +217,13 @@ export class Subchannel {
     if (type === "hello" || this.#from.leaderId !== null) this.#hadLeaderMs = this.#heardMs;
     if (type === "hello") this.servesDenoKv = message.denoKv === true;
     this.#from = {
-      nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
-      clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
-      storeId: textIn(message, "storeId"),
+      nodeId: stringFieldOf(message, "nodeId") ?? this.#from.nodeId,
+      clusterId: stringFieldOf(message, "clusterId") ?? this.#from.clusterId ?? null,
+      storeId: stringFieldOf(message, "storeId"),
       membersIndex: typeof membersIndex === "number" ? membersIndex : null,
-      leaderId: textIn(message, "leaderId"),
+      leaderId: stringFieldOf(message, "leaderId"),
     };
-    if (type === "leader" && !hasEnded(this.#state)) {
+    if (type === "leader" && !isDrainingOrClosed(this.#state)) {
       this.#context.onAnnounced(this.#endpoint, this.#from);
     }
   }
@@ -254,11 +259,11 @@ export class Subchannel {
   }
 }
 
-function hasEnded({ kind }: SocketState): boolean {
+function isDrainingOrClosed({ kind }: SocketState): boolean {
   return kind === "draining" || kind === "closed";
 }
 
-function textIn(message: SocketMessage, name: string): string | null {
+function stringFieldOf(message: SocketMessage, name: string): string | null {
   const value = message[name];
   return typeof value === "string" ? value : null;
 }

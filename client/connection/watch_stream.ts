@@ -2,7 +2,12 @@
 
 import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_checks.ts";
 import type { Fetch } from "./http.ts";
-import { type AttemptFailure, type AttemptResult, noResponse, unrecognized } from "./attempt.ts";
+import {
+  type AttemptFailure,
+  type AttemptResult,
+  noResponseResult,
+  unrecognizedResponseFailure,
+} from "./attempt.ts";
 import type { HttpChannel } from "./http_channel.ts";
 import { classifyNetworkError } from "../wire/network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
@@ -51,7 +56,7 @@ export async function* httpWatch(
         const body = await fetch(url, { headers: { accept: "application/x-ndjson" }, signal });
         return { kind: "success", body, status: body.status, from: sourceOf(body.headers) };
       } catch (error) {
-        return noResponse(classifyNetworkError(error));
+        return noResponseResult(classifyNetworkError(error));
       }
     },
   }, signal);
@@ -60,7 +65,7 @@ export async function* httpWatch(
   const opened = { type: "opened", from: opening.from, isAnnounced: false } as const;
   try {
     if (!response.ok || response.body === null) {
-      const refusal = await broken(response);
+      const refusal = await watchErrorFromResponse(response);
       // Yield the node's identity first. If it belongs to another store, its refusal must not end
       // the watch.
       if (opening.from.clusterId !== null) yield opened;
@@ -68,7 +73,7 @@ export async function* httpWatch(
     }
     yield opened;
     for await (const line of linesOf(response.body, signal)) {
-      yield messageOf(line, response.status);
+      yield parseWatchLine(line, response.status);
     }
   } catch (error) {
     if (signal.aborted || error instanceof WatchBroken) throw error;
@@ -76,20 +81,22 @@ export async function* httpWatch(
   }
 }
 
-async function broken(response: Response): Promise<WatchBroken> {
+async function watchErrorFromResponse(response: Response): Promise<WatchBroken> {
   const body = parseJson(await response.text());
   const isResponse = isFailureBody(body);
   return new WatchBroken(
-    isResponse ? { ...body.error, kind: "responded" } : unrecognized(response.status),
+    isResponse
+      ? { ...body.error, kind: "responded" }
+      : unrecognizedResponseFailure(response.status),
   );
 }
 
-function messageOf(line: string, status: number): WatchMessage {
+function parseWatchLine(line: string, status: number): WatchMessage {
   const message = parseJson(line);
   if (isWatchMessage(message)) return message;
   // The token is no longer permitted to watch these keys.
   if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });
-  throw new WatchBroken(unrecognized(status));
+  throw new WatchBroken(unrecognizedResponseFailure(status));
 }
 
 async function* linesOf(

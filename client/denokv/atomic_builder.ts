@@ -24,22 +24,22 @@ import type {
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
 import type { Message } from "./queue/layout.ts";
-import { parseMessage, SIGNAL } from "./queue/queue_writer.ts";
-import { checkLimit, refusal } from "./refusal.ts";
+import { parseEnqueueArguments, WAKE_CONSUMERS_MUTATION } from "./queue/queue_writer.ts";
+import { checkLimit, invalidRequestError } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { decodeValue, type Encoded, encodeValue } from "./value_codec.ts";
 
 /** The key part that stands for the versionstamp of its write. */
 export const COMMIT_VERSIONSTAMP: symbol = Symbol.for("KvCommitVersionstamp");
 
-interface Change {
+interface PendingMutation {
   readonly type: keyof typeof MUTATION_TYPE;
   readonly key: KvKey;
   readonly value?: Encoded;
   readonly expireIn?: number | undefined;
 }
 
-interface Enqueued {
+interface PendingEnqueue {
   readonly message: Encoded;
   readonly options: KvEnqueueOptions;
 }
@@ -50,8 +50,8 @@ type Inspect = (value: unknown, options: unknown) => string;
 export class AtomicBuilder implements AtomicOperation {
   readonly #database: Database;
   readonly #checks: AtomicCheck[] = [];
-  readonly #changes: Change[] = [];
-  readonly #messages: Enqueued[] = [];
+  readonly #changes: PendingMutation[] = [];
+  readonly #messages: PendingEnqueue[] = [];
 
   constructor(database: Database) {
     this.#database = database;
@@ -65,7 +65,7 @@ export class AtomicBuilder implements AtomicOperation {
   }
 
   mutate(...mutations: KvMutation[]): this {
-    this.#changes.push(...mutations.map(changeOf));
+    this.#changes.push(...mutations.map(parseMutation));
     return this;
   }
 
@@ -96,7 +96,10 @@ export class AtomicBuilder implements AtomicOperation {
 
   enqueue(value: unknown, options?: KvEnqueueOptions): this {
     const given = { ...options };
-    this.#messages.push({ message: encodeValue(parseMessage(value, given)), options: given });
+    this.#messages.push({
+      message: encodeValue(parseEnqueueArguments(value, given)),
+      options: given,
+    });
     return this;
   }
 
@@ -120,14 +123,16 @@ export class AtomicBuilder implements AtomicOperation {
     const changes = checkLimit([...this.#changes], "mutations");
     const messages = [...this.#messages];
     const writeOf = (values: readonly (Awaited<Encoded> | undefined)[]): AtomicWrite => {
-      const mutations = changes.map((each, at) => encodeChange(each, { value: values[at], nowMs }));
+      const mutations = changes.map((each, at) =>
+        encodeMutation(each, { value: values[at], nowMs })
+      );
       for (const [at, { options: { delay = 0, keysIfUndelivered = [] } }] of messages.entries()) {
         const value = values[changes.length + at]!;
         checkLimit(value.data, "messageBytes");
-        keysIfUndelivered.forEach(writtenKey);
+        keysIfUndelivered.forEach(encodeKeyForWrite);
         mutations.push(this.#database.queueWriter.waiting(value, delay));
       }
-      if (messages.length > 0) mutations.push(SIGNAL);
+      if (messages.length > 0) mutations.push(WAKE_CONSUMERS_MUTATION);
       return { checks, mutations: checkLimit(mutations, "mutations") };
     };
     const values = [
@@ -139,7 +144,7 @@ export class AtomicBuilder implements AtomicOperation {
 
   /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */
   then(): never {
-    throw refusal("notCommitted");
+    throw invalidRequestError("notCommitted");
   }
 
   /** Formats the collected calls for `Deno.inspect`, as `Deno.AtomicOperation` does. */
@@ -154,14 +159,14 @@ export class AtomicBuilder implements AtomicOperation {
         call(
           type,
           key,
-          ...value ? [shown(value)] : [],
+          ...value ? [decodeForInspect(value)] : [],
           ...expireIn === undefined ? [] : [{ expireIn }],
         )
       ),
       ...this.#messages.map(({ message, options: given }) =>
         call(
           "enqueue",
-          (shown(message) as Message).value,
+          (decodeForInspect(message) as Message).value,
           ...Object.keys(given).length > 0 ? [given] : [],
         )
       ),
@@ -176,11 +181,11 @@ function isResolved(value: Encoded | undefined): value is Awaited<Encoded> | und
   return !(value instanceof Promise);
 }
 
-function shown(value: Encoded): unknown {
+function decodeForInspect(value: Encoded): unknown {
   return value instanceof Promise ? value : decodeValue(value.data, value.encoding);
 }
 
-function changeOf(mutation: KvMutation): Change {
+function parseMutation(mutation: KvMutation): PendingMutation {
   const { type, key } = mutation;
   if (type === "delete") {
     if ("value" in mutation && mutation.value) {
@@ -188,7 +193,7 @@ function changeOf(mutation: KvMutation): Change {
     }
     return { type, key };
   }
-  if (!["set", "sum", "min", "max"].includes(type)) throw refusal("mutationType");
+  if (!["set", "sum", "min", "max"].includes(type)) throw invalidRequestError("mutationType");
   if (!Object.hasOwn(mutation, "value")) {
     throw new TypeError(`Invalid mutation '${type}' without value`);
   }
@@ -196,7 +201,7 @@ function changeOf(mutation: KvMutation): Change {
   if (type !== "set") return { type, key, value };
   const { expireIn } = mutation;
   if (expireIn !== undefined && !(Number.isInteger(expireIn) && expireIn >= 0)) {
-    throw refusal("expireIn", `received ${expireIn}`);
+    throw invalidRequestError("expireIn", `received ${expireIn}`);
   }
   return Array.isArray(key) && key.at(-1) === COMMIT_VERSIONSTAMP
     ? { type: "setVersionstampedKey", key: key.slice(0, -1), value, expireIn }
@@ -205,31 +210,31 @@ function changeOf(mutation: KvMutation): Change {
 
 function encodeCheck({ key, versionstamp = null, relation = "=" }: AtomicCheck): Check {
   const isVersionstamp = versionstamp === null || /^[\da-f]{20}$/i.test(versionstamp);
-  if (!isVersionstamp || !RELATIONS.includes(relation)) throw refusal("check");
+  if (!isVersionstamp || !RELATIONS.includes(relation)) throw invalidRequestError("check");
   return {
-    key: writtenKey(key),
+    key: encodeKeyForWrite(key),
     versionstamp: fromHex(versionstamp ?? ""),
     relation: RELATIONS.indexOf(relation),
   };
 }
 
-function encodeChange(
-  { type, key, expireIn }: Change,
+function encodeMutation(
+  { type, key, expireIn }: PendingMutation,
   { value, nowMs }: { readonly value: Awaited<Encoded> | undefined; readonly nowMs: number },
 ): Mutation {
   const target = {
     mutationType: MUTATION_TYPE[type],
-    key: type === "deletePrefix" ? encodeKey(key) : writtenKey(key),
+    key: type === "deletePrefix" ? encodeKey(key) : encodeKeyForWrite(key),
   };
   if (value === undefined) return target;
   checkLimit(value.data, "valueBytes");
   const expireAtMs = expireIn === undefined ? 0 : new Date(nowMs + expireIn).getTime();
-  if (Number.isNaN(expireAtMs)) throw refusal("expireInSize", `${expireIn}`);
+  if (Number.isNaN(expireAtMs)) throw invalidRequestError("expireInSize", `${expireIn}`);
   return { ...target, value, expireAtMs };
 }
 
-function writtenKey(key: KvKey): string {
+function encodeKeyForWrite(key: KvKey): string {
   const encoded = encodeKey(key);
-  if (encoded === "") throw refusal("emptyKey");
+  if (encoded === "") throw invalidRequestError("emptyKey");
   return checkLimit(encoded, "writeKeyBytes");
 }

@@ -22,14 +22,14 @@ import type {
   KvQueueStats,
   KvSetOptions,
 } from "./deno_kv.ts";
-import { entryMaybeOf, entryOf, keyEntryOf } from "./entry.ts";
+import { decodeEntry, decodeKeyAndVersionstamp, decodeOptionalEntry } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
-import { QUEUE } from "./queue/names.ts";
-import { failedMessageOf, statsOf } from "./queue/stats.ts";
+import { QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
+import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
@@ -53,7 +53,9 @@ export class ClusterKv implements DenoKv {
 
   async getMany<T extends readonly unknown[]>(keys: readonly KvKey[]): Promise<Entries<T>> {
     const ranges = await this.#database.read(keys.map(rangeOfKey));
-    return keys.map((key, index) => entryMaybeOf(key, ranges[index]?.values?.[0])) as Entries<T>;
+    return keys.map((key, index) =>
+      decodeOptionalEntry(key, ranges[index]?.values?.[0])
+    ) as Entries<T>;
   }
 
   async set(key: KvKey, value: unknown, options?: KvSetOptions): Promise<KvCommitResult> {
@@ -70,7 +72,7 @@ export class ClusterKv implements DenoKv {
       selector,
       options,
       keysOnly: false,
-      itemOf: entryOf<T>,
+      itemOf: decodeEntry<T>,
     });
   }
 
@@ -79,7 +81,7 @@ export class ClusterKv implements DenoKv {
       selector,
       options,
       keysOnly: true,
-      itemOf: keyEntryOf,
+      itemOf: decodeKeyAndVersionstamp,
     });
   }
 
@@ -103,7 +105,7 @@ export class ClusterKv implements DenoKv {
       await this.atomic().deletePrefix(prefix).commit();
     } catch (error) {
       if (!isRangeTooLarge(error)) throw error;
-      if (prefix.length === 0) await this.deletePrefix([QUEUE]);
+      if (prefix.length === 0) await this.deletePrefix([QUEUE_ROOT_KEY_PART]);
       await this.#deleteInBatches(prefix);
     }
   }
@@ -139,12 +141,12 @@ export class ClusterKv implements DenoKv {
   }
 
   queueStats(): Promise<KvQueueStats> {
-    return this.#database.use(statsOf);
+    return this.#database.use(readQueueStats);
   }
 
   failedMessages<T>(options: KvListOptions = {}): KvCursorIterator<KvFailedMessage<T>> {
     return new ListIterator(this.#database, {
-      selector: { prefix: [QUEUE, "failed"] },
+      selector: { prefix: [QUEUE_ROOT_KEY_PART, "failed"] },
       options,
       keysOnly: false,
       itemOf: (entry) => failedMessageOf(entry) as KvFailedMessage<T>,

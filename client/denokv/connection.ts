@@ -30,7 +30,7 @@ const INVALID_REQUEST_CODES: ReadonlySet<KvErrorCode> = new Set([
 ]);
 
 /** A database handle's reference to a client, which other handles may share. */
-export interface ClientUse {
+export interface ClientReference {
   readonly client: KvConnectClient;
   /** Identifies the handle to a shared client, which gives each caller its own request queue. */
   readonly caller?: object;
@@ -56,7 +56,7 @@ export class Connection {
   readonly #closed = new AbortController();
   #released: Promise<void> | undefined;
 
-  constructor({ client, caller, release }: ClientUse, name: string) {
+  constructor({ client, caller, release }: ClientReference, name: string) {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
@@ -75,7 +75,7 @@ export class Connection {
     this.#closed.signal.throwIfAborted();
     const message = SNAPSHOT_READ.encode({ ranges });
     const response = this.#client.read(this.#name, message, { caller: this.#caller });
-    return SNAPSHOT_READ_OUTPUT.decode(await withTypeErrors(response)).ranges ?? [];
+    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response)).ranges ?? [];
   }
 
   /**
@@ -92,7 +92,7 @@ export class Connection {
     const encode = (ready: AtomicWrite) => ATOMIC_WRITE.encode(ready);
     const message = write instanceof Promise ? write.then(encode) : encode(write);
     const response = this.#client.write(this.#name, message, { caller: this.#caller, skipsQueue });
-    return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
+    return ATOMIC_WRITE_OUTPUT.decode(await invalidRequestAsTypeError(response));
   }
 
   /**
@@ -125,7 +125,7 @@ export class Connection {
   }
 }
 
-async function withTypeErrors(response: Promise<Uint8Array>): Promise<Uint8Array> {
+async function invalidRequestAsTypeError(response: Promise<Uint8Array>): Promise<Uint8Array> {
   try {
     return await response;
   } catch (cause) {

@@ -3,7 +3,7 @@
 import type { KvEntry, ReadRange, ReadRangeOutput } from "@raftkv/core/kv-connect";
 import type { Connection } from "./connection.ts";
 import { QueueWriter } from "./queue/queue_writer.ts";
-import { badResource } from "./runtime.ts";
+import { badResourceError } from "./runtime.ts";
 
 /**
  * Tracks the operations of an open database, so that closing it waits for them and refuses new ones.
@@ -59,6 +59,6 @@ export class Database {
   }
 
   #checkOpen(): void {
-    if (this.closing.aborted) throw badResource("The database is closed");
+    if (this.closing.aborted) throw badResourceError("The database is closed");
   }
 }

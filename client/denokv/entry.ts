@@ -7,18 +7,23 @@ import { decodeKey } from "./key_codec.ts";
 import { decodeValue } from "./value_codec.ts";
 
 /** Decodes the key and versionstamp of an entry in a response. */
-export function keyEntryOf({ key = "", versionstamp = "" }: EncodedEntry): KvKeyEntry {
+export function decodeKeyAndVersionstamp(
+  { key = "", versionstamp = "" }: EncodedEntry,
+): KvKeyEntry {
   return { key: decodeKey(key), versionstamp: toHex(versionstamp) };
 }
 
 /** Decodes the key, value and versionstamp of an entry in a response. */
-export function entryOf<T>(entry: EncodedEntry): KvEntry<T> {
-  const { key, versionstamp } = keyEntryOf(entry);
+export function decodeEntry<T>(entry: EncodedEntry): KvEntry<T> {
+  const { key, versionstamp } = decodeKeyAndVersionstamp(entry);
   const { value = new Uint8Array(), encoding } = entry;
   return { key, value: decodeValue(value, encoding) as T, versionstamp };
 }
 
 /** Decodes the entry of a key that may not exist. */
-export function entryMaybeOf<T>(key: KvKey, entry: EncodedEntry | undefined): KvEntryMaybe<T> {
-  return entry === undefined ? { key, value: null, versionstamp: null } : entryOf<T>(entry);
+export function decodeOptionalEntry<T>(
+  key: KvKey,
+  entry: EncodedEntry | undefined,
+): KvEntryMaybe<T> {
+  return entry === undefined ? { key, value: null, versionstamp: null } : decodeEntry<T>(entry);
 }

@@ -6,7 +6,7 @@
 
 import { decodeTuple, encodePart, type KeyPart } from "@raftkv/core/kv-connect";
 import type { KvKey, KvKeyPart } from "./deno_kv.ts";
-import { refusal } from "./refusal.ts";
+import { invalidRequestError } from "./refusal.ts";
 
 /**
  * Encodes a key.
@@ -14,11 +14,11 @@ import { refusal } from "./refusal.ts";
  * @throws {TypeError} if it is no array, or has a part of another type
  */
 export function encodeKey(key: KvKey): string {
-  if (!Array.isArray(key)) throw refusal("keyType");
+  if (!Array.isArray(key)) throw invalidRequestError("keyType");
   let tuple = "";
   for (const part of key) {
-    const encoded = encodePart(checked(part));
-    if (encoded === null) throw refusal("integerSize");
+    const encoded = encodePart(parseKeyPart(part));
+    if (encoded === null) throw invalidRequestError("integerSize");
     tuple += encoded;
   }
   return tuple;
@@ -35,9 +35,9 @@ export function decodeKey(encoded: string): KeyPart[] {
   return key;
 }
 
-function checked(part: KvKeyPart): KeyPart {
+function parseKeyPart(part: KvKeyPart): KeyPart {
   if (SCALAR_TYPES.includes(typeof part)) return part as KeyPart;
-  if (!ArrayBuffer.isView(part)) throw refusal("partType");
+  if (!ArrayBuffer.isView(part)) throw invalidRequestError("partType");
   return new Uint8Array(part.buffer, part.byteOffset, part.byteLength);
 }
 

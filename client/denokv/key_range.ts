@@ -3,7 +3,7 @@
 
 import type { KvKey } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
-import { refusal } from "./refusal.ts";
+import { invalidRequestError } from "./refusal.ts";
 
 /** A list selector before validation, with any combination of `prefix`, `start` and `end`. */
 export type Selector = { readonly [Name in "prefix" | "start" | "end"]?: KvKey | undefined };
@@ -29,8 +29,8 @@ const BASE64URL = /^(?:[\w-]{4})*(?:[\w-]{2}==|[\w-]{3}=)?$/;
  */
 export function parseSelector({ prefix, start, end }: Selector): Selector {
   const hasBounds = start !== undefined && end !== undefined;
-  if (prefix !== undefined && hasBounds) throw refusal("selectorExcess");
-  if (prefix === undefined && !hasBounds) throw refusal("selectorLack");
+  if (prefix !== undefined && hasBounds) throw invalidRequestError("selectorExcess");
+  if (prefix === undefined && !hasBounds) throw invalidRequestError("selectorLack");
   return { prefix: prefix?.slice(), start: start?.slice(), end: end?.slice() };
 }
 
@@ -47,12 +47,12 @@ export function rangeOf(selector: Selector): KeyRange {
   ]
     .map((key) => key === undefined ? key : encodeKey(key));
   if (prefix === undefined) {
-    if (start > end) throw refusal("startAfterEnd");
+    if (start > end) throw invalidRequestError("startAfterEnd");
     return { start, end, shared: commonPrefix(start, end) };
   }
   const isBelow = (key: string) => key !== prefix && key.startsWith(prefix);
-  if (!isBelow(start)) throw refusal("startOutside");
-  if (!isBelow(end)) throw refusal("endOutside");
+  if (!isBelow(start)) throw invalidRequestError("startOutside");
+  if (!isBelow(end)) throw invalidRequestError("endOutside");
   return { start, end, shared: prefix };
 }
 
@@ -66,15 +66,15 @@ export function encodeCursor({ shared }: KeyRange, key: string): string {
  *
  * @throws {TypeError} if the cursor is malformed or lies outside this range
  */
-export function restOf(
+export function rangeAfterCursor(
   { start, end, shared }: KeyRange,
   { cursor, reverse }: { readonly cursor: string | undefined; readonly reverse: boolean },
 ): Bounds {
   if (cursor === undefined) return { start, end };
-  if (!BASE64URL.test(cursor)) throw refusal("cursor");
+  if (!BASE64URL.test(cursor)) throw invalidRequestError("cursor");
   const key = shared + atob(cursor.replaceAll("-", "+").replaceAll("_", "/"));
   const rest = reverse ? { start, end: key } : { start: `${key}\0`, end };
-  if (rest.start < start || rest.end > end) throw refusal("cursorRange");
+  if (rest.start < start || rest.end > end) throw invalidRequestError("cursorRange");
   return rest;
 }
 

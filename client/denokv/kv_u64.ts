@@ -6,7 +6,7 @@ export interface KvU64 {
   readonly value: bigint;
 }
 
-const TAG = "Deno.KvU64";
+const TO_STRING_TAG = "Deno.KvU64";
 
 const PortableKvU64 = class KvU64 {
   readonly value: bigint;
@@ -28,7 +28,7 @@ const PortableKvU64 = class KvU64 {
   }
 
   get [Symbol.toStringTag](): string {
-    return TAG;
+    return TO_STRING_TAG;
   }
 
   valueOf(): bigint {
@@ -40,7 +40,7 @@ const PortableKvU64 = class KvU64 {
   }
 
   [Symbol.for("Deno.customInspect")](): string {
-    return `[${TAG}: ${this.value}n]`;
+    return `[${TO_STRING_TAG}: ${this.value}n]`;
   }
 };
 
@@ -50,5 +50,5 @@ export const KvU64: new (value: bigint) => KvU64 =
 
 /** Whether a value is a {@linkcode KvU64}, also one of another copy of this module. */
 export function isKvU64(value: unknown): value is KvU64 {
-  return Object(value)[Symbol.toStringTag] === TAG;
+  return Object(value)[Symbol.toStringTag] === TO_STRING_TAG;
 }

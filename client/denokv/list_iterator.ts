@@ -8,17 +8,17 @@ import {
   encodeCursor,
   type KeyRange,
   parseSelector,
+  rangeAfterCursor,
   rangeOf,
-  restOf,
   type Selector,
 } from "./key_range.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
-import { MAX, refusal } from "./refusal.ts";
+import { invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 
 const BATCH_SIZE_DEFAULT = 100;
 /** The cap on the batch size when `batchSize` is not given, and the list's `limit` is used instead. */
-const BATCH_SIZE_DERIVED_MAX = 500;
+const BATCH_SIZE_FROM_LIMIT_MAX = 500;
 
 /** The range and options of a list, and the function that converts each entry into an item. */
 export interface ListRequest<Item> {
@@ -47,7 +47,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
     const { options, selector } = request;
     const { limit, batchSize, cursor } = options;
     if (limit !== undefined) checkCount("Limit", limit);
-    this.#batchSize = batchSize ?? Math.min(limit ?? BATCH_SIZE_DEFAULT, BATCH_SIZE_DERIVED_MAX);
+    this.#batchSize = batchSize ?? Math.min(limit ?? BATCH_SIZE_DEFAULT, BATCH_SIZE_FROM_LIMIT_MAX);
     checkCount("batchSize", this.#batchSize);
     this.#position = cursor || undefined;
     const copy = { ...request, options: { ...options }, selector: parseSelector(selector) };
@@ -86,11 +86,11 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
       Item
     >,
   ): AsyncGenerator<Item, undefined> {
-    if (this.#batchSize > MAX.entries) throw refusal("entries");
+    if (this.#batchSize > KV_LIMITS.entries) throw invalidRequestError("entries");
     const range = rangeOf(selector);
     const isHidden = ({ key = "" }: KvEntry) =>
       spansQueue(range) && key >= QUEUE_RANGE.start && key < QUEUE_RANGE.end;
-    for (let bounds = restOf(range, { cursor: this.#cursor, reverse });;) {
+    for (let bounds = rangeAfterCursor(range, { cursor: this.#cursor, reverse });;) {
       const batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
       const queueAt = batch.findIndex(isHidden);
       for (const entry of queueAt < 0 ? batch : batch.slice(0, queueAt)) {
@@ -104,7 +104,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
           ...reverse ? { end: QUEUE_RANGE.start } : { start: QUEUE_RANGE.end },
         };
       } else if (batch.length < this.#batchSize) break;
-      else bounds = restOf(range, { cursor: this.#cursor, reverse });
+      else bounds = rangeAfterCursor(range, { cursor: this.#cursor, reverse });
     }
     this.#position = "";
   }

@@ -3,7 +3,7 @@
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
-import { type ClientUse, Connection } from "./connection.ts";
+import { type ClientReference, Connection } from "./connection.ts";
 import { Database } from "./database.ts";
 import type { DenoKv } from "./deno_kv.ts";
 import { checkSerializer } from "./serializer.ts";
@@ -39,7 +39,7 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
  * Opens a database handle. It calls `acquire` for a client only after validating the name and the
  * runtime.
  */
-export function openHandle(database: string, acquire: () => ClientUse): DenoKv {
+export function openHandle(database: string, acquire: () => ClientReference): DenoKv {
   checkDatabaseName(database);
   checkSerializer();
   return new ClusterKv(new Database(new Connection(acquire(), database)));

@@ -28,38 +28,40 @@ import { SharedClient } from "./shared_client.ts";
 
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 
-const variable = (name: string) => Deno.env.get(name)?.trim() || undefined;
-const endpoints = variable("RAFTKV_ENDPOINTS")?.split(",")
+const readEnvVariable = (name: string) => Deno.env.get(name)?.trim() || undefined;
+const endpoints = readEnvVariable("RAFTKV_ENDPOINTS")?.split(",")
   .map((url) => url.trim().replace(/\/$/, "")).filter((url) => url !== "") ?? [];
 if (endpoints.length === 0) {
   throw new TypeError(
     "Cannot replace Deno.openKv: Set RAFTKV_ENDPOINTS, for example to http://localhost:8001",
   );
 }
-const defaultUrl = `${endpoints[0]}/deno/${variable("RAFTKV_DATABASE") ?? "default"}`;
-const builtIn: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
+const defaultUrl = `${endpoints[0]}/deno/${readEnvVariable("RAFTKV_DATABASE") ?? "default"}`;
+const builtInOpenKv: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
 /**
  * The shared client of the most recently opened handle. Earlier clients live on for as long as
  * their handles do.
  */
-let latest: { readonly credentials: string; readonly client: SharedClient } | undefined;
+let latestSharedClient: { readonly credentials: string; readonly client: SharedClient } | undefined;
 
 // Without this, a worker or a child process would silently get a local file.
 Deno.env.set("DENO_KV_DEFAULT_PATH", defaultUrl);
-define("openKv", open);
+defineOnDeno("openKv", patchedOpenKv);
 // Without --unstable-kv the runtime lacks these.
-const classes = {
+const kvClassPolyfills = {
   Kv: ClusterKv,
   AtomicOperation: AtomicBuilder,
   KvListIterator: ListIterator,
   KvU64,
 };
-for (const [name, own] of Object.entries(classes)) if (!(name in Deno)) define(name, own);
+for (const [name, own] of Object.entries(kvClassPolyfills)) {
+  if (!(name in Deno)) defineOnDeno(name, own);
+}
 
-async function open(path?: string | null): Promise<unknown> {
-  const database = databaseAt(path ?? defaultUrl);
+async function patchedOpenKv(path?: string | null): Promise<unknown> {
+  const database = databaseNameFromUrl(path ?? defaultUrl);
   if (database !== undefined) return await openInCluster(database);
-  if (builtIn !== undefined) return await builtIn(path!);
+  if (builtInOpenKv !== undefined) return await builtInOpenKv(path!);
   throw new TypeError(`Cannot open "${path}": A database outside the cluster needs --unstable-kv`);
 }
 
@@ -68,17 +70,17 @@ function openInCluster(database: string): DenoKv | Promise<DenoKv> {
   // The sanitizer expects a test's close() to free all that the test has opened, and nothing else.
   if (isTestRun()) return openKv({ ...options, database });
   return openHandle(database, () => {
-    const credentials = credentialsOf(options);
-    if (latest?.credentials !== credentials || !latest.client.isReusable) {
-      latest = { credentials, client: new SharedClient(options) };
+    const credentials = credentialsCacheKey(options);
+    if (latestSharedClient?.credentials !== credentials || !latestSharedClient.client.isReusable) {
+      latestSharedClient = { credentials, client: new SharedClient(options) };
     }
-    return latest.client.acquire();
+    return latestSharedClient.client.acquire();
   });
 }
 
 /** Returns a text that changes whenever the token or a certificate does. */
-function credentialsOf({ token, tls }: OpenKvOptions<TokenSource>): string {
-  const file = typeof token === "function" ? variable("RAFTKV_TOKEN_FILE") : undefined;
+function credentialsCacheKey({ token, tls }: OpenKvOptions<TokenSource>): string {
+  const file = typeof token === "function" ? readEnvVariable("RAFTKV_TOKEN_FILE") : undefined;
   return JSON.stringify([tls, file, file === undefined ? token : peekTokenFile(file)]);
 }
 
@@ -96,7 +98,7 @@ function peekTokenFile(file: string): string | null {
  * Returns the database's name if the argument of `Deno.openKv` is a URL at one of the cluster's
  * endpoints; else undefined.
  */
-function databaseAt(path: string): string | undefined {
+function databaseNameFromUrl(path: string): string | undefined {
   const url = path.replace(/\/$/, "");
   if (endpoints.includes(url)) return "default";
   const folder = endpoints.map((each) => `${each}/deno/`).find((each) => url.startsWith(each));
@@ -105,20 +107,20 @@ function databaseAt(path: string): string | undefined {
 
 function connectOptions(): OpenKvOptions<TokenSource> {
   const tls = Object.entries(TLS_VARIABLES).flatMap(([field, name]) => {
-    const file = variable(name);
+    const file = readEnvVariable(name);
     return file === undefined ? [] : [[field, Deno.readTextFileSync(file)]];
   });
-  const token = variable("DENO_KV_ACCESS_TOKEN") ?? tokenFileReader();
+  const token = readEnvVariable("DENO_KV_ACCESS_TOKEN") ?? tokenFileReader();
   return { endpoints, token, ...tls.length === 0 ? {} : { tls: Object.fromEntries(tls) } };
 }
 
 function tokenFileReader(): TokenSource | undefined {
   // A program may have permission for the other variables only.
   const { state } = Deno.permissions.querySync({ name: "env", variable: "RAFTKV_TOKEN_FILE" });
-  const file = state === "granted" ? variable("RAFTKV_TOKEN_FILE") : undefined;
+  const file = state === "granted" ? readEnvVariable("RAFTKV_TOKEN_FILE") : undefined;
   return file === undefined ? undefined : () => Deno.readTextFile(file);
 }
 
-function define(name: string, value: unknown): void {
+function defineOnDeno(name: string, value: unknown): void {
   Object.defineProperty(Deno, name, { value, enumerable: true, configurable: true });
 }

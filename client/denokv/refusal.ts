@@ -5,7 +5,7 @@ import { REQUEST_MAX } from "@raftkv/core/kv-connect";
 import { LIMITS } from "@raftkv/core/limits/internal";
 
 /** The greatest sizes and counts in a request. */
-export const MAX = {
+export const KV_LIMITS = {
   ...REQUEST_MAX,
   writeKeyBytes: 2_048,
   valueBytes: LIMITS.valueBytesMax,
@@ -16,14 +16,14 @@ export const MAX = {
 } as const;
 
 const MESSAGES = {
-  writeKeyBytes: `Key too large for write (max ${MAX.writeKeyBytes} bytes)`,
-  readKeyBytes: `Key too large for read (max ${MAX.readKeyBytes} bytes)`,
-  valueBytes: `Value too large (max ${MAX.valueBytes} bytes)`,
-  ranges: `Too many ranges (max ${MAX.ranges})`,
-  entries: `Too many entries (max ${MAX.entries})`,
-  checks: `Too many checks (max ${MAX.checks})`,
-  mutations: `Too many mutations (max ${MAX.mutations})`,
-  watchedKeys: `Too many keys (max ${MAX.watchedKeys})`,
+  writeKeyBytes: `Key too large for write (max ${KV_LIMITS.writeKeyBytes} bytes)`,
+  readKeyBytes: `Key too large for read (max ${KV_LIMITS.readKeyBytes} bytes)`,
+  valueBytes: `Value too large (max ${KV_LIMITS.valueBytes} bytes)`,
+  ranges: `Too many ranges (max ${KV_LIMITS.ranges})`,
+  entries: `Too many entries (max ${KV_LIMITS.entries})`,
+  checks: `Too many checks (max ${KV_LIMITS.checks})`,
+  mutations: `Too many mutations (max ${KV_LIMITS.mutations})`,
+  watchedKeys: `Too many keys (max ${KV_LIMITS.watchedKeys})`,
   keyType: "Key must be an array",
   emptyKey: "key cannot be empty",
   partType: "expected string, number, bigint, ArrayBufferView, boolean",
@@ -40,9 +40,9 @@ const MESSAGES = {
   endOutside: "End key is not in the keyspace defined by prefix",
   startAfterEnd: "Start key is greater than end key",
   notCommitted: "'Deno.AtomicOperation' is not a promise: did you forget to call 'commit()'",
-  messageBytes: `Enqueue payload too large (max ${MAX.messageBytes} bytes)`,
-  undeliveredKeys: `Too many keysIfUndelivered (max ${MAX.undeliveredKeys})`,
-  backoffs: `Invalid backoffSchedule, max ${MAX.backoffs} intervals allowed`,
+  messageBytes: `Enqueue payload too large (max ${KV_LIMITS.messageBytes} bytes)`,
+  undeliveredKeys: `Too many keysIfUndelivered (max ${KV_LIMITS.undeliveredKeys})`,
+  backoffs: `Invalid backoffSchedule, max ${KV_LIMITS.backoffs} intervals allowed`,
   delayType: "Delay cannot be NaN",
   delayNegative: "Delay must be >= 0",
   delaySize: "Delay cannot be greater than 30 days",
@@ -52,19 +52,19 @@ const MESSAGES = {
 } as const;
 
 /** Creates the `TypeError` for a request that breaks a rule or limit. */
-export function refusal(rule: keyof typeof MESSAGES, detail?: string): TypeError {
+export function invalidRequestError(rule: keyof typeof MESSAGES, detail?: string): TypeError {
   return new TypeError(detail === undefined ? MESSAGES[rule] : `${MESSAGES[rule]}: ${detail}`);
 }
 
 /**
- * Checks the length of a key, a value or a list against a limit in `MAX`, and returns it unchanged.
+ * Checks the length of a key, a value or a list against a limit in `KV_LIMITS`, and returns it unchanged.
  *
  * @throws {TypeError} if it is longer
  */
 export function checkLimit<T extends { readonly length: number }>(
   given: T,
-  limit: keyof typeof MAX,
+  limit: keyof typeof KV_LIMITS,
 ): T {
-  if (given.length > MAX[limit]) throw refusal(limit);
+  if (given.length > KV_LIMITS[limit]) throw invalidRequestError(limit);
   return given;
 }

@@ -1,13 +1,13 @@
 // The classes of Deno that libraries test with `instanceof`.
 
-interface Runtime {
+interface DenoGlobalClasses {
   readonly Kv?: { readonly prototype: object };
   readonly AtomicOperation?: { readonly prototype: object };
   readonly KvListIterator?: { readonly prototype: object };
   readonly errors?: { readonly BadResource?: new (message: string) => Error };
 }
 
-const deno = (globalThis as { Deno?: Runtime }).Deno;
+const deno = (globalThis as { Deno?: DenoGlobalClasses }).Deno;
 
 /**
  * Makes instances of our class pass `instanceof` for the matching class of Deno, if the runtime has
@@ -25,7 +25,7 @@ export function inheritFromDenoClass(
  * Creates the error for using a closed resource: a `Deno.errors.BadResource`, or outside Deno an
  * `Error` with that name.
  */
-export function badResource(message: string): Error {
+export function badResourceError(message: string): Error {
   const BadResource = deno?.errors?.BadResource;
   return BadResource === undefined
     ? Object.assign(new Error(message), { name: "BadResource" })

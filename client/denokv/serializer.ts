@@ -8,7 +8,7 @@
 import { Buffer } from "node:buffer";
 import v8 from "node:v8";
 import { withoutNodeForms } from "@raftkv/core/deno-kv";
-import { partsOf } from "./trim_views.ts";
+import { reachableObjectsOf } from "./trim_views.ts";
 
 type Deserializers = Readonly<Record<string, (data: never) => unknown>>;
 
@@ -37,7 +37,7 @@ interface StoredBlob {
 }
 
 /** The bytes of `{}` in V8's format. */
-const EMPTY_OBJECT = "o{\0";
+const SERIALIZED_EMPTY_OBJECT = "o{\0";
 const WEB_TYPES = ["Blob", "File", "CryptoKey", "DOMException"];
 
 const core = denoCore();
@@ -105,7 +105,7 @@ export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean
  * has no blobs.
  */
 export function readBlobs(clone: unknown): Promise<unknown> | null {
-  const blobs = [...partsOf(clone)].filter((part) => part instanceof Blob);
+  const blobs = [...reachableObjectsOf(clone)].filter((part) => part instanceof Blob);
   if (core === undefined || blobs.length === 0) return null;
   return Promise.all(blobs.map(async (blob) => {
     const file = blob instanceof File ? { name: blob.name, lastModified: blob.lastModified } : {};
@@ -138,8 +138,8 @@ function serializeBuiltInTypes(value: unknown): Uint8Array {
   serializer.writeHeader();
   serializer.writeValue(value);
   const serialized = serializer.releaseBuffer();
-  if (!serialized.includes(EMPTY_OBJECT)) return serialized;
-  for (const part of partsOf(value)) {
+  if (!serialized.includes(SERIALIZED_EMPTY_OBJECT)) return serialized;
+  for (const part of reachableObjectsOf(value)) {
     const type = Reflect.get(part, Symbol.toStringTag);
     if (WEB_TYPES.includes(type)) {
       throw new TypeError(`Cannot store a ${type}: Convert it to bytes`);

@@ -3,8 +3,8 @@
 
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
-import { unreferenced } from "@raftkv/client/runtime/internal";
-import type { ClientUse } from "./connection.ts";
+import { unrefRuntimeTimer } from "@raftkv/client/runtime/internal";
+import type { ClientReference } from "./connection.ts";
 
 /**
  * How long a shared client stays open after its last handle was closed. It is short because the
@@ -35,7 +35,7 @@ export class SharedClient {
   }
 
   /** Adds a reference to the client for a new database handle. */
-  acquire(): ClientUse {
+  acquire(): ClientReference {
     clearTimeout(this.#timer);
     this.#handles++;
     return { client: this.#client, caller: {}, release: () => Promise.resolve(this.#release()) };
@@ -43,7 +43,7 @@ export class SharedClient {
 
   #release(): void {
     if (--this.#handles > 0) return;
-    this.#timer = unreferenced(setTimeout(() => {
+    this.#timer = unrefRuntimeTimer(setTimeout(() => {
       // A fake `clearTimeout` does not cancel a real timer.
       if (this.#handles > 0) return;
       this.#isClosed = true;

@@ -10,38 +10,38 @@ import { types } from "node:util";
  */
 export function trimViews(value: unknown): unknown {
   const root = [value];
-  const parts = partsOf(root);
+  const parts = reachableObjectsOf(root);
   const whole = new Set<unknown>(parts);
   const views = [...parts].filter((part) => ArrayBuffer.isView(part));
   for (const { buffer, byteLength } of views) {
     if (byteLength === buffer.byteLength) whole.add(buffer);
   }
   const copies = new Map<unknown, unknown>();
-  for (const view of views) if (!whole.has(view.buffer)) copies.set(view, copyOf(view));
+  for (const view of views) if (!whole.has(view.buffer)) copies.set(view, compactCopyOfView(view));
   if (copies.size === 0) return value;
-  for (const part of parts) replaceIn(part, (child) => copies.get(child) ?? child);
+  for (const part of parts) replaceChildren(part, (child) => copies.get(child) ?? child);
   return root[0];
 }
 
 /** Returns all objects that the serializer would reach in a value, including the value itself. */
-export function partsOf(value: unknown): ReadonlySet<object> {
+export function reachableObjectsOf(value: unknown): ReadonlySet<object> {
   const parts = new Set<object>();
   const add = (part: unknown) => typeof part === "object" && part !== null && parts.add(part);
   add(value);
   for (const part of parts) {
     if (types.isMap(part) || types.isSet(part)) {
       for (const entry of part.entries()) entry.forEach(add);
-    } else for (const name of namesOf(part)) add(Reflect.get(part, name));
+    } else for (const name of serializedPropertyNames(part)) add(Reflect.get(part, name));
   }
   return parts;
 }
 
-function namesOf(part: object): readonly string[] {
+function serializedPropertyNames(part: object): readonly string[] {
   if (ArrayBuffer.isView(part)) return [];
   return types.isNativeError(part) ? ["cause"] : Object.keys(part);
 }
 
-function replaceIn(part: object, replace: (child: unknown) => unknown): void {
+function replaceChildren(part: object, replace: (child: unknown) => unknown): void {
   if (types.isMap(part)) {
     const entries = [...part];
     part.clear();
@@ -51,13 +51,15 @@ function replaceIn(part: object, replace: (child: unknown) => unknown): void {
     part.clear();
     for (const child of children) part.add(replace(child));
   } else {
-    for (const name of namesOf(part)) {
+    for (const name of serializedPropertyNames(part)) {
       const child = Reflect.get(part, name);
       if (ArrayBuffer.isView(child)) Reflect.set(part, name, replace(child));
     }
   }
 }
 
-function copyOf({ constructor, buffer, byteOffset, byteLength }: ArrayBufferView): unknown {
+function compactCopyOfView(
+  { constructor, buffer, byteOffset, byteLength }: ArrayBufferView,
+): unknown {
   return Reflect.construct(constructor, [buffer.slice(byteOffset, byteOffset + byteLength)]);
 }

@@ -11,11 +11,11 @@ import { trimViews } from "./trim_views.ts";
 export type Encoded = Required<KvValue> | Promise<Required<KvValue>>;
 
 /**
- * The tag of an `ArrayBuffer` view in V8's format. `VIEW_TYPES` has the subtags of the typed arrays
+ * The tag of an `ArrayBuffer` view in V8's format. `V8_BUFFER_VIEW_SUBTAGS` has the subtags of the typed arrays
  * and `DataView`.
  */
-const VIEW = 0x56;
-const VIEW_TYPES = "bBCwWdDhfFqQ?";
+const V8_BUFFER_VIEW_TAG = 0x56;
+const V8_BUFFER_VIEW_SUBTAGS = "bBCwWdDhfFqQ?";
 
 /**
  * Encodes a copy of a value.
@@ -53,8 +53,12 @@ function encodeV8(value: unknown): Encoded {
 }
 
 function mayHaveView(serialized: Uint8Array): boolean {
-  for (let at = serialized.indexOf(VIEW); at >= 0; at = serialized.indexOf(VIEW, at + 1)) {
-    if (VIEW_TYPES.includes(String.fromCharCode(serialized[at + 1] ?? 0))) return true;
+  for (
+    let at = serialized.indexOf(V8_BUFFER_VIEW_TAG);
+    at >= 0;
+    at = serialized.indexOf(V8_BUFFER_VIEW_TAG, at + 1)
+  ) {
+    if (V8_BUFFER_VIEW_SUBTAGS.includes(String.fromCharCode(serialized[at + 1] ?? 0))) return true;
   }
   return false;
 }

@@ -4,7 +4,7 @@ import { bytesEqual } from "@raftkv/core/bytes";
 import type { KvEntry } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
 import type { KvEntryMaybe, KvKey } from "./deno_kv.ts";
-import { entryMaybeOf } from "./entry.ts";
+import { decodeOptionalEntry } from "./entry.ts";
 import { decodeKey, encodeKey } from "./key_codec.ts";
 import { checkLimit } from "./refusal.ts";
 
@@ -29,7 +29,7 @@ export function watchStream(
     for await (const entries of states) {
       if (!raw && last?.every((entry, index) => isSameWrite(entry, entries[index]))) continue;
       last = entries;
-      yield encoded.map((key, index) => entryMaybeOf(decodeKey(key), entries[index]));
+      yield encoded.map((key, index) => decodeOptionalEntry(decodeKey(key), entries[index]));
     }
   }
 

@@ -23,7 +23,7 @@ import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { createParts } from "../parts.ts";
 import { interceptionOf } from "../runtime/choice.ts";
-import { framesOf, latestOf } from "./watch_frames.ts";
+import { framesOf, skipToLatestFrames } from "./watch_frames.ts";
 import { WatchPools } from "./watch_pools.ts";
 
 export { backoffMs, onAbort };
@@ -32,7 +32,7 @@ export { backoffMs, onAbort };
  * The longest wait before the client also sends a request to a second node: about the length of an
  * election.
  */
-const ATTEMPT_STEP_MS = 1_500;
+const HEDGE_DELAY_MS_MAX = 1_500;
 /**
  * The limit on concurrent reads, on concurrent writes, and on watches being opened. Each may take a
  * connection.
@@ -42,7 +42,7 @@ const IN_FLIGHT_MAX = 64;
  * After a response larger than `MESSAGE_BYTES_MAX`, reads use HTTP for this time, since more large
  * responses are likely.
  */
-const LARGE_READS_MS = 1_000;
+const HTTP_AFTER_LARGE_READ_MS = 1_000;
 
 /** The part of KV Connect's metadata response that this client reads. */
 export interface DatabaseMetadata {
@@ -82,7 +82,7 @@ export class KvConnectClient implements AsyncDisposable {
     const needsFetch = options.webSocket === undefined ? interceptionOf(options.tls) : undefined;
     const { context, connections: { send }, requester, fetch, release } = createParts(
       { ...options, discover: Boolean(discover) },
-      { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS, needsFetch },
+      { closed: this.#closing.signal, attemptStepMs: HEDGE_DELAY_MS_MAX, needsFetch },
     );
     const { timers, random, endpoints, discovery, timeoutMs, token } = context;
     this.timers = timers;
@@ -130,7 +130,7 @@ export class KvConnectClient implements AsyncDisposable {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
     return this.#limit("reads", caller, async (timeoutMs) => {
       const isSmall = message.length <= MESSAGE_BYTES_MAX &&
-        this.timers.nowMs() - this.#largeReadMs >= LARGE_READS_MS;
+        this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
         timeoutMs,
       });
@@ -206,7 +206,7 @@ export class KvConnectClient implements AsyncDisposable {
     try {
       const requester = this.#requesterOn(pool.fetch);
       const frames = this.#follow({ ...call, check: isStream }, { requester, scope });
-      yield* pool.isShared ? latestOf(frames) : frames;
+      yield* pool.isShared ? skipToLatestFrames(frames) : frames;
     } catch (error) {
       if (!scope.signal.aborted) throw error;
     } finally {

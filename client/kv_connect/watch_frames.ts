@@ -66,7 +66,7 @@ async function* chunksOf(
  * frames is safe, since each frame except a ping has the whole state. The caller must end the
  * source when it stops iterating.
  */
-export async function* latestOf(
+export async function* skipToLatestFrames(
   frames: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let latest: Uint8Array | undefined;

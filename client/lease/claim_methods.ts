@@ -2,12 +2,12 @@
 
 import type { Client } from "../client.ts";
 import type { Value } from "../txn/value.ts";
-import { follow, type WatcherContext } from "../watch/watcher.ts";
+import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
 import { Claim } from "./claim.ts";
-import { ELECTIONS, LOCKS } from "./claim_keys.ts";
+import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { claim, firstOf, tryClaim } from "./mutex.ts";
-import { electedOf, leadersOf } from "./observe.ts";
+import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
+import { leaderChangesOf, leaderFromEntry } from "./observe.ts";
 
 /** The methods that {@linkcode claimMethods} creates. */
 export type ClaimMethods = Pick<
@@ -35,35 +35,35 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
   return {
     async lock(name, options = {}) {
       const request = { what: `lock ${name}`, value: null, options };
-      return new Claim(await claim(claims, queueOf(LOCKS, name), request));
+      return new Claim(await claim(claims, queueOf(LOCKS_PREFIX, name), request));
     },
 
     async tryLock(name, options = {}) {
       const request = { what: `lock ${name}`, value: null, options };
-      const hold = await tryClaim(claims, queueOf(LOCKS, name), request);
+      const hold = await tryClaim(claims, queueOf(LOCKS_PREFIX, name), request);
       return hold === null ? null : new Claim(hold);
     },
 
     async withLock(name, work, options = {}) {
       const request = { what: `lock ${name}`, value: null, options, isBusy: true };
-      const hold = await claim(claims, queueOf(LOCKS, name), request);
+      const hold = await claim(claims, queueOf(LOCKS_PREFIX, name), request);
       return await hold.releaseAfter(() => work(new Claim(hold)));
     },
 
     async elect(name, { value = null, ...options } = {}) {
       const request = { what: `leadership of ${name}`, value: value as Value, options };
-      return new Claim(await claim(claims, queueOf(ELECTIONS, name), request));
+      return new Claim(await claim(claims, queueOf(ELECTIONS_PREFIX, name), request));
     },
 
     async elected(name, options = {}) {
-      const { entries } = await claims.entries(queueOf(ELECTIONS, name), options);
-      return electedOf(firstOf(entries));
+      const { entries } = await claims.entries(queueOf(ELECTIONS_PREFIX, name), options);
+      return leaderFromEntry(earliestCreatedEntry(entries));
     },
 
     observe(name, { signal } = {}) {
-      const prefix = queueOf(ELECTIONS, name);
+      const prefix = queueOf(ELECTIONS_PREFIX, name);
       const queue = { ...signal && { signal }, prefix, initial: true, bookmarks: true };
-      return leadersOf(follow({ ...watching, marksRevisions: true }, queue));
+      return leaderChangesOf(watchWithReconnects({ ...watching, marksRevisions: true }, queue));
     },
   };
 }

@@ -6,19 +6,19 @@ import type { RequestOptions } from "../request_options.ts";
 import { when, whenCount } from "../txn/compare.ts";
 import { type Entry, put, type PutResult, remove } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
-import { stateOf } from "../watch/listing.ts";
+import { listAllAtOneRevision } from "../watch/listing.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 import { ClaimWatches } from "./claim_watches.ts";
 import type { LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 import type { Leases } from "./leases.ts";
-import type { QueuePlaces } from "./places.ts";
+import type { LockQueuePositions } from "./places.ts";
 
 /** The parts of a client that a {@linkcode ClaimStore} uses. */
 export interface ClaimStoreContext {
   readonly kv: Pick<Kv, "put" | "txn" | "listPage" | "watch">;
   readonly leases: Leases;
-  readonly places: QueuePlaces;
+  readonly places: LockQueuePositions;
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
@@ -31,7 +31,7 @@ export class ClaimStore {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
-  readonly places: QueuePlaces;
+  readonly places: LockQueuePositions;
   readonly watches: ClaimWatches;
   readonly #kv: ClaimStoreContext["kv"];
   readonly #leases: Leases;
@@ -98,7 +98,7 @@ export class ClaimStore {
     readonly revision: number;
     readonly entries: readonly Entry[];
   }> {
-    return stateOf((page) => this.#kv.listPage(page), { prefix }, options);
+    return listAllAtOneRevision((page) => this.#kv.listPage(page), { prefix }, options);
   }
 
   watch(options: WatchOptions): AsyncIterable<WatchEvent> {

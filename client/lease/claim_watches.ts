@@ -6,7 +6,7 @@
 import { KvError } from "../kv_error.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
-import { ELECTIONS, LOCKS } from "./claim_keys.ts";
+import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 
 /** The key of a held lock or leadership, with the callbacks that report changes to its holder. */
 export interface WatchedKey {
@@ -36,12 +36,12 @@ interface SharedWatch {
 /**
  * The number of held keys that each get their own watch, by transport. Further keys share one watch.
  */
-const SINGLE_WATCHES = { http: 2, sockets: 32 };
+const KEY_WATCHES_BEFORE_SHARING = { http: 2, sockets: 32 };
 /**
  * The limit on individual watches if the store refuses the shared watch. A socket accepts 1,024
  * watches, and the program needs some for itself.
  */
-const SINGLE_WATCHES_MAX = 256;
+const PER_KEY_WATCHES_MAX = 256;
 
 /** Watches the keys of one client's held locks and leaderships, so that it notices a loss at once. */
 export class ClaimWatches {
@@ -58,11 +58,11 @@ export class ClaimWatches {
   /** Watches a held key until its `signal` is aborted. */
   add(watched: WatchedKey): void {
     if (watched.signal.aborted) return;
-    const prefix = watched.key.startsWith(LOCKS) ? LOCKS : ELECTIONS;
-    if (this.#singles < SINGLE_WATCHES[this.#context.hasSockets ? "sockets" : "http"]) {
+    const prefix = watched.key.startsWith(LOCKS_PREFIX) ? LOCKS_PREFIX : ELECTIONS_PREFIX;
+    if (this.#singles < KEY_WATCHES_BEFORE_SHARING[this.#context.hasSockets ? "sockets" : "http"]) {
       void this.#watchSingle(watched);
     } else if (!this.#refused.has(prefix)) this.#join(prefix, watched);
-    else if (this.#singles < SINGLE_WATCHES_MAX) void this.#watchSingle(watched);
+    else if (this.#singles < PER_KEY_WATCHES_MAX) void this.#watchSingle(watched);
   }
 
   async #watchSingle(watched: WatchedKey): Promise<void> {

@@ -12,7 +12,7 @@ import { KeepAlive, type LeaseTerm, withStoreLostSignal } from "./keep_alive.ts"
 import type { LeaseContext } from "./lease.ts";
 
 /** A client's key that has reached the front of a lock's or election's queue, with its lease. */
-export interface FirstPlace {
+export interface AcquiredLockKey {
   /** The name of what is held, such as `lock nightly`. */
   readonly what: string;
   readonly key: string;
@@ -29,19 +29,19 @@ const WATCH_DELAY_MS = 50;
  * The timeout in milliseconds of the request that checks, after a held key has vanished, whether
  * its lease has ended too. The result only decides the kind of the error.
  */
-const LEASE_CHECK_MS_MAX = 100;
+const LEASE_CHECK_TIMEOUT_MS = 100;
 
 /** A lock or leadership that this client holds. Renews its lease, detects its loss, and releases it. */
 export class Hold {
   readonly key: string;
   readonly token: number;
   readonly #store: ClaimStore;
-  readonly #place: FirstPlace;
+  readonly #place: AcquiredLockKey;
   readonly #lease: LeaseContext;
   readonly #keepAlive: KeepAlive;
   #released: Promise<void> | undefined;
 
-  constructor(store: ClaimStore, place: FirstPlace) {
+  constructor(store: ClaimStore, place: AcquiredLockKey) {
     this.key = place.key;
     this.token = place.token;
     this.#store = store;
@@ -171,7 +171,7 @@ export class Hold {
       if (isOverwritten(entry, term)) this.#keepAlive.end(new ClaimLostError(what, "overwritten"));
       return;
     }
-    const limit = { timeoutMs: LEASE_CHECK_MS_MAX, signal: this.#keepAlive.signal };
+    const limit = { timeoutMs: LEASE_CHECK_TIMEOUT_MS, signal: this.#keepAlive.signal };
     const hasLease = await this.#store.hasLease(term.id, limit).catch(() => true);
     this.#keepAlive.end(new ClaimLostError(what, hasLease ? "deleted" : "lease_ended"));
   }

@@ -2,11 +2,11 @@
 
 import type { Discovery } from "../nodes/discovery.ts";
 import { callOf } from "../wire/operation.ts";
-import { isRefusal } from "../connection/access_token.ts";
-import { KvError, orNull } from "../kv_error.ts";
-import type { OnWait } from "../request/reporter.ts";
+import { isAuthFailure } from "../connection/access_token.ts";
+import { KvError, nullOnErrorCode } from "../kv_error.ts";
+import type { OnRetryWait } from "../request/reporter.ts";
 import type { LeaseTime } from "../kv.ts";
-import { type LeaseTerm, withStoreLostSignal, withTimeLeft } from "./keep_alive.ts";
+import { type LeaseTerm, renewIfLocallyExpired, withStoreLostSignal } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
 import { type LeaseOptions, readFields, type ReadOptions } from "../options.ts";
 import type { RequestOptions } from "../request_options.ts";
@@ -15,7 +15,7 @@ import type { Timers } from "../time/timers.ts";
 
 export interface LeasesContext {
   readonly requester: Requester;
-  readonly onWait?: OnWait | undefined;
+  readonly onWait?: OnRetryWait | undefined;
   readonly discovery: Pick<Discovery, "storeLost">;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
@@ -67,7 +67,7 @@ export class Leases {
       renew: (limit) =>
         this.#change("leaseKeepAlive", term.id, withStoreLostSignal(term, limit)).catch((error) => {
           // `KeepAlive` retries the renewal, so no caller would otherwise see this failure.
-          if (error instanceof KvError && isRefusal(error)) onWait?.(error, Infinity);
+          if (error instanceof KvError && isAuthFailure(error)) onWait?.(error, Infinity);
           throw error;
         }),
       revoke: (limit) => this.#change("leaseRevoke", term.id, withStoreLostSignal(term, limit)),
@@ -81,11 +81,11 @@ export class Leases {
    */
   async revokeOnce(id: string, options: RequestOptions): Promise<number | null> {
     const revoked = this.#context.requester.write(callOf("leaseRevoke", { lease: id }), options);
-    return (await orNull("lease_not_found", revoked))?.deleted ?? null;
+    return (await nullOnErrorCode("lease_not_found", revoked))?.deleted ?? null;
   }
 
   time(id: string, options: ReadOptions): Promise<LeaseTime | null> {
-    return orNull("lease_not_found", this.#time(id, options));
+    return nullOnErrorCode("lease_not_found", this.#time(id, options));
   }
 
   async *ids(options: ReadOptions): AsyncGenerator<string, void, undefined> {
@@ -115,6 +115,6 @@ export class Leases {
 
   async #leaseOf(term: LeaseTerm, options: RequestOptions): Promise<Lease> {
     const context = this.contextOf(term);
-    return new Lease(await withTimeLeft(term, context, options), context);
+    return new Lease(await renewIfLocallyExpired(term, context, options), context);
   }
 }

@@ -8,7 +8,12 @@
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { Hold, isOverwritten } from "./hold.ts";
-import { KeepAlive, type LeaseTerm, withStoreLostSignal, withTimeLeft } from "./keep_alive.ts";
+import {
+  KeepAlive,
+  type LeaseTerm,
+  renewIfLocallyExpired,
+  withStoreLostSignal,
+} from "./keep_alive.ts";
 import { KvError, withCause } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
@@ -22,7 +27,7 @@ const TTL_SECONDS_DEFAULT = 15;
  * The timeout for revoking a lease when leaving a queue, in milliseconds. If that fails, the lease
  * expires.
  */
-export const WITHDRAW_MS_MAX = 2_000;
+export const LEAVE_QUEUE_TIMEOUT_MS = 2_000;
 
 /** The arguments of a call that acquires a lock or a leadership. */
 export interface ClaimRequest {
@@ -44,14 +49,14 @@ export async function tryClaim(
   { what, value, options, isBusy = false }: ClaimRequest,
 ): Promise<Hold | null> {
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
-  const refuse = (error: unknown) => Promise.reject(withNeededAccess(error, prefix));
+  const refuse = (error: unknown) => Promise.reject(withPermissionAdvice(error, prefix));
   const term = await store.grant(ttl, request).catch(refuse);
   return await withPlaceInQueue(store, { term, isBusy }, async (context) => {
-    const key = keyOf(prefix, term);
+    const key = lockKeyForLease(prefix, term);
     const place = { key, value, lease: term.id };
     const token = await store.putFirst(prefix, place, withStoreLostSignal(term, request));
     if (token === null) return null;
-    const inTime = await withTimeLeft(term, context, request);
+    const inTime = await renewIfLocallyExpired(term, context, request);
     return new Hold(store, { what, key, token, revision: token, term: inTime });
   }).catch(refuse);
 }
@@ -71,7 +76,7 @@ export async function claim(
   const { timeoutMs, ...options } = request.options;
   if (timeoutMs === 0) {
     const taken = await tryClaim(store, prefix, { ...request, options });
-    if (taken === null) throw timeoutOf(timeoutMs, { isBehind: true });
+    if (taken === null) throw lockTimeoutError(timeoutMs, { isBehind: true });
     return taken;
   }
   const waitLimit = new WaitLimit(request.options, store);
@@ -81,7 +86,7 @@ export async function claim(
         return await joinQueue(store, prefix, { ...request, waitLimit });
       } catch (error) {
         waitLimit.signal.throwIfAborted();
-        if (!isPositionLost(error)) throw withNeededAccess(error, prefix);
+        if (!isPositionLost(error)) throw withPermissionAdvice(error, prefix);
       }
       await waitLimit.sleep(backoffMs(attempts, store.random()));
     }
@@ -105,10 +110,10 @@ async function joinQueue(
     const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
     const request = { signal: scope.signal, timeoutMs: Infinity };
     try {
-      const key = keyOf(prefix, term);
+      const key = lockKeyForLease(prefix, term);
       const { createRevision: token } = await store.put(key, value, { ...request, lease: term.id });
       const revision = await untilFirst(store, { prefix, term, request, waitLimit });
-      const inTime = await withTimeLeft(waiting.term, context, request);
+      const inTime = await renewIfLocallyExpired(waiting.term, context, request);
       return new Hold(store, { what, key, token, revision, term: inTime });
     } finally {
       scope.dispose();
@@ -139,7 +144,7 @@ async function withPlaceInQueue<Taken extends Hold | null>(
     return taken;
   } finally {
     if (!isHeld) {
-      await context.revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
+      await context.revoke({ timeoutMs: LEAVE_QUEUE_TIMEOUT_MS }).catch(() => {});
       store.places.delete(lease);
     }
   }
@@ -149,14 +154,14 @@ async function withPlaceInQueue<Taken extends Hold | null>(
  * Adds advice to a `permission_denied` error, with the queue's prefix that the role needs. The
  * node's own message names only a key, which differs in each attempt.
  */
-function withNeededAccess(error: unknown, prefix: string): unknown {
+function withPermissionAdvice(error: unknown, prefix: string): unknown {
   if (!(error instanceof KvError) || error.code !== "permission_denied") return error;
   const advice = "With a namespace role, use namespace() or the name NAMESPACE/NAME. " +
     `Any other role needs --readwrite ${prefix}`;
   return new KvError(`${error.message} ${advice}`, error);
 }
 
-function keyOf(prefix: string, { id }: LeaseTerm): string {
+function lockKeyForLease(prefix: string, { id }: LeaseTerm): string {
   return `${prefix}${id.padStart(16, "0")}`;
 }
 
@@ -170,7 +175,7 @@ function isPositionLost(error: unknown): boolean {
 }
 
 /** Returns the entry with the lowest create revision, which holds the lock; null if there is none. */
-export function firstOf(entries: readonly Entry[]): Entry | null {
+export function earliestCreatedEntry(entries: readonly Entry[]): Entry | null {
   return entries.reduce<Entry | null>(
     (first, each) => first === null || each.createRevision < first.createRevision ? each : first,
     null,
@@ -187,16 +192,16 @@ async function untilFirst(
     readonly waitLimit: WaitLimit;
   },
 ): Promise<number> {
-  const key = keyOf(prefix, term);
+  const key = lockKeyForLease(prefix, term);
   for (;;) {
     // A linearizable read. Check that our own key still exists: without it, having no key ahead
     // proves nothing.
     const { revision, entries } = await store.entries(prefix, request);
     const own = entries.find((each) => each.key === key);
-    if (own === undefined) throw lostInQueue(key);
+    if (own === undefined) throw queuePositionLostError(key);
     if (isOverwritten(own, term)) {
       await store.removePlace({ key, token: own.createRevision }, request);
-      throw lostInQueue(key);
+      throw queuePositionLostError(key);
     }
     const ahead = entries.filter((each) => each.createRevision < own.createRevision);
     const [first, ...others] = ahead;
@@ -206,11 +211,14 @@ async function untilFirst(
       (latest, each) => each.createRevision > latest.createRevision ? each : latest,
       first,
     );
-    await untilGone(store, before.key, { revision: revision + 1, signal: request.signal });
+    await waitUntilKeyDeleted(store, before.key, {
+      revision: revision + 1,
+      signal: request.signal,
+    });
   }
 }
 
-async function untilGone(
+async function waitUntilKeyDeleted(
   store: ClaimStore,
   key: string,
   from: { readonly revision: number; readonly signal: AbortSignal },
@@ -221,7 +229,7 @@ async function untilGone(
   }
 }
 
-function lostInQueue(key: string): KvError {
+function queuePositionLostError(key: string): KvError {
   return new KvError(`Lost the position in the queue: The lease of ${key} ended`, {
     code: "lease_not_found",
     retryable: true,
@@ -229,7 +237,10 @@ function lostInQueue(key: string): KvError {
   });
 }
 
-function timeoutOf(timeoutMs: number, { isBehind }: { readonly isBehind: boolean }): KvError {
+function lockTimeoutError(
+  timeoutMs: number,
+  { isBehind }: { readonly isBehind: boolean },
+): KvError {
   const why = isBehind ? "Another client holds it" : "The store did not respond";
   const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
   return new KvError(`Gave up after ${timeoutMs} ms: ${why}`, detail);
@@ -248,7 +259,7 @@ class WaitLimit {
     const timeoutMs = timeoutMsOf(options, Infinity);
     this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
     this.#cancel = timers.after(timeoutMs, () => {
-      this.#ended.abort(withCause(timeoutOf(timeoutMs, this), store.waitReason));
+      this.#ended.abort(withCause(lockTimeoutError(timeoutMs, this), store.waitReason));
     });
   }
 

@@ -3,10 +3,10 @@
 import type { Elected } from "../kv.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { WatchEvent } from "../watch/watch_event.ts";
-import { firstOf } from "./mutex.ts";
+import { earliestCreatedEntry } from "./mutex.ts";
 
 /** Converts the first entry of an election's queue into the leader's value and fencing token. */
-export function electedOf<T>(first: Entry | null): Elected<T> | null {
+export function leaderFromEntry<T>(first: Entry | null): Elected<T> | null {
   return first === null ? null : { value: first.value as T, token: first.createRevision };
 }
 
@@ -17,7 +17,7 @@ export function electedOf<T>(first: Entry | null): Elected<T> | null {
  *   each revision. The leader is determined only at resets and bookmarks: between two deletions of
  *   one revision, the first candidate may be one that never led.
  */
-export async function* leadersOf<T>(
+export async function* leaderChangesOf<T>(
   events: AsyncIterable<WatchEvent>,
 ): AsyncGenerator<Elected<T> | null, void, undefined> {
   let queue = new Map<string, Entry>();
@@ -27,13 +27,13 @@ export async function* leadersOf<T>(
     else if (event.type === "delete") queue.delete(event.key);
     else {
       if (event.type === "reset") queue = new Map(event.entries.map((each) => [each.key, each]));
-      const first = firstOf([...queue.values()]);
+      const first = earliestCreatedEntry([...queue.values()]);
       // Another store may have the same key at the same revision.
       const isSame = first?.key === last?.key && first?.modRevision === last?.modRevision &&
         (event.type !== "reset" || JSON.stringify(first?.value) === JSON.stringify(last?.value));
       if (last !== undefined && isSame) continue;
       last = first;
-      yield electedOf(first);
+      yield leaderFromEntry(first);
     }
   }
 }

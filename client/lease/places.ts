@@ -4,14 +4,14 @@
 import type { Timers } from "../time/timers.ts";
 
 /** The client's position in the queue of one lock or election: either waiting or holding. */
-interface Place {
+interface LockQueuePosition {
   /** The time since which the client has held the lock; undefined while it waits. */
   readonly heldSinceMs?: number;
   /** Whether a `withLock` callback runs while the lock is held. */
   readonly isBusy?: boolean;
 }
 
-export interface QueuePlacesContext {
+export interface LockQueuePositionsContext {
   readonly timers: Timers;
   /**
    * Returns the last time at which one of this client's writes ended with an unknown outcome, or
@@ -25,11 +25,11 @@ export interface QueuePlacesContext {
 /**
  * The locks and elections that one client holds or waits for, by lease id, to release when it closes.
  */
-export class QueuePlaces {
-  readonly #context: QueuePlacesContext;
-  readonly #places = new Map<string, Place>();
+export class LockQueuePositions {
+  readonly #context: LockQueuePositionsContext;
+  readonly #places = new Map<string, LockQueuePosition>();
 
-  constructor(context: QueuePlacesContext) {
+  constructor(context: LockQueuePositionsContext) {
     this.#context = context;
   }
 

@@ -8,11 +8,11 @@ import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { Storable } from "../txn/value.ts";
 import { Lifecycle, type LifecycleContext } from "../watch/lifecycle.ts";
-import { follow } from "../watch/watcher.ts";
+import { watchWithReconnects } from "../watch/watcher.ts";
 import { KeepAlive, withStoreLostSignal } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
-import { WITHDRAW_MS_MAX } from "./mutex.ts";
-import type { QueuePlaces } from "./places.ts";
+import { LEAVE_QUEUE_TIMEOUT_MS } from "./mutex.ts";
+import type { LockQueuePositions } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
 
 /** The time to live of a registered key, and the limits of the wait for its first write. */
@@ -35,19 +35,19 @@ export interface RegisterOptions {
 export interface RegistrationContext extends LifecycleContext {
   readonly kv: Pick<Kv, "put">;
   readonly leases: Leases;
-  readonly places: QueuePlaces;
+  readonly places: LockQueuePositions;
 }
 
 type RegistrationRequest = RegisterOptions & { readonly key: string; readonly value: unknown };
 
 const TTL_SECONDS_DEFAULT = 10;
 /** The shortest timeout of one lease renewal, including its retries. */
-const RENEWAL_MS_MIN = 5_000;
+const RENEWAL_TIMEOUT_MS_MIN = 5_000;
 /**
  * If a round of checking and watching the key lasted this long, the next round starts without a
  * backoff.
  */
-const STABLE_ROUND_MS = 1_000;
+const BACKOFF_RESET_AFTER_MS = 1_000;
 
 /**
  * A key that stays in the store until the registration or its client is closed, or the program dies.
@@ -83,7 +83,7 @@ export class Registration implements AsyncDisposable {
   #valueChanged = new AbortController();
   #lease: KeepAlive | null = null;
   /**
-   * The store generation (`StoreChoice.generation`) in which the lease is known to belong to this
+   * The store generation (`StoreSelector.generation`) in which the lease is known to belong to this
    * registration.
    */
   #generation = 0;
@@ -195,7 +195,7 @@ export class Registration implements AsyncDisposable {
         }
         // Back off after a short round, so that a lasting failure or a competing writer causes
         // bounded load.
-        if (timers.nowMs() - startMs >= STABLE_ROUND_MS) attempts = 0;
+        if (timers.nowMs() - startMs >= BACKOFF_RESET_AFTER_MS) attempts = 0;
         else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
     } finally {
@@ -235,7 +235,7 @@ export class Registration implements AsyncDisposable {
     this.#generation = endpoints.stores.generation;
     const context = leases.contextOf(term);
     // Without a time limit, a renewal would wait for one silent node for half of a usual lease.
-    const timeoutMs = Math.max(RENEWAL_MS_MIN, term.ttl * 500);
+    const timeoutMs = Math.max(RENEWAL_TIMEOUT_MS_MIN, term.ttl * 500);
     const renew: typeof context.renew = (options) => context.renew({ ...options, timeoutMs });
     // Leases do not expire during an outage, so keep renewing until the store says otherwise.
     const lease = new KeepAlive(term, { ...context, renew }, { expiresLocally: false });
@@ -262,7 +262,9 @@ export class Registration implements AsyncDisposable {
       left: this.#valueChanged.signal,
     };
     try {
-      for await (const event of follow(context, { key: this.key, initial: true, signal })) {
+      for await (
+        const event of watchWithReconnects(context, { key: this.key, initial: true, signal })
+      ) {
         if (event.type === "reset") {
           await this.#restoreKey(event.entries[0] ?? null, { lease, signal });
         } else if (event.revision !== this.#written?.modRevision || event.type !== "put") return;
@@ -322,7 +324,7 @@ export class Registration implements AsyncDisposable {
     // `places`.
     if (lease === null || lease.signal.aborted) return;
     const { revoke } = this.#context.leases.contextOf(lease.term);
-    await revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
+    await revoke({ timeoutMs: LEAVE_QUEUE_TIMEOUT_MS }).catch(() => {});
     lease.end(closedError());
   }
 }

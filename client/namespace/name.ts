@@ -6,7 +6,7 @@
  */
 
 import { isDatabaseName } from "@raftkv/core/api";
-import { ELECTIONS, LOCKS } from "../lease/claim_keys.ts";
+import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "../lease/claim_keys.ts";
 
 /**
  * Names that a namespace cannot have: the databases, locks and elections of all namespaces are
@@ -37,5 +37,5 @@ export function namespacePrefix(name: string): string {
 export function prefixesOfNamespace(name: string): string[] {
   const prefix = namespacePrefix(name);
   const claims = encodeURIComponent(prefix);
-  return [prefix, `deno/${prefix}`, LOCKS + claims, ELECTIONS + claims];
+  return [prefix, `deno/${prefix}`, LOCKS_PREFIX + claims, ELECTIONS_PREFIX + claims];
 }

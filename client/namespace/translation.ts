@@ -11,10 +11,10 @@ import type { WatchMessageEvent } from "../wire/watch_message.ts";
 import { namespacePrefix } from "./name.ts";
 
 /** The fields with which a request selects a key or a range. */
-type Keys = Selection & { readonly key?: string };
+type KeySelectionFields = Selection & { readonly key?: string };
 
 /**
- * The transaction operations that a namespace supports. All select their keys with {@linkcode Keys}.
+ * The transaction operations that a namespace supports. All select their keys with {@linkcode KeySelectionFields}.
  */
 const OPERATIONS: readonly string[] = ["get", "put", "delete", "range", "increment"];
 
@@ -36,7 +36,9 @@ export class Translation {
   /** @throws {KvError} `invalid_key`, also for the empty key, which the prefix would hide */
   fullKey(key: string): string {
     checkKey(key);
-    if (typeof key !== "string") throw invalid("invalid_key", "Invalid key: It is not a string");
+    if (typeof key !== "string") {
+      throw invalidRequestError("invalid_key", "Invalid key: It is not a string");
+    }
     return this.prefix.add(key);
   }
 
@@ -44,10 +46,10 @@ export class Translation {
    * Adds the prefix to a request's key or range. A request that has neither selects the whole
    * namespace.
    */
-  fullRange<Request extends Keys>(request: Request): Request {
-    const { key, start, end, prefix = namesKeys(request) ? undefined : "" } = request;
+  fullRange<Request extends KeySelectionFields>(request: Request): Request {
+    const { key, start, end, prefix = hasKeySelection(request) ? undefined : "" } = request;
     if ([prefix, start, end].some((bound) => bound !== undefined && typeof bound !== "string")) {
-      throw invalid(
+      throw invalidRequestError(
         "invalid_argument",
         "Cannot select keys: A prefix or a bound is null, or not a string",
       );
@@ -67,14 +69,17 @@ export class Translation {
    * Like `fullRange`, but for requests that must select keys explicitly, such as deletions. If one
    * names none, it throws a `KvError` with `code`, which is the code that a node would respond with.
    */
-  fullNamedRange<Request extends Keys>(request: Request, code: KvErrorCode): Request {
-    if (namesKeys(request)) return this.fullRange(request);
-    throw invalid(code, "Cannot select keys: None are named; for all keys, pass an empty prefix");
+  fullNamedRange<Request extends KeySelectionFields>(request: Request, code: KvErrorCode): Request {
+    if (hasKeySelection(request)) return this.fullRange(request);
+    throw invalidRequestError(
+      code,
+      "Cannot select keys: None are named; for all keys, pass an empty prefix",
+    );
   }
 
   fullTxn({ compare, success, failure }: TxnFields): TxnFields {
     return {
-      compare: (compare as Keys[])
+      compare: (compare as KeySelectionFields[])
         .map((each) => HAS_FULL_KEY in each ? each : this.fullNamedRange(each, "invalid_body")),
       success: success.map((each) => this.#fullOperation(each)),
       failure: failure.map((each) => this.#fullOperation(each)),
@@ -105,11 +110,16 @@ export class Translation {
     return `In the namespace ${this.#name}: ${relative}`;
   }
 
-  #fullOperation(operation: unknown): Record<string, Keys> {
-    const entries = Object.entries(operation as Record<string, Keys>).map(([kind, fields]) => {
-      if (OPERATIONS.includes(kind)) return [kind, this.fullNamedRange(fields, "invalid_body")];
-      throw invalid("invalid_body", `Cannot use the operation ${kind} in a namespace`);
-    });
+  #fullOperation(operation: unknown): Record<string, KeySelectionFields> {
+    const entries = Object.entries(operation as Record<string, KeySelectionFields>).map(
+      ([kind, fields]) => {
+        if (OPERATIONS.includes(kind)) return [kind, this.fullNamedRange(fields, "invalid_body")];
+        throw invalidRequestError(
+          "invalid_body",
+          `Cannot use the operation ${kind} in a namespace`,
+        );
+      },
+    );
     return Object.fromEntries(entries);
   }
 
@@ -124,10 +134,10 @@ export class Translation {
   }
 }
 
-function namesKeys({ key, prefix, start, end }: Keys): boolean {
+function hasKeySelection({ key, prefix, start, end }: KeySelectionFields): boolean {
   return [key, prefix, start, end].some((each) => each !== undefined);
 }
 
-function invalid(code: KvErrorCode, message: string): KvError {
+function invalidRequestError(code: KvErrorCode, message: string): KvError {
   return new KvError(message, { code, retryable: false, outcome: "not_applied" });
 }

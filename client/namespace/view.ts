@@ -16,7 +16,7 @@ import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
 import type { Updater } from "../updater.ts";
 import type { LifecycleContext } from "../watch/lifecycle.ts";
-import { entriesOf, watchedStateOf } from "../watch/listing.ts";
+import { iterateRangeEntries, listWatchedEntries } from "../watch/listing.ts";
 import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
@@ -40,7 +40,7 @@ export function viewOf(context: ViewContext, name: string): Namespace {
   const watching: LifecycleContext = {
     ...context.watching,
     open: translatedWatch(context.watching.open, translation),
-    list: (watched, limit) => watchedStateOf(requests.listPage, watched, limit),
+    list: (watched, limit) => listWatchedEntries(requests.listPage, watched, limit),
   };
   const view: Namespace = {
     ...requests,
@@ -48,7 +48,8 @@ export function viewOf(context: ViewContext, name: string): Namespace {
     lease: (options) => kv.lease(options),
     adoptLease: (id, options) => kv.adoptLease(id, options),
     update: (key, change, options = {}) => updater.update(key, change, options),
-    list: (options = {}) => entriesOf({ listPage: requests.listPage, timing: watching }, options),
+    list: (options = {}) =>
+      iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
     mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
     register: (key, value, options) =>

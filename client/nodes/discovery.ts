@@ -24,17 +24,17 @@ const REFRESH_MS = 60_000;
  * The interval of member requests while the leader's URL is unknown, or the member list is known to
  * be outdated.
  */
-const REFRESH_SOON_MS = 2_000;
+const STALE_MEMBERS_REFRESH_MS = 2_000;
 /**
  * The shortest interval of health checks at a node that serves a watch over HTTP. It is just under
  * the interval of the watch's own pings.
  */
-const STREAM_CHECK_MS = 4_500;
+const WATCH_HEALTH_CHECK_INTERVAL_MS = 4_500;
 /**
  * The first pause between requests for the store id of a node that serves a watch but reports none.
  * Later pauses double.
  */
-const STORE_ID_PAUSE_MS_FIRST = 50;
+const STORE_ID_RETRY_MS_FIRST = 50;
 
 export interface DiscoveryContext {
   readonly send: SendRequest;
@@ -170,7 +170,11 @@ export class Discovery {
    */
   async pollStoreId(endpoint: string, stream: RequestScope): Promise<void> {
     const { endpoints } = this.#context;
-    for (let pauseMs = STORE_ID_PAUSE_MS_FIRST; pauseMs < STREAM_CHECK_MS; pauseMs *= 2) {
+    for (
+      let pauseMs = STORE_ID_RETRY_MS_FIRST;
+      pauseMs < WATCH_HEALTH_CHECK_INTERVAL_MS;
+      pauseMs *= 2
+    ) {
       if (!endpoints.stores.current.storeId || !endpoints.stores.lacksStoreId(endpoint)) return;
       await stream.sleep(pauseMs).catch(() => {});
       if (stream.signal.aborted) return;
@@ -188,7 +192,7 @@ export class Discovery {
     const nowMs = timers.nowMs();
     const lacksId = !isAnnounced && endpoints.stores.lacksStoreId(endpoint);
     const lastMs = lacksId ? this.#streamCheckMs : Math.max(this.#streamCheckMs, this.#heardMs);
-    if (nowMs - lastMs < STREAM_CHECK_MS) return;
+    if (nowMs - lastMs < WATCH_HEALTH_CHECK_INTERVAL_MS) return;
     this.#streamCheckMs = nowMs;
     // A watch that must move chooses among the nodes that are known to be up.
     if (endpoints.hasFailures) this.checkOthers();
@@ -290,7 +294,9 @@ export class Discovery {
     if (!isLearning) return;
     const { named, learned } = this.#membersIndex;
     const isNew = index !== null && index > named;
-    const intervalMs = endpoints.lacksLeaderUrl || learned < named ? REFRESH_SOON_MS : REFRESH_MS;
+    const intervalMs = endpoints.lacksLeaderUrl || learned < named
+      ? STALE_MEMBERS_REFRESH_MS
+      : REFRESH_MS;
     if (!isNew && timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
     if (isNew) this.#membersIndex.named = index;

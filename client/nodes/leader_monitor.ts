@@ -29,7 +29,7 @@ export interface MonitoredAttempt {
 }
 
 /** The attempts that wait for one leader. */
-interface Waiting {
+interface AttemptsAwaitingLeader {
   readonly endpoint: string;
   readonly leaderId: string;
   readonly attempts: Set<MonitoredAttempt>;
@@ -43,7 +43,7 @@ interface Waiting {
  */
 export class LeaderMonitor {
   readonly #context: LeaderMonitorContext;
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, AttemptsAwaitingLeader>();
 
   constructor(context: LeaderMonitorContext) {
     this.#context = context;
@@ -75,7 +75,7 @@ export class LeaderMonitor {
     this.#waiting.delete(endpoint);
   }
 
-  #check(waiting: Waiting): void {
+  #check(waiting: AttemptsAwaitingLeader): void {
     const { timers } = this.#context;
     const silenceMs = timers.nowMs() - waiting.heardMs;
     const isSilent = silenceMs >= SILENCE_MS_MIN;
@@ -84,7 +84,7 @@ export class LeaderMonitor {
     if (isSilent) this.#askOthers(waiting);
   }
 
-  #askOthers({ endpoint, leaderId, attempts }: Waiting): void {
+  #askOthers({ endpoint, leaderId, attempts }: AttemptsAwaitingLeader): void {
     const { endpoints, discovery } = this.#context;
     for (const other of endpoints.responsiveUrls.filter((url) => url !== endpoint)) {
       void discovery.ping(other).then(() => {

@@ -5,7 +5,7 @@ import { PROBE_TIMEOUT_MS } from "../connection/limits.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
-const PROBES = {
+const PROBE_REQUESTS = {
   health: { operation: { op: "health", fields: {} } },
   ping: { operation: { op: "health", fields: {} }, mayPing: true },
   status: { operation: { op: "status", fields: {} } },
@@ -36,11 +36,11 @@ export class Probes {
   /**
    * Sends a probe, or joins the same one if it is in flight. Resolves to null if the client is closed.
    */
-  ask(endpoint: string, probe: keyof typeof PROBES): Promise<AttemptResult | null> {
+  ask(endpoint: string, probe: keyof typeof PROBE_REQUESTS): Promise<AttemptResult | null> {
     const asking = this.underWay(endpoint, probe) ??
-      this.#send(endpoint, PROBES[probe]).then((result) => {
+      this.#send(endpoint, PROBE_REQUESTS[probe]).then((result) => {
         this.#underWay.delete(`${probe} ${endpoint}`);
-        if (result !== null && PROBES[probe].operation.op === "health") {
+        if (result !== null && PROBE_REQUESTS[probe].operation.op === "health") {
           this.#context.onHealth(endpoint, result);
         }
         return result;
@@ -52,7 +52,7 @@ export class Probes {
   /** Returns the pending result of a probe that is in flight; undefined if there is none. */
   underWay(
     endpoint: string,
-    probe: keyof typeof PROBES,
+    probe: keyof typeof PROBE_REQUESTS,
   ): Promise<AttemptResult | null> | undefined {
     return this.#underWay.get(`${probe} ${endpoint}`);
   }

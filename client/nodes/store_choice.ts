@@ -24,7 +24,7 @@ export interface QuorumReport {
 }
 
 /** Decides which store the client uses, and which endpoints belong to other stores. */
-export class StoreChoice {
+export class StoreSelector {
   readonly #table: EndpointTable;
   #store: StoreIdentity = {};
   #formerStore: StoreIdentity | null = null;

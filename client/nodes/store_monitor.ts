@@ -1,6 +1,6 @@
 // Finds out whether another store has replaced the client's, as after a restore.
 
-import { beganEmpty } from "@raftkv/core/identity/internal";
+import { replacementBeganEmpty } from "@raftkv/core/identity/internal";
 import type { AttemptResult } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -69,7 +69,7 @@ export class StoreMonitor {
     onChanged();
     const served = reports.filter(({ url, source }) => onResponse(url, source));
     // A node that is joining a restored store has no log yet, so one response is no proof.
-    if (served.every(({ source }) => beganEmpty(source, former))) this.#endLeases();
+    if (served.every(({ source }) => replacementBeganEmpty(source, former))) this.#endLeases();
   }
 
   #endLeases(): void {

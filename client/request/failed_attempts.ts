@@ -3,7 +3,7 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
-import type { StoreChoice } from "../nodes/store_choice.ts";
+import type { StoreSelector } from "../nodes/store_choice.ts";
 import type { AttemptFailure } from "../connection/attempt.ts";
 
 interface FailedAttempt {
@@ -15,7 +15,7 @@ interface FailedAttempt {
  * The shortest wait without a response that is worth reporting. A shorter one says nothing about
  * the node.
  */
-const SILENT_MS_MIN = 500;
+const REPORTED_SILENCE_MS_MIN = 500;
 
 /** Collects the failed attempts of one request, to explain its error. */
 export class FailedAttempts {
@@ -29,11 +29,13 @@ export class FailedAttempts {
   add(endpoint: string, failure: AttemptFailure): void {
     const attempt = { endpoint, failure };
     const silentMs = "silentMs" in failure ? failure.silentMs : undefined;
-    if (silentMs !== undefined && silentMs < SILENT_MS_MIN && this.#last !== undefined) return;
+    if (silentMs !== undefined && silentMs < REPORTED_SILENCE_MS_MIN && this.#last !== undefined) {
+      return;
+    }
     this.#last = attempt;
     this.#silent = this.#silent.filter((each) => each !== endpoint);
     if (silentMs !== undefined) this.#silent = [...this.#silent, endpoint];
-    else if (explainsMore(attempt, this.#mostInformative)) this.#mostInformative = attempt;
+    else if (isBetterTimeoutCause(attempt, this.#mostInformative)) this.#mostInformative = attempt;
   }
 
   /**
@@ -70,7 +72,7 @@ export function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
 }
 
 /** Creates the error of a request that has timed out. */
-export function timeoutOf(
+export function requestTimeoutError(
   { timeoutMs }: { readonly timeoutMs: number },
   { attempts, failures }: { readonly attempts: number; readonly failures: FailedAttempts },
   outcome: Outcome,
@@ -83,7 +85,10 @@ export function timeoutOf(
 }
 
 /** Returns the error of a request whose endpoints belong to different clusters. */
-export function splitErrorOf({ split, isSplitTransient }: StoreChoice, outcome: Outcome): KvError {
+export function differentClustersError(
+  { split, isSplitTransient }: StoreSelector,
+  outcome: Outcome,
+): KvError {
   // The members of a restored cluster come back one by one, so the conflict may be temporary.
   const detail = { code: "different_clusters", retryable: isSplitTransient, outcome } as const;
   return new KvError(`The endpoints belong to different clusters: ${split}`, detail);
@@ -94,7 +99,7 @@ export function splitErrorOf({ split, isSplitTransient }: StoreChoice, outcome: 
  * other than `timeout` stays the best explanation until another such response arrives, or until the
  * same endpoint refuses a connection or gives an unrecognized response.
  */
-function explainsMore(
+function isBetterTimeoutCause(
   { endpoint, failure }: FailedAttempt,
   earlier: FailedAttempt | undefined,
 ): boolean {

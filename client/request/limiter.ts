@@ -109,7 +109,7 @@ export class Limiter {
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(stillWaiting(timeoutMs, this.#options.waitReason?.())));
+        else end(() => reject(slotTimeoutError(timeoutMs, this.#options.waitReason?.())));
       };
       const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
       const waiter: Waiter = { admit, previous: this.#last };
@@ -134,7 +134,7 @@ export class Limiter {
   }
 }
 
-function stillWaiting(timeoutMs: number, waitReason: Error | undefined): KvError {
+function slotTimeoutError(timeoutMs: number, waitReason: Error | undefined): KvError {
   const error = new KvError(
     `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
     { code: "timeout", retryable: true, outcome: "not_applied" },

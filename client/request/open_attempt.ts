@@ -5,10 +5,10 @@ import {
   type AttemptFailure,
   type AttemptResult,
   otherStoreFailure,
-  outcomeOf,
-  unrecognized,
+  unrecognizedResponseFailure,
+  writeOutcomeOf,
 } from "../connection/attempt.ts";
-import { discard } from "../connection/http.ts";
+import { cancelResultBody } from "../connection/http.ts";
 import type { MonitoredAttempt } from "../nodes/leader_monitor.ts";
 import type { Call } from "../wire/operation.ts";
 
@@ -34,7 +34,7 @@ export interface OpenAttempt extends MonitoredAttempt {
  * to its response, so it stays unless its node is silent or has no leader. The newer one stays too
  * if its socket has received messages and its node has a leader.
  */
-export function replaceableOf(
+export function pickAttemptToReplace(
   [older, newer]: readonly OpenAttempt[],
   lacksLeader: (endpoint: string) => boolean,
 ): OpenAttempt | undefined {
@@ -55,7 +55,7 @@ export type CheckedResult<T> =
  * The failure of a write whose session was opened in a store that has since been replaced. The new
  * store may give the same session id to another client.
  */
-export const STORE_REPLACED: AttemptFailure = {
+export const STORE_REPLACED_FAILURE: AttemptFailure = {
   kind: "responded",
   code: "session_expired",
   message: "The session has ended: Its store was replaced",
@@ -74,15 +74,18 @@ export function checkResult<T>(
 ): CheckedResult<T> {
   // A node of an earlier release does not refuse a request for another store.
   if (isOtherStore(store, result.from ?? {})) {
-    discard(result);
-    const outcome = result.kind === "success" ? "unknown" : outcomeOf(result.failure);
+    cancelResultBody(result);
+    const outcome = result.kind === "success" ? "unknown" : writeOutcomeOf(result.failure);
     return { kind: "failure", failure: otherStoreFailure(outcome) };
   }
   if (result.kind === "failure") {
-    return { kind: "failure", failure: hasSession ? inSession(result.failure) : result.failure };
+    return {
+      kind: "failure",
+      failure: hasSession ? keyReuseAsSessionExpired(result.failure) : result.failure,
+    };
   }
   if (call.check(result.body)) return { kind: "success", response: result.body };
-  return { kind: "failure", failure: unrecognized(result.status) };
+  return { kind: "failure", failure: unrecognizedResponseFailure(result.status) };
 }
 
 /**
@@ -92,8 +95,8 @@ export function checkResult<T>(
  * and only that token gets the result. The outcome of that attempt is then unknown, so the write
  * does not move to a new session.
  */
-function inSession(failure: AttemptFailure): AttemptFailure {
+function keyReuseAsSessionExpired(failure: AttemptFailure): AttemptFailure {
   if (failure.kind !== "responded" || failure.code !== "idempotency_key_reused") return failure;
-  const message = `${STORE_REPLACED.message}, or an earlier attempt had another token`;
+  const message = `${STORE_REPLACED_FAILURE.message}, or an earlier attempt had another token`;
   return { ...failure, code: "session_expired", message };
 }

@@ -9,25 +9,25 @@ import type { Timers } from "../time/timers.ts";
  * A call must have waited this long before its cause is reported, so that a normal failover reports
  * nothing.
  */
-export const QUIET_MS = 3_000;
+export const REPORT_AFTER_WAIT_MS = 3_000;
 /**
  * A cause that has not recurred for this time is forgotten, and is reported again if it returns.
  * This is longer than any pause between retries.
  */
-const FORGET_MS = 60_000;
+const FORGET_REPORTED_CAUSE_MS = 60_000;
 
 /** The error messages of Deno and Node when HTTPS reaches a port without TLS. */
-const NOT_TLS = /InvalidContentType|wrong version number/;
+const NON_TLS_PORT_ERROR_PATTERN = /InvalidContentType|wrong version number/;
 
 /** Called with the failure of a call that keeps retrying, and the time for which that call has waited. */
-export type OnWait = (cause: KvError, waitedMs: number) => void;
+export type OnRetryWait = (cause: KvError, waitedMs: number) => void;
 
 /** The functions through which the parts of a client report problems to `onError` or the console. */
 export interface Reporter {
   /**
    * Reports why a call is still waiting. Undefined without `onError`, to avoid creating unused errors.
    */
-  readonly onWait: OnWait | undefined;
+  readonly onWait: OnRetryWait | undefined;
   /**
    * Reports a failure of a mirror or a registration at once. Without `onError`, outages are not
    * reported.
@@ -51,7 +51,7 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
     const cause = mayNameKey ? error.message : error.message.replace(/\d+/g, "");
     const nowMs = timers.nowMs();
     for (const [each, seenMs] of seen) {
-      if (nowMs - seenMs <= FORGET_MS) break;
+      if (nowMs - seenMs <= FORGET_REPORTED_CAUSE_MS) break;
       seen.delete(each);
     }
     const isKnown = seen.delete(cause);
@@ -66,7 +66,7 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
   };
   return {
     onWait: onError && ((cause, waitedMs) => {
-      if (waitedMs >= QUIET_MS) void tell(cause);
+      if (waitedMs >= REPORT_AFTER_WAIT_MS) void tell(cause);
     }),
     report(error) {
       if (onError !== undefined || !isOutage(error)) void tell(error);
@@ -79,7 +79,7 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
  * The failure to report for a node that responds to pings, but lets calls wait because it has no
  * leader.
  */
-export const NO_LEADER: AttemptFailure = {
+export const NO_LEADER_FAILURE: AttemptFailure = {
   kind: "responded",
   code: "no_leader",
   message: "The node has no leader",
@@ -91,7 +91,7 @@ export const NO_LEADER: AttemptFailure = {
  * Converts a failed attempt into the error that `onError` gets. Without a response, its code is
  * `timeout`.
  */
-export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
+export function reportableErrorOf(endpoint: string, failure: AttemptFailure): KvError {
   const code = failure.kind === "responded"
     ? failure.code
     : failure.kind === "unrecognized"
@@ -99,7 +99,7 @@ export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
     : "timeout";
   // The call has not ended, so nothing is known of its outcome.
   const detail = { code, retryable: true, outcome: "unknown" } as const;
-  const hint = NOT_TLS.test(failure.message) ? "; the node may expect http" : "";
+  const hint = NON_TLS_PORT_ERROR_PATTERN.test(failure.message) ? "; the node may expect http" : "";
   return new KvError(`Cannot use ${endpoint}: ${failure.message}${hint}`, detail);
 }
 

@@ -8,9 +8,9 @@ import type { Outcome } from "@raftkv/core/api";
 import {
   type AttemptFailure,
   lastCopyOutcomeOf,
-  outcomeOf,
   type RequestKind,
-  SERVER_MS_MAX,
+  SERVER_TIMEOUT_MS_MAX,
+  writeOutcomeOf,
 } from "../connection/attempt.ts";
 import { backoffMs } from "../time/backoff.ts";
 
@@ -45,23 +45,23 @@ export type RetryDecision =
  * The time that must be left to retry a write whose outcome is still certain, since a retry without a
  * response would make it unknown. A tenth of the write's timeout suffices if that is less.
  */
-const RETRY_MS_MIN = 100;
-const RETRY_SHARE_MAX = 1 / 10;
+const RETRY_TIME_NEEDED_MS = 100;
+const RETRY_TIME_NEEDED_SHARE = 1 / 10;
 /** The hedging delay as a share of the remaining time, which leaves time to ask other nodes. */
 const HEDGE_DELAY_SHARE = 1 / 3;
 /** The shortest hedging delay, enough for an election or a slow disk. */
 const HEDGE_DELAY_MS_MIN = 1_000;
 /** The hedging delay of a request without a timeout: more than twice the default election timeout. */
-const HEDGE_DELAY_MS_ENDLESS = 5_000;
+const NO_TIMEOUT_HEDGE_DELAY_MS = 5_000;
 
 /** The time within which any live node responds: the server's longest timeout, plus a margin. */
-export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * HEDGE_DELAY_MS_ENDLESS;
+export const RESPONSE_MS_MAX: number = SERVER_TIMEOUT_MS_MAX + 2 * NO_TIMEOUT_HEDGE_DELAY_MS;
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(input: RetryInput): RetryDecision {
   const { failure, request, timeoutMs } = input;
   const unknown = request !== "read" &&
-    (input.mayBeApplied || outcomeOf(failure) === "unknown");
+    (input.mayBeApplied || writeOutcomeOf(failure) === "unknown");
   const nextStep = nextStepOf(input);
   if (nextStep === "final") return { kind: unknown ? "unknown" : "give_up" };
   const afterMs = backoffMs(input.attempts, input.random);
@@ -83,13 +83,15 @@ export function hasTimeFor(
     readonly isAtRisk: boolean;
   },
 ): boolean {
-  const neededMs = isAtRisk ? Math.min(RETRY_MS_MIN, timeoutMs * RETRY_SHARE_MAX) : 0;
+  const neededMs = isAtRisk
+    ? Math.min(RETRY_TIME_NEEDED_MS, timeoutMs * RETRY_TIME_NEEDED_SHARE)
+    : 0;
   return startMs + neededMs < timeoutMs;
 }
 
 /** Returns the time after which an attempt is overdue, if its request has `remainingMs` left. */
 export function hedgeDelayMsOf(remainingMs: number): number {
-  if (remainingMs === Infinity) return HEDGE_DELAY_MS_ENDLESS;
+  if (remainingMs === Infinity) return NO_TIMEOUT_HEDGE_DELAY_MS;
   return Math.min(Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE), RESPONSE_MS_MAX);
 }
 
@@ -106,7 +108,9 @@ function nextStepOf(input: RetryInput): "retry" | "retry_in_new_session" | "fina
       // If an earlier attempt may have been applied, the write could be applied twice in a new
       // session.
       if (failure.code === "session_expired" && request === "write") {
-        if (!mayBeApplied && outcomeOf(failure) === "not_applied") return "retry_in_new_session";
+        if (!mayBeApplied && writeOutcomeOf(failure) === "not_applied") {
+          return "retry_in_new_session";
+        }
       }
       return failure.retryable ? "retry" : "final";
     case "unrecognized":

@@ -12,7 +12,7 @@ export const SESSION_WINDOW: number = 64;
  * The limit on the total length of concurrent writes, in characters. A longer write is sent alone.
  * More would delay the leader's heartbeats on the connections between the nodes.
  */
-export const SESSION_LENGTH_MAX: number = 4_000_000;
+export const IN_FLIGHT_WRITE_LENGTH_MAX: number = 4_000_000;
 
 /**
  * The sequence number that was assigned to a write. Release it when the write has ended or was aborted.
@@ -70,7 +70,7 @@ export class WriteSession {
       const session = this.#current;
       if (!session) {
         await this.#open(scope, open);
-      } else if (this.#waiters.length === 0 && hasRoom(session, length)) {
+      } else if (this.#waiters.length === 0 && mayAdmitWrite(session, length)) {
         return this.#sequenceOf(session, length);
       } else {
         const sequence = await this.#waitForSequence(scope, length);
@@ -157,15 +157,15 @@ export class WriteSession {
 
   #admit(session: OpenSession): void {
     for (let [first] = this.#waiters; first; [first] = this.#waiters) {
-      if (!hasRoom(session, first.length)) return;
+      if (!mayAdmitWrite(session, first.length)) return;
       this.#waiters.shift();
       first.admit(this.#sequenceOf(session, first.length));
     }
   }
 }
 
-function hasRoom(session: OpenSession, length: number): boolean {
+function mayAdmitWrite(session: OpenSession, length: number): boolean {
   const [oldest = session.nextSequence] = session.pending;
-  const fits = session.pending.size === 0 || session.length + length <= SESSION_LENGTH_MAX;
+  const fits = session.pending.size === 0 || session.length + length <= IN_FLIGHT_WRITE_LENGTH_MAX;
   return fits && session.nextSequence - oldest < SESSION_WINDOW;
 }

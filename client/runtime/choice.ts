@@ -11,14 +11,14 @@ import type { TlsOptions } from "./tls_options.ts";
 import * as web from "./web.ts";
 
 /** The globals from which the JavaScript runtime is detected. */
-interface Scope {
+interface RuntimeGlobals {
   readonly Deno?: object;
   readonly navigator?: { readonly userAgent?: string };
   readonly process?: { readonly versions?: { readonly node?: string }; getBuiltinModule?: unknown };
 }
 
 /** Detects the JavaScript runtime. Bun, workerd and Electron count as `web`. */
-function runtimeOf(scope = globalThis as Scope): "deno" | "node" | "web" {
+function detectRuntime(scope = globalThis as RuntimeGlobals): "deno" | "node" | "web" {
   // Deno would take 30 ms to load `process`.
   if (scope.Deno !== undefined) return "deno";
   // Bun, workerd and Electron also set `process.versions.node`, so prefer the user agent. Node 20
@@ -30,7 +30,7 @@ function runtimeOf(scope = globalThis as Scope): "deno" | "node" | "web" {
 
 /** Whether Node's modules can be loaded, as in Node from 20.16 and in some other runtimes. */
 function hasNodeModules(): boolean {
-  return (globalThis as Scope).process?.getBuiltinModule !== undefined;
+  return (globalThis as RuntimeGlobals).process?.getBuiltinModule !== undefined;
 }
 
 /**
@@ -38,8 +38,8 @@ function hasNodeModules(): boolean {
  *
  * @throws {TypeError} if `tls` is given and the runtime does not support custom certificates
  */
-export function networkOf(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
-  const runtime = runtimeOf();
+export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
+  const runtime = detectRuntime();
   if (runtime === "deno") return deno.networkOf(tls, endpoints);
   if (runtime === "node" && hasNodeModules()) return node.networkOf(tls);
   if (tls === undefined) {
@@ -52,8 +52,8 @@ export function networkOf(tls: TlsOptions | undefined, endpoints: readonly strin
 }
 
 /** Returns a form of the runtime's `fetch` that sends each request at most once; null if it has none. */
-export function sendingOnce(fetch: Fetch, scope?: Scope): Fetch | null {
-  return { deno: deno.sendingOnce(fetch), node: fetch, web: null }[runtimeOf(scope)];
+export function nonResendingFetch(fetch: Fetch, scope?: RuntimeGlobals): Fetch | null {
+  return { deno: deno.sendingOnce(fetch), node: fetch, web: null }[detectRuntime(scope)];
 }
 
 /**
@@ -61,7 +61,7 @@ export function sendingOnce(fetch: Fetch, scope?: Scope): Fetch | null {
  * use HTTP/2.
  */
 export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
-  if (runtimeOf() === "deno") return deno.http2Fetch(tls);
+  if (detectRuntime() === "deno") return deno.http2Fetch(tls);
   return hasNodeModules() ? node.http2Fetch(tls) : null;
 }
 
@@ -70,7 +70,7 @@ export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
  * endpoint, so that they must use HTTP.
  */
 export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) => boolean {
-  const runtime = runtimeOf();
+  const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"
     ? deno.interception()
     : () => runtime !== "node" || !hasNodeModules() || node.isIntercepted(tls);
@@ -78,6 +78,6 @@ export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) 
 }
 
 /** Whether the program may connect to a URL without a prompt. */
-export function mayReach(url: string): boolean {
-  return runtimeOf() !== "deno" || deno.isPermitted(url);
+export function hasNetPermission(url: string): boolean {
+  return detectRuntime() !== "deno" || deno.isPermitted(url);
 }

@@ -13,7 +13,7 @@ import { idleSocketCloser } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./network.ts";
 import { TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
-import { isClassMocked, isFetchReplaced } from "./web.ts";
+import { isFetchReplaced, isWebSocketMocked } from "./web.ts";
 
 /**
  * The options that restrict Deno's HTTP client to HTTP/1.1. Over TLS, a node would otherwise choose
@@ -72,7 +72,7 @@ export function denoSockets(
   const keep = idleSocketCloser();
   const dial = denoDial(tls ?? {});
   return (url, protocol) =>
-    isDirect(url) && !isClassMocked()
+    mayConnectDirectly(url) && !isWebSocketMocked()
       ? keep(new TcpWebSocket(new URL(url), { protocol, dial }), url)
       : new WebSocket(url, { protocols: [protocol], ...classOptionsOf(url) } as never);
 }
@@ -86,7 +86,7 @@ export function interception(): (endpoint: string) => boolean {
   const proxied = new Map<string, boolean>();
   return (endpoint) => {
     if (!proxied.has(endpoint)) proxied.set(endpoint, mayBeProxied(endpoint));
-    return proxied.get(endpoint)! || isFetchReplaced("lazyFetch()") || isClassMocked();
+    return proxied.get(endpoint)! || isFetchReplaced("lazyFetch()") || isWebSocketMocked();
   };
 }
 
@@ -125,7 +125,7 @@ export function isPermitted(url: string): boolean {
  * no proxy. If it may not read the proxy variables, it tries a direct connection. If that fails it
  * falls back to `fetch`, which uses the proxy.
  */
-function isDirect(text: string): boolean {
+function mayConnectDirectly(text: string): boolean {
   const url = new URL(text);
   try {
     // The runtime's class throws at once for a missing permission, and so ends the request.

@@ -20,8 +20,8 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
     const { host: hostname, port } = addressOf(url);
     if (silentServers.has(url.origin)) await awaitAnyResponse(url, signal);
     const plain = await deno().connect({ hostname, port, signal });
-    closeWith(signal, plain).setNoDelay();
-    if (url.protocol === "ws:") return connectionOf(plain);
+    closeOnAbort(signal, plain).setNoDelay();
+    if (url.protocol === "ws:") return wrapDenoConnection(plain);
     const options = { hostname, port, ...own, caCerts: ca === undefined ? [] : [ca] };
     // Only `connectTls` accepts a client certificate. It has no TCP_NODELAY, and no signal can abort
     // its wait for a host. So the plain connection above served to show that the host is there.
@@ -29,11 +29,11 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
     const secure = own.cert === undefined
       ? await deno().startTls(plain, options)
       : await deno().connectTls(options);
-    await closeWith(signal, secure).handshake().catch((error) => {
+    await closeOnAbort(signal, secure).handshake().catch((error) => {
       if (signal.aborted) silentServers.add(url.origin);
       throw error;
     });
-    return connectionOf(secure);
+    return wrapDenoConnection(secure);
   };
 }
 
@@ -53,13 +53,13 @@ async function awaitAnyResponse(url: URL, signal: AbortSignal): Promise<void> {
   silentServers.delete(url.origin);
 }
 
-function closeWith<T extends Disposable>(signal: AbortSignal, connection: T): T {
+function closeOnAbort<T extends Disposable>(signal: AbortSignal, connection: T): T {
   if (signal.aborted) connection[Symbol.dispose]();
   else signal.addEventListener("abort", () => connection[Symbol.dispose]());
   return connection;
 }
 
-function connectionOf(connection: DenoConnection): TcpConnection {
+function wrapDenoConnection(connection: DenoConnection): TcpConnection {
   const queue: Uint8Array[] = [];
   const writeAll = async () => {
     for (let bytes; (bytes = queue[0]) !== undefined; queue.shift()) {

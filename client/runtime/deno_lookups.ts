@@ -1,16 +1,16 @@
 // The DNS lookups of Deno's `fetch`.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
-import { SLOW_MS } from "../connection/limits.ts";
-import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
+import { SLOW_RESPONSE_THRESHOLD_MS } from "../connection/limits.ts";
+import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { mayUseProxy } from "./deno_proxy.ts";
-import { builtIn } from "./node_api.ts";
+import { loadBuiltInModule } from "./node_api.ts";
 
 const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
 
 /** Deno hides the DNS lookups of its `fetch`, so the client runs its own to see whether DNS answers. */
-export class ShadowLookups implements Lookups {
+export class ProbingDnsTracker implements DnsLookupTracker {
   readonly #lookUp: (url: URL) => Promise<boolean>;
   readonly #timers: Timers;
   readonly #pending = new Set<string>();
@@ -40,7 +40,10 @@ export class ShadowLookups implements Lookups {
     const url = new URL(text);
     const { hostname } = url;
     if (NEEDS_NO_DNS.test(hostname) || this.#pending.has(hostname)) return;
-    if (this.#timers.nowMs() - (this.#resolvedMs.get(hostname) ?? -Infinity) < SLOW_MS) return;
+    if (
+      this.#timers.nowMs() - (this.#resolvedMs.get(hostname) ?? -Infinity) <
+        SLOW_RESPONSE_THRESHOLD_MS
+    ) return;
     this.#pending.add(hostname);
     // If the lookup cannot run at all, the client has no reason to hold a dial back.
     void this.#lookUp(url).catch(() => true).then((hasAddress) => {
@@ -56,7 +59,11 @@ function lookUp(url: URL): Promise<boolean> {
     // With the port, Deno asks for no wider permission than the request needs. That option is not
     // documented. Without it, a narrow permission fails the lookup, which holds no dial back.
     const { port } = addressOf(url);
-    builtIn("node:dns").lookup(url.hostname, { port }, (error) => resolve(error === null));
+    loadBuiltInModule("node:dns").lookup(
+      url.hostname,
+      { port },
+      (error) => resolve(error === null),
+    );
   });
 }
 
@@ -64,4 +71,4 @@ function lookUp(url: URL): Promise<boolean> {
  * Tracks DNS for Deno's `fetch`. All clients of the process use it, since they share the lookup
  * threads.
  */
-export const fetchLookups: Lookups = /* @__PURE__ */ new ShadowLookups(lookUp);
+export const fetchLookups: DnsLookupTracker = /* @__PURE__ */ new ProbingDnsTracker(lookUp);

@@ -60,7 +60,7 @@ export function mayUseProxy(url: URL): boolean | null {
     isKnown &&= isGranted;
     return isGranted ? env.get(variable) : undefined;
   };
-  const proxy = proxyFor(url, read);
+  const proxy = findProxyVariable(url, read);
   if (proxy === null) return isKnown ? false : null;
   return !proxy.isBypassed;
 }
@@ -69,7 +69,7 @@ export function mayUseProxy(url: URL): boolean | null {
  * Returns the environment variable that sets a URL's proxy, and whether `NO_PROXY` exempts the URL.
  * Returns null if no such variable is set.
  */
-export function proxyFor(
+export function findProxyVariable(
   url: URL,
   read: (variable: string) => string | undefined,
 ): { readonly variable: string; readonly isBypassed: boolean } | null {
@@ -78,14 +78,14 @@ export function proxyFor(
   if (variable === undefined) return null;
   const entries = (read("NO_PROXY") || read("no_proxy") || "").split(",");
   const { host } = addressOf(url);
-  return { variable, isBypassed: entries.some((entry) => covers(entry.trim(), host)) };
+  return { variable, isBypassed: entries.some((entry) => matchesNoProxyEntry(entry.trim(), host)) };
 }
 
 /**
  * Whether an entry of `NO_PROXY` matches a host. The entry may be `*`, a domain, an address or an
  * IPv4 range.
  */
-function covers(entry: string, host: string): boolean {
+function matchesNoProxyEntry(entry: string, host: string): boolean {
   const [first = "", bits = "32"] = entry.split("/");
   const prefixOf = (address: string) =>
     address.split(".").map((part) => Number(part).toString(2).padStart(8, "0")).join("")

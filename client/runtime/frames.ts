@@ -12,8 +12,8 @@ export interface Frame {
 }
 
 /** Random bytes for the masks of many frames. A call for each would cost more than the rest of a frame. */
-const masks = new Uint8Array(4_096);
-let masksUsed = masks.length;
+const randomMaskPool = new Uint8Array(4_096);
+let masksUsed = randomMaskPool.length;
 
 /** Returns a whole message as one masked frame. */
 export function encodeFrame(opcode: number, payload: Uint8Array): Uint8Array {
@@ -24,11 +24,11 @@ export function encodeFrame(opcode: number, payload: Uint8Array): Uint8Array {
   frame[0] = 0x80 | opcode;
   frame[1] = 0x80 | (lengthBytes === 0 ? length : lengthBytes === 2 ? 126 : 127);
   for (let at = 1 + lengthBytes, rest = length; at > 1; at--, rest >>>= 8) frame[at] = rest;
-  if (masksUsed === masks.length) {
-    crypto.getRandomValues(masks);
+  if (masksUsed === randomMaskPool.length) {
+    crypto.getRandomValues(randomMaskPool);
     masksUsed = 0;
   }
-  const mask = masks.subarray(masksUsed, masksUsed += 4);
+  const mask = randomMaskPool.subarray(masksUsed, masksUsed += 4);
   frame.set(mask, start - 4);
   for (let at = 0; at < length; at++) frame[start + at] = payload[at]! ^ mask[at & 3]!;
   return frame;
@@ -54,7 +54,7 @@ export class FrameReader {
     this.#chunks.push(chunk);
     this.#missing -= chunk.length;
     if (this.#missing > 0) return;
-    let bytes = joined(this.#chunks);
+    let bytes = concatBytes(this.#chunks);
     for (;;) {
       // Header bytes that have not arrived count as zeros. The computed frame is then still longer
       // than the bytes at hand, so the loop waits for more.
@@ -74,7 +74,7 @@ export class FrameReader {
 }
 
 /** Returns the bytes of all chunks. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
+export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
   if (chunks.length === 1) return chunks[0]!;
   const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
   let at = 0;

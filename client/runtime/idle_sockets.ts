@@ -1,6 +1,9 @@
 // Closes sockets that have been idle for long. The timers for this do not keep a process alive.
 
-import { IDLE_MS, IDLE_SOCKET_MS_MAX } from "../connection/limits.ts";
+import {
+  REFERENCED_SOCKET_IDLE_MS_MAX,
+  UNREFERENCED_SOCKET_IDLE_MS_MAX,
+} from "../connection/limits.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 
 /**
@@ -13,7 +16,7 @@ const idleFirstSockets = new Set<ClientSocket>();
 
 /**
  * Returns a wrapper for the sockets of one client. A wrapped socket closes by itself once it has
- * been idle (unreferenced) for `IDLE_SOCKET_MS_MAX`, or sooner if the process has too many idle
+ * been idle (unreferenced) for `UNREFERENCED_SOCKET_IDLE_MS_MAX`, or sooner if the process has too many idle
  * sockets.
  */
 export function idleSocketCloser(): (socket: ClientSocket, url: string) => ClientSocket {
@@ -31,20 +34,27 @@ export function idleSocketCloser(): (socket: ClientSocket, url: string) => Clien
       if (isFirst && idleFirstSockets.add(socket).size > IDLE_FIRST_SOCKETS_MAX) {
         return socket.close(1000);
       }
-      timer = unreferenced(setTimeout(() => socket.close(1000), IDLE_SOCKET_MS_MAX - IDLE_MS));
+      timer = unrefRuntimeTimer(
+        setTimeout(
+          () => socket.close(1000),
+          UNREFERENCED_SOCKET_IDLE_MS_MAX - REFERENCED_SOCKET_IDLE_MS_MAX,
+        ),
+      );
     };
     socket.addEventListener("close", stopWaiting);
     socket.setReferenced = (isReferenced) => {
       setReferenced?.(isReferenced);
       stopWaiting();
-      if (!isReferenced) timer = unreferenced(setTimeout(onIdle, IDLE_MS));
+      if (!isReferenced) {
+        timer = unrefRuntimeTimer(setTimeout(onIdle, REFERENCED_SOCKET_IDLE_MS_MAX));
+      }
     };
     return socket;
   };
 }
 
 /** Keeps a timer of the runtime from holding the process alive. */
-export function unreferenced<Timer>(timer: Timer): Timer {
+export function unrefRuntimeTimer<Timer>(timer: Timer): Timer {
   const { Deno: deno } = globalThis as { readonly Deno?: { unrefTimer(timer: number): void } };
   if (typeof timer === "number") deno?.unrefTimer(timer);
   else (timer as { unref?(): void }).unref?.();

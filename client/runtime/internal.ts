@@ -5,8 +5,8 @@
  * @module
  */
 
-export type { Lookups } from "../connection/lookups.ts";
-export { unreferenced } from "./idle_sockets.ts";
+export type { DnsLookupTracker } from "../connection/lookups.ts";
+export { unrefRuntimeTimer } from "./idle_sockets.ts";
 export { denoSockets, isTestRun, sendingOnce } from "./deno.ts";
 export { fetchLookups } from "./deno_lookups.ts";
-export { proxyFor } from "./deno_proxy.ts";
+export { findProxyVariable } from "./deno_proxy.ts";

@@ -1,7 +1,7 @@
 // The interfaces that the networking code of each runtime implements.
 
 import type { Fetch } from "../connection/http.ts";
-import type { Lookups } from "../connection/lookups.ts";
+import type { DnsLookupTracker } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 
 /** A `fetch` with its own connection pool, and the function that closes that pool. */
@@ -14,7 +14,7 @@ export interface FetchPool {
 export interface Network extends FetchPool {
   /** Opens a WebSocket; false if only HTTP is available. */
   readonly webSocket: OpenSocket | false;
-  readonly lookups: Lookups;
+  readonly lookups: DnsLookupTracker;
 }
 
 /** A TCP connection. */

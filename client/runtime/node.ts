@@ -3,41 +3,41 @@
 // or a mock must get the connection.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
-import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
+import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";
-import { builtIn } from "./node_api.ts";
+import { loadBuiltInModule } from "./node_api.ts";
 import { httpsFetch } from "./node_fetch.ts";
-import { ownLookups } from "./node_lookups.ts";
+import { sharedDnsResolver } from "./node_lookups.ts";
 import type { Dial, Network } from "./network.ts";
 import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
-import { GLOBAL_FETCH, isClassMocked, isFetchReplaced } from "./web.ts";
+import { GLOBAL_FETCH, isFetchReplaced, isWebSocketMocked } from "./web.ts";
 
 export { http2Fetch } from "./node_fetch.ts";
 
 /** The undocumented globals of Node that this file reads. */
-interface Scope {
+interface NodeGlobals {
   readonly process: { _getActiveRequests?(): readonly { readonly hostname?: unknown }[] };
   readonly [dispatcher: symbol]: Readonly<Record<PropertyKey, unknown>> | undefined;
 }
 
-const scope = globalThis as unknown as Scope;
+const nodeGlobals = globalThis as unknown as NodeGlobals;
 
 /** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Node. */
 export function networkOf(tls: TlsOptions | undefined): Network {
-  const webSocket = socketsOf(tls);
+  const webSocket = nodeSocketOpener(tls);
   return tls === undefined
     ? { ...GLOBAL_FETCH, webSocket, lookups: fetchLookups }
-    : { ...httpsFetch(tls), webSocket, lookups: ownLookups };
+    : { ...httpsFetch(tls), webSocket, lookups: sharedDnsResolver };
 }
 
-function socketsOf(tls: TlsOptions | undefined): OpenSocket {
+function nodeSocketOpener(tls: TlsOptions | undefined): OpenSocket {
   const keep = idleSocketCloser();
-  const dial = dialOf(tls ?? {});
+  const dial = nodeDial(tls ?? {});
   return (url, protocol) => {
     // With `tls`, the requests over HTTP use no dispatcher either.
-    const isDirect = (tls !== undefined || !hasOwnDispatcher()) && !isClassMocked();
+    const isDirect = (tls !== undefined || !hasCustomDispatcher()) && !isWebSocketMocked();
     if (isDirect) return keep(new TcpWebSocket(new URL(url), { protocol, dial }), url);
     // Node 20 has no global `WebSocket`, and that of later versions accepts no certificates.
     const mayUseClass = typeof WebSocket !== "undefined" && tls === undefined;
@@ -47,20 +47,22 @@ function socketsOf(tls: TlsOptions | undefined): OpenSocket {
 
 /** Whether a proxy or a mock may intercept the HTTP requests of a client with these TLS options. */
 export function isIntercepted(tls: TlsOptions | undefined): boolean {
-  if (isFetchReplaced("internal/deps/undici") || isClassMocked()) return true;
-  return tls === undefined ? hasOwnDispatcher() : builtIn("node:https").request.name !== "request";
+  if (isFetchReplaced("internal/deps/undici") || isWebSocketMocked()) return true;
+  return tls === undefined
+    ? hasCustomDispatcher()
+    : loadBuiltInModule("node:https").request.name !== "request";
 }
 
 /** Returns a dial that checks a certificate as `node:https` does. */
-function dialOf(tls: TlsOptions): Dial {
+function nodeDial(tls: TlsOptions): Dial {
   return (url, signal) => {
     const { host, port } = addressOf(url);
-    const net = builtIn("node:net");
-    const options = { host, port, lookup: ownLookups.lookup };
+    const net = loadBuiltInModule("node:net");
+    const options = { host, port, lookup: sharedDnsResolver.lookup };
     const name = net.isIP(host) === 0 ? { servername: host } : {};
     const socket = url.protocol === "ws:"
       ? net.connect(options)
-      : builtIn("node:tls").connect({ ...tls, ...options, ...name });
+      : loadBuiltInModule("node:tls").connect({ ...tls, ...options, ...name });
     socket.on("error", () => {}).setNoDelay();
     signal.addEventListener("abort", () => socket.destroy());
     return Object.assign(socket, { chunks: socket });
@@ -73,9 +75,9 @@ function dialOf(tls: TlsOptions): Dial {
  * way, and the client uses `fetch` only if that fails. If `Agent` is renamed, a client without `tls`
  * never opens its own socket.
  */
-function hasOwnDispatcher(): boolean {
-  const dispatcher = scope[Symbol.for("undici.globalDispatcher.2")] ??
-    scope[Symbol.for("undici.globalDispatcher.1")];
+function hasCustomDispatcher(): boolean {
+  const dispatcher = nodeGlobals[Symbol.for("undici.globalDispatcher.2")] ??
+    nodeGlobals[Symbol.for("undici.globalDispatcher.1")];
   if (dispatcher === undefined) return false;
   const key = Object.getOwnPropertySymbols(dispatcher).find((key) => key.description === "options");
   const { connect } = (key && dispatcher[key] || {}) as { readonly connect?: unknown };
@@ -84,21 +86,21 @@ function hasOwnDispatcher(): boolean {
 }
 
 /** The number of DNS lookups that Node runs at a time by default. Further ones wait in line. */
-const NODE_LOOKUPS_MAX = 2;
+const CONCURRENT_DNS_LOOKUPS_MAX = 2;
 
 /**
  * Tracks DNS for Node's `fetch` by reading Node's private list of active requests. A separate
  * lookup by the client would take the only other lookup thread. If Node removes that list, no dial
  * is held back, and lookups pile up while DNS is silent.
  */
-export const fetchLookups: Lookups = {
+export const fetchLookups: DnsLookupTracker = {
   waitReasonOf(url) {
-    const requests = scope.process._getActiveRequests?.() ?? [];
+    const requests = nodeGlobals.process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);
     const { hostname } = new URL(url);
     const index = hosts.indexOf(hostname);
-    if (index < NODE_LOOKUPS_MAX) return index < 0 ? null : dnsWaitMessage(hostname);
-    const running = [...new Set(hosts.slice(0, NODE_LOOKUPS_MAX))].join(" and ");
+    if (index < CONCURRENT_DNS_LOOKUPS_MAX) return index < 0 ? null : dnsWaitMessage(hostname);
+    const running = [...new Set(hosts.slice(0, CONCURRENT_DNS_LOOKUPS_MAX))].join(" and ");
     return `${dnsWaitMessage(running)}, and that of ${hostname} waits behind it`;
   },
   onRedial() {},

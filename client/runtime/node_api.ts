@@ -6,8 +6,8 @@ interface Modules {
   "node:dns": { readonly lookup: LookUp };
   "node:http2": { connect(origin: string, options: object): Session };
   "node:https": Https;
-  "node:net": Connector & { isIP(host: string): number };
-  "node:tls": Connector;
+  "node:net": NetOrTlsModule & { isIP(host: string): number };
+  "node:tls": NetOrTlsModule;
 }
 
 /** The arguments with which `dns.lookup` calls back. */
@@ -20,7 +20,7 @@ export type LookUp = (
   onDone: (...answer: LookupResult) => void,
 ) => void;
 
-interface Connector {
+interface NetOrTlsModule {
   connect(options: object): Omit<TcpConnection, "chunks"> & AsyncIterable<Uint8Array> & {
     on(event: "error", listener: () => void): { setNoDelay(): void };
     destroy(): void;
@@ -64,7 +64,7 @@ interface Stream extends Body {
 /**
  * Loads a built-in module of Node at run time, without an `import` that would break a browser's bundle.
  */
-export function builtIn<Name extends keyof Modules>(name: Name): Modules[Name] {
+export function loadBuiltInModule<Name extends keyof Modules>(name: Name): Modules[Name] {
   type Scope = { readonly process: { getBuiltinModule(name: Name): Modules[Name] } };
   return (globalThis as unknown as Scope).process.getBuiltinModule(name);
 }

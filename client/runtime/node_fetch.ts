@@ -2,15 +2,15 @@
 // for certificates or for HTTP/2.
 
 import type { Fetch } from "../connection/http.ts";
-import { type Body, builtIn, type Incoming, type Session } from "./node_api.ts";
-import { ownLookups } from "./node_lookups.ts";
+import { type Body, type Incoming, loadBuiltInModule, type Session } from "./node_api.ts";
+import { sharedDnsResolver } from "./node_lookups.ts";
 import type { FetchPool } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
 /** Returns a `fetch` with a private CA or a client certificate. */
 export function httpsFetch(tls: TlsOptions): FetchPool {
-  const https = builtIn("node:https");
-  const agent = new https.Agent({ ...tls, keepAlive: true, lookup: ownLookups.lookup });
+  const https = loadBuiltInModule("node:https");
+  const agent = new https.Agent({ ...tls, keepAlive: true, lookup: sharedDnsResolver.lookup });
   const fetch: Fetch = async (url, { method, headers, signal, body }) => {
     const incoming = await new Promise<Incoming>((resolve, reject) =>
       https.request(url, { method, headers, signal, agent }, resolve)
@@ -24,8 +24,8 @@ export function httpsFetch(tls: TlsOptions): FetchPool {
 
 /** Returns a `fetch` that speaks only HTTP/2, with or without TLS. */
 export function http2Fetch(tls: TlsOptions): FetchPool {
-  const http2 = builtIn("node:http2");
-  const { lookup } = ownLookups;
+  const http2 = loadBuiltInModule("node:http2");
+  const { lookup } = sharedDnsResolver;
   const sessions = new Map<string, Session>();
   const sessionOf = (origin: string) => {
     const known = sessions.get(origin);

@@ -5,11 +5,11 @@
 // a host share one lookup.
 
 import { systemTimers, type Timers } from "../time/timers.ts";
-import { SLOW_MS } from "../connection/limits.ts";
-import { dnsWaitMessage, type Lookups } from "../connection/lookups.ts";
-import { builtIn, type LookUp, type LookupResult } from "./node_api.ts";
+import { SLOW_RESPONSE_THRESHOLD_MS } from "../connection/limits.ts";
+import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
+import { loadBuiltInModule, type LookUp, type LookupResult } from "./node_api.ts";
 
-interface Host {
+interface HostLookupState {
   /**
    * The result of the host's last successful lookup; undefined if there is none, or DNS has since
    * denied the name.
@@ -25,10 +25,10 @@ interface Host {
  * A replacement for `dns.lookup` that runs at most one lookup for each host, and falls back to the
  * last known addresses if that is slow. All callers must pass the same options.
  */
-export class SharedLookups implements Lookups {
+export class CachingDnsResolver implements DnsLookupTracker {
   readonly #lookUp: LookUp;
   readonly #timers: Timers;
-  readonly #hosts = new Map<string, Host>();
+  readonly #hosts = new Map<string, HostLookupState>();
 
   constructor(lookUp: LookUp, timers: Timers = systemTimers) {
     this.#lookUp = lookUp;
@@ -46,7 +46,9 @@ export class SharedLookups implements Lookups {
       cancel();
       onDone(...answer);
     };
-    const graceMs = known === undefined ? Infinity : startMs + SLOW_MS - this.#timers.nowMs();
+    const graceMs = known === undefined
+      ? Infinity
+      : startMs + SLOW_RESPONSE_THRESHOLD_MS - this.#timers.nowMs();
     const cancel = this.#timers.after(graceMs, () => finish(known!));
     waiters.add(finish);
   };
@@ -62,9 +64,9 @@ export class SharedLookups implements Lookups {
   onRedial(): void {}
 
   #begin(
-    host: Host,
+    host: HostLookupState,
     { name, options }: { readonly name: string; readonly options: object },
-  ): NonNullable<Host["pending"]> {
+  ): NonNullable<HostLookupState["pending"]> {
     const pending = {
       startMs: this.#timers.nowMs(),
       waiters: new Set<(answer: LookupResult) => void>(),
@@ -85,6 +87,6 @@ export class SharedLookups implements Lookups {
  * Resolves hosts for the connections that clients open themselves in Node. All clients of the
  * process use it, since they share the lookup threads.
  */
-export const ownLookups: SharedLookups = /* @__PURE__ */ new SharedLookups(
-  (...args) => builtIn("node:dns").lookup(...args),
+export const sharedDnsResolver: CachingDnsResolver = /* @__PURE__ */ new CachingDnsResolver(
+  (...args) => loadBuiltInModule("node:dns").lookup(...args),
 );

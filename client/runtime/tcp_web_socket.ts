@@ -2,7 +2,7 @@
 // TCP_NODELAY, Node's accepts no certificates, and neither lets a process exit while it is open.
 
 import { base64Of } from "../wire/base64.ts";
-import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
+import { concatBytes, encodeFrame, type Frame, FrameReader, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 import type { Dial, TcpConnection } from "./network.ts";
 
@@ -10,7 +10,7 @@ import type { Dial, TcpConnection } from "./network.ts";
  * The fixed text that a server appends to the handshake's key before hashing it, to prove that it
  * speaks WebSocket.
  */
-const KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+const HANDSHAKE_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 /** The size limit of the status line and headers of the handshake's response. */
 const HEAD_BYTES_MAX = 16_384;
 
@@ -70,10 +70,10 @@ export class TcpWebSocket implements ClientSocket {
       return value;
     };
     const key = base64Of(crypto.getRandomValues(new Uint8Array(16)));
-    connection.write(encoder.encode(handshakeOf(url, { key, protocol })));
+    connection.write(encoder.encode(formatHandshakeRequest(url, { key, protocol })));
     const [{ head, rest }, digest] = await Promise.all([
       readHead(next),
-      crypto.subtle.digest("SHA-1", encoder.encode(key + KEY_SUFFIX)),
+      crypto.subtle.digest("SHA-1", encoder.encode(key + HANDSHAKE_GUID)),
     ]);
     const proof = /^sec-websocket-accept:(.*)$/im.exec(head)?.[1]?.trim();
     const isAccepted = head.startsWith("HTTP/1.1 101") &&
@@ -94,7 +94,7 @@ export class TcpWebSocket implements ClientSocket {
     if (opcode === OPCODES.ping) this.#connection?.write(encodeFrame(OPCODES.pong, payload));
     else if (opcode === expected) {
       this.#fragments.push(payload);
-      if (isFinal) this.#emit("message", decoder.decode(joined(this.#fragments.splice(0))));
+      if (isFinal) this.#emit("message", decoder.decode(concatBytes(this.#fragments.splice(0))));
     } else if (opcode !== OPCODES.pong) this.close();
   }
 
@@ -109,7 +109,10 @@ export function failingSocket(url: string): ClientSocket {
   return new TcpWebSocket(new URL(url), { protocol: "", dial });
 }
 
-function handshakeOf(url: URL, { key, protocol }: { key: string; protocol: string }): string {
+function formatHandshakeRequest(
+  url: URL,
+  { key, protocol }: { key: string; protocol: string },
+): string {
   return [
     `GET ${url.pathname} HTTP/1.1`,
     `Host: ${url.host}`,

@@ -4,9 +4,9 @@
 import type { AccessToken } from "../connection/access_token.ts";
 import type { Transport } from "../connection/channel.ts";
 import type { Fetch } from "../connection/http.ts";
-import { type Lookups, UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
+import { type DnsLookupTracker, NOOP_DNS_TRACKER } from "../connection/lookups.ts";
 import type { ClientSocket, OpenSocket } from "../connection/socket.ts";
-import { mayReach, networkOf, sendingOnce } from "./choice.ts";
+import { createNetwork, hasNetPermission, nonResendingFetch } from "./choice.ts";
 import type { FetchPool } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
@@ -22,7 +22,7 @@ export interface TransportOptions {
    * Tracks the DNS lookups of a custom `fetch`. This option is internal: only the command line
    * passes it.
    */
-  readonly lookups?: Lookups;
+  readonly lookups?: DnsLookupTracker;
 }
 
 /** A {@linkcode Transport} with the functions that only its creator uses: `close` and `mayReach`. */
@@ -42,17 +42,17 @@ export function transportOf(options: TransportOptions): OwnedTransport {
   }
   const isCustom = options.fetch !== undefined;
   if (options.tls !== undefined) checkTls(options.tls);
-  const runtime = networkOf(options.tls, isCustom ? [] : options.endpoints);
+  const runtime = createNetwork(options.tls, isCustom ? [] : options.endpoints);
   const base = {
     ...runtime,
     isChosen: Boolean(options.webSocket),
-    lookups: isCustom ? options.lookups ?? UNKNOWN_LOOKUPS : runtime.lookups,
-    mayReach: (url: string) => isCustom || mayReach(url),
+    lookups: isCustom ? options.lookups ?? NOOP_DNS_TRACKER : runtime.lookups,
+    mayReach: (url: string) => isCustom || hasNetPermission(url),
   };
   const { fetch = base.fetch } = options;
   // A custom `fetch` must receive all requests.
   const { webSocket = !isCustom && base.webSocket } = options;
-  const fetchOnce = options.fetchOnce ?? (isCustom ? null : sendingOnce(fetch));
+  const fetchOnce = options.fetchOnce ?? (isCustom ? null : nonResendingFetch(fetch));
   const { token } = options;
   if (token === undefined || (token.current === undefined && !token.isPending)) {
     return { ...base, fetch, fetchOnce, webSocket };
@@ -66,7 +66,8 @@ export function transportOf(options: TransportOptions): OwnedTransport {
     ...base,
     fetch: authorized(fetch),
     fetchOnce: fetchOnce && authorized(fetchOnce),
-    webSocket: webSocket && ((url, protocol) => authenticated(webSocket(url, protocol), token)),
+    webSocket: webSocket &&
+      ((url, protocol) => withTokenAuthentication(webSocket(url, protocol), token)),
   };
 }
 
@@ -74,7 +75,7 @@ export function transportOf(options: TransportOptions): OwnedTransport {
  * Wraps a socket so that it sends the current token when it opens, and again before a frame if the
  * token has changed.
  */
-function authenticated(socket: ClientSocket, token: AccessToken): ClientSocket {
+function withTokenAuthentication(socket: ClientSocket, token: AccessToken): ClientSocket {
   let sent: string | undefined;
   const authenticate = () => {
     if (sent === token.current) return;

@@ -1,7 +1,7 @@
 // Networking in browsers, Bun and workerd: the global `fetch` and `WebSocket`, without custom
 // certificates. Their `fetch` may send a request twice.
 
-import { UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
+import { NOOP_DNS_TRACKER } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./network.ts";
@@ -17,10 +17,10 @@ export const GLOBAL_FETCH: FetchPool = {
 
 /** Creates the `fetch` and WebSocket opener of one client from the runtime's globals. */
 export function network(): Network {
-  return { ...GLOBAL_FETCH, webSocket: sockets(), lookups: UNKNOWN_LOOKUPS };
+  return { ...GLOBAL_FETCH, webSocket: webSocketOpener(), lookups: NOOP_DNS_TRACKER };
 }
 
-function sockets(): OpenSocket | false {
+function webSocketOpener(): OpenSocket | false {
   if (typeof WebSocket === "undefined") return false;
   // In workerd, a socket belongs to the request that has opened it.
   if (globalThis.navigator?.userAgent === "Cloudflare-Workers") return false;
@@ -37,7 +37,7 @@ function sockets(): OpenSocket | false {
 }
 
 /** Whether a mock has wrapped or replaced the global `WebSocket`. */
-export function isClassMocked(): boolean {
+export function isWebSocketMocked(): boolean {
   // Next.js supplies its class through a getter, and so does a runtime that has not loaded its own.
   const { value } = Object.getOwnPropertyDescriptor(globalThis, "WebSocket") ?? {};
   if (typeof value !== "function") return false;

@@ -14,7 +14,7 @@ export interface Timers {
 }
 
 /** Returns milliseconds since 1970. */
-export function dateMsOf(timers: Timers): number {
+export function wallClockMsOf(timers: Timers): number {
   return timers.dateMs?.() ?? Date.now();
 }
 

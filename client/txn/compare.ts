@@ -68,12 +68,12 @@ export interface Countable {
 
 /** Starts a condition on one key: `when("a").isMissing()`. */
 export function when(key: string): Comparable {
-  return comparable({ key });
+  return createConditionBuilder({ key });
 }
 
 /** Starts a condition on every key of a selection. */
 export function whenEvery(selection: Selection): Comparable {
-  return comparable(selectionFields(selection));
+  return createConditionBuilder(selectionFields(selection));
 }
 
 /**
@@ -82,12 +82,12 @@ export function whenEvery(selection: Selection): Comparable {
  */
 export function whenCount(selection: Selection): Countable {
   const keys = selectionFields(selection);
-  return { is: (result, value) => compare({ ...keys, target: "count", result, value }) };
+  return { is: (result, value) => compareFromJson({ ...keys, target: "count", result, value }) };
 }
 
-function comparable(keys: Readonly<Record<string, unknown>> | Selection): Comparable {
+function createConditionBuilder(keys: Readonly<Record<string, unknown>> | Selection): Comparable {
   const of = (target: string) => (result: Relation, value: unknown) =>
-    compare({ ...keys, target, result, value });
+    compareFromJson({ ...keys, target, result, value });
   const isMissing = () => of("version")("=", 0);
   return {
     exists: () => of("version")(">", 0),
@@ -96,7 +96,8 @@ function comparable(keys: Readonly<Record<string, unknown>> | Selection): Compar
       const revision = revisionOf(seen);
       return revision === null ? isMissing() : of("mod")("=", revision);
     },
-    value: (result, value) => compare({ ...keys, target: "value", result, ...valueFields(value) }),
+    value: (result, value) =>
+      compareFromJson({ ...keys, target: "value", result, ...valueFields(value) }),
     modRevision: of("mod"),
     createRevision: of("create"),
     version: of("version"),
@@ -104,6 +105,6 @@ function comparable(keys: Readonly<Record<string, unknown>> | Selection): Compar
   };
 }
 
-function compare(json: Readonly<Record<string, unknown>>): Compare {
+function compareFromJson(json: Readonly<Record<string, unknown>>): Compare {
   return { json };
 }

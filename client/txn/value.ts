@@ -2,7 +2,7 @@
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { base64Of } from "../wire/base64.ts";
-import { isBytes, jsonOf, numbersIn, rawOf, RawValue } from "../wire/raw_json.ts";
+import { findLossyNumbers, isBytes, jsonOf, rawOf, RawValue } from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
 export type Value = Json | Uint8Array;
@@ -38,7 +38,7 @@ export function valueFields(value: unknown, before?: RawValue): ValueFields {
   if (before?.encoding !== undefined) {
     return value === seen ? rawFields(before) : valueFields(value);
   }
-  const numbers = before === undefined ? undefined : numbersIn(before.json);
+  const numbers = before === undefined ? undefined : findLossyNumbers(before.json);
   const { text, isPlain } = jsonOf(value, numbers);
   if (before !== undefined && text === jsonOf(seen, numbers).text) return rawFields(before);
   return { value: isPlain ? value : new RawValue(text) } as ValueFields;

@@ -3,7 +3,7 @@
 
 import type { Connections } from "../connection/connections.ts";
 import type { Kv, ListPage } from "../kv.ts";
-import { orNull } from "../kv_error.ts";
+import { nullOnErrorCode } from "../kv_error.ts";
 import { PAGE_SIZE_MAX } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import type { Timers } from "../time/timers.ts";
@@ -20,7 +20,7 @@ const PAGE_BYTES_MAX = 2 * 2 ** 20;
  * The size in bytes up to which pages grow. Larger ones save little, and take long if the link
  * turns slow.
  */
-const GROWN_BYTES_MAX = 262_144;
+const PAGE_GROWTH_BYTES_MAX = 262_144;
 /** The estimated overhead of an entry in a page's JSON, apart from its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
@@ -40,7 +40,7 @@ export interface PageTiming {
  * speed of the last page, since the next values may have any size. It at most doubles the number of
  * entries each time, because a throttled link lets its first bytes pass at full speed.
  */
-export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
+export function adaptivePageReader(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
   let limit = PAGE_SIZE_DEFAULT;
   let limitMax = PAGE_SIZE_MAX;
   return async (options = {}) => {
@@ -49,7 +49,7 @@ export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["
     const timeoutMs = Math.min(allowedMs, TIMEOUT_MS_DEFAULT);
     const startMs = client.timers.nowMs();
     let page = limit > PAGE_SIZE_DEFAULT
-      ? await orNull("timeout", listPage({ ...options, limit, timeoutMs }))
+      ? await nullOnErrorCode("timeout", listPage({ ...options, limit, timeoutMs }))
       : undefined;
     if (page === null) {
       limitMax = PAGE_SIZE_DEFAULT;
@@ -61,7 +61,7 @@ export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["
     }
     page ??= await listPage(options);
     const bytes = bytesOf(page);
-    const grown = Math.floor(page.items.length * Math.min(2, GROWN_BYTES_MAX / bytes));
+    const grown = Math.floor(page.items.length * Math.min(2, PAGE_GROWTH_BYTES_MAX / bytes));
     const msPerByte = (client.timers.nowMs() - startMs) / bytes;
     const isFast = msPerByte * PAGE_BYTES_MAX <= timeoutMs / 2;
     limit = isFast ? Math.min(grown, limitMax) : PAGE_SIZE_DEFAULT;

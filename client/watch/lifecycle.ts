@@ -3,7 +3,7 @@
 import type { Outcome } from "@raftkv/core/api";
 import type { Connections } from "../connection/connections.ts";
 import { KvError, withCause } from "../kv_error.ts";
-import { causeOf, NO_LEADER, type Reporter } from "../request/reporter.ts";
+import { NO_LEADER_FAILURE, reportableErrorOf, type Reporter } from "../request/reporter.ts";
 import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { WatcherContext } from "./watcher.ts";
@@ -116,7 +116,9 @@ export class Lifecycle {
   #cause(): Error {
     const { endpoints, waitReason } = this.#context;
     const leaderless = endpoints.responsiveUrls.find((url) => endpoints.lacksLeader(url));
-    const outage = leaderless === undefined ? waitReason() : causeOf(leaderless, NO_LEADER);
+    const outage = leaderless === undefined
+      ? waitReason()
+      : reportableErrorOf(leaderless, NO_LEADER_FAILURE);
     return outage ?? this.failure ?? new Error(`No result from ${endpoints.urls.join(", ")}`);
   }
 

@@ -4,18 +4,18 @@ import type { Kv } from "../kv.ts";
 import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import { growingPages, type PageTiming } from "./growing_pages.ts";
+import { adaptivePageReader, type PageTiming } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
 import type { ListedState } from "./watcher.ts";
 
 /** Iterates over the entries of a range, page by page, up to `maxItems`. */
-export async function* entriesOf<T>(
+export async function* iterateRangeEntries<T>(
   { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageTiming },
   options: ListOptions,
 ): AsyncGenerator<StoredEntry<T>, void, undefined> {
   const { maxItems = Infinity, limit, pageSize = limit } = options;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
-  const growingPage = growingPages(listPage, timing);
+  const growingPage = adaptivePageReader(listPage, timing);
   let left = maxItems;
   let position: { readonly cursor?: string } = {};
   while (left > 0) {
@@ -31,7 +31,7 @@ export async function* entriesOf<T>(
 }
 
 /** Returns all entries of a selection at one revision. */
-export async function stateOf(
+export async function listAllAtOneRevision(
   listPage: Kv["listPage"],
   selection: Selection,
   options: ReadOptions,
@@ -48,7 +48,7 @@ export async function stateOf(
 }
 
 /** Returns all entries of a watch's keys at one revision. */
-export function watchedStateOf(
+export function listWatchedEntries(
   listPage: Kv["listPage"],
   watched: WatchOptions,
   limit: ReadOptions = {},
@@ -56,5 +56,9 @@ export function watchedStateOf(
   const { key, signal } = watched;
   // Select a single key as a range: no other key sorts between it and the same key plus a zero byte.
   const selection = key === undefined ? watched : { start: key, end: `${key}\0` };
-  return stateOf(listPage, selection, signal === undefined ? limit : { ...limit, signal });
+  return listAllAtOneRevision(
+    listPage,
+    selection,
+    signal === undefined ? limit : { ...limit, signal },
+  );
 }

@@ -9,7 +9,7 @@ import { onAbort, type RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { Lifecycle, type LifecycleContext } from "./lifecycle.ts";
 import type { WatchEvent } from "./watch_event.ts";
-import { follow } from "./watcher.ts";
+import { watchWithReconnects } from "./watcher.ts";
 
 /** The limits of the wait for a mirror's first load. */
 export interface MirrorOptions {
@@ -48,7 +48,7 @@ export interface MirrorSource<T> extends MirrorOptions {
 }
 
 /** The longest time that `states()` and its consumers may run before they yield to the event loop. */
-const BUSY_MS_MAX = 5;
+const EVENT_LOOP_BLOCKING_MS_MAX = 5;
 
 /**
  * The keys below a prefix, in memory. The mirror changes by whole revisions, so it never shows half of a
@@ -157,7 +157,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
     const { timers } = this.#context;
     for (let last; !this.#scope.signal.aborted;) {
       this.#throwIfInvalid();
-      if (this.#busyMs > BUSY_MS_MAX) await (this.#pausing ??= this.#pause());
+      if (this.#busyMs > EVENT_LOOP_BLOCKING_MS_MAX) await (this.#pausing ??= this.#pause());
       else if (last === this.#state) await this.#changed.promise;
       else {
         const startMs = timers.nowMs();
@@ -202,7 +202,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
     const options = { prefix: this.#source.prefix, initial: true, bookmarks: true, signal };
     for (let attempts = 1; !signal.aborted; attempts++) {
       try {
-        for await (const event of follow(context, options)) {
+        for await (const event of watchWithReconnects(context, options)) {
           await this.#onEvent(event, node);
           if (event.type === "bookmark") attempts = 1;
         }

@@ -9,7 +9,7 @@ import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
  * Wraps `open` so that a watch ends as soon as its node turns out to belong to another store. The
  * caller must abort the signal of each watch when it is done.
  */
-export function ownStoreWatch(
+export function withStoreIdentityCheck(
   open: OpenWatch,
   { endpoints, discovery }: { readonly endpoints: EndpointPicker; readonly discovery: Discovery },
 ): OpenWatch {

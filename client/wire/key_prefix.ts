@@ -1,6 +1,6 @@
 // Converts between the keys of the store and the relative keys of a collection or a namespace.
 
-import { keepRaw, type RawValue } from "./raw_json.ts";
+import { attachRawValue, type RawValue } from "./raw_json.ts";
 
 /** The prefix that all keys of a collection or a namespace have in the store. */
 export class KeyPrefix {
@@ -26,6 +26,6 @@ export class KeyPrefix {
    */
   removeFrom<T extends { readonly key: string; readonly raw?: RawValue }>(entry: T): T {
     const copy = { ...entry, key: this.remove(entry.key) };
-    return entry.raw === undefined ? copy : keepRaw(copy, entry.raw);
+    return entry.raw === undefined ? copy : attachRawValue(copy, entry.raw);
   }
 }

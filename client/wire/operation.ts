@@ -12,7 +12,7 @@ import {
   specOf,
 } from "@raftkv/core/api";
 import { base64Of } from "./base64.ts";
-import { messageText } from "./raw_json.ts";
+import { stringifyWithRawValues } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
 /** The fields of an operation; undefined ones are not sent. */
@@ -32,7 +32,7 @@ export interface OperationRequest {
 }
 
 /** Whether an operation may be sent as a WebSocket message, instead of over HTTP. */
-export function isMessage({ op, isSmall }: OperationRequest): boolean {
+export function maySendOverWebSocket({ op, isSmall }: OperationRequest): boolean {
   return isSmall ?? isSocketOperation(op);
 }
 
@@ -48,12 +48,12 @@ export function messageFieldsOf(
 }
 
 /** Which node a request should go to: the leader, or any node, as for stale reads. */
-export type Preference = "leader" | "any";
+export type NodePreference = "leader" | "any";
 
 /** An operation to send, with the validator of its response and the node that it prefers. */
 export interface Call<T> extends OperationRequest {
   readonly check: Check<T>;
-  readonly prefer: Preference;
+  readonly prefer: NodePreference;
   /** The kind of a request without a sequence number; a read if not given. */
   readonly kind?: "idempotent_write" | "admin";
   /** The time to live of a lease in milliseconds, if the call is part of its renewal. */
@@ -82,10 +82,13 @@ export function callOf<Name extends OperationName>(
  *
  * @throws {TypeError} if a field outside the body is null, which HTTP would send as a string
  */
-export function fieldsIn<Name extends OperationName>(op: Name, options: object): RequestOf<Name> {
-  const fields = Object.entries(options).filter(([name]) => locationsOf(op).has(name));
+export function pickOperationFields<Name extends OperationName>(
+  op: Name,
+  options: object,
+): RequestOf<Name> {
+  const fields = Object.entries(options).filter(([name]) => httpFieldLocationsOf(op).has(name));
   for (const [name, value] of fields) {
-    if (value === null && locationsOf(op).get(name) !== "body") {
+    if (value === null && httpFieldLocationsOf(op).get(name) !== "body") {
       throw new TypeError(`Cannot use null as ${name}: Omit the option instead`);
     }
   }
@@ -93,13 +96,15 @@ export function fieldsIn<Name extends OperationName>(op: Name, options: object):
 }
 
 /** How long a node's `status` waits for a silent member if the request has no timeout. */
-const STATUS_MS = 1_000;
+const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 
 /** Whether the client should send this timeout to the node along with an operation. */
-export function isTimed(op: OperationName, limitMs: number): boolean {
+export function shouldSendTimeout(op: OperationName, limitMs: number): boolean {
   // `status` waits for its whole timeout if a member is silent, so only send one that shortens the
   // wait.
-  return op === "status" ? limitMs < STATUS_MS : locationsOf(op).has("timeout");
+  return op === "status"
+    ? limitMs < STATUS_TIMEOUT_MS_DEFAULT
+    : httpFieldLocationsOf(op).has("timeout");
 }
 
 /** An HTTP request without its endpoint. */
@@ -127,7 +132,7 @@ export function httpRequestOf(
   let { path } = spec;
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined) continue;
-    const location = locationsOf(op).get(name) ?? "query";
+    const location = httpFieldLocationsOf(op).get(name) ?? "query";
     if (name === "requestId") headers["x-request-id"] = String(value);
     else if (location === "header") headers[headerName(name).toLowerCase()] = headerText(value);
     else if (location === "body") inBody[name] = value;
@@ -145,14 +150,16 @@ export function httpRequestOf(
   };
   if (spec.body === undefined && message === undefined) return head;
   headers["content-type"] = spec.body === undefined ? "application/x-protobuf" : "application/json";
-  return { ...head, body: message as BodyInit | undefined ?? messageText(inBody) };
+  return { ...head, body: message as BodyInit | undefined ?? stringifyWithRawValues(inBody) };
 }
 
-const locations: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
+const fieldLocationsCache: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
 
 /** Returns where each field of an operation goes in an HTTP request: path, query, header or body. */
-export function locationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
-  return locations[op] ??= new Map(requestFieldsOf(op).map((each) => [each.name, each.location]));
+export function httpFieldLocationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
+  return fieldLocationsCache[op] ??= new Map(
+    requestFieldsOf(op).map((each) => [each.name, each.location]),
+  );
 }
 
 /** Returns a revision as an entity tag, and other values unchanged. */

@@ -63,13 +63,13 @@ export function rawJson(text: string): RawValue {
  * @throws {SyntaxError} if the text is not JSON
  */
 export function parseRaw(text: string): unknown {
-  return read(text, (raw) => raw);
+  return parseWithRawValues(text, (raw) => raw);
 }
 
 /** Parses a response and adds the non-enumerable fields of {@linkcode Kept} beside each `value`. */
 export function parseResponse(text: string): unknown {
-  return read(text, (raw, holder) => {
-    keepRaw(holder, raw);
+  return parseWithRawValues(text, (raw, holder) => {
+    attachRawValue(holder, raw);
     return JSON.parse(raw.json);
   });
 }
@@ -86,16 +86,16 @@ export interface Kept {
 }
 
 /** Adds the non-enumerable properties `raw` and `bytes` to an entry, and returns the entry. */
-export function keepRaw<T extends object>(holder: T, raw: RawValue): T & Kept {
+export function attachRawValue<T extends object>(holder: T, raw: RawValue): T & Kept {
   Object.defineProperty(holder, "raw", { value: raw });
-  return Object.defineProperty(holder, "bytes", BYTES) as T & Kept;
+  return Object.defineProperty(holder, "bytes", BYTES_PROPERTY_DESCRIPTOR) as T & Kept;
 }
 
 /**
  * The property descriptor of `bytes`. All entries share this getter, so that the JavaScript engine
  * gives them one hidden class.
  */
-const BYTES = {
+const BYTES_PROPERTY_DESCRIPTOR = {
   get(this: Kept): Uint8Array {
     return this.raw.bytes;
   },
@@ -111,14 +111,14 @@ export function rawOf(entry: Pick<KeyValueJson, "value" | "encoding">): RawValue
 }
 
 /** Serializes a request like `JSON.stringify`, but writes each `RawValue` with its exact text. */
-export function messageText(part: unknown): string {
+export function stringifyWithRawValues(part: unknown): string {
   if (part instanceof RawValue) return part.json;
   if (typeof part !== "object" || part === null) return JSON.stringify(part);
-  if (Array.isArray(part)) return `[${part.map(messageText)}]`;
+  if (Array.isArray(part)) return `[${part.map(stringifyWithRawValues)}]`;
   let text = "";
   for (const [name, field] of Object.entries(part)) {
     if (field === undefined) continue;
-    text += `${text && ","}${JSON.stringify(name)}:${fieldText(name, field)}`;
+    text += `${text && ","}${JSON.stringify(name)}:${stringifyField(name, field)}`;
   }
   return `{${text}}`;
 }
@@ -127,19 +127,19 @@ export function messageText(part: unknown): string {
 export function copyFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const copy = { ...fields };
   for (const name of Object.keys(copy)) {
-    if (typeof copy[name] === "object") copy[name] = new RawValue(fieldText(name, copy[name]));
+    if (typeof copy[name] === "object") copy[name] = new RawValue(stringifyField(name, copy[name]));
   }
   return copy;
 }
 
-function fieldText(name: string, field: unknown): string {
+function stringifyField(name: string, field: unknown): string {
   // A value of the program may be anything that JSON.stringify accepts.
   const isOwn = name === "value" && !(field instanceof RawValue);
-  return isOwn ? JSON.stringify(field) : messageText(field);
+  return isOwn ? JSON.stringify(field) : stringifyWithRawValues(field);
 }
 
 /** Types that `JSON.stringify` would silently write as `{}`. */
-const NOT_JSON: ReadonlySet<string> = new Set(
+const NON_JSON_TYPE_NAMES: ReadonlySet<string> = new Set(
   [
     "Map",
     "Set",
@@ -169,7 +169,7 @@ export function isBytes(value: unknown): value is Uint8Array {
  * Returns the JSON text of a value, and whether `JSON.stringify` returns the same text.
  *
  * @param numbers The exact text to write for numbers that a double cannot hold, from
- *   {@linkcode numbersIn}.
+ *   {@linkcode findLossyNumbers}.
  * @throws {TypeError} if JSON cannot express it
  */
 export function jsonOf(
@@ -177,7 +177,7 @@ export function jsonOf(
   numbers: ReadonlyMap<unknown, string> = new Map(),
 ): { readonly text: string; readonly isPlain: boolean } {
   const plain = JSON.stringify(value);
-  if (plain === undefined) throw notJson(value);
+  if (plain === undefined) throw notJsonError(value);
   // These texts may hide a value that JSON cannot express, or a RawValue within the value.
   const isPlain = numbers.size === 0 && !/null|\{\}|"json":/.test(plain);
   if (typeof value === "string" || isPlain) return { text: plain, isPlain: true };
@@ -187,13 +187,15 @@ export function jsonOf(
   const text = JSON.stringify(value, (_, part: unknown) => {
     const isRaw = part instanceof RawValue;
     const known = isRaw ? part.json : numbers.get(Object.is(part, -0) ? MINUS_ZERO : part);
-    if (known === AMBIGUOUS) {
+    if (known === AMBIGUOUS_NUMBER_MARKER) {
       throw new TypeError(`Cannot store a value: Two stored numbers both round to ${part}`);
     }
-    if (isRaw && part.encoding !== undefined) throw notJson("bytes");
+    if (isRaw && part.encoding !== undefined) throw notJsonError("bytes");
     if (known !== undefined) return mark + (exact.push(known) - 1);
-    if (typeof part === "number" && !Number.isFinite(part)) throw notJson(part);
-    if (typeof part === "object" && NOT_JSON.has(typeNameOf(part))) throw notJson(part);
+    if (typeof part === "number" && !Number.isFinite(part)) throw notJsonError(part);
+    if (typeof part === "object" && NON_JSON_TYPE_NAMES.has(typeNameOf(part))) {
+      throw notJsonError(part);
+    }
     return part;
   });
   return {
@@ -205,39 +207,43 @@ export function jsonOf(
   };
 }
 
-function notJson(value: unknown): TypeError {
+function notJsonError(value: unknown): TypeError {
   const name = typeof value === "object" ? value?.constructor.name : `${String(value)}`;
   return new TypeError(`Cannot store a value: JSON cannot represent ${name}`);
 }
 
 /** Stands for -0 as a map key, since a `Map` does not distinguish -0 from 0. */
 const MINUS_ZERO = Symbol("-0");
-/** Marks, in the map of {@linkcode numbersIn}, a double to which two different stored numbers round. */
-const AMBIGUOUS = "";
+/** Marks, in the map of {@linkcode findLossyNumbers}, a double to which two different stored numbers round. */
+const AMBIGUOUS_NUMBER_MARKER = "";
 /** The number of decimal digits that a double always preserves. */
-const DIGITS_KEPT = 15;
+const DOUBLE_EXACT_DIGITS = 15;
 
 /**
  * Finds the numbers in a JSON text that would lose digits as doubles. Maps each double to its
  * original text.
  */
-export function numbersIn(json: string): ReadonlyMap<unknown, string> {
+export function findLossyNumbers(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();
   // Most texts have no such number.
   if (!/[\d.]{16}|\d[eE]|-0/.test(json)) return numbers;
   for (const token of jsonTokens(json)) {
     const number = Number(token);
     if (Number.isNaN(number) || number === 0) continue;
-    const isKept = token.replace(/\D/g, "").length <= DIGITS_KEPT && Number.isFinite(number);
+    const isKept = token.replace(/\D/g, "").length <= DOUBLE_EXACT_DIGITS &&
+      Number.isFinite(number);
     const text = isKept ? `${number}` : token;
-    numbers.set(number, (numbers.get(number) ?? text) === text ? text : AMBIGUOUS);
+    numbers.set(number, (numbers.get(number) ?? text) === text ? text : AMBIGUOUS_NUMBER_MARKER);
   }
   for (const [number, text] of numbers) if (text === `${number}`) numbers.delete(number);
   return numbers.set(MINUS_ZERO, "-0");
 }
 
 /** Parses JSON, and replaces each member named `value` with the result of `take`. */
-function read(text: string, take: (raw: RawValue, holder: object) => unknown): unknown {
+function parseWithRawValues(
+  text: string,
+  take: (raw: RawValue, holder: object) => unknown,
+): unknown {
   const values: string[] = [];
   let rest = "";
   let done = 0;

@@ -16,7 +16,7 @@ export type Check<T> = (value: unknown) => value is T;
 
 type Predicate = (value: unknown) => boolean;
 
-const PRIMITIVES: Readonly<Record<keyof PrimitiveTypes, Predicate>> = {
+const PRIMITIVE_PREDICATES: Readonly<Record<keyof PrimitiveTypes, Predicate>> = {
   string: (value) => typeof value === "string",
   digits: (value) => typeof value === "string" && /^-?\d+$/.test(value),
   integer: Number.isFinite,
@@ -27,15 +27,15 @@ const PRIMITIVES: Readonly<Record<keyof PrimitiveTypes, Predicate>> = {
   unknown: (value) => value !== undefined,
 };
 
-const predicates = new Map<Shape, Predicate>();
+const compiledPredicateByShape = new Map<Shape, Predicate>();
 
 /**
  * Whether a value matches a shape from the API's table. Pass only constant shapes, since the
  * validator of each is compiled once and cached.
  */
 export function hasShape<const S extends Shape>(value: unknown, shape: S): value is TypeOf<S> {
-  let predicate = predicates.get(shape);
-  if (predicate === undefined) predicates.set(shape, predicate = compile(shape));
+  let predicate = compiledPredicateByShape.get(shape);
+  if (predicate === undefined) compiledPredicateByShape.set(shape, predicate = compile(shape));
   return predicate(value);
 }
 
@@ -43,9 +43,11 @@ function compile(shape: Shape): Predicate {
   const parsed = parseShape(shape);
   switch (parsed.kind) {
     case "primitive":
-      return PRIMITIVES[parsed.name];
+      return PRIMITIVE_PREDICATES[parsed.name];
     case "enum":
-      return parsed.values.length > 1 ? PRIMITIVES.string : (value) => value === parsed.values[0];
+      return parsed.values.length > 1
+        ? PRIMITIVE_PREDICATES.string
+        : (value) => value === parsed.values[0];
     case "named":
       // Not compiled yet, since a shape may contain itself.
       return (value) => hasShape(value, parsed.shape);
@@ -82,7 +84,7 @@ export function isWatchMessage(value: unknown): value is WatchMessage {
   return hasShape(value, "WatchMessage");
 }
 
-const FAILURE = {
+const FAILURE_SHAPE = {
   code: "string",
   message: "string",
   retryable: "boolean",
@@ -95,7 +97,7 @@ const FAILURE = {
  * `retryable` and `outcome` decide about retries.
  */
 export function isFailure(value: unknown): value is FailureBody["error"] {
-  return hasShape(value, FAILURE) && /^[a-z_]+$/.test(value.code) &&
+  return hasShape(value, FAILURE_SHAPE) && /^[a-z_]+$/.test(value.code) &&
     (value.outcome === "not_applied" || value.outcome === "unknown");
 }
 

@@ -3,7 +3,7 @@
 import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer } from "./json.ts";
-import { nameSetting } from "./setting_names.ts";
+import { describeSettingNames } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
@@ -15,26 +15,28 @@ export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] 
   ];
 }
 
-const WARNING = { kind: "backup", level: "warning" } as const;
+const BACKUP_WARNING_FIELDS = { kind: "backup", level: "warning" } as const;
 
 function scheduleFindings({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   if (backups === undefined) {
     // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const remedy = `Start the nodes with ${nameSetting("--backup-dir")}.`;
-    return [{ ...WARNING, problem: "No member writes scheduled backups.", remedy }];
+    const remedy = `Start the nodes with ${describeSettingNames("--backup-dir")}.`;
+    return [{ ...BACKUP_WARNING_FIELDS, problem: "No member writes scheduled backups.", remedy }];
   }
   const failures = backups.failures.map(({ nodeId, reason }): Finding => ({
     kind: "backup",
     level: backups.last === null ? "critical" : "warning",
     problem: `${nodeId} cannot save backups: ${reason}.`,
-    remedy: `Check the volume, the space and the owner of its ${nameSetting("--backup-dir")}.`,
+    remedy: `Check the volume, the space and the owner of its ${
+      describeSettingNames("--backup-dir")
+    }.`,
   }));
   if (!isBackupOverdue(backups)) return failures;
   const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
   const save = `raftkv snapshot save FILE${leaderId === null ? " --stale" : ""}`;
   const remedy = `Save one with ${save}, and read the logs of the nodes.`;
-  return [{ ...WARNING, level: "critical", problem, remedy }, ...failures];
+  return [{ ...BACKUP_WARNING_FIELDS, level: "critical", problem, remedy }, ...failures];
 }
 
 function corruptBackupFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
@@ -43,7 +45,7 @@ function corruptBackupFindings({ nodes }: ClusterStatusAnswer): readonly Finding
     const { count, file } = host.backups.damaged;
     const what = count === 1 ? "a damaged backup:" : `${count} damaged backups, the latest being`;
     return [{
-      ...WARNING,
+      ...BACKUP_WARNING_FIELDS,
       problem: `${id} skips ${what} ${file}.`,
       remedy: "Check that disk, and delete the damaged files. The log of the node names each.",
     }];
@@ -55,9 +57,11 @@ function backupSpaceFindings({ nodes }: ClusterStatusAnswer): readonly Finding[]
     if (host?.backups?.shortOfRoom !== true) return [];
     const { count, keep, path } = host.backups;
     return [{
-      ...WARNING,
+      ...BACKUP_WARNING_FIELDS,
       problem: `${id} has deleted backups for lack of space, and has ${count} of ${keep}.`,
-      remedy: `Extend the file system of ${path}, or lower ${nameSetting("--backup-keep")}.`,
+      remedy: `Extend the file system of ${path}, or lower ${
+        describeSettingNames("--backup-keep")
+      }.`,
     }];
   });
 }
@@ -112,7 +116,7 @@ function findingForOtherStore(
   }
   const what = kind === "other" ? `of another store, ${store},` : "that name no store";
   return {
-    ...WARNING,
+    ...BACKUP_WARNING_FIELDS,
     problem: `Backups ${what} remain on ${holdersOf(found)} (${newest}).`,
     remedy: kind === "uncertain" && !hasId
       ? "No node deletes them. Let the cluster reach version 6, which gives the store an id, " +

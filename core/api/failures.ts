@@ -98,91 +98,124 @@ export type FailureCode =
 
 /** Every error code, with its HTTP status, whether a retry may help, its write outcome and meaning. */
 export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
-  invalid_json: row(400, "The body is not valid JSON."),
-  invalid_body: row(400, "The body is JSON, but not in the form that this route takes."),
-  invalid_key: row(400, "The key is empty, longer than 2,048 bytes, or not percent-encoded UTF-8."),
-  invalid_argument: row(400, "A query parameter or header is unknown, malformed or out of range."),
-  invalid_cursor: row(400, "The cursor is not one that this API returned for this prefix."),
-  invalid_session: row(400, "The Idempotency-Key is not of the form session/sequence."),
-  too_many_operations: row(
+  invalid_json: nonRetryableRow(400, "The body is not valid JSON."),
+  invalid_body: nonRetryableRow(
+    400,
+    "The body is JSON, but not in the form that this route takes.",
+  ),
+  invalid_key: nonRetryableRow(
+    400,
+    "The key is empty, longer than 2,048 bytes, or not percent-encoded UTF-8.",
+  ),
+  invalid_argument: nonRetryableRow(
+    400,
+    "A query parameter or header is unknown, malformed or out of range.",
+  ),
+  invalid_cursor: nonRetryableRow(
+    400,
+    "The cursor is not one that this API returned for this prefix.",
+  ),
+  invalid_session: nonRetryableRow(400, "The Idempotency-Key is not of the form session/sequence."),
+  too_many_operations: nonRetryableRow(
     400,
     "The transaction has more than 128 operations or comparisons, more than 4,096 fields besides values, or nests deeper than 8 levels.",
   ),
-  duplicate_key: row(400, "The transaction could write the same key twice."),
-  range_too_large: row(
+  duplicate_key: nonRetryableRow(400, "The transaction could write the same key twice."),
+  range_too_large: nonRetryableRow(
     400,
     "The transaction would delete or compare more than 4,096 keys by ranges, delete more than 524,288 bytes of keys by ranges, compare more than 4,194,304 bytes of values, or return more than 2,048 keys or 2,097,152 bytes.",
   ),
-  future_revision: row(400, "The store has not reached this revision yet."),
-  tls_required: row(400, "This node requires TLS: use https."),
-  unauthenticated: row(401, "The request has no valid token, or lacks a client certificate."),
-  permission_denied: row(403, "No role of the token allows this request."),
-  role_not_found: row(404, "There is no such role."),
-  token_not_found: row(404, "There is no such token."),
-  token_exists: row(409, "A token with this name or common name already exists."),
-  auth_full: row(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
-  members_outdated: retryable(
+  future_revision: nonRetryableRow(400, "The store has not reached this revision yet."),
+  tls_required: nonRetryableRow(400, "This node requires TLS: use https."),
+  unauthenticated: nonRetryableRow(
+    401,
+    "The request has no valid token, or lacks a client certificate.",
+  ),
+  permission_denied: nonRetryableRow(403, "No role of the token allows this request."),
+  role_not_found: nonRetryableRow(404, "There is no such role."),
+  token_not_found: nonRetryableRow(404, "There is no such token."),
+  token_exists: nonRetryableRow(409, "A token with this name or common name already exists."),
+  auth_full: nonRetryableRow(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
+  members_outdated: retryableRow(
     409,
     "All members must be upgraded and connected before the cluster first uses roles, tokens, auditing, Deno KV or the writes of etcd's API.",
   ),
-  forbidden_origin: row(403, "This node accepts no changes from web pages of this origin."),
-  key_not_found: row(404, "There is no such key."),
-  lease_not_found: row(404, "There is no such lease; it may have expired or been revoked."),
-  member_not_found: row(404, "There is no such member."),
-  route_not_found: row(404, "There is no route at this path."),
-  method_not_allowed: row(405, "The path does not support this method."),
-  session_expired: row(
+  forbidden_origin: nonRetryableRow(
+    403,
+    "This node accepts no changes from web pages of this origin.",
+  ),
+  key_not_found: nonRetryableRow(404, "There is no such key."),
+  lease_not_found: nonRetryableRow(
+    404,
+    "There is no such lease; it may have expired or been revoked.",
+  ),
+  member_not_found: nonRetryableRow(404, "There is no such member."),
+  route_not_found: nonRetryableRow(404, "There is no route at this path."),
+  method_not_allowed: nonRetryableRow(405, "The path does not support this method."),
+  session_expired: nonRetryableRow(
     409,
     "The session is unknown or has expired, or the sequence number is older than the responses kept for it.",
   ),
-  idempotency_key_reused: row(422, "The Idempotency-Key was already used for a different request."),
-  lease_exists: row(409, "A lease with this id already exists."),
-  lease_full: row(409, "The lease would exceed 4,096 keys or 524,288 bytes of keys."),
-  not_an_integer: row(409, "The value to increment is not a 64-bit integer in JSON."),
-  out_of_range: row(409, "The result of the increment would exceed its bounds or 64 bits."),
-  compacted: row(410, "The revision was compacted; `compactRevision` is the first one left."),
-  precondition_failed: row(412, "The key does not match If-Match or If-None-Match."),
-  nothing_to_change: row(400, "The membership already matches the request."),
-  change_in_progress: retryable(
+  idempotency_key_reused: nonRetryableRow(
+    422,
+    "The Idempotency-Key was already used for a different request.",
+  ),
+  lease_exists: nonRetryableRow(409, "A lease with this id already exists."),
+  lease_full: nonRetryableRow(409, "The lease would exceed 4,096 keys or 524,288 bytes of keys."),
+  not_an_integer: nonRetryableRow(409, "The value to increment is not a 64-bit integer in JSON."),
+  out_of_range: nonRetryableRow(
+    409,
+    "The result of the increment would exceed its bounds or 64 bits.",
+  ),
+  compacted: nonRetryableRow(
+    410,
+    "The revision was compacted; `compactRevision` is the first one left.",
+  ),
+  precondition_failed: nonRetryableRow(412, "The key does not match If-Match or If-None-Match."),
+  nothing_to_change: nonRetryableRow(400, "The membership already matches the request."),
+  change_in_progress: retryableRow(
     409,
     "Another change is in progress, or the leader was just elected.",
   ),
-  configuration_changed: row(409, "The membership has changed since `expectedIndex`."),
-  already_member: row(409, "A member already has this URL."),
-  not_a_learner: row(409, "Only a learner can be promoted."),
-  not_caught_up: retryable(
+  configuration_changed: nonRetryableRow(409, "The membership has changed since `expectedIndex`."),
+  already_member: nonRetryableRow(409, "A member already has this URL."),
+  not_a_learner: nonRetryableRow(409, "Only a learner can be promoted."),
+  not_caught_up: retryableRow(
     409,
     "The learner is too far behind the leader's log to vote, or its quota is too small.",
   ),
-  not_a_voter: row(409, "Only a voter can become leader."),
-  no_voter_left: row(409, "The change would leave no voter."),
-  voters_unreachable: retryable(409, "Too few of the new voters respond to the leader."),
-  no_heir: retryable(503, "No other voter has responded to the leader recently."),
-  not_taken_over: retryable(503, "The member did not become leader in time; the old one stays."),
-  body_too_large: row(413, "The body is larger than 1,572,864 bytes."),
-  value_too_large: row(413, "The value is larger than 1,048,576 bytes."),
-  unsupported_encoding: row(415, "The body is compressed; send it uncompressed."),
-  headers_too_large: row(431, "Request line and headers exceed the node's `--header-bytes-max`."),
-  request_timeout: retryable(408, "The complete request was not received in time."),
-  overloaded: retryable(429, "Too many writes are waiting; this one was not proposed."),
-  no_leader: retryable(503, "No leader was found before the request's timeout."),
-  leadership_lost: retryable(
+  not_a_voter: nonRetryableRow(409, "Only a voter can become leader."),
+  no_voter_left: nonRetryableRow(409, "The change would leave no voter."),
+  voters_unreachable: retryableRow(409, "Too few of the new voters respond to the leader."),
+  no_heir: retryableRow(503, "No other voter has responded to the leader recently."),
+  not_taken_over: retryableRow(503, "The member did not become leader in time; the old one stays."),
+  body_too_large: nonRetryableRow(413, "The body is larger than 1,572,864 bytes."),
+  value_too_large: nonRetryableRow(413, "The value is larger than 1,048,576 bytes."),
+  unsupported_encoding: nonRetryableRow(415, "The body is compressed; send it uncompressed."),
+  headers_too_large: nonRetryableRow(
+    431,
+    "Request line and headers exceed the node's `--header-bytes-max`.",
+  ),
+  request_timeout: retryableRow(408, "The complete request was not received in time."),
+  overloaded: retryableRow(429, "Too many writes are waiting; this one was not proposed."),
+  no_leader: retryableRow(503, "No leader was found before the request's timeout."),
+  leadership_lost: retryableRow(
     503,
     "The node lost its leader and cannot tell from its log whether the write took effect.",
     "unknown",
   ),
-  timeout: retryable(503, "The request was not finished before its timeout.", "unknown"),
-  stopping: retryable(503, "The node is shutting down; use another node."),
-  too_stale: retryable(
+  timeout: retryableRow(503, "The request was not finished before its timeout.", "unknown"),
+  stopping: retryableRow(503, "The node is shutting down; use another node."),
+  too_stale: retryableRow(
     503,
     "The node could not confirm before the request's timeout that its state is as fresh as maxStaleness requires.",
   ),
-  revision_not_reached: retryable(503, "The node did not reach minRevision within the timeout."),
-  storage_full: retryable(
+  revision_not_reached: retryableRow(503, "The node did not reach minRevision within the timeout."),
+  storage_full: retryableRow(
     507,
     "The leader's disk is full; it accepts only writes that free space.",
   ),
-  quota_exceeded: row(
+  quota_exceeded: nonRetryableRow(
     507,
     "The store has reached its memory quota; delete keys, revoke leases or raise `--quota-bytes`.",
   ),
@@ -196,12 +229,12 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
 
 // The annotations on these two functions let a bundler drop `FAILURES` if a bundle does not use it.
 // @__NO_SIDE_EFFECTS__
-function row(status: FailureRow["status"], meaning: string): FailureRow {
+function nonRetryableRow(status: FailureRow["status"], meaning: string): FailureRow {
   return { status, retryable: false, outcome: "not_applied", meaning };
 }
 
 // @__NO_SIDE_EFFECTS__
-function retryable(
+function retryableRow(
   status: FailureRow["status"],
   meaning: string,
   outcome: Outcome = "not_applied",

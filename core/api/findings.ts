@@ -10,7 +10,7 @@ import { describeAge } from "./backups.ts";
 import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
-import { nameSetting } from "./setting_names.ts";
+import { describeSettingNames } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
@@ -41,7 +41,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
       unprotectedPortFindings,
     ].flatMap((
       check,
-    ) => nodeHostsOf(status).flatMap(check)),
+    ) => nodeHostStatusesOf(status).flatMap(check)),
     ...expiringTokenFindings(status),
   ];
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
@@ -58,7 +58,7 @@ export function describeOnset({ ageMs, isExact }: Onset, time: string): string {
 }
 
 /** A member and the status of its host: the input of the checks that look at one node at a time. */
-interface NodeHost {
+interface NodeHostStatus {
   readonly nodeId: string;
   readonly host: HostJson | undefined;
   readonly shortOfRoom: boolean;
@@ -66,9 +66,9 @@ interface NodeHost {
   readonly shortOfRoomSince: Onset | undefined;
 }
 
-function nodeHostsOf(
+function nodeHostStatusesOf(
   { nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer,
-): NodeHost[] {
+): NodeHostStatus[] {
   // An earlier release reports no `host`, only a top-level `shortOfRoom` for the responding node.
   return nodes.map(({ id, host }) => ({
     nodeId: id,
@@ -83,7 +83,7 @@ const EXPIRY_WARNING_MS = 30 * DAY_MS;
 const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 
 /** Slower syncs cause a warning, since every write waits for one. A healthy disk is far faster. */
-const SYNC_MS_MAX = 100;
+const SLOW_SYNC_WARNING_MS = 100;
 
 /**
  * The fraction of its memory limit above which a process gets a warning. Even with a full store, a
@@ -163,7 +163,8 @@ function waitingLearnerFindings({ nodes, leaderId }: ClusterStatusAnswer): reado
         kind: "quota",
         level: "warning",
         problem: `${id} stays a learner: its quota of ${mebibytes} MiB is too small for the store.`,
-        remedy: `Restart it with more memory or a larger ${nameSetting("--quota-bytes")}, ` +
+        remedy:
+          `Restart it with more memory or a larger ${describeSettingNames("--quota-bytes")}, ` +
           "or delete keys.",
       }];
     }
@@ -172,7 +173,8 @@ function waitingLearnerFindings({ nodes, leaderId }: ClusterStatusAnswer): reado
       kind: "member",
       level: "warning",
       problem: `${id} stays a learner: the leader does not reach it at ${url}.`,
-      remedy: `Start it there, correct its ${nameSetting("--advertise")} or the firewall, ` +
+      remedy:
+        `Start it there, correct its ${describeSettingNames("--advertise")} or the firewall, ` +
         "or remove it.",
     }];
   });
@@ -183,7 +185,7 @@ function versionFindings({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): re
   const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
     version === undefined ? [] : [{ id, version }]
   );
-  const limit = nameSetting("--cluster-version-max");
+  const limit = describeSettingNames("--cluster-version-max");
   const newest = Math.max(...known.map(({ version }) => version));
   return known.filter(({ version }) => version < newest).map(({ id, version }) => ({
     kind: "version",
@@ -217,7 +219,7 @@ function clockSkewFindings({ nodes, nodeId }: ClusterStatusAnswer): readonly Fin
   );
 }
 
-function certificateExpiryFindings({ host, nodeId }: NodeHost): readonly Finding[] {
+function certificateExpiryFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   if (host?.certificate === undefined) return [];
   const { subject, expiresMs } = host.certificate;
   const leftMs = expiresMs - host.timeMs;
@@ -234,7 +236,7 @@ function certificateExpiryFindings({ host, nodeId }: NodeHost): readonly Finding
   }];
 }
 
-function credentialFindings({ host, nodeId }: NodeHost): readonly Finding[] {
+function credentialFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   const { unusable = [], faults = [] } = host ?? {};
   const finding = { kind: "credentials", level: "warning" } as const;
   return [
@@ -306,7 +308,9 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
     remedy: `Delete keys that you can spare (raftkv du shows the largest), ${leases}or raise ` +
-      `${nameSetting("--quota-bytes")}${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
+      `${describeSettingNames("--quota-bytes")}${
+        describeWhereQuotaIsSet(nodes, memory.quotaBytes)
+      }.`,
     ...since?.memory && { since: since.memory },
   }];
 }
@@ -316,7 +320,7 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
  * members whose own quota equals `bytes`, the cluster's quota. If no member reports that quota, it
  * names the unreachable members, because their quotas still count.
  */
-function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
+function describeWhereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
   const members = nodes.filter(({ waitsFor }) => waitsFor !== "quota");
   const smallest = members.filter(({ quotaBytes }) => quotaBytes === bytes).map(({ id }) => id);
   if (smallest.length > 0) {
@@ -329,7 +333,7 @@ function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): st
     : ` on ${silent.join(" or ")}: its quota counts until it returns or is removed`;
 }
 
-function processMemoryFindings({ host, nodeId }: NodeHost): readonly Finding[] {
+function processMemoryFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   if (host?.process === undefined) return [];
   const { residentBytes, residentBytesMax, heapBytes, heapBytesMax } = host.process;
   const warning = (used: number, limit: number, what: "memory" | "heap"): Finding => ({
@@ -350,7 +354,7 @@ function processMemoryFindings({ host, nodeId }: NodeHost): readonly Finding[] {
 }
 
 function diskSpaceFindings(
-  { host, nodeId, shortOfRoom, shortOfRoomSince: since }: NodeHost,
+  { host, nodeId, shortOfRoom, shortOfRoomSince: since }: NodeHostStatus,
 ): readonly Finding[] {
   const remedy = "Extend its file system, delete keys, or delete files outside its data directory.";
   if (shortOfRoom) {
@@ -366,7 +370,7 @@ function diskSpaceFindings(
   return [{ kind: "disk", level: "warning", problem, remedy, nodeId }];
 }
 
-function unsavedStateFindings({ host, nodeId }: NodeHost): readonly Finding[] {
+function unsavedStateFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   if (host?.unsavedState === undefined) return [];
   const { reason, isLost } = host.unsavedState;
   return [{
@@ -379,8 +383,8 @@ function unsavedStateFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   }];
 }
 
-function slowSyncFindings({ host, nodeId }: NodeHost): readonly Finding[] {
-  if (host?.syncMs === undefined || host.syncMs <= SYNC_MS_MAX) return [];
+function slowSyncFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
+  if (host?.syncMs === undefined || host.syncMs <= SLOW_SYNC_WARNING_MS) return [];
   return [{
     kind: "sync",
     level: "warning",
@@ -389,7 +393,7 @@ function slowSyncFindings({ host, nodeId }: NodeHost): readonly Finding[] {
   }];
 }
 
-function unprotectedPortFindings({ host, nodeId }: NodeHost): readonly Finding[] {
+function unprotectedPortFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   return (host?.lacks ?? []).map((lack) => ({
     kind: "open_port",
     level: "warning",
@@ -397,7 +401,9 @@ function unprotectedPortFindings({ host, nodeId }: NodeHost): readonly Finding[]
       lack === "tls" ? "TLS" : "a token"
     }.`,
     remedy: lack === "tls"
-      ? `Give it a certificate from raftkv certs, and set ${nameSetting("--tls-mode")} to required.`
+      ? `Give it a certificate from raftkv certs, and set ${
+        describeSettingNames("--tls-mode")
+      } to required.`
       : "Run raftkv auth enable.",
   }));
 }

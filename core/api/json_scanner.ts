@@ -56,7 +56,7 @@ export function endOfValue(text: string, at: number): number {
     } else if (character === "}" || character === "]") {
       end++;
       depth--;
-    } else end = search(depth > 0 ? /["{}[\]]/g : /[\s,\]}]/g, text, end + 1);
+    } else end = indexOfNextMatch(depth > 0 ? /["{}[\]]/g : /[\s,\]}]/g, text, end + 1);
   } while (depth > 0 && end < text.length);
   return end;
 }
@@ -74,10 +74,10 @@ export function endOfString(text: string, at: number): number {
 /** Returns the position of the first character from `at` on that is not white space. */
 export function skipSpace(text: string, at: number): number {
   const code = text.charCodeAt(at);
-  return code > SPACE && code < DELETE ? at : search(/\S/g, text, at);
+  return code > SPACE && code < DELETE ? at : indexOfNextMatch(/\S/g, text, at);
 }
 
-function search(character: RegExp, text: string, at: number): number {
+function indexOfNextMatch(character: RegExp, text: string, at: number): number {
   character.lastIndex = at;
   return character.test(text) ? character.lastIndex - 1 : text.length;
 }

@@ -23,9 +23,9 @@
 //    the client can retry a write safely.
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
-//    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
+//    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `txnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
-//    `plainMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
+//    `statelessMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
 // 4. If programs use it on their keys, add it to `Namespace` there, translate its keys in
 //    client/namespace/view.ts, and add it to tests/client/namespace/wrong_arguments_test.ts.
 //    Otherwise list it in tests/client/contract/completeness_test.ts.

@@ -24,7 +24,7 @@ export type PrimitiveTypes = {
   unknown: unknown;
 };
 
-const PRIMITIVE = /^(?:string|digits|integer|number|boolean|null|json|unknown)$/;
+const PRIMITIVE_TYPE_PATTERN = /^(?:string|digits|integer|number|boolean|null|json|unknown)$/;
 
 /** A {@linkcode Shape} parsed one level deep. Array items, union members and fields stay unparsed. */
 export type ParsedShape =
@@ -67,7 +67,9 @@ export function parseShape(shape: Shape): ParsedShape {
   }
   if (members.length > 1) return { kind: "union", members };
   if (shape.endsWith("[]")) return { kind: "array", item: shape.slice(0, -"[]".length) };
-  if (PRIMITIVE.test(shape)) return { kind: "primitive", name: shape as keyof PrimitiveTypes };
+  if (PRIMITIVE_TYPE_PATTERN.test(shape)) {
+    return { kind: "primitive", name: shape as keyof PrimitiveTypes };
+  }
   return { kind: "named", name: shape, shape: shapeNamed(shape) };
 }
 

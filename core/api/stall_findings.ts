@@ -10,13 +10,13 @@ export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[
   // report stalls of commits or followers. Only those of current leaders count.
   const leaders = nodes.filter(({ role }) => role === "leader");
   return [
-    ...leaders.flatMap(pendingCommit),
-    ...nodes.flatMap(pendingSync),
-    ...leaders.flatMap(stalledFollowers),
+    ...leaders.flatMap(stalledCommitFindings),
+    ...nodes.flatMap(stalledSyncFindings),
+    ...leaders.flatMap(stalledFollowerFindings),
   ];
 }
 
-function pendingCommit({ id, host }: NodeStatusJson): readonly Finding[] {
+function stalledCommitFindings({ id, host }: NodeStatusJson): readonly Finding[] {
   if (host?.pendingCommitMs === undefined) return [];
   const age = describeAge(host.pendingCommitMs);
   return [{
@@ -28,7 +28,7 @@ function pendingCommit({ id, host }: NodeStatusJson): readonly Finding[] {
   }];
 }
 
-function pendingSync({ id, host }: NodeStatusJson): readonly Finding[] {
+function stalledSyncFindings({ id, host }: NodeStatusJson): readonly Finding[] {
   // A full disk has a finding of its own.
   if (host?.pendingSyncMs === undefined || host.shortOfRoom) return [];
   return [{
@@ -40,7 +40,7 @@ function pendingSync({ id, host }: NodeStatusJson): readonly Finding[] {
   }];
 }
 
-function stalledFollowers({ host }: NodeStatusJson): readonly Finding[] {
+function stalledFollowerFindings({ host }: NodeStatusJson): readonly Finding[] {
   return (host?.stalledFollowers ?? []).map(({ id, stalledMs }) => ({
     kind: "member",
     level: "warning",

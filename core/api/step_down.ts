@@ -2,7 +2,7 @@
 
 import type { StepDownReason } from "../raft/state.ts";
 
-const REASONS: Readonly<Record<string, string>> = {
+const STEP_DOWN_EXPLANATIONS: Readonly<Record<string, string>> = {
   no_quorum: "no majority has responded to it within an election timeout",
   slow_disk: "its disk is much slower than those of its followers",
   stalled_disk: "its disk has stalled",
@@ -13,5 +13,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** Appends an explanation of `reason`, if given, to a message that says that a leader stepped down. */
 export function explainStepDown(statement: string, reason: string | undefined): string {
-  return reason === undefined ? statement : `${statement}: ${REASONS[reason] ?? reason}`;
+  return reason === undefined
+    ? statement
+    : `${statement}: ${STEP_DOWN_EXPLANATIONS[reason] ?? reason}`;
 }

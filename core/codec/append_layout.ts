@@ -11,7 +11,7 @@ import type { Layout } from "./layout.ts";
  * Writes and reads the fields of an AppendEntries request. Reading checks that the entries follow
  * `previous` without a gap, with terms that neither decrease nor exceed the leader's.
  */
-export const APPEND_REQUEST: Layout<AppendRequest> = {
+export const APPEND_REQUEST_LAYOUT: Layout<AppendRequest> = {
   write(writer, { term, previous, entries, leaderCommit }) {
     writer.varint(term);
     writeLogPosition(writer, previous);

@@ -2,7 +2,7 @@
 // array would often cost more memory than its content, and the garbage collector would have to
 // visit every one.
 
-import { transientBytes } from "./transient_bytes.ts";
+import { allocateTransientBytes } from "./transient_bytes.ts";
 
 const SLAB_BYTES = 65_536;
 
@@ -25,7 +25,7 @@ export class ByteSlab {
    * for the part that was passed to `keep`.
    */
   reserve(sizeBytesMax: number): Uint8Array {
-    if (sizeBytesMax > SLAB_ARRAY_BYTES_MAX) return transientBytes(sizeBytesMax);
+    if (sizeBytesMax > SLAB_ARRAY_BYTES_MAX) return allocateTransientBytes(sizeBytesMax);
     if (this.#used + sizeBytesMax > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#used = 0;

@@ -2,7 +2,7 @@
 // engine stores them with one byte a character.
 
 // The arguments of a call are on the stack, so long strings are built in chunks.
-const CHUNK_BYTES = 4_096;
+const FROM_CHAR_CODE_CHUNK_BYTES = 4_096;
 
 /**
  * A scratch array of character codes. It is reused for the next chunk of the same size, because it
@@ -13,8 +13,8 @@ let scratchCharCodes: number[] = [];
 /** Returns `bytes[start..end)` as a binary string. */
 export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   let text = "";
-  for (let from = start; from < end; from += CHUNK_BYTES) {
-    const size = Math.min(CHUNK_BYTES, end - from);
+  for (let from = start; from < end; from += FROM_CHAR_CODE_CHUNK_BYTES) {
+    const size = Math.min(FROM_CHAR_CODE_CHUNK_BYTES, end - from);
     // `apply` is three times as fast with a plain array as with a typed array.
     if (scratchCharCodes.length !== size) scratchCharCodes = new Array<number>(size);
     const units = scratchCharCodes;

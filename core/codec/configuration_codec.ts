@@ -46,7 +46,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 export function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   checkEncodable(configuration);
-  writer.u8(configuration.index === undefined ? VERSION_FIRST : VERSION_INDEXED);
+  writer.u8(configuration.index === undefined ? VERSION_FIRST : FORMAT_VERSION_WITH_INDEX);
   if (configuration.index !== undefined) writer.varint(configuration.index);
   writer.varint(members.length);
   for (const { id, url, incarnation } of members) {
@@ -55,9 +55,12 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
     const candidate = candidates.find((each) => each.id === id);
     const replaces = candidate?.replaces ?? null;
     writer.u8(
-      (voters.includes(id) ? VOTER : 0) | (votersOutgoing.includes(id) ? OUTGOING : 0) |
-        (learners.includes(id) ? LEARNER : 0) | (candidate === undefined ? 0 : PENDING_VOTER) |
-        (replaces === null ? 0 : REPLACES) | (incarnation === undefined ? 0 : HAS_INCARNATION),
+      (voters.includes(id) ? VOTER_BIT : 0) |
+        (votersOutgoing.includes(id) ? OUTGOING_VOTER_BIT : 0) |
+        (learners.includes(id) ? LEARNER_BIT : 0) |
+        (candidate === undefined ? 0 : PENDING_VOTER_BIT) |
+        (replaces === null ? 0 : REPLACES_VOTER_BIT) |
+        (incarnation === undefined ? 0 : HAS_INCARNATION_BIT),
     );
     if (replaces !== null) writer.text(replaces);
     if (incarnation !== undefined) writer.text(incarnation);
@@ -71,10 +74,10 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
  */
 export function readConfiguration(reader: ByteReader): Configuration {
   const version = reader.u8();
-  if (version !== VERSION_FIRST && version !== VERSION_INDEXED) {
+  if (version !== VERSION_FIRST && version !== FORMAT_VERSION_WITH_INDEX) {
     reader.fail("Configuration is of an unknown version");
   }
-  const index = version === VERSION_INDEXED ? readLogIndex(reader) : null;
+  const index = version === FORMAT_VERSION_WITH_INDEX ? readLogIndex(reader) : null;
   const members: Member[] = [];
   const voters: NodeId[] = [];
   const votersOutgoing: NodeId[] = [];
@@ -89,12 +92,14 @@ export function readConfiguration(reader: ByteReader): Configuration {
     const roles = reader.u8();
     checkRoles(roles, reader);
     const holds = (role: number) => (roles & role) !== 0;
-    if (holds(VOTER)) voters.push(id);
-    if (holds(OUTGOING)) votersOutgoing.push(id);
-    if (holds(LEARNER)) learners.push(id);
-    const replaces = holds(REPLACES) ? readNodeId(reader) : null;
-    if (holds(PENDING_VOTER)) candidates.push({ id, replaces });
-    members.push(holds(HAS_INCARNATION) ? { id, url, incarnation: reader.text() } : { id, url });
+    if (holds(VOTER_BIT)) voters.push(id);
+    if (holds(OUTGOING_VOTER_BIT)) votersOutgoing.push(id);
+    if (holds(LEARNER_BIT)) learners.push(id);
+    const replaces = holds(REPLACES_VOTER_BIT) ? readNodeId(reader) : null;
+    if (holds(PENDING_VOTER_BIT)) candidates.push({ id, replaces });
+    members.push(
+      holds(HAS_INCARNATION_BIT) ? { id, url, incarnation: reader.text() } : { id, url },
+    );
   }
   const configuration = { members, voters, votersOutgoing, learners, candidates };
   return index === null ? configuration : { ...configuration, index };
@@ -102,24 +107,29 @@ export function readConfiguration(reader: ByteReader): Configuration {
 
 function checkRoles(roles: number, reader: ByteReader): void {
   const holds = (role: number) => (roles & role) !== 0;
-  if (roles >= 2 * HAS_INCARNATION || (!holds(VOTER) && !holds(OUTGOING) && !holds(LEARNER))) {
+  if (
+    roles >= 2 * HAS_INCARNATION_BIT ||
+    (!holds(VOTER_BIT) && !holds(OUTGOING_VOTER_BIT) && !holds(LEARNER_BIT))
+  ) {
     reader.fail("Member has no known role");
   }
-  if (holds(VOTER) && holds(LEARNER)) reader.fail("Member is both a voter and a learner");
-  if (holds(PENDING_VOTER) && !holds(LEARNER)) reader.fail("Pending voter is not a learner");
-  if (holds(REPLACES) && !holds(PENDING_VOTER)) {
+  if (holds(VOTER_BIT) && holds(LEARNER_BIT)) reader.fail("Member is both a voter and a learner");
+  if (holds(PENDING_VOTER_BIT) && !holds(LEARNER_BIT)) {
+    reader.fail("Pending voter is not a learner");
+  }
+  if (holds(REPLACES_VOTER_BIT) && !holds(PENDING_VOTER_BIT)) {
     reader.fail("Member replaces another, but is not a pending voter");
   }
 }
 
 const VERSION_FIRST = 1;
-const VERSION_INDEXED = 2;
-const VOTER = 1;
-const OUTGOING = 2;
-const LEARNER = 4;
-const PENDING_VOTER = 8;
-const REPLACES = 16;
-const HAS_INCARNATION = 32;
+const FORMAT_VERSION_WITH_INDEX = 2;
+const VOTER_BIT = 1;
+const OUTGOING_VOTER_BIT = 2;
+const LEARNER_BIT = 4;
+const PENDING_VOTER_BIT = 8;
+const REPLACES_VOTER_BIT = 16;
+const HAS_INCARNATION_BIT = 32;
 const MEMBER_BYTES_MIN = 4;
 
 function checkEncodable(configuration: Configuration): void {

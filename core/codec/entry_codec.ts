@@ -25,7 +25,7 @@ export const ENTRY_BYTES_MIN = 5;
 /** Writes one entry. */
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
   const { proposal } = entry;
-  writer.u8(KINDS.tagOf(entry.kind) | (proposal === undefined ? 0 : HAS_PROPOSAL));
+  writer.u8(ENTRY_KIND_TAGS.tagOf(entry.kind) | (proposal === undefined ? 0 : HAS_PROPOSAL_ID_BIT));
   writer.varint(entry.index);
   writer.varint(entry.term);
   writer.varint(entry.timeMs);
@@ -42,7 +42,8 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
  */
 export function readEntry(reader: ByteReader): Entry {
   const tag = reader.u8();
-  const kind = KINDS.nameOf(tag & ~HAS_PROPOSAL) ?? reader.fail("Entry is of an unknown kind");
+  const kind = ENTRY_KIND_TAGS.nameOf(tag & ~HAS_PROPOSAL_ID_BIT) ??
+    reader.fail("Entry is of an unknown kind");
   const index = readLogIndex(reader);
   if (index === 0) reader.fail("Entry has index 0, but the log starts at 1");
   const term = readTerm(reader);
@@ -50,7 +51,7 @@ export function readEntry(reader: ByteReader): Entry {
   const timeMs = reader.varint();
   const payload = reader.bytes();
   if (kind === "noop" && payload.length > 0) reader.fail("No-op carries a payload");
-  if (tag < HAS_PROPOSAL) return { index, term, kind, timeMs, payload };
+  if (tag < HAS_PROPOSAL_ID_BIT) return { index, term, kind, timeMs, payload };
   if (kind === "noop") reader.fail("No-op entry has a proposal id");
   const proposal = { sender: reader.varint(), requestId: reader.varint() };
   return { index, term, kind, timeMs, payload, proposal };
@@ -78,6 +79,6 @@ export function readHardState(reader: ByteReader): HardState {
  * Set in an entry's kind byte if a proposal id follows. A release that does not know this bit
  * rejects the entry.
  */
-const HAS_PROPOSAL = 0x80;
+const HAS_PROPOSAL_ID_BIT = 0x80;
 
-const KINDS = new EnumCodec<EntryKind>({ noop: 1, command: 2, configuration: 3 });
+const ENTRY_KIND_TAGS = new EnumCodec<EntryKind>({ noop: 1, command: 2, configuration: 3 });

@@ -4,7 +4,7 @@
 
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
-const ESCAPE_FIRST = 0xdc00;
+const ESCAPE_SURROGATE_BASE = 0xdc00;
 /**
  * Matches a UTF-8 lead byte with the right number of continuation bytes, or else any single
  * non-ASCII byte.
@@ -17,7 +17,7 @@ const NON_ASCII_SEQUENCE =
  * byte, so nothing is lost.
  */
 export function escapeBytes(binary: string): string {
-  const escape = (byte: string) => String.fromCharCode(ESCAPE_FIRST + byte.charCodeAt(0));
+  const escape = (byte: string) => String.fromCharCode(ESCAPE_SURROGATE_BASE + byte.charCodeAt(0));
   return binary.replace(
     NON_ASCII_SEQUENCE,
     (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape),
@@ -33,6 +33,8 @@ export function unescapeBytes(text: string): string | null {
   const parts = text.split(/([\udc80-\udcff])/u);
   if (parts.some((part, at) => at % 2 === 0 && !part.isWellFormed())) return null;
   return parts.map((part, at) =>
-    at % 2 === 0 ? encodeUtf8(part) : String.fromCharCode(part.charCodeAt(0) - ESCAPE_FIRST)
+    at % 2 === 0
+      ? encodeUtf8(part)
+      : String.fromCharCode(part.charCodeAt(0) - ESCAPE_SURROGATE_BASE)
   ).join("");
 }

@@ -4,7 +4,7 @@
 import { TransientBuffer } from "./transient_bytes.ts";
 
 /**
- * Frees the whole buffer behind an array at once, if `transientBytes` allocated it. All views of
+ * Frees the whole buffer behind an array at once, if `allocateTransientBytes` allocated it. All views of
  * that buffer become empty. Does nothing for any other array.
  */
 export function freeBytes({ buffer }: Uint8Array): void {

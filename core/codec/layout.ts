@@ -19,19 +19,19 @@ export interface Layout<T> {
  * A layout for each field of `T`, optional ones included. Fields are encoded in the order in which
  * they are listed.
  */
-type Fields<T> = { readonly [Name in keyof T]-?: Layout<T[Name]> };
+type FieldLayouts<T> = { readonly [Name in keyof T]-?: Layout<T[Name]> };
 
 /**
  * How one member of a union is encoded: its tag byte, and either layouts for its fields or a custom
  * layout for the whole member.
  */
-type Variant<Member, Key extends keyof Member> =
-  | { readonly tag: number; readonly fields: Fields<Omit<Member, Key>> }
+type VariantLayout<Member, Key extends keyof Member> =
+  | { readonly tag: number; readonly fields: FieldLayouts<Omit<Member, Key>> }
   | { readonly tag: number; readonly layout: Layout<Member> };
 
 /** The encoding of each member of a discriminated union, by the value of its discriminant `Key`. */
-type Variants<T, Key extends keyof T> = {
-  readonly [Member in T as Member[Key] & string]: Variant<Member, Key>;
+type VariantLayouts<T, Key extends keyof T> = {
+  readonly [Member in T as Member[Key] & string]: VariantLayout<Member, Key>;
 };
 
 /** An integer from 0 to 2^53 - 1. */
@@ -106,7 +106,7 @@ export function oneOf<Name extends string>(
 }
 
 /** Returns the layout of an object: its fields, one after the other. */
-export function struct<T>(fields: Fields<NoInfer<T>>): Layout<T> {
+export function struct<T>(fields: FieldLayouts<NoInfer<T>>): Layout<T> {
   const columns = (Object.entries(fields) as [keyof T, Layout<T[keyof T]>][])
     .map(([name, { write, read }]) => ({ name, write, read }));
   return {
@@ -130,16 +130,16 @@ export function struct<T>(fields: Fields<NoInfer<T>>): Layout<T> {
  */
 export function union<T, Key extends keyof T>(
   { key, unknownTag }: { readonly key: Key; readonly unknownTag: string },
-  variants: Variants<T, Key>,
+  variants: VariantLayouts<T, Key>,
 ): Layout<T> {
   const byName = new Map<unknown, { readonly tag: number; readonly layout: Layout<T> }>();
   const byTag = new Map<number, Layout<T>>();
-  for (const [name, variant] of Object.entries(variants) as [string, Variant<T, Key>][]) {
+  for (const [name, variant] of Object.entries(variants) as [string, VariantLayout<T, Key>][]) {
     const { tag } = variant;
     invariant(!byTag.has(tag), "Each member of a union has a tag of its own");
     const layout = "layout" in variant
       ? variant.layout
-      : struct<T>({ [key]: constant(name), ...variant.fields } as unknown as Fields<T>);
+      : struct<T>({ [key]: constant(name), ...variant.fields } as unknown as FieldLayouts<T>);
     byName.set(name, { tag, layout });
     byTag.set(tag, layout);
   }

@@ -12,7 +12,7 @@ import { ByteSlab } from "./byte_slab.ts";
 import { ByteWriter } from "./byte_writer.ts";
 import { DecodeError } from "./decode_error.ts";
 import { ENTRY_HEADER_BYTES_MAX } from "./entry_codec.ts";
-import { MESSAGE } from "./message_layout.ts";
+import { MESSAGE_LAYOUT } from "./message_layout.ts";
 
 /** The reason why bytes are not a message. */
 export interface DecodeFailure {
@@ -26,9 +26,9 @@ export interface DecodeFailure {
 
 /** Encodes a message. */
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(messageSlab.reserve(sizeBytesExpected(message)));
+  const writer = new ByteWriter(messageSlab.reserve(estimateMessageBytes(message)));
   writer.u8(VERSION);
-  MESSAGE.write(writer, message);
+  MESSAGE_LAYOUT.write(writer, message);
   return messageSlab.keep(writer.finish());
 }
 
@@ -51,17 +51,17 @@ export function decodeMessage(bytes: Uint8Array): Message | DecodeFailure {
 
 function readMessage(reader: ByteReader): Message {
   if (reader.u8() !== VERSION) reader.fail("Message is of an unknown version");
-  return MESSAGE.read(reader);
+  return MESSAGE_LAYOUT.read(reader);
 }
 
 /** Estimates the size of an encoded message, so that a large payload is normally copied only once. */
-function sizeBytesExpected(message: Message): number {
+function estimateMessageBytes(message: Message): number {
   switch (message.type) {
     case "append_request":
     case "entries_response": {
       let size = SMALL_MESSAGE_BYTES;
       for (const { payload, proposal } of message.entries) {
-        size += ENTRY_HEADER_BYTES_MAX + payload.length + (proposal ? PROPOSAL_BYTES_MAX : 0);
+        size += ENTRY_HEADER_BYTES_MAX + payload.length + (proposal ? PROPOSAL_ID_BYTES_MAX : 0);
       }
       return size;
     }
@@ -69,7 +69,7 @@ function sizeBytesExpected(message: Message): number {
       return SMALL_MESSAGE_BYTES + POSITION_BYTES_MAX * message.positions.length;
     case "snapshot_request":
     case "snapshot_supply":
-      return CHUNK_HEADER_BYTES + message.chunk.data.length;
+      return SNAPSHOT_CHUNK_HEADER_BYTES + message.chunk.data.length;
     case "forward_request":
       return SMALL_MESSAGE_BYTES + message.payload.length;
     case "forward_response":
@@ -87,6 +87,6 @@ const messageSlab = new ByteSlab();
 
 const VERSION = 1;
 const SMALL_MESSAGE_BYTES = 64;
-const CHUNK_HEADER_BYTES = 1_024;
+const SNAPSHOT_CHUNK_HEADER_BYTES = 1_024;
 const POSITION_BYTES_MAX = 16;
-const PROPOSAL_BYTES_MAX = 16;
+const PROPOSAL_ID_BYTES_MAX = 16;

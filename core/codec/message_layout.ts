@@ -14,7 +14,7 @@ import type {
   ReadIndex,
   WriteTimes,
 } from "../raft/message.ts";
-import { APPEND_REQUEST } from "./append_layout.ts";
+import { APPEND_REQUEST_LAYOUT } from "./append_layout.ts";
 import { readConfiguration, writeConfiguration } from "./configuration_codec.ts";
 import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry_codec.ts";
 import {
@@ -43,44 +43,44 @@ import {
 import { readSnapshotChunk, writeSnapshotChunk } from "./snapshot_codec.ts";
 
 const POSITION_BYTES_MIN = 2;
-const PEER_TIME_BYTES_MIN = 3;
+const PEER_ACK_TIME_BYTES_MIN = 3;
 
 /**
  * The first byte of a forwarded command's result if the command was applied. Any other first byte
  * is the tag of a `ProposalFailure`.
  */
-const APPLIED = 0;
+const FORWARD_APPLIED_TAG = 0;
 
 /**
  * The single byte that encodes a refused read index request. A granted one starts with the tag of
  * its proof (quorum or lease) instead.
  */
-const NOT_GRANTED = 0;
+const READ_INDEX_REFUSED_TAG = 0;
 
 const term: Layout<Term> = { write: varint.write, read: readTerm };
 const index: Layout<LogIndex> = { write: varint.write, read: readLogIndex };
 const round: Layout<ReadRound> = { write: varint.write, read: readRound };
 const id: Layout<NodeId> = { write: text.write, read: readNodeId };
 const idOrNull = { write: writeNodeIdOrNull, read: readNodeIdOrNull };
-const position = { write: writeLogPosition, read: readLogPosition };
+const logPositionLayout = { write: writeLogPosition, read: readLogPosition };
 const configuration = { write: writeConfiguration, read: readConfiguration };
 const chunk = { write: writeSnapshotChunk, read: readSnapshotChunk };
 const entries = list({ write: writeEntry, read: readEntry }, ENTRY_BYTES_MIN);
 
 /** A duration in milliseconds, encoded as a whole number of microseconds. */
-const duration: Layout<number> = {
+const durationLayout: Layout<number> = {
   write: (writer, ms) => writer.varint(Math.round(ms * 1_000)),
   read: (reader) => reader.varint() / 1_000,
 };
 
-const writeTimes = nullable(struct<WriteTimes>({
-  queueMs: duration,
-  quorumMs: duration,
-  fsyncMs: nullable(duration),
-  peers: list(struct({ id, ackMs: duration }), PEER_TIME_BYTES_MIN),
+const writeTimesLayout = nullable(struct<WriteTimes>({
+  queueMs: durationLayout,
+  quorumMs: durationLayout,
+  fsyncMs: nullable(durationLayout),
+  peers: list(struct({ id, ackMs: durationLayout }), PEER_ACK_TIME_BYTES_MIN),
 }));
 
-const proposalFailure = oneOf<ProposalFailure>("Proposal failure has an unknown code", {
+const proposalFailureLayout = oneOf<ProposalFailure>("Proposal failure has an unknown code", {
   not_leader: 1,
   no_leader: 2,
   overloaded: 3,
@@ -91,34 +91,34 @@ const proposalFailure = oneOf<ProposalFailure>("Proposal failure has an unknown 
   quota_exceeded: 8,
 });
 
-const appliedResult = struct<Extract<ForwardResult, { kind: "applied" }>>({
+const appliedResultLayout = struct<Extract<ForwardResult, { kind: "applied" }>>({
   kind: constant("applied"),
   index,
   result: bytes,
-  times: writeTimes,
+  times: writeTimesLayout,
 });
 
-const forwardResult: Layout<ForwardResult> = {
+const forwardResultLayout: Layout<ForwardResult> = {
   write(writer, result) {
-    if (result.kind === "failed") return proposalFailure.write(writer, result.reason);
-    writer.u8(APPLIED);
-    appliedResult.write(writer, result);
+    if (result.kind === "failed") return proposalFailureLayout.write(writer, result.reason);
+    writer.u8(FORWARD_APPLIED_TAG);
+    appliedResultLayout.write(writer, result);
   },
   read: (reader) =>
-    reader.skip(APPLIED)
-      ? appliedResult.read(reader)
-      : { kind: "failed", reason: proposalFailure.read(reader) },
+    reader.skip(FORWARD_APPLIED_TAG)
+      ? appliedResultLayout.read(reader)
+      : { kind: "failed", reason: proposalFailureLayout.read(reader) },
 };
 
-const readIndex = struct<ReadIndex>({
+const readIndexLayout = struct<ReadIndex>({
   proof: oneOf("Read index has an unknown kind of proof", { quorum: 1, lease: 2 }),
   index,
 });
 
-const readIndexOrNull: Layout<ReadIndex | null> = {
+const nullableReadIndexLayout: Layout<ReadIndex | null> = {
   write: (writer, value) =>
-    value === null ? writer.u8(NOT_GRANTED) : readIndex.write(writer, value),
-  read: (reader) => reader.skip(NOT_GRANTED) ? null : readIndex.read(reader),
+    value === null ? writer.u8(READ_INDEX_REFUSED_TAG) : readIndexLayout.write(writer, value),
+  read: (reader) => reader.skip(READ_INDEX_REFUSED_TAG) ? null : readIndexLayout.read(reader),
 };
 
 /**
@@ -127,7 +127,7 @@ const readIndexOrNull: Layout<ReadIndex | null> = {
  */
 type WithoutIncarnation<M extends Member> = Omit<M, "incarnation">;
 
-const adminRequest = union<AdminRequest, "kind">({
+const adminRequestLayout = union<AdminRequest, "kind">({
   key: "kind",
   unknownTag: "Admin request is unknown",
 }, {
@@ -148,7 +148,7 @@ const adminRequest = union<AdminRequest, "kind">({
   transfer_leadership: { tag: 2, fields: { target: idOrNull } },
 });
 
-const adminResult = union<AdminResult, "kind">({
+const adminResultLayout = union<AdminResult, "kind">({
   key: "kind",
   unknownTag: "Admin result is unknown",
 }, {
@@ -181,7 +181,7 @@ const adminResult = union<AdminResult, "kind">({
       }),
     },
   },
-  failed: { tag: 5, fields: { reason: proposalFailure } },
+  failed: { tag: 5, fields: { reason: proposalFailureLayout } },
 });
 
 const status = struct<NodeStatus>({
@@ -202,22 +202,22 @@ const status = struct<NodeStatus>({
   revision: varint,
 });
 
-const comparisonRound = struct<ComparisonRound>({ term, number: varint, index });
+const comparisonRoundLayout = struct<ComparisonRound>({ term, number: varint, index });
 
 /** The layout of a message, without the version in front of it. */
-export const MESSAGE: Layout<Message> = union<Message, "type">({
+export const MESSAGE_LAYOUT: Layout<Message> = union<Message, "type">({
   key: "type",
   unknownTag: "Message is of an unknown type",
 }, {
-  pre_vote_request: { tag: 1, fields: { term, last: position } },
+  pre_vote_request: { tag: 1, fields: { term, last: logPositionLayout } },
   pre_vote_response: { tag: 2, fields: { term, granted: flag } },
-  vote_request: { tag: 3, fields: { term, last: position, transfer: flag } },
+  vote_request: { tag: 3, fields: { term, last: logPositionLayout, transfer: flag } },
   vote_response: { tag: 4, fields: { term, granted: flag } },
-  append_request: { tag: 5, layout: APPEND_REQUEST },
+  append_request: { tag: 5, layout: APPEND_REQUEST_LAYOUT },
   append_accepted: { tag: 6, fields: { term, matchIndex: index } },
   append_rejected: {
     tag: 7,
-    fields: { term, rejectedIndex: index, hint: position, isDamaged: flag },
+    fields: { term, rejectedIndex: index, hint: logPositionLayout, isDamaged: flag },
   },
   heartbeat_request: { tag: 8, fields: { term, commitIndex: index, round, sentAtMs: varint } },
   heartbeat_response: { tag: 9, fields: { term, round, sentAtMs: varint, withheldMs: varint } },
@@ -229,21 +229,27 @@ export const MESSAGE: Layout<Message> = union<Message, "type">({
     tag: 32,
     fields: { requestId: varint, sender: varint, term, isTraced: flag, payload: bytes },
   },
-  forward_response: { tag: 33, fields: { requestId: varint, sender: varint, end: forwardResult } },
+  forward_response: {
+    tag: 33,
+    fields: { requestId: varint, sender: varint, end: forwardResultLayout },
+  },
   read_index_request: { tag: 34, fields: { requestId: varint, lease: flag } },
-  read_index_response: { tag: 35, fields: { requestId: varint, granted: readIndexOrNull } },
+  read_index_response: { tag: 35, fields: { requestId: varint, granted: nullableReadIndexLayout } },
   status_request: { tag: 36, fields: { requestId: varint } },
   status_response: { tag: 37, fields: { requestId: varint, status } },
   state_hash: { tag: 38, fields: { index, hash: text, asks: flag } },
   order_request: {
     tag: 39,
-    fields: { requestId: varint, sender: varint, term, order: adminRequest },
+    fields: { requestId: varint, sender: varint, term, order: adminRequestLayout },
   },
-  order_response: { tag: 40, fields: { requestId: varint, sender: varint, end: adminResult } },
+  order_response: {
+    tag: 40,
+    fields: { requestId: varint, sender: varint, end: adminResultLayout },
+  },
   entries_request: {
     tag: 41,
     fields: {
-      positions: list(position, POSITION_BYTES_MIN),
+      positions: list(logPositionLayout, POSITION_BYTES_MIN),
       snapshot: nullable(struct({ index, offsetBytes: varint })),
     },
   },
@@ -265,6 +271,9 @@ export const MESSAGE: Layout<Message> = union<Message, "type">({
   host_report: { tag: 49, fields: { host: text } },
   machine_report: { tag: 50, fields: { versionMax: varint } },
   comparison_request: { tag: 51, fields: {} },
-  comparison_start: { tag: 52, fields: { round: comparisonRound } },
-  comparison_hash: { tag: 53, fields: { round: comparisonRound, hash: text, workMs: duration } },
+  comparison_start: { tag: 52, fields: { round: comparisonRoundLayout } },
+  comparison_hash: {
+    tag: 53,
+    fields: { round: comparisonRoundLayout, hash: text, workMs: durationLayout },
+  },
 });

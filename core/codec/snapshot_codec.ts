@@ -26,7 +26,7 @@ import { readLogPosition, writeLogPosition } from "./ids_codec.ts";
  */
 export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): void {
   writeLogPosition(writer, point.last);
-  if (point.history !== undefined) writeHistory(writer, point.history);
+  if (point.history !== undefined) writeTermHistory(writer, point.history);
   writeConfiguration(writer, point.configuration);
 }
 
@@ -37,11 +37,11 @@ export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): vo
  */
 export function readSnapshotPoint(reader: ByteReader): SnapshotPoint {
   const last = readLogPosition(reader);
-  const history = reader.skip(HISTORY_MARKER) ? readHistory(reader) : null;
+  const history = reader.skip(HISTORY_MARKER) ? readTermHistory(reader) : null;
   return { last, configuration: readConfiguration(reader), ...history && { history } };
 }
 
-function writeHistory(writer: ByteWriter, { sinceMs, terms }: LogHistory): void {
+function writeTermHistory(writer: ByteWriter, { sinceMs, terms }: LogHistory): void {
   writer.u8(HISTORY_MARKER);
   writer.varint(sinceMs);
   writer.varint(terms.length);
@@ -51,7 +51,7 @@ function writeHistory(writer: ByteWriter, { sinceMs, terms }: LogHistory): void 
   }
 }
 
-function readHistory(reader: ByteReader): LogHistory {
+function readTermHistory(reader: ByteReader): LogHistory {
   const sinceMs = reader.varint();
   const readStart = () => ({ ...readLogPosition(reader), timeMs: reader.varint() });
   return { sinceMs, terms: reader.list(TERM_START_BYTES_MIN, readStart) };

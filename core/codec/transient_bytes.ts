@@ -16,13 +16,13 @@ export class TransientBuffer extends ArrayBuffer {}
  * Allocates a zero-filled array that `freeBytes` can free early. If nobody does, it is garbage
  * collected as usual.
  */
-export function transientBytes(sizeBytes: number): Uint8Array {
+export function allocateTransientBytes(sizeBytes: number): Uint8Array {
   return new Uint8Array(new TransientBuffer(sizeBytes));
 }
 
 /**
  * Returns an array that stays valid after `freeBytes`: a copy if `bytes` came from
- * `transientBytes`, otherwise `bytes` itself.
+ * `allocateTransientBytes`, otherwise `bytes` itself.
  */
 export function copyIfTransient(bytes: Uint8Array): Uint8Array {
   return bytes.buffer instanceof TransientBuffer ? new Uint8Array(bytes) : bytes;

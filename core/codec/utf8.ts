@@ -4,7 +4,7 @@
 import { bytesOf, toBinaryString } from "./byte_string.ts";
 
 // The arguments of `String.fromCharCode` are on the stack, so long text is built in chunks.
-const CHUNK_UNITS = 4_096;
+const CODE_UNITS_PER_CHUNK = 4_096;
 
 /**
  * Returns the size of `text` in UTF-8.
@@ -56,7 +56,7 @@ export function readUtf8(bytes: Uint8Array): string | null {
     if (point > 0xffff) units.push(0xd800 + ((point - 0x1_0000) >>> 10), 0xdc00 + (point & 0x3ff));
     else units.push(point);
     at += size;
-    if (units.length >= CHUNK_UNITS) {
+    if (units.length >= CODE_UNITS_PER_CHUNK) {
       text += String.fromCharCode(...units);
       units = [];
     }
@@ -90,7 +90,7 @@ const LEAD_BITS = [0xc0, 0xe0, 0xf0];
  * The smallest code points that need 2, 3 and 4 bytes. A smaller one in that many bytes is an
  * overlong form, which is invalid.
  */
-const CODE_POINT_MIN = [0x80, 0x800, 0x1_0000];
+const MIN_CODE_POINTS_BY_LENGTH = [0x80, 0x800, 0x1_0000];
 
 function readCodePoint(bytes: Uint8Array, at: number, size: number): number {
   let point = bytes[at]! & (0xff >>> (size + 1));
@@ -100,7 +100,9 @@ function readCodePoint(bytes: Uint8Array, at: number, size: number): number {
     point = (point << 6) | (byte & 0x3f);
   }
   const isSurrogate = point >= 0xd800 && point <= 0xdfff;
-  return isSurrogate || point > 0x10_ffff || point < CODE_POINT_MIN[size - 2]! ? -1 : point;
+  return isSurrogate || point > 0x10_ffff || point < MIN_CODE_POINTS_BY_LENGTH[size - 2]!
+    ? -1
+    : point;
 }
 
 /** Returns the length of a sequence with this lead byte; 0 if it is not a lead byte. */

@@ -29,7 +29,7 @@ import {
 
 /** Returns the key prefix of a Deno KV database, `deno/NAME`, without a trailing slash. */
 export function folderOfDatabase(name: string): string {
-  return ROOT + name;
+  return DENO_KEY_PREFIX + name;
 }
 
 /**
@@ -37,9 +37,9 @@ export function folderOfDatabase(name: string): string {
  * other key.
  */
 export function databaseOf(key: string): string | null {
-  if (!key.startsWith(ROOT)) return null;
-  const end = key.indexOf("/", ROOT.length);
-  const name = end < 0 ? "" : key.slice(ROOT.length, end);
+  if (!key.startsWith(DENO_KEY_PREFIX)) return null;
+  const end = key.indexOf("/", DENO_KEY_PREFIX.length);
+  const name = end < 0 ? "" : key.slice(DENO_KEY_PREFIX.length, end);
   return isDatabaseName(name) ? name : null;
 }
 
@@ -71,7 +71,9 @@ export function pathOfTuple(tuple: string): string | null {
  * Deno KV key. Returns null if the path has another form.
  */
 export function tupleOfPath(path: string): string | null {
-  if (PLAIN_STRINGS.test(path)) return `\x02${path.slice(2, -1).replaceAll("'/'", "\0\x02")}\0`;
+  if (STRINGS_ONLY_PATH_PATTERN.test(path)) {
+    return `\x02${path.slice(2, -1).replaceAll("'/'", "\0\x02")}\0`;
+  }
   return tupleOfSimplePath(path) ?? tupleOfAnyPath(path);
 }
 
@@ -81,23 +83,23 @@ export function tupleOfPath(path: string): string | null {
  */
 function tupleOfSimplePath(path: string): string | null {
   let tuple = "";
-  SIMPLE_PART.lastIndex = 0;
+  SIMPLE_PART_PATTERN.lastIndex = 0;
   do {
-    const [text, string, hex = "", number] = SIMPLE_PART.exec(path) ?? [];
+    const [text, string, hex = "", number] = SIMPLE_PART_PATTERN.exec(path) ?? [];
     if (text === undefined) return null;
     const part = string === undefined
       ? fromHex(hex).padEnd(DOUBLE_PART_BYTES, "\0")
       : `\x02${string}\0`;
     if (string === undefined && `${decodePart(part)}` !== number) return null;
     tuple += part;
-  } while (SIMPLE_PART.lastIndex < path.length);
+  } while (SIMPLE_PART_PATTERN.lastIndex < path.length);
   return tuple;
 }
 
 /** General case of `tupleOfPath`. It validates the path by converting the resulting tuple back. */
 function tupleOfAnyPath(path: string): string | null {
   let tuple = "";
-  for (const [, string, bytes, number, flag] of path.matchAll(PART)) {
+  for (const [, string, bytes, number, flag] of path.matchAll(PATH_PART_PATTERN)) {
     if (string !== undefined) {
       const content = string.replace(/\(([0-2][\da-f])\)/g, (_, hex) => fromHex(hex));
       tuple += delimitedPart(PART_TAG.string, content);
@@ -114,7 +116,7 @@ function textOfPart(part: string): string | null {
   if (tag === PART_TAG.bytes) return `$${toHex(contentOf(part))}`;
   if (tag === PART_TAG.string) {
     const content = contentOf(part);
-    if (PLAIN.test(content)) return `'${content}'`;
+    if (UNESCAPED_STRING_PATTERN.test(content)) return `'${content}'`;
     if (decodeUtf8(content) === null) return null;
     return `'${content.replace(/[^)-\xff]/g, (character) => `(${toHex(character)})`)}'`;
   }
@@ -124,12 +126,13 @@ function textOfPart(part: string): string | null {
   return `${toHex(part).replace(/(?:00){1,8}$/, "")}(${value})`;
 }
 
-const ROOT = "deno/";
-const PLAIN = /^[)-~]*$/;
-const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;
+const DENO_KEY_PREFIX = "deno/";
+const UNESCAPED_STRING_PATTERN = /^[)-~]*$/;
+const STRINGS_ONLY_PATH_PATTERN = /^(?:\/'[)-.0-~]*')+$/;
 /**
  * Matches one path part: a string without escapes, or a number whose hex bytes do not end in a zero
  * byte.
  */
-const SIMPLE_PART = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
-const PART = /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;
+const SIMPLE_PART_PATTERN = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
+const PATH_PART_PATTERN =
+  /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;

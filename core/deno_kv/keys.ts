@@ -6,7 +6,7 @@ import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
 import { STORED_KEY_BYTES_MAX } from "../kv/records/record.ts";
 import { decodeTuple, encodePart, type KeyPart } from "../kv_connect/tuple.ts";
 import { databaseOf, folderOfDatabase, pathOfTuple, tupleOfPath } from "./key_path.ts";
-import { parseNotation } from "./parse.ts";
+import { parseValueNotation } from "./parse.ts";
 import { printFragments } from "./print.ts";
 import { END, isPrimitive, type Token } from "./token.ts";
 
@@ -86,10 +86,10 @@ export function parseKey(text: string, database: string | null = null): DenoKey 
   const rest = named === null ? text : text.slice(folderOfDatabase(named).length + 1);
   const name = named ?? database;
   if (name === null || !rest.startsWith("[")) return null;
-  return { database: name, parts: parseNotation(rest).slice(1, -1).map(partOf) };
+  return { database: name, parts: parseValueNotation(rest).slice(1, -1).map(tokenToKeyPart) };
 }
 
-function partOf(token: Token): KeyPart {
+function tokenToKeyPart(token: Token): KeyPart {
   const part = isPrimitive(token)
     ? token
     : token.kind === "binary" && token.type === "Uint8Array"

@@ -23,7 +23,7 @@ import {
  *
  * @throws {SyntaxError} with the line and column of the mistake
  */
-export function parseNotation(text: string): Token[] {
+export function parseValueNotation(text: string): Token[] {
   return new Parser(text).parse();
 }
 
@@ -149,7 +149,7 @@ class Parser {
   }
 
   #collection(kind: "map" | "set"): void {
-    this.#match(SIZE_ANNOTATION);
+    this.#match(SIZE_ANNOTATION_PATTERN);
     this.#expect("{");
     this.#container({ kind }, () => {
       this.#value();
@@ -186,7 +186,7 @@ class Parser {
     const set = view[`set${element}`] as (at: 0, value: unknown, isLittleEndian: true) => void;
     const get: (at: 0, isLittleEndian: true) => unknown = view[`get${element}`];
     const bytes: number[] = [];
-    this.#match(SIZE_ANNOTATION);
+    this.#match(SIZE_ANNOTATION_PATTERN);
     this.#expect("[");
     this.#items("]", () => {
       const value = this.#primitive();
@@ -211,7 +211,7 @@ class Parser {
 
   #maybeDate(): Leaf | null {
     if (this.#skip("Invalid Date")) return { kind: "date", timeMs: NaN };
-    const [text, day = "", time] = this.#match(DATE) ?? [];
+    const [text, day = "", time] = this.#match(DATE_PATTERN) ?? [];
     if (text === undefined) return null;
     const timeMs = Date.parse(text);
     // `Date.parse` accepts 31 February, and reads a time without a zone as local. Both are rejected
@@ -242,7 +242,7 @@ class Parser {
     if (word !== undefined) return word === "undefined" ? undefined : JSON.parse(word);
     const digits = this.#match(/(-?\d+)n/y)?.[1];
     if (digits === undefined) {
-      return Number(this.#match(NUMBER)?.[0] ?? this.#fail("Expected a value"));
+      return Number(this.#match(NUMBER_PATTERN)?.[0] ?? this.#fail("Expected a value"));
     }
     // A byte has fewer than three decimal digits.
     const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_LIMIT : BigInt(digits);
@@ -303,6 +303,6 @@ function isIndex(name: string): boolean {
 const ARRAY_LENGTH_MAX = 2 ** 32 - 1;
 const BIGINT_LIMIT = 1n << BigInt(8 * BIGINT_BYTES_MAX);
 const BOXED_CLASSES = ["String", "Number", "BigInt", "Boolean"];
-const SIZE_ANNOTATION = /\(\d+\)/y;
-const NUMBER = /NaN|-?(?:Infinity|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
-const DATE = /((?:[+-]\d\d)?\d{4}-\d\d-\d\d)(T[\d:.]+(?:Z|[+-]\d\d:\d\d)?)?/y;
+const SIZE_ANNOTATION_PATTERN = /\(\d+\)/y;
+const NUMBER_PATTERN = /NaN|-?(?:Infinity|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
+const DATE_PATTERN = /((?:[+-]\d\d)?\d{4}-\d\d-\d\d)(T[\d:.]+(?:Z|[+-]\d\d:\d\d)?)?/y;

@@ -5,7 +5,7 @@
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { isPrimitive, type Token } from "./token.ts";
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { V8Writer } from "./v8_writer.ts";
 
@@ -31,7 +31,7 @@ export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   try {
     const reader = new V8Reader(serialized);
     while (!reader.isAtEnd) {
-      if (tokens.push(reader.next()) % STEP_TOKENS === 0) yield STEP_WORK;
+      if (tokens.push(reader.next()) % TOKENS_PER_YIELD === 0) yield WORK_UNITS_PER_STEP;
     }
     if (!reader.hasNodeForms) return serialized;
   } catch (error) {
@@ -42,9 +42,9 @@ export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   for (const [at, token] of tokens.entries()) {
     const isBuffer = !isPrimitive(token) && token.kind === "binary" && token.type === "Buffer";
     writer.write(isBuffer ? { ...token, type: "Uint8Array" } : token);
-    if ((at + 1) % STEP_TOKENS === 0) yield STEP_WORK;
+    if ((at + 1) % TOKENS_PER_YIELD === 0) yield WORK_UNITS_PER_STEP;
   }
   return writer.finish();
 }
 
-const STEP_TOKENS = 2_048;
+const TOKENS_PER_YIELD = 2_048;

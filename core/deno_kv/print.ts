@@ -16,11 +16,11 @@ import {
   type Start,
   type Token,
 } from "./token.ts";
-import { quotedChunks, STEP_BYTES } from "./v8_json.ts";
+import { jsonStringChunks, STEP_BYTES } from "./v8_json.ts";
 
 /**
  * A generator of the text fragments of a printed value. Each bracket and each `", "` between items
- * is a separate fragment, so that `layOut` can break lines there.
+ * is a separate fragment, so that `wrapIntoLines` can break lines there.
  */
 export type Fragments = Generator<string, void, undefined>;
 
@@ -28,7 +28,7 @@ export type Fragments = Generator<string, void, undefined>;
  * For each object that occurs more than once in a value, maps its ordinal (the number of objects
  * before it) to the `n` of its label `<ref *n>`.
  */
-export type Labels = ReadonlyMap<number, number>;
+export type ReferenceLabels = ReadonlyMap<number, number>;
 
 /** An object, array or other container that is still being printed. */
 interface OpenContainer {
@@ -41,7 +41,7 @@ interface OpenContainer {
  * Assigns labels from 1 to the objects that `reference` tokens point to, in the order of their
  * first occurrence.
  */
-export function labelsOf(tokens: readonly Token[]): Labels {
+export function assignReferenceLabels(tokens: readonly Token[]): ReferenceLabels {
   const ordinals = new Set<number>();
   for (const token of tokens) {
     if (!isPrimitive(token) && token.kind === "reference") ordinals.add(token.ordinal);
@@ -53,13 +53,16 @@ export function labelsOf(tokens: readonly Token[]): Labels {
  * Prints a value's tokens on one line, as fragments of text. Long strings are split, so that no
  * fragment takes long to produce.
  */
-export function* printFragments(tokens: Iterable<Token>, labels: Labels = new Map()): Fragments {
+export function* printFragments(
+  tokens: Iterable<Token>,
+  labels: ReferenceLabels = new Map(),
+): Fragments {
   const opened: OpenContainer[] = [];
   let ordinal = 0;
   let isNamed = false;
   for (const token of tokens) {
     if (!isPrimitive(token) && token.kind === "end") {
-      yield* endFragments(opened.pop()!);
+      yield* containerEndFragments(opened.pop()!);
       continue;
     }
     const open = opened.at(-1);
@@ -85,7 +88,7 @@ export function* printFragments(tokens: Iterable<Token>, labels: Labels = new Ma
  * Joins the fragments of a printed value into lines of about `columns` characters. An object that
  * does not fit in its line gets a line for each of its items.
  */
-export function layOut(fragments: readonly string[], columns: number): string {
+export function wrapIntoLines(fragments: readonly string[], columns: number): string {
   const lines: string[] = [];
   let line = "";
   let depth = 0;
@@ -96,7 +99,7 @@ export function layOut(fragments: readonly string[], columns: number): string {
   for (let at = 0; at < fragments.length; at++) {
     const fragment = fragments[at]!;
     if (OPENERS.has(fragment)) {
-      const end = closerWithinColumns(fragments, { start: at, columns: columns - line.length });
+      const end = closingBracketIfFits(fragments, { start: at, columns: columns - line.length });
       line += end === null ? fragment.trim() : fragments.slice(at, end + 1).join("");
       if (end === null) breakLine(1);
       else at = end;
@@ -104,7 +107,7 @@ export function layOut(fragments: readonly string[], columns: number): string {
       breakLine(-1);
       line += fragment.trim();
     } else if (fragment !== ", ") line += fragment;
-    else if (line.length < columns - 8 && continuesNumbers(line, fragments[at + 1])) {
+    else if (line.length < columns - 8 && continuesLineOfNumbers(line, fragments[at + 1])) {
       line += fragment;
     } else {
       line += ",";
@@ -118,7 +121,7 @@ export function layOut(fragments: readonly string[], columns: number): string {
  * Returns the index of the bracket that closes the one at `start`, if everything between them fits
  * in `columns`. Otherwise returns null.
  */
-function closerWithinColumns(
+function closingBracketIfFits(
   fragments: readonly string[],
   { start, columns }: { readonly start: number; readonly columns: number },
 ): number | null {
@@ -136,8 +139,8 @@ function closerWithinColumns(
  * Whether a line has only numbers so far and the next fragment is a number too, so that they may
  * share the line.
  */
-function continuesNumbers(line: string, next = ""): boolean {
-  return NUMBERS.test(next) && NUMBERS.test(line);
+function continuesLineOfNumbers(line: string, next = ""): boolean {
+  return ONLY_NUMBERS_PATTERN.test(next) && ONLY_NUMBERS_PATTERN.test(line);
 }
 
 /**
@@ -152,7 +155,7 @@ function* separatorFragments(open: OpenContainer): Fragments {
   open.count++;
 }
 
-function* endFragments({ start, count }: OpenContainer): Fragments {
+function* containerEndFragments({ start, count }: OpenContainer): Fragments {
   if (start.kind === "array") return yield count === 0 ? "[]" : "]";
   if (start.kind === "error" && start.stack !== undefined) {
     yield* [count === 0 ? "{ " : ", ", "stack: "];
@@ -169,7 +172,7 @@ function* objectFragments(token: Start | Leaf, opened: OpenContainer[]): Fragmen
     }
     case "regexp": {
       const { source, flags } = token;
-      if (source.length < STEP_BYTES && REGEXP_LITERAL_SOURCE.test(source)) {
+      if (source.length < STEP_BYTES && PRINTABLE_REGEXP_PATTERN.test(source)) {
         return yield `/${source}/${flags}`;
       }
       yield "RegExp(";
@@ -190,7 +193,9 @@ function* objectFragments(token: Start | Leaf, opened: OpenContainer[]): Fragmen
       return yield* primitiveFragments(token.message);
     default:
       opened.push({ start: token, count: 0 });
-      if (token.kind !== "object" && token.kind !== "array") yield `${CLASSES[token.kind]} `;
+      if (token.kind !== "object" && token.kind !== "array") {
+        yield `${CONTAINER_CLASS_NAMES[token.kind]} `;
+      }
   }
 }
 
@@ -208,7 +213,7 @@ function* binaryFragments({ type, bytes }: Leaf & { readonly kind: "binary" }): 
 
 function* primitiveFragments(value: Primitive): Fragments {
   if (typeof value !== "string" || value.length <= STEP_BYTES) return yield printPrimitive(value);
-  for (const fragment of quotedChunks(value)) yield printableJsonText(fragment);
+  for (const fragment of jsonStringChunks(value)) yield printableJsonText(fragment);
 }
 
 function printPrimitive(value: Primitive): string {
@@ -216,15 +221,15 @@ function printPrimitive(value: Primitive): string {
   return typeof value === "bigint" ? `${value}n` : Object.is(value, -0) ? "-0" : `${value}`;
 }
 
-const CLASSES = { map: "Map", set: "Set", host: "HostObject" };
+const CONTAINER_CLASS_NAMES = { map: "Map", set: "Set", host: "HostObject" };
 const BOXED_CLASSES = { string: "String", number: "Number", bigint: "BigInt", boolean: "Boolean" };
 const OPENERS: ReadonlySet<string> = new Set(["{ ", "["]);
 const CLOSERS: ReadonlySet<string> = new Set([" }", "]"]);
 const INDENT_LEVELS_MAX = 16;
 const IDENTIFIER = /^[A-Za-z_$][\w$]{0,255}$/;
-const NUMBERS = /^[-\d.n, ]+$/;
+const ONLY_NUMBERS_PATTERN = /^[-\d.n, ]+$/;
 /**
  * Matches the source of a regular expression that can be printed as a `/…/` literal: printable
  * ASCII in which each slash is escaped.
  */
-const REGEXP_LITERAL_SOURCE = /^(?:[ -.0-[\]-~]|\\[ -~])+$/;
+const PRINTABLE_REGEXP_PATTERN = /^(?:[ -.0-[\]-~]|\\[ -~])+$/;

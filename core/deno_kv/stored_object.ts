@@ -17,7 +17,7 @@ import { V8Reader } from "./v8_reader.ts";
 import { v8OfTokens } from "./v8_writer.ts";
 
 /** Access to the top-level properties of a stored Deno KV value that is a plain object. */
-export interface StoredObject {
+export interface StoredObjectProperties {
   /** Returns the value of a property if it is a primitive, and otherwise undefined. */
   primitive(name: string): Primitive;
   /**
@@ -36,19 +36,21 @@ export interface StoredObject {
  * Returns access to the properties of a stored value, in JSON or V8's format. Null if the value is
  * not a plain object that can be read.
  */
-export function storedObjectOf({ encoding, value }: EncodedValue): StoredObject | null {
+export function parseStoredObject(
+  { encoding, value }: EncodedValue,
+): StoredObjectProperties | null {
   if (encoding === "text") return null;
-  if (encoding === "json") return jsonObjectOf(JSON.parse(readUtf8(value)!));
+  if (encoding === "json") return storedObjectFromJson(JSON.parse(readUtf8(value)!));
   const opaque = unwrapOpaque(value);
   try {
-    return opaque.encoding === ENCODING.v8 ? v8ObjectOf(opaque.data) : null;
+    return opaque.encoding === ENCODING.v8 ? storedObjectFromV8(opaque.data) : null;
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
   }
 }
 
-function jsonObjectOf(json: unknown): StoredObject | null {
+function storedObjectFromJson(json: unknown): StoredObjectProperties | null {
   if (typeof json !== "object" || json === null || Array.isArray(json)) return null;
   const properties = new Map(Object.entries(json));
   const encoded = (value: unknown): EncodedValue => ({
@@ -87,7 +89,7 @@ interface Property {
  */
 const PROPERTIES_MAX = 127;
 
-function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
+function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | null {
   const reader = new V8Reader(serialized);
   const first = reader.next();
   if (isPrimitive(first) || first.kind !== "object") return null;
@@ -102,7 +104,7 @@ function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
     },
     property(name) {
       const property = named(name);
-      return property === undefined ? null : encodeStandalone(property);
+      return property === undefined ? null : encodePropertyValue(property);
     },
     // Only objects have ordinals, so the references of the other properties stay valid.
     without(names) {
@@ -141,7 +143,7 @@ const CONTAINER_KINDS: readonly string[] = ["object", "array", "map", "set", "er
 const LEAF_KINDS: readonly string[] = ["date", "regexp", "boxed", "binary"];
 
 /** Serializes the value of a property alone. Returns null if it refers to an object outside of it. */
-function encodeStandalone({ tokens, ordinal }: Property): EncodedValue | null {
+function encodePropertyValue({ tokens, ordinal }: Property): EncodedValue | null {
   const own: Token[] = [];
   for (const token of tokens) {
     if (isPrimitive(token) || token.kind !== "reference") own.push(token);

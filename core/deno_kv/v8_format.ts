@@ -89,13 +89,13 @@ export const VIEW_TYPES: readonly BinaryType[] = [
 export const VIEW_TAGS = "bBCwWdDfF?BqQh";
 
 /** The flag of a view that extends to the end of a resizable buffer. */
-export const LENGTH_TRACKING = 1;
+export const LENGTH_TRACKING_VIEW_FLAG = 1;
 
 /**
  * The number after the host tag that marks a host object of Deno, such as a `Blob`. Node has an
  * index into `VIEW_TYPES` there.
  */
-export const DENO_HOST_INDEX = 0xffff_ffff;
+export const DENO_HOST_OBJECT_MARKER = 0xffff_ffff;
 
 /** The flags of a regular expression, in the order of their bits in V8's format, from the lowest. */
 export const REGEXP_FLAGS = "gimyusldv";

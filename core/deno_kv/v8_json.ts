@@ -2,7 +2,7 @@
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { LIMITS, VALUE_DEPTH_MAX } from "../limits.ts";
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 import { END, isPrimitive, type Primitive, type Token } from "./token.ts";
 import { V8Reader } from "./v8_reader.ts";
 
@@ -30,7 +30,7 @@ export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
     const reader = new V8Reader(bytes);
     const first = reader.next();
     if (typeof first === "string" && first.isWellFormed()) return { encoding: "text", text: first };
-    const text = yield* jsonOf(reader, first);
+    const text = yield* convertToJsonInSteps(reader, first);
     return text === null ? null : { encoding: "json", text };
   } catch (error) {
     if (error instanceof DecodeError) return null;
@@ -55,7 +55,7 @@ export function writeJsonValue(value: unknown, sink: { write(token: Token): void
 }
 
 /** Yields a string as quoted JSON in chunks, since escapes may make it six times as long. */
-export function* quotedChunks(text: string): Generator<string, void, undefined> {
+export function* jsonStringChunks(text: string): Generator<string, void, undefined> {
   let start = 0;
   do {
     let end = start + STEP_BYTES;
@@ -67,7 +67,7 @@ export function* quotedChunks(text: string): Generator<string, void, undefined> 
   } while (start < text.length);
 }
 
-function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
+function* convertToJsonInSteps(reader: V8Reader, first: Token): Steps<string | null> {
   /** The JSON from the earlier steps. `parts` collects that of the current step. */
   let json = "";
   const parts: string[] = [];
@@ -81,13 +81,13 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
     const text = name ?? token;
     const depth = closers.length;
     if (typeof text !== "string") {
-      const part = partOf(token, closers);
+      const part = tokenToJson(token, closers);
       if (part === null || closers.length > VALUE_DEPTH_MAX) return null;
       parts.push(part);
     } else if (text.length <= STEP_BYTES) parts.push(JSON.stringify(text));
     else {
-      for (const chunk of quotedChunks(text)) {
-        yield STEP_WORK;
+      for (const chunk of jsonStringChunks(text)) {
+        yield WORK_UNITS_PER_STEP;
         json += parts.splice(0).join("") + chunk;
         if (json.length > LIMITS.valueBytesMax) return null;
       }
@@ -99,7 +99,7 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
     json += parts.splice(0).join("");
     if (json.length > LIMITS.valueBytesMax) return null;
     stepEndBytes = reader.offsetBytes + STEP_BYTES;
-    yield STEP_WORK;
+    yield WORK_UNITS_PER_STEP;
   }
 }
 
@@ -107,7 +107,7 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
  * Returns the JSON of a token other than a string or a name, or null if JSON cannot represent it.
  * Updates `closers`, the stack of pending closing brackets.
  */
-function partOf(token: Token, closers: string[]): string | null {
+function tokenToJson(token: Token, closers: string[]): string | null {
   if (isPrimitive(token)) {
     const isNumber = Number.isFinite(token) && !Object.is(token, -0);
     return isNumber || token === null || typeof token === "boolean" ? `${token}` : null;

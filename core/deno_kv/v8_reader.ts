@@ -16,10 +16,10 @@ import {
   type Token,
 } from "./token.ts";
 import {
-  DENO_HOST_INDEX,
+  DENO_HOST_OBJECT_MARKER,
   ERROR_CLASSES,
   ERROR_TAG,
-  LENGTH_TRACKING,
+  LENGTH_TRACKING_VIEW_FLAG,
   REGEXP_FLAGS,
   TAG,
   VERSIONS,
@@ -220,7 +220,7 @@ export class V8Reader implements Iterable<Token> {
       }
       case TAG.host: {
         const index = reader.varint();
-        if (index === DENO_HOST_INDEX) return this.#start({ kind: "host" });
+        if (index === DENO_HOST_OBJECT_MARKER) return this.#start({ kind: "host" });
         this.hasNodeForms = true;
         return this.#object(this.#binary(VIEW_TYPES[index], reader.bytes()));
       }
@@ -275,7 +275,7 @@ export class V8Reader implements Iterable<Token> {
     const sizeBytes = reader.varint();
     const flags = reader.varint();
     if (start + sizeBytes > buffer.length) reader.fail("View exceeds its buffer");
-    const end = flags & LENGTH_TRACKING ? buffer.length : start + sizeBytes;
+    const end = flags & LENGTH_TRACKING_VIEW_FLAG ? buffer.length : start + sizeBytes;
     return this.#object(this.#binary(type, buffer.subarray(start, end)));
   }
 

@@ -11,7 +11,7 @@ import {
   type Token,
 } from "./token.ts";
 import {
-  DENO_HOST_INDEX,
+  DENO_HOST_OBJECT_MARKER,
   ERROR_CLASSES,
   ERROR_TAG,
   REGEXP_FLAGS,
@@ -78,7 +78,7 @@ export class V8Writer {
         open!.index += token.count;
         return;
       case "end":
-        return writeEnd(writer, this.#open.pop()!);
+        return writeContainerEnd(writer, this.#open.pop()!);
       case "reference":
         this.#beforeValue(open);
         writer.u8(TAG.reference);
@@ -124,7 +124,7 @@ export class V8Writer {
         this.#binary(token);
         break;
       default:
-        writeStart(writer, token);
+        writeContainerStart(writer, token);
         this.#open.push({ start: token, count: 0, index: 0 });
     }
     this.#ids.push(this.#nextId++);
@@ -190,13 +190,13 @@ function writeBoxed(writer: ByteWriter, value: NonNullable<Primitive>): void {
   writeString(writer, value);
 }
 
-function writeStart(writer: ByteWriter, start: Start): void {
+function writeContainerStart(writer: ByteWriter, start: Start): void {
   if (start.kind === "array") {
     writer.u8(start.isSparse ? TAG.sparseArray : TAG.denseArray);
     return writer.varint(start.length);
   }
   writer.u8(TAG[start.kind]);
-  if (start.kind === "host") writer.varint(DENO_HOST_INDEX);
+  if (start.kind === "host") writer.varint(DENO_HOST_OBJECT_MARKER);
   if (start.kind === "error") writeErrorFields(writer, start);
 }
 
@@ -209,7 +209,7 @@ function writeErrorFields(writer: ByteWriter, error: ErrorStart): void {
   }
 }
 
-function writeEnd(writer: ByteWriter, { start, count }: OpenContainer): void {
+function writeContainerEnd(writer: ByteWriter, { start, count }: OpenContainer): void {
   if (start.kind === "host") return;
   if (start.kind === "error") return writer.u8(ERROR_TAG.end);
   if (start.kind !== "array") writer.u8(END_TAGS[start.kind]);

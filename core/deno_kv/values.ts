@@ -12,8 +12,8 @@ import {
   wrapOpaque,
 } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
-import { parseNotation } from "./parse.ts";
-import { labelsOf, layOut, printFragments } from "./print.ts";
+import { parseValueNotation } from "./parse.ts";
+import { assignReferenceLabels, printFragments, wrapIntoLines } from "./print.ts";
 import { isPrimitive, type Token } from "./token.ts";
 import { readableOfV8, writeJsonValue } from "./v8_json.ts";
 import { V8Reader } from "./v8_reader.ts";
@@ -49,11 +49,11 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
   }
   const fragments: string[] = [];
   let length = 0;
-  for (const fragment of printFragments(tokens, labelsOf(tokens))) {
+  for (const fragment of printFragments(tokens, assignReferenceLabels(tokens))) {
     fragments.push(fragment);
     if ((length += fragment.length) > lengthMax) break;
   }
-  return columns === undefined ? fragments.join("") : layOut(fragments, columns);
+  return columns === undefined ? fragments.join("") : wrapIntoLines(fragments, columns);
 }
 
 /**
@@ -64,7 +64,7 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
     yield* u64Of(stored) === null
-      ? printFragments(withoutBytes(tokensOf(stored)))
+      ? printFragments(withEmptiedBinaryTokens(tokensOf(stored)))
       : [printValue(stored)!];
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
@@ -79,7 +79,7 @@ export function* piecesOfValue(stored: EncodedValue): Generator<string, void, un
  */
 export function parseValue(text: string): EncodedValue {
   if (text.trimStart().startsWith("KvU64")) return parseU64(text.trim());
-  const tokens = parseNotation(text);
+  const tokens = parseValueNotation(text);
   tokens.forEach(checkRegExp);
   const [first] = tokens;
   if (!isPrimitive(first) && first.kind === "binary" && first.type === "Uint8Array") {
@@ -107,7 +107,7 @@ function parseU64(text: string): EncodedValue {
   return encodeNumeric({ type: "KvU64", value: BigInt(digits) });
 }
 
-function* withoutBytes(tokens: Iterable<Token>): Generator<Token, void, undefined> {
+function* withEmptiedBinaryTokens(tokens: Iterable<Token>): Generator<Token, void, undefined> {
   for (const token of tokens) {
     yield isPrimitive(token) || token.kind !== "binary"
       ? token

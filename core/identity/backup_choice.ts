@@ -2,7 +2,7 @@
 // restore or rollback reads when the operator has not named a store. It does not guess: neither
 // times nor revisions show which of two stores is the real one.
 
-import { type BackedUpStore, existsSinceMs } from "./backups.ts";
+import { type BackedUpStore, storeExistsSinceMs } from "./backups.ts";
 import { compareStores, type StoreIdentity } from "./relation.ts";
 
 /** The fields of a backup that identify its store. */
@@ -42,12 +42,12 @@ export function storeToRestore<S extends BackupGroup>(stores: readonly S[]): S |
  * or, if it has none, all of them provided that they form a single history. Returns an empty list
  * if the operator must choose.
  */
-export function storesToRollBackFrom<S extends BackupGroup>(
+export function backupGroupsForRollback<S extends BackupGroup>(
   stores: readonly S[],
   running: StoreIdentity,
 ): readonly S[] {
-  const own = historyOf(running, stores);
-  return own.length > 0 ? own : singleHistoryIn(stores);
+  const own = backupGroupsOfStore(running, stores);
+  return own.length > 0 ? own : groupsIfSingleHistory(stores);
 }
 
 /**
@@ -55,19 +55,19 @@ export function storesToRollBackFrom<S extends BackupGroup>(
  * stores whose backups were all taken before `own` began count. Returns an empty list unless those
  * form a single history.
  */
-export function predecessorOf<S extends BackupGroup & BackedUpStore>(
+export function backupsOfPreviousStore<S extends BackupGroup & BackedUpStore>(
   own: readonly S[],
   stores: readonly S[],
 ): readonly S[] {
   if (own.length === 0) return [];
-  const sinceMs = Math.min(...own.map(existsSinceMs));
+  const sinceMs = Math.min(...own.map(storeExistsSinceMs));
   const hadEnded = ({ backups }: BackedUpStore) =>
     backups.every(({ takenAtMs }) => takenAtMs <= sinceMs);
-  return singleHistoryIn(stores.filter((store) => !own.includes(store) && hadEnded(store)));
+  return groupsIfSingleHistory(stores.filter((store) => !own.includes(store) && hadEnded(store)));
 }
 
-function singleHistoryIn<S extends BackupGroup>(stores: readonly S[]): readonly S[] {
-  return stores.map(({ latest }) => historyOf(latest, stores))
+function groupsIfSingleHistory<S extends BackupGroup>(stores: readonly S[]): readonly S[] {
+  return stores.map(({ latest }) => backupGroupsOfStore(latest, stores))
     .find(({ length }) => length === stores.length) ?? [];
 }
 
@@ -76,7 +76,7 @@ function singleHistoryIn<S extends BackupGroup>(stores: readonly S[]): readonly 
  * store id, then the one with its id. The first is left out if it is ambiguous or if the revisions
  * fell after it. Returns an empty list if several groups with ids match.
  */
-function historyOf<S extends BackupGroup>(
+function backupGroupsOfStore<S extends BackupGroup>(
   store: StoreIdentity,
   stores: readonly S[],
 ): readonly S[] {

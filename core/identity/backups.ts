@@ -1,11 +1,11 @@
 // Classifies the backups in a node's backup directory: they may belong to the running store, to a
 // store that was lost, or to an unrelated one. That determines which of them the node may delete.
 
-import { type CommittedPoint, compareHistories } from "./history.ts";
+import { type CommitWithTermHistory, compareHistories } from "./history.ts";
 import { compareIds, haveDifferentClusterIds, type Relation } from "./relation.ts";
 
 /** A backup, as described by its file name and its header. */
-export interface NamedBackup {
+export interface BackupMetadata {
   readonly clusterId: string;
   readonly storeId: string | null;
   readonly takenAtMs: number;
@@ -17,7 +17,7 @@ export interface NamedBackup {
 /** The backups of one store in a directory, and when that store began. */
 export interface BackedUpStore {
   /** The store's backups. The one with the latest data comes last. */
-  readonly backups: readonly NamedBackup[];
+  readonly backups: readonly BackupMetadata[];
   /** When the store began, according to its log history. Undefined before cluster version 9. */
   readonly sinceMs?: number | undefined;
 }
@@ -31,10 +31,10 @@ export interface RunningStore extends BackedUpStore {
 }
 
 /** The revision of a store to which nothing was written. */
-const EMPTY_REVISION = 1;
+const EMPTY_STORE_REVISION = 1;
 
 /** Whether the backup carries the store id `storeId`. False if either id is missing. */
-export function carriesStoreId(backup: NamedBackup, storeId: string | null): boolean {
+export function carriesStoreId(backup: BackupMetadata, storeId: string | null): boolean {
   return compareIds(backup.storeId, storeId) === "same";
 }
 
@@ -47,8 +47,8 @@ export function carriesStoreId(backup: NamedBackup, storeId: string | null): boo
  *   existed.
  */
 export function compareWithBackup(
-  store: { readonly point: CommittedPoint; readonly revision: number },
-  backup: { readonly point: CommittedPoint | undefined; readonly revision: number },
+  store: { readonly point: CommitWithTermHistory; readonly revision: number },
+  backup: { readonly point: CommitWithTermHistory | undefined; readonly revision: number },
 ): Relation {
   if (backup.point !== undefined) {
     if (backup.point.last.index > store.point.last.index) return "other";
@@ -63,7 +63,7 @@ export function compareWithBackup(
  * does if it is a newer backup of the same cluster with a lower revision, since the revision of a
  * store never decreases.
  */
-export function provesStoreLost(later: NamedBackup, earlier: NamedBackup): boolean {
+export function provesStoreLost(later: BackupMetadata, earlier: BackupMetadata): boolean {
   return earlier.storeId === null && !haveDifferentClusterIds(later, earlier) &&
     later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
 }
@@ -78,7 +78,10 @@ export function provesStoreLost(later: NamedBackup, earlier: NamedBackup): boole
  */
 export function classifyBackedUpStore(
   store: BackedUpStore,
-  { running, others }: { readonly running: RunningStore; readonly others: readonly NamedBackup[] },
+  { running, others }: {
+    readonly running: RunningStore;
+    readonly others: readonly BackupMetadata[];
+  },
 ): "other" | "lost" | "uncertain" {
   const latest = store.backups.at(-1)!;
   const isOfCluster = !haveDifferentClusterIds(latest, running);
@@ -86,12 +89,12 @@ export function classifyBackedUpStore(
   const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision &&
     !possiblyOwn.some((backup) => provesStoreLost(backup, latest));
   if (mayBeOwn) return "uncertain";
-  if (running.isRestored || latest.revision === EMPTY_REVISION) return "other";
+  if (running.isRestored || latest.revision === EMPTY_STORE_REVISION) return "other";
 
-  const runningSinceMs = existsSinceMs(running);
+  const runningSinceMs = storeExistsSinceMs(running);
   // Another cluster that still writes to the directory has lost nothing.
   const isReplaced = isOfCluster
-    ? existsSinceMs(store) <= runningSinceMs
+    ? storeExistsSinceMs(store) <= runningSinceMs
     : store.backups.every(({ takenAtMs }) => takenAtMs <= runningSinceMs);
   return isReplaced ? "lost" : "other";
 }
@@ -103,11 +106,11 @@ export function classifyBackedUpStore(
 export function startedOverAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
   const first = store.backups[0]!;
   const latest = earlier.backups.at(-1)!;
-  if (store === earlier || latest.revision === EMPTY_REVISION) return false;
-  const sinceMs = existsSinceMs(store);
+  if (store === earlier || latest.revision === EMPTY_STORE_REVISION) return false;
+  const sinceMs = storeExistsSinceMs(store);
   const cameAfter = latest.sinceMs === undefined
     ? earlier.backups.every(({ takenAtMs }) => takenAtMs <= sinceMs)
-    : existsSinceMs(earlier) < sinceMs;
+    : storeExistsSinceMs(earlier) < sinceMs;
   // A restore and a recovery change the id of the cluster. An upgrade only adds that of the store.
   const hasOtherId = !haveDifferentClusterIds(first, latest) && latest.storeId !== null;
   return cameAfter && (first.revision < latest.revision || hasOtherId);
@@ -117,6 +120,6 @@ export function startedOverAfter(store: BackedUpStore, earlier: BackedUpStore): 
  * Returns the earliest time at which a store is known to have existed. The backups count too, since
  * a store that was upgraded is older than the `sinceMs` in its log history.
  */
-export function existsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
+export function storeExistsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
   return backups.reduce((least, each) => Math.min(least, each.sinceMs ?? each.takenAtMs), sinceMs);
 }

@@ -1,7 +1,7 @@
 // Decides when a client switches to another store, and which nodes belong to the same store.
 
 import { compareStores, haveDifferentClusterIds, type StoreIdentity } from "./relation.ts";
-import { isRestored } from "./member_list.ts";
+import { isIndexOfRestoredStore } from "./member_list.ts";
 
 /** Whether two stores are proven to differ. */
 export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
@@ -55,14 +55,14 @@ export function findReplacementStore(
  *
  * @param successor `membersIndex` is the log index of its member list, if it names one.
  */
-export function beganEmpty(
+export function replacementBeganEmpty(
   successor: StoreIdentity & { readonly membersIndex?: number | null },
   former: StoreIdentity,
 ): boolean {
   const { membersIndex = null } = successor;
   return membersIndex === null
     ? !haveDifferentClusterIds(successor, former)
-    : !isRestored(membersIndex);
+    : !isIndexOfRestoredStore(membersIndex);
 }
 
 /**

@@ -5,13 +5,13 @@ import type { SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { Relation } from "./relation.ts";
 
 /** The position of a committed entry, and the record of the terms that led up to it. */
-export type CommittedPoint = Pick<SnapshotPoint, "last" | "history">;
+export type CommitWithTermHistory = Pick<SnapshotPoint, "last" | "history">;
 
 /**
  * Returns `same` if the later point continues the history of the earlier one, `other` if it
  * contradicts that history, and `unknown` if too little is recorded to tell.
  */
-export function compareHistories(a: CommittedPoint, b: CommittedPoint): Relation {
+export function compareHistories(a: CommitWithTermHistory, b: CommitWithTermHistory): Relation {
   const [earlier, later] = a.last.index <= b.last.index ? [a, b] : [b, a];
   const { index, term } = earlier.last;
   if (term > later.last.term) return "other";

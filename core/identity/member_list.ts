@@ -29,7 +29,7 @@ export interface RosterAnswer extends Roster {
 export const RESTORED_INDEX_MIN = 1_000_000_000;
 
 /** Whether a log with this index belongs to a store that an operator has restored or recovered. */
-export function isRestored(index: number): boolean {
+export function isIndexOfRestoredStore(index: number): boolean {
   return index >= RESTORED_INDEX_MIN;
 }
 

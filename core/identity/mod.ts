@@ -39,32 +39,32 @@
  */
 
 export {
+  backupGroupsForRollback,
+  backupsOfPreviousStore,
   mayBeBackupOf,
-  predecessorOf,
-  storesToRollBackFrom,
   storeToRestore,
 } from "./backup_choice.ts";
 export { decodeStoreMediaRange, encodeStoreMediaRange } from "./accepted_store.ts";
 export {
-  beganEmpty,
   describeStore,
   findReplacementStore,
   groupByStore,
   isOtherStore,
   type NodeStoreReport,
+  replacementBeganEmpty,
 } from "./endpoints.ts";
 export {
   compareStores,
   haveDifferentClusterIds,
   isIncarnationMismatch,
-  type MemberDirectory,
+  type MemberIncarnation,
   type Relation,
   type StoreIdentity,
 } from "./relation.ts";
 export {
   belongToDifferentStores,
   isFromSelf,
-  isRestored,
+  isIndexOfRestoredStore,
   mayAdoptMemberList,
   memberIn,
   memberListOf,

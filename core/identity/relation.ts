@@ -1,7 +1,7 @@
 // Decides from their ids whether two nodes, responses or backups belong to the same store.
 
 /** A member and its data directory, which together help to identify a store. */
-export interface MemberDirectory {
+export interface MemberIncarnation {
   /** The member's id. */
   readonly id: string;
   /** The id of the member's data directory, if the configuration has recorded it. */
@@ -20,7 +20,7 @@ export interface StoreIdentity {
   /** The random id of the store, from cluster version 6 on. */
   readonly storeId?: string | null | undefined;
   /** The members of the store's configuration, with the ids of their data directories. */
-  readonly members?: readonly MemberDirectory[] | undefined;
+  readonly members?: readonly MemberIncarnation[] | undefined;
 }
 
 /** The result of a comparison: provably the `same`, provably different (`other`), or `unknown`. */

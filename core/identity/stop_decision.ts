@@ -28,13 +28,13 @@ import {
   compareStores,
   haveDifferentClusterIds,
   isIncarnationMismatch,
-  type MemberDirectory,
+  type MemberIncarnation,
   type Relation,
 } from "./relation.ts";
 import {
   belongToDifferentStores,
   isFromSelf,
-  isRestored,
+  isIndexOfRestoredStore,
   memberIn,
   type Roster,
   type RosterAnswer,
@@ -74,7 +74,7 @@ export type IdentityObservation =
    * A node with data was started with `--cluster`. `surveys` are the responses of the listed
    * members.
    */
-  | { kind: "listed_cluster"; own: ListedNode; surveys: readonly Survey[] }
+  | { kind: "listed_cluster"; own: NodeWithClusterSetting; surveys: readonly Survey[] }
   /** A starting node has received a member list from its own URL, as recorded in its log. */
   | { kind: "own_url"; own: Roster; url: string; answer: RosterAnswer }
   /** A peer reports that an earlier process with this node's id is still running. */
@@ -139,7 +139,7 @@ type ExitReason =
    * The node has run as a cluster of its own, and the cluster that `--cluster` lists exists as
    * well.
    */
-  | { kind: "listed_cluster_exists"; own: ListedNode; member: Member };
+  | { kind: "listed_cluster_exists"; own: NodeWithClusterSetting; member: Member };
 
 /** The reason why a node is fenced: it must stop, and not serve from its data directory again. */
 export interface Fence {
@@ -175,7 +175,7 @@ export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision 
     case "handshake":
       return checkHandshakeMemberList(facts);
     case "discovery":
-      return proceed(
+      return continueDecision(
         mayHaveLostDataDirectory(facts.own, facts.members) ? "needs_confirmation" : "no_proof",
       );
     case "conflicting_membership":
@@ -188,28 +188,28 @@ export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision 
     case "own_url":
       // Two processes on copies of one directory could vote twice in a term.
       return isFromSelf(facts.answer, facts.own)
-        ? exit({ kind: "url_in_use", url: facts.url })
-        : proceed("no_proof");
+        ? exitDecision({ kind: "url_in_use", url: facts.url })
+        : continueDecision("no_proof");
     case "earlier_process":
     case "removed":
     case "fence_marker":
-      return exit(facts);
+      return exitDecision(facts);
     case "failure":
       return decideOnFailure(facts);
   }
 }
 
-type ObservationOf<Kind> = Extract<IdentityObservation, { kind: Kind }>;
+type ObservationOfKind<Kind> = Extract<IdentityObservation, { kind: Kind }>;
 
-function proceed(reason: ContinueDecision["reason"]): ContinueDecision {
+function continueDecision(reason: ContinueDecision["reason"]): ContinueDecision {
   return { action: "continue", reason };
 }
 
-function exit(reason: ExitReason): StopDecision {
+function exitDecision(reason: ExitReason): StopDecision {
   return { action: "exit", reason };
 }
 
-function fence(kind: Fence["kind"], witness: NodeId): FencedByPeer {
+function fenceDecision(kind: Fence["kind"], witness: NodeId): FencedByPeer {
   return { action: "fence", reason: { kind, witness } };
 }
 
@@ -252,13 +252,15 @@ interface Leader {
 }
 
 function decideEmptyNodeStart(
-  { own, surveys, leaders }: ObservationOf<"survey">,
+  { own, surveys, leaders }: ObservationOfKind<"survey">,
 ): IdentityDecision {
   const step = nextHealingStep(own, surveys);
-  if (step.kind === "first_start") return proceed("no_proof");
+  if (step.kind === "first_start") return continueDecision("no_proof");
   // A follower's log may be behind, but a leader that does not know the node never will.
   const leader = leaders.find((each) => haveDifferentClusterIds(each, own));
-  if (step.kind === "wait" && leader !== undefined) return exit({ kind: "other_leader", leader });
+  if (step.kind === "wait" && leader !== undefined) {
+    return exitDecision({ kind: "other_leader", leader });
+  }
   return { action: "wait", reason: step };
 }
 
@@ -271,9 +273,9 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
   let unknown: Member | undefined;
   for (const { member, answer } of surveys) {
     if (answer === null) unknown ??= member;
-    else if (answer === "empty" || answer.index === 0 || expectsFirstStartOf(answer, node)) {
+    else if (answer === "empty" || answer.index === 0 || listsAsUnstartedMember(answer, node)) {
       continue;
-    } else if (isClusterOf(node, answer)) witnesses.push(member);
+    } else if (isFromEmptyNodesCluster(node, answer)) witnesses.push(member);
     else unknown ??= member;
   }
   if (witnesses.length > 0) return { kind: "rejoin", witnesses };
@@ -284,7 +286,7 @@ export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): He
  * Whether the responding member lists `node` as an initial member of the same cluster, and has not
  * recorded a data directory for it yet.
  */
-function expectsFirstStartOf(answer: RosterAnswer, node: EmptyNode): boolean {
+function listsAsUnstartedMember(answer: RosterAnswer, node: EmptyNode): boolean {
   return !haveDifferentClusterIds(answer, node) &&
     answer.members.some(({ id, incarnation }) => id === node.id && incarnation === undefined);
 }
@@ -293,35 +295,37 @@ function expectsFirstStartOf(answer: RosterAnswer, node: EmptyNode): boolean {
  * Whether the responding member belongs to the cluster of the empty node. The cluster ids need not
  * match: the id differs after a restore or recovery, and if the cluster grew from a shorter list.
  */
-function isClusterOf(node: EmptyNode, answer: RosterAnswer): boolean {
-  return !haveDifferentClusterIds(answer, node) || isRestored(answer.index) ||
+function isFromEmptyNodesCluster(node: EmptyNode, answer: RosterAnswer): boolean {
+  return !haveDifferentClusterIds(answer, node) || isIndexOfRestoredStore(answer.index) ||
     answer.members.some(({ url }) => url === node.url);
 }
 
 function checkListedMemberResponse(
-  { own, member, answer }: ObservationOf<"listed_member_response">,
+  { own, member, answer }: ObservationOfKind<"listed_member_response">,
 ): ContinueDecision | FencedByPeer {
-  if (recordsIncarnationOf(own, member)) return proceed("no_proof");
+  if (recordsIncarnationOf(own, member)) return continueDecision("no_proof");
   const isFromMember = hasName(answer.nodeId, member);
   if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) {
-    return fence("other_directory", member);
+    return fenceDecision("other_directory", member);
   }
   if (haveDifferentClusterIds(answer, own)) {
-    if (isRestored(answer.index)) return fence("restored", member);
+    if (isIndexOfRestoredStore(answer.index)) return fenceDecision("restored", member);
     // A member that has a different list but no data yet can still be corrected.
-    return answer.index > 0 ? fence("other_cluster", member) : proceed("no_proof");
+    return answer.index > 0 ? fenceDecision("other_cluster", member) : continueDecision("no_proof");
   }
-  if (!isFromMember || memberIn(answer, own.nodeId) !== undefined) return proceed("no_proof");
+  if (!isFromMember || memberIn(answer, own.nodeId) !== undefined) {
+    return continueDecision("no_proof");
+  }
   const hasSuccessor = answer.members.some(({ id }) => hasName(id, own.nodeId));
-  return fence(hasSuccessor ? "other_directory" : "removed", member);
+  return fenceDecision(hasSuccessor ? "other_directory" : "removed", member);
 }
 
 function checkMemberThatCannotStart(
-  { own, member, clusterId }: ObservationOf<"member_cannot_start">,
+  { own, member, clusterId }: ObservationOfKind<"member_cannot_start">,
 ): IdentityDecision {
   const wouldHideData = !recordsIncarnationOf(own, member) &&
     haveDifferentClusterIds({ clusterId }, own);
-  return wouldHideData ? fence("other_cluster", member) : proceed("no_proof");
+  return wouldHideData ? fenceDecision("other_cluster", member) : continueDecision("no_proof");
 }
 
 /**
@@ -336,11 +340,11 @@ function recordsIncarnationOf(own: Roster, member: NodeId): boolean {
 // when a member of the original store returns.
 
 function checkHandshakeMemberList(
-  { own, peer }: ObservationOf<"handshake">,
+  { own, peer }: ObservationOfKind<"handshake">,
 ): ContinueDecision | FencedByPeer {
-  const isOnPurpose = isRestored(own.index);
-  if (!isOnPurpose && provesLoss(peer, own)) return fence("other_directory", peer.nodeId);
-  return proceed(belongToDifferentStores(own, peer) ? "other_store" : "no_proof");
+  const isOnPurpose = isIndexOfRestoredStore(own.index);
+  if (!isOnPurpose && provesLoss(peer, own)) return fenceDecision("other_directory", peer.nodeId);
+  return continueDecision(belongToDifferentStores(own, peer) ? "other_store" : "no_proof");
 }
 
 /**
@@ -364,12 +368,14 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
  * which store came first, so the decision describes both.
  */
 function checkConflictingMembership(
-  { own, witness, list }: ObservationOf<"conflicting_membership">,
+  { own, witness, list }: ObservationOfKind<"conflicting_membership">,
 ): IdentityDecision {
-  if (haveDifferentClusterIds(own, list)) return proceed("other_store");
-  if (!mayHaveLostDataDirectory(own, list.members)) return proceed("no_proof");
+  if (haveDifferentClusterIds(own, list)) return continueDecision("other_store");
+  if (!mayHaveLostDataDirectory(own, list.members)) return continueDecision("no_proof");
   // Log indexes are comparable only within one store.
-  if (relationOf(list, own) !== "other" && isOutdated(list, own)) return proceed("no_proof");
+  if (compareWithOwnStore(list, own) !== "other" && isMemberListOutdated(list, own)) {
+    return continueDecision("no_proof");
+  }
   const stores = { own, other: list };
   return { action: "fence", reason: { kind: "other_directory", witness, stores } };
 }
@@ -383,7 +389,7 @@ function mayHaveLostDataDirectory(own: OwnMembership, members: readonly Member[]
   const { self, configuration } = own;
   const voters = new Set<string>([...configuration.voters, ...configuration.votersOutgoing]);
   const isSoleVoter = voters.size === 1 && voters.has(self.id);
-  if (!isSoleVoter || isRestored(own.index)) return false;
+  if (!isSoleVoter || isIndexOfRestoredStore(own.index)) return false;
   if (compareStores({ members: [self] }, { members }) === "same") return false;
   return members.some(({ id, url, incarnation }) =>
     (hasName(id, self.id) || url === self.url) &&
@@ -404,7 +410,7 @@ export interface OwnMembership {
   /** The revision of the node's store; null if the node does not know it. */
   readonly revision: number | null;
   /** The node itself, with its current incarnation, and its URL once it has one. */
-  readonly self: MemberDirectory & { readonly url?: string };
+  readonly self: MemberIncarnation & { readonly url?: string };
   /** The latest configuration in the node's log. */
   readonly configuration: Configuration;
   /** The log index of `configuration`, or the commit index if that is smaller. */
@@ -426,31 +432,37 @@ export interface MemberList extends Pick<OwnMembership, "clusterId" | "storeId" 
 }
 
 function checkStillMember(
-  { kind, own, list }: ObservationOf<"member_list" | "member_list_at_start">,
+  { kind, own, list }: ObservationOfKind<"member_list" | "member_list_at_start">,
 ): IdentityDecision {
-  const relation = relationOf(list, own);
+  const relation = compareWithOwnStore(list, own);
   if (relation === "other") {
     return runsSecondStoreAfterDataLoss(own, list)
-      ? exit({ kind: "other_directory" })
-      : proceed("other_store");
+      ? exitDecision({ kind: "other_directory" })
+      : continueDecision("other_store");
   }
-  if (!list.committed) return proceed("no_proof");
-  if (compareStores({ members: [own.self] }, list) === "same") return proceed("member");
+  if (!list.committed) return continueDecision("no_proof");
+  if (compareStores({ members: [own.self] }, list) === "same") return continueDecision("member");
   // A node whose log is intact and records no incarnation has no data to lose. It can also get no
   // better proof that the list is from its own store.
   const hasData = own.hasCorruption ||
     own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
-  if (relation === "unknown" && hasData) return proceed("no_proof");
+  if (relation === "unknown" && hasData) return continueDecision("no_proof");
   const listed = memberIn(list, own.self.id);
   if (listed === undefined) {
-    return isOutdated(list, own) ? proceed("no_proof") : exit({ kind: "removed" });
+    return isMemberListOutdated(list, own)
+      ? continueDecision("no_proof")
+      : exitDecision({ kind: "removed" });
   }
-  if (!isIncarnationMismatch(listed.incarnation, own.self.incarnation)) return proceed("member");
+  if (!isIncarnationMismatch(listed.incarnation, own.self.incarnation)) {
+    return continueDecision("member");
+  }
   // A starting node repeats this check once it is running.
-  return kind === "member_list_at_start" ? proceed("no_proof") : exit({ kind: "other_directory" });
+  return kind === "member_list_at_start"
+    ? continueDecision("no_proof")
+    : exitDecision({ kind: "other_directory" });
 }
 
-function relationOf(list: MemberList, own: OwnMembership): Relation {
+function compareWithOwnStore(list: MemberList, own: OwnMembership): Relation {
   return compareStores({ ...own, members: own.configuration.members }, list);
 }
 
@@ -461,7 +473,7 @@ function relationOf(list: MemberList, own: OwnMembership): Relation {
  * then has a new id, so there is no handshake with it.
  */
 function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boolean {
-  if (haveDifferentClusterIds(own, list) || isRestored(own.index)) return false;
+  if (haveDifferentClusterIds(own, list) || isIndexOfRestoredStore(own.index)) return false;
   const isMetByList = (name: string) =>
     list.members.some(({ id, incarnation }) => hasName(id, name) && incarnation !== undefined);
   return compareStores({ members: [own.self] }, list) === "other" &&
@@ -474,7 +486,10 @@ function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boo
  * Whether the node's own log has a later configuration than `list`, and that includes the node.
  * This happens if the list comes from a node with an old disk.
  */
-function isOutdated(list: MemberList, { self, configuration, index }: OwnMembership): boolean {
+function isMemberListOutdated(
+  list: MemberList,
+  { self, configuration, index }: OwnMembership,
+): boolean {
   return list.index < index && configuration.members.some(({ id }) => id === self.id);
 }
 
@@ -483,17 +498,21 @@ function isOutdated(list: MemberList, { self, configuration, index }: OwnMembers
 // serve a second store to the clients of the listed cluster.
 
 /** A node that has data. `listed` is the cluster that its `--cluster` setting would bootstrap. */
-export interface ListedNode extends Roster {
+export interface NodeWithClusterSetting extends Roster {
   /** The index of the node's snapshot; 0 if it has none. */
   readonly snapshotIndex: number;
   readonly listed: Pick<Roster, "clusterId" | "members">;
 }
 
-function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">): IdentityDecision {
+function checkClusterSetting(
+  { own, surveys }: ObservationOfKind<"listed_cluster">,
+): IdentityDecision {
   const { nodeId, members, listed } = own;
   const isAlone = members.length === 1 && members[0]?.id === nodeId;
   const listsOtherCluster = listed.members.length > 1 && haveDifferentClusterIds(listed, own);
-  if (!isAlone || !listsOtherCluster || isRestored(own.snapshotIndex)) return proceed("no_proof");
+  if (!isAlone || !listsOtherCluster || isIndexOfRestoredStore(own.snapshotIndex)) {
+    return continueDecision("no_proof");
+  }
   // Empty members do not stop this node, since only its responses keep them from bootstrapping a
   // store.
   const bootstrapped = surveys.find(({ answer }) =>
@@ -501,13 +520,13 @@ function checkClusterSetting({ own, surveys }: ObservationOf<"listed_cluster">):
     !haveDifferentClusterIds(listed, answer) &&
     answer.members.some(({ id }) => hasName(id, nodeId))
   );
-  if (bootstrapped === undefined) return proceed("needs_confirmation");
-  return exit({ kind: "listed_cluster_exists", own, member: bootstrapped.member });
+  if (bootstrapped === undefined) return continueDecision("needs_confirmation");
+  return exitDecision({ kind: "listed_cluster_exists", own, member: bootstrapped.member });
 }
 
 // A node whose replica or disk has failed must not acknowledge anything more.
 
-function decideOnFailure({ error }: ObservationOf<"failure">): StopDecision {
+function decideOnFailure({ error }: ObservationOfKind<"failure">): StopDecision {
   // The leader knows that the node has acknowledged more than its log has.
   if (error instanceof LogSetBackError) {
     return { action: "fence", reason: { kind: "set_back", error } };
@@ -517,5 +536,5 @@ function decideOnFailure({ error }: ObservationOf<"failure">): StopDecision {
   }
   // Other errors include a leader with a conflicting history, a violated invariant and a failed
   // write.
-  return exit({ kind: "failure", error });
+  return exitDecision({ kind: "failure", error });
 }

@@ -6,7 +6,7 @@
 // compare their hashes: a change of the definition needs a new version of the state.
 
 import { ByteWriter } from "../codec/byte_writer.ts";
-import { STEP_WORK, type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../steps.ts";
 import { type AuthChange, writeAuthChange } from "./auth/auth_change.ts";
 import { type LeaseReader, writeLease } from "./leases/lease.ts";
 import type { HistoryView, PastRecord } from "./mvcc/history.ts";
@@ -49,9 +49,9 @@ function* addRecords(hash: RollingHash, records: RecordReader): Steps<void> {
     records.scanRecords(start, (record) => {
       hash.addBytes(record.bytes);
       left--;
-      work += 1 + workOfBytes(record.sizeBytes);
-      if (work >= STEP_WORK) start = keyAfter(record.key);
-      return work < STEP_WORK;
+      work += 1 + workUnitsForBytes(record.sizeBytes);
+      if (work >= WORK_UNITS_PER_STEP) start = keyAfter(record.key);
+      return work < WORK_UNITS_PER_STEP;
     });
     if (work === 0) return;
     yield work;
@@ -73,8 +73,8 @@ function* addHistory(
       }
       after = past;
       left--;
-      work += 1 + workOfBytes(past.record.sizeBytes);
-      return work < STEP_WORK;
+      work += 1 + workUnitsForBytes(past.record.sizeBytes);
+      return work < WORK_UNITS_PER_STEP;
     });
     if (work === 0) return;
     yield work;
@@ -83,11 +83,11 @@ function* addHistory(
 
 function* addLeases(hash: RollingHash, leases: LeaseReader): Steps<void> {
   const writer = new ByteWriter();
-  for (let left = leases.size, after = 0; left > 0; left -= STEP_WORK) {
-    for (const id of leases.ids(after, STEP_WORK)) {
+  for (let left = leases.size, after = 0; left > 0; left -= WORK_UNITS_PER_STEP) {
+    for (const id of leases.ids(after, WORK_UNITS_PER_STEP)) {
       writeLease(writer, leases.get(id)!);
       after = id;
-      yield addWritten(hash, writer);
+      yield hashAndClearWriter(hash, writer);
     }
   }
 }
@@ -96,14 +96,14 @@ function* addAuth(hash: RollingHash, items: readonly AuthChange[]): Steps<void> 
   const writer = new ByteWriter();
   for (const item of items) {
     writeAuthChange(writer, item);
-    yield addWritten(hash, writer);
+    yield hashAndClearWriter(hash, writer);
   }
 }
 
 /** Hashes the bytes in a writer and clears it. Returns the amount of work, for the step to yield. */
-function addWritten(hash: RollingHash, writer: ByteWriter): number {
+function hashAndClearWriter(hash: RollingHash, writer: ByteWriter): number {
   const bytes = writer.peek(0);
   hash.addBytes(bytes);
   writer.clear();
-  return 1 + workOfBytes(bytes.length);
+  return 1 + workUnitsForBytes(bytes.length);
 }

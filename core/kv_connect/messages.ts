@@ -2,7 +2,7 @@
 // numbers from 100 on are extensions of RaftKV, which other clients never send and skip when they
 // read.
 
-import { message, type MessageCodec } from "./protobuf.ts";
+import { createMessageCodec, type MessageCodec } from "./protobuf.ts";
 import { REQUEST_MAX } from "./constants.ts";
 
 /** The value or operand of a mutation, with its encoding. */
@@ -13,7 +13,10 @@ export interface KvValue {
   readonly encoding?: number;
 }
 
-const KV_VALUE = message<KvValue>({ data: [1, "bytes"], encoding: [2, "integer"] });
+const KV_VALUE_CODEC = createMessageCodec<KvValue>({
+  data: [1, "bytes"],
+  encoding: [2, "integer"],
+});
 
 /** A key with its value. */
 export interface KvEntry {
@@ -29,7 +32,7 @@ export interface KvEntry {
   readonly expireAtMs?: number;
 }
 
-const KV_ENTRY = message<KvEntry>({
+const KV_ENTRY_CODEC = createMessageCodec<KvEntry>({
   key: [1, "binary"],
   value: [2, "bytes"],
   encoding: [3, "integer"],
@@ -53,7 +56,7 @@ export interface ReadRange {
   readonly countOnly?: boolean;
 }
 
-const READ_RANGE = message<ReadRange>({
+const READ_RANGE_CODEC = createMessageCodec<ReadRange>({
   start: [1, "binary"],
   end: [2, "binary"],
   limit: [3, "integer"],
@@ -69,8 +72,8 @@ export interface SnapshotRead {
 }
 
 /** The protobuf codec of {@linkcode SnapshotRead}. */
-export const SNAPSHOT_READ: MessageCodec<SnapshotRead> = message<SnapshotRead>({
-  ranges: [1, READ_RANGE, REQUEST_MAX.ranges],
+export const SNAPSHOT_READ: MessageCodec<SnapshotRead> = createMessageCodec<SnapshotRead>({
+  ranges: [1, READ_RANGE_CODEC, REQUEST_MAX.ranges],
 });
 
 /** The result of reading one range. */
@@ -82,8 +85,10 @@ export interface ReadRangeOutput {
 }
 
 /** The protobuf codec of {@linkcode ReadRangeOutput}. */
-export const READ_RANGE_OUTPUT: MessageCodec<ReadRangeOutput> = message<ReadRangeOutput>({
-  values: [1, KV_ENTRY, Infinity],
+export const READ_RANGE_OUTPUT_CODEC: MessageCodec<ReadRangeOutput> = createMessageCodec<
+  ReadRangeOutput
+>({
+  values: [1, KV_ENTRY_CODEC, Infinity],
   count: [100, "integer"],
 });
 
@@ -98,8 +103,10 @@ export interface SnapshotReadOutput {
 }
 
 /** The protobuf codec of {@linkcode SnapshotReadOutput}. */
-export const SNAPSHOT_READ_OUTPUT: MessageCodec<SnapshotReadOutput> = message<SnapshotReadOutput>({
-  ranges: [1, READ_RANGE_OUTPUT, Infinity],
+export const SNAPSHOT_READ_OUTPUT: MessageCodec<SnapshotReadOutput> = createMessageCodec<
+  SnapshotReadOutput
+>({
+  ranges: [1, READ_RANGE_OUTPUT_CODEC, Infinity],
   readIsStronglyConsistent: [4, "bool"],
   status: [8, "integer"],
 });
@@ -120,7 +127,7 @@ export interface Check {
   readonly relation?: number;
 }
 
-const CHECK = message<Check>({
+const CHECK_CODEC = createMessageCodec<Check>({
   key: [1, "binary"],
   versionstamp: [2, "binary"],
   relation: [100, "integer"],
@@ -144,9 +151,9 @@ export interface Mutation {
   readonly sumClamp?: boolean;
 }
 
-const MUTATION = message<Mutation>({
+const MUTATION_CODEC = createMessageCodec<Mutation>({
   key: [1, "binary"],
-  value: [2, KV_VALUE],
+  value: [2, KV_VALUE_CODEC],
   mutationType: [3, "integer"],
   expireAtMs: [4, "integer"],
   sumMin: [5, "bytes"],
@@ -168,9 +175,9 @@ export interface AtomicWrite {
 }
 
 /** The protobuf codec of {@linkcode AtomicWrite}. */
-export const ATOMIC_WRITE: MessageCodec<AtomicWrite> = message<AtomicWrite>({
-  checks: [1, CHECK, REQUEST_MAX.checks],
-  mutations: [2, MUTATION, REQUEST_MAX.mutations],
+export const ATOMIC_WRITE: MessageCodec<AtomicWrite> = createMessageCodec<AtomicWrite>({
+  checks: [1, CHECK_CODEC, REQUEST_MAX.checks],
+  mutations: [2, MUTATION_CODEC, REQUEST_MAX.mutations],
   enqueue: [3, "bytes"],
 });
 
@@ -185,7 +192,9 @@ export interface AtomicWriteOutput {
 }
 
 /** The protobuf codec of {@linkcode AtomicWriteOutput}. */
-export const ATOMIC_WRITE_OUTPUT: MessageCodec<AtomicWriteOutput> = message<AtomicWriteOutput>({
+export const ATOMIC_WRITE_OUTPUT: MessageCodec<AtomicWriteOutput> = createMessageCodec<
+  AtomicWriteOutput
+>({
   status: [1, "integer"],
   versionstamp: [2, "binary"],
   failedChecks: [4, "packed"],
@@ -197,7 +206,7 @@ export interface WatchKey {
   readonly key?: string;
 }
 
-const WATCH_KEY = message<WatchKey>({ key: [1, "binary"] });
+const WATCH_KEY_CODEC = createMessageCodec<WatchKey>({ key: [1, "binary"] });
 
 /** A request to watch keys. */
 export interface Watch {
@@ -206,8 +215,8 @@ export interface Watch {
 }
 
 /** The protobuf codec of {@linkcode Watch}. */
-export const WATCH: MessageCodec<Watch> = message<Watch>({
-  keys: [1, WATCH_KEY, REQUEST_MAX.watchedKeys],
+export const WATCH: MessageCodec<Watch> = createMessageCodec<Watch>({
+  keys: [1, WATCH_KEY_CODEC, REQUEST_MAX.watchedKeys],
 });
 
 /** The state of a watched key. */
@@ -221,9 +230,9 @@ export interface WatchKeyOutput {
   readonly entryIfChanged?: KvEntry;
 }
 
-const WATCH_KEY_OUTPUT = message<WatchKeyOutput>({
+const WATCH_KEY_OUTPUT_CODEC = createMessageCodec<WatchKeyOutput>({
   changed: [1, "bool"],
-  entryIfChanged: [2, KV_ENTRY],
+  entryIfChanged: [2, KV_ENTRY_CODEC],
 });
 
 /**
@@ -238,7 +247,7 @@ export interface WatchOutput {
 }
 
 /** The protobuf codec of {@linkcode WatchOutput}. */
-export const WATCH_OUTPUT: MessageCodec<WatchOutput> = message<WatchOutput>({
+export const WATCH_OUTPUT: MessageCodec<WatchOutput> = createMessageCodec<WatchOutput>({
   status: [1, "integer"],
-  keys: [2, WATCH_KEY_OUTPUT, Infinity],
+  keys: [2, WATCH_KEY_OUTPUT_CODEC, Infinity],
 });

@@ -6,7 +6,7 @@ import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteSlab } from "../codec/byte_slab.ts";
 import { toBinaryString } from "../codec/byte_string.ts";
 import { ByteWriter, varintBytes } from "../codec/byte_writer.ts";
-import { type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, workUnitsForBytes } from "../steps.ts";
 
 /** Encodes and decodes one type of message. An absent field stands for its type's zero value. */
 export interface MessageCodec<Message> {
@@ -40,8 +40,8 @@ export type Schema<Message> = {
 };
 
 /** Creates the codec of a message. */
-export function message<Message>(schema: Schema<Message>): MessageCodec<Message> {
-  const fields = Object.entries(schema as Schema<Values>)
+export function createMessageCodec<Message>(schema: Schema<Message>): MessageCodec<Message> {
+  const fields = Object.entries(schema as Schema<FieldValuesByName>)
     .map(([name, [number, type, max = 0]]) => ({ name, number, type, max } as Field));
   return new Codec(fields) as MessageCodec<Message>;
 }
@@ -54,7 +54,7 @@ interface Field {
   readonly max: number;
 }
 
-type Values = Record<string, unknown>;
+type FieldValuesByName = Record<string, unknown>;
 
 /** How many more fields may be decoded. A message shares this budget with all messages nested in it. */
 interface FieldBudget {
@@ -70,42 +70,45 @@ class Codec implements MessageCodec<unknown> {
     this.#byNumber = new Map(fields.map((field) => [field.number, field]));
   }
 
-  encode(values: Values): Uint8Array {
+  encode(values: FieldValuesByName): Uint8Array {
     const sizes: number[] = [];
     // Reserves extra space, because the writer demands enough for the longest varint before it
     // writes any.
-    const writer = new ByteWriter(slab.reserve(this.#measure(values, sizes) + VARINT_BYTES_MAX));
+    const writer = new ByteWriter(
+      encodingSlab.reserve(this.#measure(values, sizes) + VARINT_BYTES_MAX),
+    );
     this.#write(writer, values, sizes.reverse());
-    return slab.keep(writer.finish());
+    return encodingSlab.keep(writer.finish());
   }
 
-  *encodeInSteps(values: Values): Steps<Uint8Array> {
+  *encodeInSteps(values: FieldValuesByName): Steps<Uint8Array> {
     const sizes: number[] = [];
     const writer = new ByteWriter(this.#measure(values, sizes) + VARINT_BYTES_MAX);
     yield* this.#writeInSteps(writer, values, sizes.reverse());
     return writer.peek(0);
   }
 
-  decode(bytes: Uint8Array): Values {
-    return this.read(bytes, { fields: FIELDS_MAX });
+  decode(bytes: Uint8Array): FieldValuesByName {
+    return this.read(bytes, { fields: DECODED_FIELDS_MAX });
   }
 
   /**
    * Decodes a message, which may be nested in another, and subtracts its fields from the budget
    * `left`.
    */
-  read(bytes: Uint8Array, left: FieldBudget): Values {
+  read(bytes: Uint8Array, left: FieldBudget): FieldValuesByName {
     const reader = new ByteReader(bytes);
-    const values: Values = {};
+    const values: FieldValuesByName = {};
     while (reader.remainingBytes > 0) {
-      if (--left.fields < 0) reader.fail(`There are more than ${FIELDS_MAX} fields`);
+      if (--left.fields < 0) reader.fail(`There are more than ${DECODED_FIELDS_MAX} fields`);
       const tag = readInteger(reader);
       if (tag < 8) reader.fail("Field has no number");
       const field = this.#byNumber.get(Math.floor(tag / 8));
-      const content = readContent(reader, tag % 8);
+      const content = readRawFieldValue(reader, tag % 8);
       if (field === undefined) continue;
       const { name, type, max } = field;
-      const value = valueOf(content, type, left) ?? reader.fail(`Field ${name} has another type`);
+      const value = decodeFieldValue(content, type, left) ??
+        reader.fail(`Field ${name} has another type`);
       if (type === "packed") values[name] = (values[name] as unknown[] ?? []).concat(value);
       else if (max === 0) values[name] = value;
       else if (((values[name] ??= []) as unknown[]).push(value) > max) {
@@ -119,17 +122,17 @@ class Codec implements MessageCodec<unknown> {
    * Returns the encoded size of a message. Appends the sizes of its nested messages to `sizes`, in
    * the order in which they will be written.
    */
-  #measure(values: Values, sizes: number[]): number {
+  #measure(values: FieldValuesByName, sizes: number[]): number {
     let sum = 0;
     for (const { name, number, type, max } of this.#fields) {
       const value = values[name];
       if (value === undefined) continue;
       const tagBytes = varintBytes(number * 8);
       if (typeof type === "string") {
-        sum += tagBytes + scalarBytes(value, type);
+        sum += tagBytes + scalarSizeBytes(value, type);
         continue;
       }
-      for (const item of (max === 0 ? [value] : value) as Values[]) {
+      for (const item of (max === 0 ? [value] : value) as FieldValuesByName[]) {
         const place = sizes.push(0) - 1;
         const size = sizes[place] = type.#measure(item, sizes);
         sum += tagBytes + varintBytes(size) + size;
@@ -138,32 +141,35 @@ class Codec implements MessageCodec<unknown> {
     return sum;
   }
 
-  *#writeInSteps(writer: ByteWriter, values: Values, sizes: number[]): Steps<void> {
+  *#writeInSteps(writer: ByteWriter, values: FieldValuesByName, sizes: number[]): Steps<void> {
     for (const { name, number, type, max } of this.#fields) {
       if (typeof type === "string" || max === 0) {
         this.#write(writer, { [name]: values[name] }, sizes);
         continue;
       }
-      for (const item of (values[name] ?? []) as Values[]) {
-        yield workOfBytes(sizes.at(-1)!);
-        writer.varint(number * 8 + DELIMITED);
+      for (const item of (values[name] ?? []) as FieldValuesByName[]) {
+        yield workUnitsForBytes(sizes.at(-1)!);
+        writer.varint(number * 8 + DELIMITED_WIRE_TYPE);
         writer.varint(sizes.pop()!);
         yield* type.#writeInSteps(writer, item, sizes);
       }
     }
   }
 
-  #write(writer: ByteWriter, values: Values, sizes: number[]): void {
+  #write(writer: ByteWriter, values: FieldValuesByName, sizes: number[]): void {
     for (const { name, number, type, max } of this.#fields) {
       const value = values[name];
       if (value === undefined) continue;
       if (typeof type === "string") {
-        writer.varint(number * 8 + (type === "integer" || type === "bool" ? VARINT : DELIMITED));
+        writer.varint(
+          number * 8 +
+            (type === "integer" || type === "bool" ? VARINT_WIRE_TYPE : DELIMITED_WIRE_TYPE),
+        );
         writeScalar(writer, value, type);
         continue;
       }
-      for (const item of (max === 0 ? [value] : value) as Values[]) {
-        writer.varint(number * 8 + DELIMITED);
+      for (const item of (max === 0 ? [value] : value) as FieldValuesByName[]) {
+        writer.varint(number * 8 + DELIMITED_WIRE_TYPE);
         writer.varint(sizes.pop()!);
         type.#write(writer, item, sizes);
       }
@@ -171,9 +177,9 @@ class Codec implements MessageCodec<unknown> {
   }
 }
 
-function scalarBytes(value: unknown, type: FieldType): number {
+function scalarSizeBytes(value: unknown, type: FieldType): number {
   if (type === "integer" || type === "bool") return varintBytes(Number(value));
-  const size = type === "packed" ? packedBytes(value as number[]) : (value as string).length;
+  const size = type === "packed" ? packedSizeBytes(value as number[]) : (value as string).length;
   return varintBytes(size) + size;
 }
 
@@ -181,23 +187,23 @@ function writeScalar(writer: ByteWriter, value: unknown, type: FieldType): void 
   if (type === "bytes") return writer.bytes(value as Uint8Array);
   if (type === "binary") return writer.byteString(value as string);
   if (type !== "packed") return writer.varint(Number(value));
-  writer.varint(packedBytes(value as number[]));
+  writer.varint(packedSizeBytes(value as number[]));
   for (const item of value as number[]) writer.varint(item);
 }
 
 /** Reads the content of a field; null for the wire types that no known field has. */
-function readContent(reader: ByteReader, wireType: number): number | Uint8Array | null {
-  if (wireType === VARINT) return readInteger(reader);
-  if (wireType === DELIMITED) {
+function readRawFieldValue(reader: ByteReader, wireType: number): number | Uint8Array | null {
+  if (wireType === VARINT_WIRE_TYPE) return readInteger(reader);
+  if (wireType === DELIMITED_WIRE_TYPE) {
     const size = readInteger(reader);
     return size < 0 ? reader.fail("Length is negative") : reader.raw(size);
   }
-  reader.raw(FIXED_BYTES[wireType] ?? reader.fail("Wire type is unknown"));
+  reader.raw(FIXED_BYTES_BY_WIRE_TYPE[wireType] ?? reader.fail("Wire type is unknown"));
   return null;
 }
 
 /** Returns the value of a field, or null if its content does not fit its type. */
-function valueOf(
+function decodeFieldValue(
   content: number | Uint8Array | null,
   type: Field["type"],
   left: FieldBudget,
@@ -235,7 +241,7 @@ function readInteger(reader: ByteReader): number {
   return sign === 1 ? -complement - 1 : value;
 }
 
-function packedBytes(items: readonly number[]): number {
+function packedSizeBytes(items: readonly number[]): number {
   return items.reduce((sum, item) => sum + varintBytes(item), 0);
 }
 
@@ -243,9 +249,9 @@ function packedBytes(items: readonly number[]): number {
  * Maximum number of fields in a message, with all nested ones. It bounds the work for unknown and
  * repeated fields. The largest write has 10,400 fields.
  */
-const FIELDS_MAX = 16_384;
-const VARINT = 0;
-const DELIMITED = 2;
-const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
+const DECODED_FIELDS_MAX = 16_384;
+const VARINT_WIRE_TYPE = 0;
+const DELIMITED_WIRE_TYPE = 2;
+const FIXED_BYTES_BY_WIRE_TYPE: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 const VARINT_BYTES_MAX = 10;
-const slab = new ByteSlab();
+const encodingSlab = new ByteSlab();

@@ -71,7 +71,9 @@ export function decodePart(part: string): KeyPart | null {
   if (tag === PART_TAG.bytes) return bytesOf(contentOf(part));
   if (tag === PART_TAG.double) return decodeDouble(part);
   if (tag === PART_TAG.false || tag === PART_TAG.true) return tag === PART_TAG.true;
-  const digits = toHex(part.slice(Math.abs(tag - PART_TAG.zero) === LONG_INTEGER_BYTES ? 2 : 1));
+  const digits = toHex(
+    part.slice(Math.abs(tag - PART_TAG.zero) === LENGTH_PREFIXED_BIGINT_BYTES_MIN ? 2 : 1),
+  );
   const value = BigInt(`0x0${digits}`);
   return tag < PART_TAG.zero ? value + 1n - (1n << BigInt(4 * digits.length)) : value;
 }
@@ -103,25 +105,30 @@ function endOfPart(tuple: string, at: number): number {
   if (tag === PART_TAG.false || tag === PART_TAG.true) return at + 1;
   if (tag === PART_TAG.double) return at + DOUBLE_PART_BYTES;
   const distance = tag - PART_TAG.zero;
-  if (distance === LONG_INTEGER_BYTES) return at + 2 + tuple.charCodeAt(at + 1);
-  if (distance === -LONG_INTEGER_BYTES) return at + 2 + 255 - tuple.charCodeAt(at + 1);
-  return Math.abs(distance) < LONG_INTEGER_BYTES ? at + 1 + Math.abs(distance) : NaN;
+  if (distance === LENGTH_PREFIXED_BIGINT_BYTES_MIN) return at + 2 + tuple.charCodeAt(at + 1);
+  if (distance === -LENGTH_PREFIXED_BIGINT_BYTES_MIN) {
+    return at + 2 + 255 - tuple.charCodeAt(at + 1);
+  }
+  return Math.abs(distance) < LENGTH_PREFIXED_BIGINT_BYTES_MIN ? at + 1 + Math.abs(distance) : NaN;
 }
 
 function encodeDouble(value: number): string {
-  double.setFloat64(0, value);
-  const given = double.getBigUint64(0);
-  const bits = Number.isNaN(value) ? given & SIGN | QUIET_NAN : given;
-  double.setBigUint64(0, bits >= SIGN ? ~bits : bits ^ SIGN);
-  return toBinaryString(new Uint8Array(double.buffer));
+  scratchDoubleView.setFloat64(0, value);
+  const given = scratchDoubleView.getBigUint64(0);
+  const bits = Number.isNaN(value) ? given & DOUBLE_SIGN_BIT | QUIET_NAN : given;
+  scratchDoubleView.setBigUint64(0, bits >= DOUBLE_SIGN_BIT ? ~bits : bits ^ DOUBLE_SIGN_BIT);
+  return toBinaryString(new Uint8Array(scratchDoubleView.buffer));
 }
 
 function decodeDouble(part: string): number {
   const isNegative = part.charCodeAt(1) < 0x80;
   for (let at = 0; at < 8; at++) {
-    double.setUint8(at, part.charCodeAt(at + 1) ^ (isNegative ? 0xff : at === 0 ? 0x80 : 0));
+    scratchDoubleView.setUint8(
+      at,
+      part.charCodeAt(at + 1) ^ (isNegative ? 0xff : at === 0 ? 0x80 : 0),
+    );
   }
-  return double.getFloat64(0);
+  return scratchDoubleView.getFloat64(0);
 }
 
 function encodeInteger(value: bigint): string | null {
@@ -129,16 +136,18 @@ function encodeInteger(value: bigint): string | null {
   const digits = (value < 0n ? -value : value).toString(16);
   const magnitude = fromHex(digits.length % 2 === 0 ? digits : `0${digits}`);
   if (magnitude.length > 0xff) return null;
-  const distance = Math.min(magnitude.length, LONG_INTEGER_BYTES);
-  const body = distance === LONG_INTEGER_BYTES ? char(magnitude.length) + magnitude : magnitude;
+  const distance = Math.min(magnitude.length, LENGTH_PREFIXED_BIGINT_BYTES_MIN);
+  const body = distance === LENGTH_PREFIXED_BIGINT_BYTES_MIN
+    ? char(magnitude.length) + magnitude
+    : magnitude;
   return value < 0n
     ? char(PART_TAG.zero - distance) + toBinaryString(bytesOf(body).map((byte) => ~byte))
     : char(PART_TAG.zero + distance) + body;
 }
 
 /** A bigint of this many bytes or more has its length in an extra byte, instead of in its tag. */
-const LONG_INTEGER_BYTES = 9;
-const SIGN = 1n << 63n;
+const LENGTH_PREFIXED_BIGINT_BYTES_MIN = 9;
+const DOUBLE_SIGN_BIT = 1n << 63n;
 const QUIET_NAN = 0x7ff8n << 48n;
 const char = String.fromCharCode;
-const double = new DataView(new ArrayBuffer(8));
+const scratchDoubleView = new DataView(new ArrayBuffer(8));

@@ -17,7 +17,7 @@ import type { StoredEntry } from "../raft/entry.ts";
 import { FIRST_MACHINE_VERSION } from "./machine_versions.ts";
 
 /** A command for a custom state machine, as JSON. */
-export interface ProgramCommand {
+export interface CustomMachineCommand {
   readonly kind: "command";
   /** The version of the custom state machine under which the command was proposed. */
   readonly version: number;
@@ -28,7 +28,7 @@ export interface ProgramCommand {
  * The command with which a leader raises the cluster version and the custom state machine's version
  * to those that all members have reported they support.
  */
-export interface SetVersion {
+export interface SetVersionEntry {
   readonly kind: "set_version";
   readonly clusterVersion: number;
   /** The new version of the custom state machine. */
@@ -38,7 +38,7 @@ export interface SetVersion {
 }
 
 /** The decoded payload of a log entry of a custom state machine. */
-export type MachineEntry = ProgramCommand | SetVersion;
+export type MachineEntry = CustomMachineCommand | SetVersionEntry;
 
 const COMMAND_TAG = 0xf8;
 const SET_VERSION_TAG = 0xf9;
@@ -70,7 +70,7 @@ export function encodeMachineEntry(entry: MachineEntry): Uint8Array {
  */
 export function decodeMachineEntry(payload: Uint8Array): MachineEntry {
   try {
-    if (isTagged(payload)) return readTagged(new ByteReader(payload));
+    if (startsWithEntryTag(payload)) return readTaggedEntry(new ByteReader(payload));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }
@@ -88,18 +88,19 @@ export function clusterVersionSetBy(entry: StoredEntry): number {
  * Whether a log entry belongs to a custom state machine, not to the key-value store. The first byte
  * decides: the store's commands begin with a byte below any that can begin JSON.
  */
-export function isProgramMachineEntry(entry: StoredEntry): boolean {
+export function isCustomMachineEntry(entry: StoredEntry): boolean {
   if (entry.kind !== "command") return false;
-  return isTagged(entry.payload) || JSON_START.test(String.fromCharCode(entry.payload[0] ?? 0));
+  return startsWithEntryTag(entry.payload) ||
+    JSON_FIRST_CHAR_PATTERN.test(String.fromCharCode(entry.payload[0] ?? 0));
 }
 
-const JSON_START = /["[{\dtfn-]/;
+const JSON_FIRST_CHAR_PATTERN = /["[{\dtfn-]/;
 
-function isTagged([tag]: Uint8Array): boolean {
+function startsWithEntryTag([tag]: Uint8Array): boolean {
   return tag === COMMAND_TAG || tag === SET_VERSION_TAG;
 }
 
-function readTagged(reader: ByteReader): MachineEntry {
+function readTaggedEntry(reader: ByteReader): MachineEntry {
   if (reader.u8() === COMMAND_TAG) {
     return { kind: "command", version: reader.varint(), json: reader.raw(reader.remainingBytes) };
   }

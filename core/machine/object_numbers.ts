@@ -9,16 +9,16 @@
  * The first this many objects of a traversal are tracked in a Map, which is cheap at that size.
  * Only further ones get a private field.
  */
-const MAPPED_OBJECTS_MAX = 10_000;
+const OBJECTS_TRACKED_IN_MAP_MAX = 10_000;
 
 /** Assigns numbers from 0 to the objects that one traversal visits. Traversals must not overlap. */
-export class ObjectNumbers {
+export class VisitedObjectNumbering {
   /**
    * One counter for all traversals. A stamp below `#firstStamp` is from an earlier traversal, so
    * stamps never need to be cleared.
    */
   static #nextStamp = 0;
-  readonly #firstStamp = ObjectNumbers.#nextStamp;
+  readonly #firstStamp = VisitedObjectNumbering.#nextStamp;
   readonly #mapped = new Map<object, number>();
 
   /**
@@ -28,10 +28,10 @@ export class ObjectNumbers {
   numberIfSeen(object: object): number | null {
     const known = StampedObject.stampOf(object) ?? this.#mapped.get(object) ?? -1;
     if (known >= this.#firstStamp) return known - this.#firstStamp;
-    const stamp = ObjectNumbers.#nextStamp++;
+    const stamp = VisitedObjectNumbering.#nextStamp++;
     if (known >= 0) {
       StampedObject.renew(object as StampedObject, stamp);
-    } else if (this.#mapped.size < MAPPED_OBJECTS_MAX || !Object.isExtensible(object)) {
+    } else if (this.#mapped.size < OBJECTS_TRACKED_IN_MAP_MAX || !Object.isExtensible(object)) {
       this.#mapped.set(object, stamp);
     } else {
       new StampedObject(object, stamp);
@@ -44,13 +44,13 @@ export class ObjectNumbers {
  * A base class whose constructor returns its argument, so that a subclass adds its private fields
  * to that existing object.
  */
-class ReturnsArgument {
+class PrivateFieldInjectorBase {
   constructor(object: object) {
     return object;
   }
 }
 
-class StampedObject extends ReturnsArgument {
+class StampedObject extends PrivateFieldInjectorBase {
   #stamp: number;
 
   constructor(object: object, stamp: number) {

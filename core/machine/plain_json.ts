@@ -2,7 +2,7 @@
 // writer of tagged JSON, since it does not track the path to each value and stops at the first one
 // that is not plain.
 
-import { ObjectNumbers } from "./object_numbers.ts";
+import { VisitedObjectNumbering } from "./object_numbers.ts";
 
 /**
  * Maximum nesting depth of a value that counts as plain JSON. It protects the stack: this check
@@ -14,29 +14,30 @@ export const PLAIN_DEPTH_MAX = 100;
  * From this array length on, `Object.values` counts the properties faster than `Object.keys`, which
  * creates a string for each index.
  */
-const LONG_ARRAY_LENGTH = 100;
+const COUNT_BY_VALUES_LENGTH_MIN = 100;
 
 /**
  * Whether a state consists only of JSON values, nested at most `PLAIN_DEPTH_MAX` deep, with no
  * object that occurs twice and no property `$` (which marks a tagged value).
  */
 export function isPlainJson(state: unknown): boolean {
-  return isPlain(state, new ObjectNumbers(), 0);
+  return isPlain(state, new VisitedObjectNumbering(), 0);
 }
 
 /** Returns the number of an array's items and other enumerable properties. */
 export function propertyCountOf(array: readonly unknown[]): number {
-  return (array.length < LONG_ARRAY_LENGTH ? Object.keys(array) : Object.values(array)).length;
+  return (array.length < COUNT_BY_VALUES_LENGTH_MIN ? Object.keys(array) : Object.values(array))
+    .length;
 }
 
-function isPlain(value: unknown, numbers: ObjectNumbers, depth: number): boolean {
+function isPlain(value: unknown, numbers: VisitedObjectNumbering, depth: number): boolean {
   if (typeof value === "string") return true;
   if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
   if (typeof value !== "object") return typeof value === "boolean";
   return value === null || isPlainContainer(value, numbers, depth + 1);
 }
 
-function isPlainContainer(value: object, numbers: ObjectNumbers, depth: number): boolean {
+function isPlainContainer(value: object, numbers: VisitedObjectNumbering, depth: number): boolean {
   if (depth > PLAIN_DEPTH_MAX || numbers.numberIfSeen(value) !== null) return false;
   if (Object.getOwnPropertySymbols(value).length > 0 || "toJSON" in value) return false;
   const prototype = Object.getPrototypeOf(value);

@@ -22,7 +22,7 @@ import { FIRST_MACHINE_VERSION } from "./machine_versions.ts";
  * The bookkeeping that RaftKV keeps beside a custom state machine's own state. It is the header of
  * a snapshot.
  */
-export interface MachineHead {
+export interface MachineSnapshotHeader {
   readonly clusterVersion: number;
   /** The version of the custom state machine that is in effect. */
   readonly version: number;
@@ -38,7 +38,7 @@ export interface MachineHead {
  * bytes.
  */
 export interface MachineSnapshot {
-  readonly head: MachineHead;
+  readonly head: MachineSnapshotHeader;
   readonly state: Uint8Array;
   /**
    * True if the state is in the default format (tagged JSON), false if the program serialized it
@@ -48,7 +48,7 @@ export interface MachineSnapshot {
 }
 
 /** The header of a custom state machine that has not applied any entry. */
-export const INITIAL_MACHINE_HEAD: MachineHead = {
+export const INITIAL_MACHINE_HEAD: MachineSnapshotHeader = {
   clusterVersion: VERSIONS.first.state,
   version: FIRST_MACHINE_VERSION,
   revision: 0,
@@ -110,7 +110,7 @@ export function machineSnapshotReader(onRead: (snapshot: MachineSnapshot) => voi
 }
 
 /** Returns the state hash as 8 hex digits, the form in which nodes compare it. */
-export function stateHashOf({ hash }: MachineHead): string {
+export function formatStateHash({ hash }: MachineSnapshotHeader): string {
   return hash.toString(16).padStart(8, "0");
 }
 
@@ -125,7 +125,7 @@ function decode(bytes: Uint8Array): MachineSnapshot {
   return { head, isDefault: reader.flag(), state: reader.raw(reader.remainingBytes) };
 }
 
-function writeHead(writer: ByteWriter, head: MachineHead): void {
+function writeHead(writer: ByteWriter, head: MachineSnapshotHeader): void {
   writer.u8(head.clusterVersion);
   writer.varint(head.version);
   writer.varint(head.revision);
@@ -134,7 +134,7 @@ function writeHead(writer: ByteWriter, head: MachineHead): void {
   if (head.storeId !== null) writeStoreId(writer, head.storeId);
 }
 
-function readHead(reader: ByteReader): MachineHead {
+function readHead(reader: ByteReader): MachineSnapshotHeader {
   const clusterVersion = reader.u8();
   if (clusterVersion > LATEST_VERSION.state) {
     throw new UnknownFormatError({ version: clusterVersion, versionMax: LATEST_VERSION.state });

@@ -18,7 +18,7 @@
 // Neither the writer nor the reader recurses, so a state may have any depth.
 
 import { DecodeError } from "../codec/decode_error.ts";
-import { ObjectNumbers } from "./object_numbers.ts";
+import { VisitedObjectNumbering } from "./object_numbers.ts";
 import { isPlainJson, PLAIN_DEPTH_MAX, propertyCountOf } from "./plain_json.ts";
 
 /**
@@ -36,7 +36,7 @@ export class UnsavableValueError extends Error {
 }
 
 /** Restrictions on the serialized state, so that older releases can still read it. */
-export interface ReaderLimits {
+export interface OldReaderRestrictions {
   /** Whether readers may use plain `JSON.parse`. The writer then refuses a state that needs a tag. */
   readonly isJsonOnly: boolean;
   /**
@@ -52,7 +52,7 @@ export interface ReaderLimits {
  * @throws {UnsavableValueError} if the state would not be equal after {@linkcode readState}
  * @throws {RangeError} if the state is too large for one string
  */
-export function writeState(state: unknown, limits: ReaderLimits): string {
+export function writeState(state: unknown, limits: OldReaderRestrictions): string {
   return isPlainJson(state) ? JSON.stringify(state) : new StateWriter(limits).write(state);
 }
 
@@ -73,7 +73,7 @@ export function readState(text: string): unknown {
  * The nesting depth that the recursive reader of cluster version 7 can handle on Deno's default
  * stack, even in nested Maps.
  */
-const RECURSIVE_DEPTH_MAX = 1_800;
+const OLD_READER_DEPTH_MAX = 1_800;
 
 /** Maximum number of path segments in an error message. The middle of a longer path is left out. */
 const SHOWN_PATH_SEGMENTS_MAX = 20;
@@ -93,13 +93,13 @@ type SerializedText = string | null;
 class StateWriter {
   readonly #isJsonOnly: boolean;
   readonly #depthMax: number;
-  readonly #numbers = new ObjectNumbers();
+  readonly #numbers = new VisitedObjectNumbering();
   /** The container of the value that is being visited; null at the root. */
-  #current: Container | null = null;
+  #current: ContainerBeingWritten | null = null;
 
-  constructor({ isJsonOnly, isRecursive }: ReaderLimits) {
+  constructor({ isJsonOnly, isRecursive }: OldReaderRestrictions) {
     this.#isJsonOnly = isJsonOnly;
-    this.#depthMax = isRecursive ? RECURSIVE_DEPTH_MAX : Infinity;
+    this.#depthMax = isRecursive ? OLD_READER_DEPTH_MAX : Infinity;
   }
 
   write(state: unknown): string {
@@ -116,7 +116,7 @@ class StateWriter {
     return text ?? JSON.stringify(state);
   }
 
-  #visitItem(container: Container): SerializedText {
+  #visitItem(container: ContainerBeingWritten): SerializedText {
     const { items, names, at } = container;
     if (names !== null) {
       const { value, get, set } = Object.getOwnPropertyDescriptor(items, names[at]!)!;
@@ -167,13 +167,13 @@ class StateWriter {
     if (!isKnown) throwUnsavable(this.#current, `an instance of ${name}`);
     if (Object.keys(value).length > 0) throwUnsavable(this.#current, `a ${name} with properties`);
     if (value instanceof Set) return this.#open([...value], "Set");
-    if (value instanceof Map) return this.#open(keysAndValuesOf(value), "Map");
+    if (value instanceof Map) return this.#open(flattenMapEntries(value), "Map");
     const timeMs = (value as Date).getTime();
     return this.#tag("Date", this.#visit(timeMs) ?? `${timeMs}`);
   }
 
-  #open(items: object, tag: Container["tag"]): null {
-    const container = new Container(items, tag, this.#current);
+  #open(items: object, tag: ContainerBeingWritten["tag"]): null {
+    const container = new ContainerBeingWritten(items, tag, this.#current);
     if (container.depth > this.#depthMax) {
       throwUnsavable(this.#current, `nested more than ${this.#depthMax} levels deep`);
     }
@@ -181,7 +181,7 @@ class StateWriter {
     return null;
   }
 
-  #close(container: Container): SerializedText {
+  #close(container: ContainerBeingWritten): SerializedText {
     const { items, tag, length, holes } = container;
     if (tag !== null) return this.#tag(tag, container.finish());
     if (Array.isArray(items) && propertyCountOf(items) > length - holes) {
@@ -197,7 +197,7 @@ class StateWriter {
 }
 
 /** An object, array, Map or Set whose items the writer is visiting, and its text so far. */
-class Container {
+class ContainerBeingWritten {
   /**
    * The object or array itself. For a Set it is an array of the items, and for a Map an array of
    * alternating keys and values.
@@ -206,7 +206,7 @@ class Container {
   /** The property names of an object; null for an array, Map or Set. */
   readonly names: readonly string[] | null;
   readonly tag: "object" | "dictionary" | "Map" | "Set" | null;
-  readonly parent: Container | null;
+  readonly parent: ContainerBeingWritten | null;
   readonly depth: number;
   readonly length: number;
   /** The index of the item that is being visited. */
@@ -216,7 +216,11 @@ class Container {
   /** The number of items that `#text` already contains. */
   #written = 0;
 
-  constructor(items: object, tag: Container["tag"], parent: Container | null) {
+  constructor(
+    items: object,
+    tag: ContainerBeingWritten["tag"],
+    parent: ContainerBeingWritten | null,
+  ) {
     this.items = items as Fields;
     this.names = Array.isArray(items) ? null : Object.keys(items);
     this.tag = tag;
@@ -273,7 +277,7 @@ class Container {
   }
 }
 
-function keysAndValuesOf(map: ReadonlyMap<unknown, unknown>): unknown[] {
+function flattenMapEntries(map: ReadonlyMap<unknown, unknown>): unknown[] {
   const items: unknown[] = [];
   map.forEach((value, key) => items.push(key, value));
   return items;
@@ -290,7 +294,7 @@ function hasSymbolKey(value: object): boolean {
  * Throws an `UnsavableValueError` with the path to the container's current item, or to the whole
  * state if `container` is null.
  */
-function throwUnsavable(container: Container | null, what: string): never {
+function throwUnsavable(container: ContainerBeingWritten | null, what: string): never {
   const steps: string[] = [];
   for (let each = container; each !== null; each = each.parent) steps.push(each.pathSegment);
   steps.reverse();

@@ -19,7 +19,7 @@ import {
 import type { RaftLog } from "./log/log.ts";
 import type { HardState, PersistBatch } from "./persist.ts";
 
-interface InFlight {
+interface BatchBeingWritten {
   readonly ticket: BatchId;
   readonly hardState: HardState | null;
   readonly repairs: readonly LogIndex[];
@@ -37,7 +37,7 @@ export class Durability {
   #written: LogIndex;
   /** The indexes up to `#written` whose entries are corrupt on disk, in ascending order. */
   #corrupt: readonly LogIndex[];
-  #inFlight: InFlight | null = null;
+  #inFlight: BatchBeingWritten | null = null;
   #tickets = 0;
   /** The durations of the last three batches in milliseconds, the newest first. */
   readonly #writesMs: number[] = [];

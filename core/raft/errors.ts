@@ -73,7 +73,7 @@ export class CommitForgottenError extends StateDivergedError {
     super({ index, own: `of term ${term}`, heard: new Map([[leader, `of term ${theirs}`]]) });
     this.message =
       `Cannot continue with this log: Entry ${index} was committed in term ${term}, but the leader ` +
-      `${leader} has one of term ${theirs} there. ${LAST_COPY}`;
+      `${leader} has one of term ${theirs} there. ${MAY_HOLD_LAST_COPY_MESSAGE}`;
   }
 }
 
@@ -87,11 +87,12 @@ export class SnapshotConflictError extends CommitForgottenError {
     super(committed, { leader: sender, theirs: last.term });
     this.message =
       `Cannot continue with this log: Entry ${committed.index} was committed in term ${committed.term}, ` +
-      `but the snapshot of ${sender} at entry ${last.index} has another history. ${LAST_COPY}`;
+      `but the snapshot of ${sender} at entry ${last.index} has another history. ${MAY_HOLD_LAST_COPY_MESSAGE}`;
   }
 }
 
-const LAST_COPY = "Some member was rolled back to an earlier state, and this node may be the " +
+const MAY_HOLD_LAST_COPY_MESSAGE =
+  "Some member was rolled back to an earlier state, and this node may be the " +
   "only one with entries that were acknowledged since";
 
 /**

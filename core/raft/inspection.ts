@@ -27,7 +27,7 @@ export interface Inspection {
 }
 
 /** Copies the state, with at most `entriesMax` entries. */
-export function inspectionOf(state: NodeState<unknown>, entriesMax: number): Inspection {
+export function inspectNodeState(state: NodeState<unknown>, entriesMax: number): Inspection {
   const { role, log } = state;
   const votes = "votes" in role ? [...role.votes] : [];
   const progress = role.kind === "leader" ? [...role.progress.values()] : [];

@@ -66,7 +66,7 @@ export class OutboxBuilder<Token> {
 
   /** Queues a message for `to`. */
   send(to: NodeId, message: RaftMessage): void {
-    if (needsDisk(message)) hold(this.#held, { to, message });
+    if (mustWaitForDisk(message)) holdUntilDurable(this.#held, { to, message });
     else this.#now.push({ to, message });
   }
 
@@ -104,10 +104,10 @@ export class OutboxBuilder<Token> {
       (isTermDurable(envelope.message, durable) ? now : early).push(envelope);
     }
     for (const envelope of this.#held) {
-      if (isContentDurable(envelope.message, durable)) now.push(envelope);
-      else hold(held, envelope);
+      if (isGrantOrAckDurable(envelope.message, durable)) now.push(envelope);
+      else holdUntilDurable(held, envelope);
     }
-    for (const envelope of early) hold(held, envelope);
+    for (const envelope of early) holdUntilDurable(held, envelope);
     this.#now = [];
     this.#held = persist === null ? held : [];
     return { now, after: persist === null ? [] : held };
@@ -119,19 +119,19 @@ export class OutboxBuilder<Token> {
  * the same peer. The newest supersedes the others, and repeated requests must not fill the memory
  * while a disk hangs.
  */
-function hold(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>): void {
+function holdUntilDurable(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>): void {
   const { message, to } = envelope;
   const at = waiting.findIndex((each) => each.to === to && each.message.type === message.type);
   const earlier = waiting[at]?.message;
   if (earlier === undefined) waiting.push(envelope);
-  else if (!acknowledgesLess(message, earlier)) waiting[at] = envelope;
+  else if (!acknowledgesFewerEntries(message, earlier)) waiting[at] = envelope;
 }
 
 /**
  * Whether `message` acknowledges fewer entries than `earlier`, because it responds to a delayed
  * request.
  */
-function acknowledgesLess(message: RaftMessage, earlier: RaftMessage): boolean {
+function acknowledgesFewerEntries(message: RaftMessage, earlier: RaftMessage): boolean {
   return message.type === "append_accepted" && earlier.type === "append_accepted" &&
     message.matchIndex < earlier.matchIndex;
 }
@@ -145,7 +145,7 @@ export interface DurableProgress {
 }
 
 /** Whether the message grants or acknowledges something that must be durable first. */
-function needsDisk(message: RaftMessage): boolean {
+function mustWaitForDisk(message: RaftMessage): boolean {
   switch (message.type) {
     case "vote_request": // It implies the sender's vote for itself.
     case "vote_response":
@@ -176,7 +176,7 @@ function isTermDurable(message: RaftMessage, durable: DurableProgress): boolean 
 }
 
 /** Whether what a waiting message grants or acknowledges has become durable. */
-function isContentDurable(message: RaftMessage, durable: DurableProgress): boolean {
+function isGrantOrAckDurable(message: RaftMessage, durable: DurableProgress): boolean {
   if (message.term > durable.term) return false;
   switch (message.type) {
     case "append_accepted":

@@ -14,7 +14,7 @@ import type { NodeState } from "./state.ts";
  *
  * @returns Whether the node should go on to handle the message.
  */
-export function enterTerm<Token>(
+export function onLaterTermMessage<Token>(
   state: NodeState<Token>,
   from: NodeId,
   message: RaftMessage,

@@ -21,7 +21,7 @@ import type { ReplicaOutput } from "./output.ts";
 import type { ProposalIds } from "./proposal_ids.ts";
 
 /** The event that completes a request which the leader has started. */
-type Completion =
+type CompletionCondition =
   /**
    * Waits for the change's first entry, at `position`, to commit, and then for the final
    * configuration.
@@ -33,13 +33,13 @@ type Completion =
   | { readonly kind: "leader" };
 
 interface StartedRequest extends WaitingRequest<AdminRequest> {
-  completion: Completion;
+  completion: CompletionCondition;
 }
 
 /**
  * A request that a peer has forwarded times out after this many milliseconds. No client waits longer.
  */
-const PEER_TIMEOUT_MS = 60_000;
+const FORWARDED_REQUEST_TIMEOUT_MS = 60_000;
 
 /**
  * Tracks the membership changes and leadership transfers that a replica has accepted, until they
@@ -77,7 +77,7 @@ export class AdminRequests {
   addForwarded(from: NodeId, request: ForwardAdminRequest, nowMs: number): void {
     const { sender, requestId, term } = request;
     const named = { kind: "peer", from, sender, requestId, term } as const;
-    const deadlineMs = nowMs + PEER_TIMEOUT_MS;
+    const deadlineMs = nowMs + FORWARDED_REQUEST_TIMEOUT_MS;
     this.#queue.addForwarded({ ...named, deadlineMs, tracedFromMs: null }, request.order);
   }
 
@@ -153,7 +153,7 @@ export class AdminRequests {
   advance(node: RaftNode<unknown>, appliedIndex: LogIndex): void {
     if (this.#started.length === 0) return;
     this.#started = this.#started.filter(({ origin, completion }) => {
-      const result = resultOf(completion, node, appliedIndex);
+      const result = resultIfComplete(completion, node, appliedIndex);
       if (result !== null) this.#end(origin, result);
       return result === null;
     });
@@ -266,8 +266,8 @@ function startTransfer(
 }
 
 /** Returns the result of a started request, or null if it is not complete. */
-function resultOf(
-  completion: Completion,
+function resultIfComplete(
+  completion: CompletionCondition,
   node: RaftNode<unknown>,
   appliedIndex: LogIndex,
 ): AdminResult | null {

@@ -15,7 +15,7 @@ const INTERVAL_MS = 1_000;
 const DISK_WAIT_MS = 250;
 
 /** Chooses which applied position to store on disk, and when: at most once a second. */
-export class AppliedRecorder {
+export class AppliedPositionRecorder {
   /**
    * The last index that was recorded. It starts at 0, since the record found at the start may not
    * be durable.

@@ -3,7 +3,7 @@
 // that the client asked for.
 
 /** The results of forwarded writes that wait for the leader's timings, by request id. */
-export class AwaitedTimings<Ended> {
+export class ResultsAwaitingTimings<Ended> {
   readonly #waiting = new Map<number, { readonly ended: Ended; readonly untilMs: number }>();
 
   get count(): number {

@@ -15,7 +15,7 @@ import type { ReplicaOutput } from "./output.ts";
 import type { ReadIndexRequests } from "./read_index_requests.ts";
 
 /** Maximum number of waiting requests. */
-const WAITING_MAX = 100_000;
+const WAITING_REQUESTS_MAX = 100_000;
 
 /** A request that waits until the node has caught up. */
 interface WaitingForCatchUp {
@@ -38,20 +38,20 @@ export interface CatchUpOptions {
   readonly output: ReplicaOutput<unknown>;
 }
 
-type Node = Pick<RaftNode<unknown>, "id" | "commitIndex" | "configuration">;
+type RaftNodeView = Pick<RaftNode<unknown>, "id" | "commitIndex" | "configuration">;
 
 /**
  * Tracks whether a replica has caught up after its start, and holds the requests that wait for
  * that.
  */
-export class CatchUp {
-  readonly #node: Node;
+export class StartupCatchUpTracker {
+  readonly #node: RaftNodeView;
   readonly #options: CatchUpOptions;
   readonly #waiting = new Map<RequestId, WaitingForCatchUp>();
   #hasRequestedReadIndex = false;
   #hasState = false;
 
-  constructor(node: Node, options: CatchUpOptions) {
+  constructor(node: RaftNodeView, options: CatchUpOptions) {
     this.#node = node;
     this.#options = options;
   }
@@ -73,7 +73,7 @@ export class CatchUp {
   ): void {
     const { output, timing } = this.#options;
     if (this.#hasState) return output.reply({ kind: "has_state", requestId });
-    if (this.#waiting.size >= WAITING_MAX) return output.fail(requestId, "overloaded");
+    if (this.#waiting.size >= WAITING_REQUESTS_MAX) return output.fail(requestId, "overloaded");
     const peerWaitMs = Math.min((deadlineMs - nowMs) / 2, 2 * timing.electionTimeoutMsMax);
     this.#waiting.set(requestId, { deadlineMs, peerWaitEndMs: nowMs + peerWaitMs });
   }

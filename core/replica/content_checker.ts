@@ -42,7 +42,7 @@ const PAUSE_MS_MIN = 5_000;
  * Within its bounds, the pause between rounds is this multiple of the slowest member's hashing time.
  * That member thus spends 0.5 % of a core on hashing.
  */
-const PAUSE_PER_HASHING_TIME = 200;
+const PAUSE_TO_HASHING_TIME_RATIO = 200;
 
 /**
  * The longest pause between rounds. It is capped because a machine that was suspended while hashing
@@ -51,19 +51,19 @@ const PAUSE_PER_HASHING_TIME = 200;
 const PAUSE_MS_MAX = 3_600_000;
 
 /**
- * After the latest hash, a round waits for missing ones for `GRACE_MS_MIN` plus `GRACE_PER_HASHING_TIME`
+ * After the latest hash, a round waits for missing ones for `MISSING_HASH_WAIT_MS_MIN` plus `WAIT_TO_HASHING_TIME_RATIO`
  * times the longest hashing time.
  */
-const GRACE_MS_MIN = 1_000;
-const GRACE_PER_HASHING_TIME = 5;
+const MISSING_HASH_WAIT_MS_MIN = 1_000;
+const WAIT_TO_HASHING_TIME_RATIO = 5;
 
 /** The time after which a follower repeats its request for a round. */
-const REPEAT_MS = 500;
+const ROUND_REQUEST_RETRY_MS = 500;
 
-const PENDING_MAX = 256;
+const PENDING_CLIENT_REQUESTS_MAX = 256;
 
 /** One round of comparing hashes, as this member sees it. */
-interface Round {
+interface HashComparisonRound {
   readonly id: ComparisonRound;
   /** When this member learned of the round. */
   readonly beganMs: number;
@@ -81,7 +81,7 @@ interface Round {
  * later round fulfils it.
  */
 interface ClientRequest {
-  readonly after: Round | null;
+  readonly after: HashComparisonRound | null;
   readonly deadlineMs: number;
 }
 
@@ -106,10 +106,10 @@ export class ContentChecker implements ContentStatus {
   readonly #node: ContentCheckerOptions["node"];
   readonly #output: ReplicaOutput<unknown>;
   readonly #requests = new Map<RequestId, ClientRequest>();
-  #round: Round | null = null;
+  #round: HashComparisonRound | null = null;
   #agreement: ContentAgreement | null = null;
   /** The last round in which hashes differed. It is cleared when the members involved agree again. */
-  #disputed: Round | null = null;
+  #disputed: HashComparisonRound | null = null;
   #outvoted: ContentsOutvotedError | null = null;
   #hasNewHash = false;
   /**
@@ -148,7 +148,9 @@ export class ContentChecker implements ContentStatus {
 
   /** Adds a client's request for a new round. */
   add(requestId: RequestId, deadlineMs: number): void {
-    if (this.#requests.size >= PENDING_MAX) return this.#output.fail(requestId, "overloaded");
+    if (this.#requests.size >= PENDING_CLIENT_REQUESTS_MAX) {
+      return this.#output.fail(requestId, "overloaded");
+    }
     this.#requests.set(requestId, { after: this.#round, deadlineMs });
   }
 
@@ -186,7 +188,7 @@ export class ContentChecker implements ContentStatus {
     if (message.type === "comparison_start") return;
     // Even a hash that arrives too late for its round lengthens the pause, so that the member's
     // next hash is in time.
-    const pauseMs = Math.min(PAUSE_PER_HASHING_TIME * message.workMs, PAUSE_MS_MAX);
+    const pauseMs = Math.min(PAUSE_TO_HASHING_TIME_RATIO * message.workMs, PAUSE_MS_MAX);
     this.#dueMs = Math.max(this.#dueMs, nowMs + pauseMs);
     const round = this.#round!;
     if (order < 0 || message.round.index !== round.id.index) return;
@@ -241,7 +243,7 @@ export class ContentChecker implements ContentStatus {
     this.#askedMs = -Infinity;
   }
 
-  #evaluate(round: Round): void {
+  #evaluate(round: HashComparisonRound): void {
     this.#hasNewHash = false;
     const { id, configuration } = this.#node;
     const { hashes, revision, beganMs, id: { index } } = round;
@@ -283,7 +285,9 @@ export class ContentChecker implements ContentStatus {
 
   #askLeader({ nowMs }: ComparisonContext): void {
     const { id, leaderId } = this.#node;
-    if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + REPEAT_MS) return;
+    if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + ROUND_REQUEST_RETRY_MS) {
+      return;
+    }
     this.#askedMs = nowMs;
     if (leaderId === id) this.#isRoundRequested = true;
     else this.#output.send(leaderId, { type: "comparison_request" });
@@ -293,8 +297,14 @@ export class ContentChecker implements ContentStatus {
    * Whether a round is over: all connected members have sent a hash, or the grace period has
    * passed. A hash that arrives later is still evaluated.
    */
-  #hasEnded({ hashes, heardMs, workMs }: Round, { nowMs, isUp }: ComparisonContext): boolean {
-    const graceMs = Math.min(GRACE_MS_MIN + GRACE_PER_HASHING_TIME * workMs, PAUSE_MS_MAX);
+  #hasEnded(
+    { hashes, heardMs, workMs }: HashComparisonRound,
+    { nowMs, isUp }: ComparisonContext,
+  ): boolean {
+    const graceMs = Math.min(
+      MISSING_HASH_WAIT_MS_MIN + WAIT_TO_HASHING_TIME_RATIO * workMs,
+      PAUSE_MS_MAX,
+    );
     const isAwaited = (id: NodeId) => !hashes.has(id) && (id === this.#node.id || isUp(id));
     return nowMs >= heardMs + graceMs ||
       !this.#node.configuration.members.some(({ id }) => isAwaited(id));
@@ -304,7 +314,7 @@ export class ContentChecker implements ContentStatus {
    * Groups the current members that have sent a hash by that hash. A group that is a majority comes
    * first.
    */
-  #groupsByHash({ hashes }: Round): NodeId[][] {
+  #groupsByHash({ hashes }: HashComparisonRound): NodeId[][] {
     const heard = this.#node.configuration.members.map(({ id }) => id).filter((id) =>
       hashes.has(id)
     );

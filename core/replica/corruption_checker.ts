@@ -14,7 +14,7 @@ import type { ReplicaOutput } from "./output.ts";
 import type { StateMachine } from "./state_machine.ts";
 
 /** The hashes that the members have reported for the state after one log entry. */
-interface Checkpoint {
+interface MemberHashesAtIndex {
   /** This replica's hash, or null if it has not applied the entry. */
   own: string | null;
   /** The hashes that other members have sent. */
@@ -31,13 +31,13 @@ interface Checkpoint {
  */
 interface Mismatch {
   readonly own: string;
-  readonly checkpoint: Checkpoint;
+  readonly checkpoint: MemberHashesAtIndex;
   sinceMs: number | null;
   askDueMs: number;
 }
 
 /** The parts of the Raft node that the checker reads. */
-export interface ComparingNode {
+export interface RaftNodeView {
   readonly id: NodeId;
   readonly role: Role;
   readonly configuration: Configuration;
@@ -52,13 +52,13 @@ export interface ComparisonContext {
 }
 
 /** Maximum number of checkpoints to keep, enough for a few seconds. */
-const CHECKPOINTS_MAX = 64;
+const HASH_CHECKPOINTS_MAX = 64;
 
 /** Heartbeats after which the leader sends the same hash again, for members that missed it. */
-const REPEAT_HEARTBEATS = 10;
+const HASH_RESEND_HEARTBEATS = 10;
 
 /** Heartbeats for which a replica with a mismatch waits for missing votes before it stops. */
-const MISMATCH_HEARTBEATS_MAX = 30;
+const MISMATCH_WAIT_HEARTBEATS_MAX = 30;
 
 /**
  * Detects diverged state machines by comparing this replica's `stateHash` with those of the other
@@ -68,7 +68,7 @@ export class CorruptionChecker {
   readonly #machine: StateMachine<unknown>;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
-  readonly #checkpoints = new Map<LogIndex, Checkpoint>();
+  readonly #checkpoints = new Map<LogIndex, MemberHashesAtIndex>();
   readonly #mismatches = new Map<LogIndex, Mismatch>();
   #announcedIndex = 0;
   #announcedMs = -Infinity;
@@ -109,7 +109,7 @@ export class CorruptionChecker {
    *   before it stops.
    * @throws {StateDivergedError} if this replica's state is not that of the majority
    */
-  flush(node: ComparingNode, context: ComparisonContext): boolean {
+  flush(node: RaftNodeView, context: ComparisonContext): boolean {
     if (node.role === "leader") this.#maybeAnnounce(node, context);
     let hasMore = false;
     if (this.#mismatches.size > 0) this.#confirmEarlier(node);
@@ -120,9 +120,9 @@ export class CorruptionChecker {
     return hasMore;
   }
 
-  #maybeAnnounce(node: ComparingNode, { nowMs, appliedIndex, isUp }: ComparisonContext): void {
+  #maybeAnnounce(node: RaftNodeView, { nowMs, appliedIndex, isUp }: ComparisonContext): void {
     if (appliedIndex === null || appliedIndex === 0) return;
-    const intervalHeartbeats = appliedIndex > this.#announcedIndex ? 1 : REPEAT_HEARTBEATS;
+    const intervalHeartbeats = appliedIndex > this.#announcedIndex ? 1 : HASH_RESEND_HEARTBEATS;
     if (nowMs - this.#announcedMs < intervalHeartbeats * this.#heartbeatMs) return;
     if (this.#machine.stateHash === undefined) return;
     const checkpoint = this.#checkpointAt(appliedIndex);
@@ -138,11 +138,11 @@ export class CorruptionChecker {
    * needed because a member that had already passed an entry when it was asked can only report its
    * hash for a later one.
    */
-  #confirmEarlier(node: ComparingNode): void {
+  #confirmEarlier(node: RaftNodeView): void {
     // Lower than any index, also that of the initial state.
     let through = -1;
     for (const [index, checkpoint] of this.#checkpoints) {
-      if (index <= through || hashVoteAt(node, checkpoint) !== "won") continue;
+      if (index <= through || tallyVotesForOwnHash(node, checkpoint) !== "won") continue;
       checkpoint.isConfirmed = true;
       through = index;
     }
@@ -157,13 +157,13 @@ export class CorruptionChecker {
     index: LogIndex,
     { mismatch, node, context }: {
       readonly mismatch: Mismatch;
-      readonly node: ComparingNode;
+      readonly node: RaftNodeView;
       readonly context: ComparisonContext;
     },
   ): void {
     const { own, checkpoint } = mismatch;
     const { nowMs, isUp } = context;
-    const vote = hashVoteAt(node, checkpoint);
+    const vote = tallyVotesForOwnHash(node, checkpoint);
     if (vote === "won") {
       checkpoint.isConfirmed = true;
       this.#mismatches.delete(index);
@@ -171,7 +171,7 @@ export class CorruptionChecker {
     }
     const isNew = mismatch.sinceMs === null;
     const waitedMs = nowMs - (mismatch.sinceMs ??= nowMs);
-    const isOver = vote === "lost" || waitedMs >= MISMATCH_HEARTBEATS_MAX * this.#heartbeatMs;
+    const isOver = vote === "lost" || waitedMs >= MISMATCH_WAIT_HEARTBEATS_MAX * this.#heartbeatMs;
     if (isOver && !isNew) throw new StateDivergedError({ index, own, heard: checkpoint.heard });
     if (nowMs < mismatch.askDueMs) return;
     mismatch.askDueMs = nowMs + this.#heartbeatMs;
@@ -182,13 +182,13 @@ export class CorruptionChecker {
     this.#send(node, { index: newest[0], hash: newest[1].own, asks: true, isUp });
   }
 
-  #record(index: LogIndex, checkpoint: Checkpoint): void {
+  #record(index: LogIndex, checkpoint: MemberHashesAtIndex): void {
     checkpoint.own ??= this.#machine.stateHash ?? null;
     this.#compare(index, checkpoint);
   }
 
   /** Sends the hash to the members that wait for it, and looks for a mismatch. */
-  #compare(index: LogIndex, checkpoint: Checkpoint): void {
+  #compare(index: LogIndex, checkpoint: MemberHashesAtIndex): void {
     const { own, heard, askers } = checkpoint;
     if (own === null) return;
     const message: StateHash = { type: "state_hash", index, hash: own, asks: false };
@@ -200,7 +200,7 @@ export class CorruptionChecker {
   }
 
   #send(
-    { id, configuration }: ComparingNode,
+    { id, configuration }: RaftNodeView,
     { index, hash, asks, isUp }:
       & Pick<StateHash, "index" | "asks">
       & Pick<ComparisonContext, "isUp">
@@ -215,17 +215,17 @@ export class CorruptionChecker {
     }
   }
 
-  #checkpointAt(index: LogIndex): Checkpoint {
+  #checkpointAt(index: LogIndex): MemberHashesAtIndex {
     const known = this.#checkpoints.get(index);
     if (known !== undefined) return known;
-    const checkpoint: Checkpoint = {
+    const checkpoint: MemberHashesAtIndex = {
       own: null,
       heard: new Map(),
       askers: new Set(),
       isConfirmed: false,
     };
     this.#checkpoints.set(index, checkpoint);
-    if (this.#checkpoints.size > CHECKPOINTS_MAX) {
+    if (this.#checkpoints.size > HASH_CHECKPOINTS_MAX) {
       const [oldest] = this.#checkpoints.keys();
       // A mismatch there remains: #mismatches has its own reference.
       if (oldest !== undefined) this.#checkpoints.delete(oldest);
@@ -238,7 +238,7 @@ export class CorruptionChecker {
  * Returns whether a majority shares this replica's hash at a checkpoint. Each member's hash counts
  * as a vote for or against it.
  */
-function hashVoteAt(node: ComparingNode, { own, heard }: Checkpoint): VoteResult {
+function tallyVotesForOwnHash(node: RaftNodeView, { own, heard }: MemberHashesAtIndex): VoteResult {
   if (own === null) return "open";
   const votes = new Map(heard.entries().map(([peer, hash]) => [peer, hash === own]));
   return voteResult(node.configuration, votes.set(node.id, true));

@@ -76,13 +76,13 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
 export const FORWARDED_REQUESTS_MAX = 10_000;
 
 /** Maximum total size of the requests in a queue. It equals a leader's limit on uncommitted bytes. */
-const BYTES_MAX = 64 * 1024 * 1024;
+const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
  * Maximum total size of the requests in flight to one leader. A larger request is sent only when no
  * other is in flight.
  */
-const WINDOW_BYTES = 4 * 1024 * 1024;
+const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * Holds requests until a leader is known, then starts them on this node or forwards them, and
@@ -133,7 +133,8 @@ export class ForwardingQueue<Body> {
   /** Adds a request, or fails it if the queue is full. */
   add(origin: Origin, body: Body): void {
     const sizeBytes = this.#options.sizeOf(body);
-    const isFull = this.count >= FORWARDED_REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX;
+    const isFull = this.count >= FORWARDED_REQUESTS_MAX ||
+      this.#bytes + sizeBytes > QUEUED_BYTES_MAX;
     // The state machine's own commands are always accepted, since other requests may be waiting for
     // the memory that they free.
     if (isFull && origin.kind !== "own") return this.fail(origin, "overloaded");
@@ -354,13 +355,14 @@ export class ForwardingQueue<Body> {
     }
   }
 
-  /** Forwards as many waiting requests as fit within `WINDOW_BYTES`. */
+  /** Forwards as many waiting requests as fit within `IN_FLIGHT_BYTES_MAX`. */
   #forward(target: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">): void {
     let count = 0;
     for (const { origin, body } of this.#waiting) {
       invariant(origin.kind === "client", "a node forwards the requests of its own clients alone");
       const sentBytes = this.#forwarded.bytesAt(target.to);
-      this.#isLeaderBusy = sentBytes > 0 && sentBytes + this.#options.sizeOf(body) > WINDOW_BYTES;
+      this.#isLeaderBusy = sentBytes > 0 &&
+        sentBytes + this.#options.sizeOf(body) > IN_FLIGHT_BYTES_MAX;
       if (this.#isLeaderBusy) break;
       count++;
       this.#send(this.#forwarded.add({ origin, body }, target));

@@ -4,7 +4,7 @@
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { hasName, nameOf } from "../raft/membership/member_name.ts";
-import { exchangeUrls, type MembershipChange } from "../raft/membership/membership.ts";
+import { type MembershipChange, urlSwapMoves } from "../raft/membership/membership.ts";
 
 /**
  * Returns the membership change that adds `successor` in place of the members with the same name or
@@ -24,14 +24,14 @@ export function healingChange(
     ...members.filter(({ url }) => url === successor.url),
     ...members.filter(({ id, url }) => url !== successor.url && hasName(id, name)),
   ].map(({ id }) => id);
-  return { ...replacementChange(configuration, { former, successor }), promote: [], move };
+  return { ...memberReplacementChange(configuration, { former, successor }), promote: [], move };
 }
 
 /**
  * Returns the additions and removals by which `successor` takes over the role, voter or learner, of
  * the `former` members.
  */
-export function replacementChange(
+export function memberReplacementChange(
   { voters, learners, candidates }: Configuration,
   { former, successor }: { readonly former: readonly NodeId[]; readonly successor: Member },
 ): Pick<MembershipChange, "add" | "remove"> {
@@ -57,5 +57,5 @@ function unannouncedUrlChanges(
   const namesake = settled.find(isNamesake);
   const holder = settled.find(({ url }) => url === successor.url);
   if (namesake === undefined || holder === undefined || isNamesake(holder)) return [];
-  return exchangeUrls(members, [namesake.url, holder.url]);
+  return urlSwapMoves(members, [namesake.url, holder.url]);
 }

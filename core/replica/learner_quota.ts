@@ -18,7 +18,10 @@ export interface KnownQuotas {
  * below the current limit is never too small. Thus a member can still be replaced while the store
  * is full, and a quota that is already enforced stays enforced.
  */
-export function lacksMemory(id: NodeId, { machine, configuration, reports }: KnownQuotas): boolean {
+export function isLearnerQuotaTooSmall(
+  id: NodeId,
+  { machine, configuration, reports }: KnownQuotas,
+): boolean {
   if (!configuration.learners.includes(id)) return false;
   const quotaOf = (member: NodeId) => reports.get(member)?.quotaBytes || Infinity;
   const limitBytes = Math.min(machine.quotaBytes ?? Infinity, ...configuration.voters.map(quotaOf));

@@ -11,7 +11,7 @@ import type { QuorumTime } from "./state_machine.ts";
 export const REPORT_INTERVAL_MS = 1_000;
 
 /** A clock reading that is older than this is ignored. */
-const AGE_MS_MAX = 3 * REPORT_INTERVAL_MS;
+const CLOCK_READING_AGE_MS_MAX = 3 * REPORT_INTERVAL_MS;
 
 /**
  * Returns the latest time that the clocks of a quorum have all reached, or null if fewer than a
@@ -23,7 +23,8 @@ export function quorumTimeOf(
 ): QuorumTime | null {
   const timeOf = (id: NodeId) => {
     const report = reports.get(id);
-    const isFresh = report !== undefined && now.monotonicMs - report.receivedMs <= AGE_MS_MAX;
+    const isFresh = report !== undefined &&
+      now.monotonicMs - report.receivedMs <= CLOCK_READING_AGE_MS_MAX;
     return isFresh ? report.timeMs : -Infinity;
   };
   const timeMs = quorumValue(configuration, timeOf);

@@ -3,7 +3,7 @@
 
 import type { Configuration } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { type KnownQuotas, lacksMemory } from "./learner_quota.ts";
+import { isLearnerQuotaTooSmall, type KnownQuotas } from "./learner_quota.ts";
 import type { MemberReports } from "./member_reports.ts";
 import type { ReportedQuota } from "./state_machine.ts";
 
@@ -57,6 +57,6 @@ export class MemberQuotas {
 
   #lacksMemory(id: NodeId, configuration: Configuration): boolean {
     const reports = this.#reports.latest;
-    return lacksMemory(id, { machine: this.#machine, configuration, reports });
+    return isLearnerQuotaTooSmall(id, { machine: this.#machine, configuration, reports });
   }
 }

@@ -20,7 +20,7 @@ import type { ReplicaOptions, Reporting } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
 import type { StateMachine } from "./state_machine.ts";
 
-type Machine = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
+type StateMachineView = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
 
 interface SentRequest {
   readonly requestId: number;
@@ -34,7 +34,7 @@ interface SentRequest {
  */
 export class MemberReports {
   readonly #id: NodeId;
-  readonly #machine: Machine;
+  readonly #machine: StateMachineView;
   readonly #reporting: Reporting;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
@@ -50,7 +50,7 @@ export class MemberReports {
 
   constructor(
     options: Pick<ReplicaOptions<unknown>, "id" | "timing" | "random"> & {
-      readonly machine: Machine;
+      readonly machine: StateMachineView;
       readonly reporting: Reporting;
     },
     output: ReplicaOutput<unknown>,

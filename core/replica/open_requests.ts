@@ -4,10 +4,10 @@ import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";
 import type { Input, Reply, RequestId } from "./messages.ts";
 
-const OPEN = {};
+const OPEN_REQUEST_PLACEHOLDER = {};
 
 /** Tracks the client requests that have no reply yet, to assert that each gets exactly one. */
-export class OpenRequests {
+export class UnansweredRequestTracker {
   readonly #open = new PendingMap<RequestId, object>();
 
   /** Notes an input, if it is a request. */
@@ -15,7 +15,7 @@ export class OpenRequests {
     const request = input.kind === "transfer_leadership" ? input.answer : input;
     if (request === undefined || !("requestId" in request)) return;
     invariant(this.#open.get(request.requestId) === undefined, "open requests have distinct ids");
-    this.#open.set(request.requestId, OPEN);
+    this.#open.set(request.requestId, OPEN_REQUEST_PLACEHOLDER);
   }
 
   /**

@@ -4,43 +4,43 @@
 import { drawId } from "../random.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { AdminRequests } from "./admin_requests.ts";
-import { AppliedRecorder } from "./applied_recorder.ts";
-import { CatchUp } from "./catch_up.ts";
+import { AppliedPositionRecorder } from "./applied_recorder.ts";
+import { StartupCatchUpTracker } from "./catch_up.ts";
 import { ContentChecker } from "./content_checker.ts";
 import { CorruptionChecker } from "./corruption_checker.ts";
 import { MemberQuotas } from "./member_quotas.ts";
 import { MemberReports } from "./member_reports.ts";
 import { MemberVersions } from "./member_versions.ts";
-import { OpenRequests } from "./open_requests.ts";
+import { UnansweredRequestTracker } from "./open_requests.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
-import { PeriodicCommands } from "./periodic_commands.ts";
+import { MaintenanceCommandProposer } from "./periodic_commands.ts";
 import { ProposalIds } from "./proposal_ids.ts";
 import { Proposals } from "./proposals.ts";
-import { ReadIndexRequests, type ReadToken } from "./read_index_requests.ts";
+import { type ReadIndexRecipient, ReadIndexRequests } from "./read_index_requests.ts";
 import { RemovalDetector } from "./removal_detector.ts";
-import { Repairs } from "./repairs.ts";
+import { CorruptionRepairer } from "./repairs.ts";
 import { SnapshotPolicy } from "./snapshot_policy.ts";
-import { Snapshots } from "./snapshots.ts";
+import { SnapshotCoordinator } from "./snapshots.ts";
 import { StatusQueries } from "./status_queries.ts";
 
 /** Creates and holds the components of one replica. */
 export class ReplicaParts<Result> {
-  readonly node: RaftNode<ReadToken>;
-  readonly open: OpenRequests = new OpenRequests();
+  readonly node: RaftNode<ReadIndexRecipient>;
+  readonly open: UnansweredRequestTracker = new UnansweredRequestTracker();
   readonly ids: ProposalIds;
   readonly proposals: Proposals<Result>;
   readonly reads: ReadIndexRequests;
-  readonly catchUp: CatchUp;
-  readonly recorder: AppliedRecorder = new AppliedRecorder();
+  readonly catchUp: StartupCatchUpTracker;
+  readonly recorder: AppliedPositionRecorder = new AppliedPositionRecorder();
   readonly queries: StatusQueries;
   readonly checker: CorruptionChecker;
   readonly contents: ContentChecker;
   readonly admin: AdminRequests;
-  readonly snapshots: Snapshots;
+  readonly snapshots: SnapshotCoordinator;
   readonly removal: RemovalDetector;
-  readonly maintenance: PeriodicCommands;
-  readonly repairs: Repairs;
+  readonly maintenance: MaintenanceCommandProposer;
+  readonly repairs: CorruptionRepairer;
   readonly reports: MemberReports | null = null;
   readonly versions: MemberVersions | null = null;
   readonly quotas: MemberQuotas | null = null;
@@ -55,7 +55,7 @@ export class ReplicaParts<Result> {
   constructor(
     options: ReplicaOptions<Result>,
     { node, output }: {
-      readonly node: RaftNode<ReadToken>;
+      readonly node: RaftNode<ReadIndexRecipient>;
       readonly output: ReplicaOutput<Result>;
     },
   ) {
@@ -70,13 +70,18 @@ export class ReplicaParts<Result> {
     this.admin = new AdminRequests(run);
     this.removal = new RemovalDetector(options.id);
     this.reads = new ReadIndexRequests(random, output);
-    this.catchUp = new CatchUp(node, { lastApplied, timing, reads: this.reads, output });
+    this.catchUp = new StartupCatchUpTracker(node, {
+      lastApplied,
+      timing,
+      reads: this.reads,
+      output,
+    });
     this.queries = new StatusQueries(this.responseTimeoutMs, output);
     this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
     const { hashContents, now: { monotonicMs: nowMs } } = options;
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });
-    this.maintenance = new PeriodicCommands(machine, { node, random });
-    this.repairs = new Repairs(node, { heartbeatMs, output });
+    this.maintenance = new MaintenanceCommandProposer(machine, { node, random });
+    this.repairs = new CorruptionRepairer(node, { heartbeatMs, output });
     if (reporting !== undefined) {
       this.reports = new MemberReports({ ...options, reporting }, output);
       this.versions = new MemberVersions(this.reports, reporting);
@@ -86,6 +91,11 @@ export class ReplicaParts<Result> {
     this.policy = new SnapshotPolicy(options.snapshotLogBytesMin, newest, random);
     this.policy.measure(machine);
     this.policy.onRecovered(node.lastIndex);
-    this.snapshots = new Snapshots(node, { policy: this.policy, newest, output, machine });
+    this.snapshots = new SnapshotCoordinator(node, {
+      policy: this.policy,
+      newest,
+      output,
+      machine,
+    });
   }
 }

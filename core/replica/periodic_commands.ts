@@ -7,15 +7,15 @@ import type { Random } from "../random.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
-type Leader = Pick<RaftNode<unknown>, "heartbeatDueMs">;
+type LeaderHeartbeatView = Pick<RaftNode<unknown>, "heartbeatDueMs">;
 
 /**
  * Calls the state machine's `maintenance` on the leader, and proposes the commands that it returns.
  * The regular calls coincide with heartbeats, so that a leader wakes once for both.
  */
-export class PeriodicCommands {
+export class MaintenanceCommandProposer {
   readonly #machine: StateMachine<unknown>;
-  readonly #node: Leader;
+  readonly #node: LeaderHeartbeatView;
   readonly #random: Random;
   #dueMs = -Infinity;
   /**
@@ -27,7 +27,7 @@ export class PeriodicCommands {
   /** Nothing is ever due if the state machine has no `maintenance`. */
   constructor(
     machine: StateMachine<unknown>,
-    { node, random }: { readonly node: Leader; readonly random: Random },
+    { node, random }: { readonly node: LeaderHeartbeatView; readonly random: Random },
   ) {
     this.#random = random;
     this.#machine = machine;

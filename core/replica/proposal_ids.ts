@@ -17,7 +17,7 @@ import type { Origin } from "./origin.ts";
  * The proposal id of every request that was not forwarded. The leader recognizes those entries by
  * their index and term.
  */
-const NOT_FORWARDED: ProposalId = { sender: 0, requestId: 0 };
+const LOCAL_PROPOSAL_ID: ProposalId = { sender: 0, requestId: 0 };
 
 /**
  * Assigns proposal ids to entries, and strips them where the disk format or a peer does not support
@@ -42,7 +42,7 @@ export class ProposalIds {
    */
   idOf(origin: Origin): ProposalId | undefined {
     if (this.#isReadBy === undefined) return undefined;
-    if (origin.kind !== "peer") return NOT_FORWARDED;
+    if (origin.kind !== "peer") return LOCAL_PROPOSAL_ID;
     return { sender: origin.sender, requestId: origin.requestId };
   }
 

@@ -16,7 +16,7 @@ import type { ReadMode, ReadTimings, RequestId } from "./messages.ts";
 import type { ReplicaOutput } from "./output.ts";
 
 /** The receiver of a read index: clients of this node, or a peer on behalf of its clients. */
-export type ReadToken =
+export type ReadIndexRecipient =
   | {
     readonly kind: "clients";
     readonly mode: ReadMode;
@@ -42,13 +42,13 @@ interface GrantedReads {
 }
 
 /** Maximum number of pending reads. */
-const PENDING_MAX = 100_000;
+const PENDING_READS_MAX = 100_000;
 
 /**
  * The request id of the read that the replica makes for itself to catch up. It cannot clash with a
  * host's ids, which are integers.
  */
-const OWN_READ: RequestId = -Infinity;
+const CATCH_UP_READ_REQUEST_ID: RequestId = -Infinity;
 
 /**
  * Obtains read indexes for a replica's pending reads, and releases each read once its index is
@@ -76,12 +76,12 @@ export class ReadIndexRequests {
 
   /** The number of pending reads of clients. */
   get pendingCount(): number {
-    return this.#deadlines.size - (this.#deadlines.has(OWN_READ) ? 1 : 0);
+    return this.#deadlines.size - (this.#deadlines.has(CATCH_UP_READ_REQUEST_ID) ? 1 : 0);
   }
 
   /** Adds a client's read. */
   add(requestId: RequestId, deadlineMs: number, mode: ReadMode): void {
-    if (this.pendingCount >= PENDING_MAX) {
+    if (this.pendingCount >= PENDING_READS_MAX) {
       this.#output.fail(requestId, "overloaded");
       return;
     }
@@ -92,13 +92,13 @@ export class ReadIndexRequests {
   /** Adds the replica's own linearizable read, which has no deadline. */
   addOwn(onReadable: () => void): void {
     this.#onOwnReadable = onReadable;
-    this.#deadlines.set(OWN_READ, Infinity);
-    this.#waiting.linearizable.push(OWN_READ);
+    this.#deadlines.set(CATCH_UP_READ_REQUEST_ID, Infinity);
+    this.#waiting.linearizable.push(CATCH_UP_READ_REQUEST_ID);
   }
 
   /** Requests an index for the waiting reads. */
   flush(
-    node: RaftNode<ReadToken>,
+    node: RaftNode<ReadIndexRecipient>,
     host: {
       readonly nowMs: number;
       readonly readTimeoutMs: number;
@@ -150,7 +150,7 @@ export class ReadIndexRequests {
   }
 
   /** Handles an index that this node confirmed as the leader. */
-  onGrant({ token, index, proof }: ReadState<ReadToken>, nowMs: number): void {
+  onGrant({ token, index, proof }: ReadState<ReadIndexRecipient>, nowMs: number): void {
     if (token.kind === "peer") return this.#respond(token, { index, proof });
     invariant(
       token.mode === "lease" || proof === "quorum",
@@ -168,7 +168,7 @@ export class ReadIndexRequests {
   }
 
   /** Handles a request that this node cannot serve because it is not the leader. */
-  onAbandoned(token: ReadToken): void {
+  onAbandoned(token: ReadIndexRecipient): void {
     if (token.kind === "clients") this.#waiting[token.mode].push(...token.requestIds);
     else this.#respond(token, null);
   }
@@ -207,7 +207,7 @@ export class ReadIndexRequests {
       const { requestIds, round } = granted;
       for (const requestId of requestIds) {
         if (!this.#deadlines.delete(requestId)) continue;
-        if (requestId === OWN_READ) this.#onOwnReadable();
+        if (requestId === CATCH_UP_READ_REQUEST_ID) this.#onOwnReadable();
         else this.#output.reply({ kind: "readable", requestId, round });
       }
     }
@@ -237,7 +237,7 @@ export class ReadIndexRequests {
 
   /** Fails all reads, since the node stops. */
   stop(): void {
-    this.#deadlines.delete(OWN_READ);
+    this.#deadlines.delete(CATCH_UP_READ_REQUEST_ID);
     for (const requestId of this.#deadlines.keys()) {
       this.#output.fail(requestId, "stopping");
     }
@@ -260,7 +260,7 @@ export class ReadIndexRequests {
     }
   }
 
-  #respond(token: ReadToken & { kind: "peer" }, granted: ReadIndex | null): void {
+  #respond(token: ReadIndexRecipient & { kind: "peer" }, granted: ReadIndex | null): void {
     const { from, requestId } = token;
     this.#output.send(from, { type: "read_index_response", requestId, granted });
   }

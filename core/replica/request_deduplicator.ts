@@ -5,7 +5,7 @@
 const SENDERS_MAX = 1_000;
 
 /** Maximum number of request ids stored for each sender. */
-const IDS_MAX = 1_024;
+const IDS_PER_SENDER_MAX = 1_024;
 
 interface ReceivedIds {
   /** All ids up to here count as received, even if they were not. */
@@ -26,7 +26,7 @@ export class RequestDeduplicator {
     const seen = this.#senders.get(sender) ?? { floor: 0, above: new Set() };
     if (requestId <= seen.floor || seen.above.has(requestId)) return false;
     seen.above.add(requestId);
-    if (seen.above.size > IDS_MAX) raiseFloor(seen);
+    if (seen.above.size > IDS_PER_SENDER_MAX) foldOldestIdIntoFloor(seen);
     this.#remember(sender, seen);
     return true;
   }
@@ -41,7 +41,7 @@ export class RequestDeduplicator {
   }
 }
 
-function raiseFloor(seen: ReceivedIds): void {
+function foldOldestIdIntoFloor(seen: ReceivedIds): void {
   const [oldest = 0] = seen.above;
   seen.above.delete(oldest);
   seen.floor = Math.max(seen.floor, oldest);

@@ -7,7 +7,7 @@ import type { SnapshotOffset } from "../raft/repair_message.ts";
 import type { SnapshotChunk, SnapshotMeta } from "../raft/snapshot/snapshot.ts";
 
 /** Maximum number of requests to one member for the same chunk. The delay doubles each time. */
-const ATTEMPTS_MAX = 5;
+const ATTEMPTS_PER_CHUNK_MAX = 5;
 
 /** The member that sends the snapshot. */
 interface SnapshotSource {
@@ -37,7 +37,8 @@ export class SnapshotFetcher {
   ): { readonly to: NodeId; readonly offset: SnapshotOffset } | null {
     const before = this.#source;
     if (before !== null && nowMs < before.dueMs) return null;
-    const isKept = before !== null && before.meta !== null && before.attempts < ATTEMPTS_MAX;
+    const isKept = before !== null && before.meta !== null &&
+      before.attempts < ATTEMPTS_PER_CHUNK_MAX;
     const source = isKept ? before : newSource(memberAfter(before?.id, up));
     this.#source = source;
     if (source === null) return null;

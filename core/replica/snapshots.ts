@@ -19,13 +19,13 @@ interface SnapshotRequest {
 }
 
 /** Maximum number of pending requests. */
-const REQUESTS_MAX = 100;
+const PENDING_SNAPSHOT_REQUESTS_MAX = 100;
 
 /**
  * Takes a replica's snapshots, compacts its log after each, and completes operators' requests for
  * them.
  */
-export class Snapshots {
+export class SnapshotCoordinator {
   readonly #node: RaftNode<unknown>;
   readonly #machine: StateMachine<unknown>;
   readonly #policy: SnapshotPolicy;
@@ -76,7 +76,9 @@ export class Snapshots {
    * `request.index`; a snapshot in progress that ends before that entry does not count.
    */
   add(requestId: RequestId, request: SnapshotRequest): void {
-    if (this.#requests.size >= REQUESTS_MAX) return this.#fail(requestId, "overloaded");
+    if (this.#requests.size >= PENDING_SNAPSHOT_REQUESTS_MAX) {
+      return this.#fail(requestId, "overloaded");
+    }
     this.#requests.set(requestId, request);
     this.#endFulfilled();
   }

@@ -5,7 +5,7 @@ import type { WriteTimes } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
 
 /** Maximum number of traced writes. Further ones get no timings. */
-const TRACED_MAX = 64;
+const TRACED_WRITES_MAX = 64;
 
 interface TracedWrite {
   readonly arrivedAtMs: number;
@@ -25,7 +25,7 @@ export class WriteTimings {
   /** Begins to trace the entry at `index`. */
   begin(index: LogIndex, times: { readonly arrivedAtMs: number; readonly nowMs: number }): void {
     const { arrivedAtMs, nowMs } = times;
-    if (this.#traced.size >= TRACED_MAX) return;
+    if (this.#traced.size >= TRACED_WRITES_MAX) return;
     this.#traced.set(index, {
       arrivedAtMs,
       appendedAtMs: nowMs,

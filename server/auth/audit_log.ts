@@ -7,7 +7,7 @@ import { keyText } from "../json/kv_json.ts";
 import type { FileReader, Host } from "../host/host.ts";
 
 /** The fields of an audit line that say what happened: the name of the action and its details. */
-export interface Action {
+export interface AuditAction {
   readonly action: string;
   readonly [detail: string]: unknown;
 }
@@ -31,7 +31,7 @@ export interface AuditLogOptions {
 interface PendingLines {
   readonly author: Author;
   readonly index: number;
-  readonly actions: Iterable<Action>;
+  readonly actions: Iterable<AuditAction>;
 }
 
 /**
@@ -73,31 +73,35 @@ export class AuditLog {
     this.#addKeys(author, changed.put, { action: "put", revision });
     this.#addKeys(author, changed.deleted, { action: "delete", revision });
     if (command.kind === "auth") {
-      this.add(author, { action: command.change.kind, ...detailOf(command.change), revision });
+      this.add(author, {
+        action: command.change.kind,
+        ...authChangeAuditFields(command.change),
+        revision,
+      });
     }
     if (result.kind === "compacted") {
       this.add(author, { action: "compact", compactRevision: result.compactRevision });
     }
   }
 
-  add(author: Author, action: Action): void {
+  add(author: Author, action: AuditAction): void {
     this.#queue(author, {
       actions: [action],
-      sizeBytes: LINE_BYTES + JSON.stringify(action).length,
+      sizeBytes: LINE_OVERHEAD_BYTES + JSON.stringify(action).length,
     });
   }
 
-  #addKeys(author: Author, keys: readonly Key[], { action, revision }: Action): void {
+  #addKeys(author: Author, keys: readonly Key[], { action, revision }: AuditAction): void {
     if (keys.length === 0) return;
     this.#queue(author, {
       actions: keys.values().map((key) => ({ action, key: keyText(key), revision })),
-      sizeBytes: keys.reduce((sum, key) => sum + LINE_BYTES + key.length, 0),
+      sizeBytes: keys.reduce((sum, key) => sum + LINE_OVERHEAD_BYTES + key.length, 0),
     });
   }
 
   #queue(
     author: Author,
-    { actions, sizeBytes }: { readonly actions: Iterable<Action>; readonly sizeBytes: number },
+    { actions, sizeBytes }: { readonly actions: Iterable<AuditAction>; readonly sizeBytes: number },
   ): void {
     if (this.#pendingBytes > FILE_BYTES_MAX) return this.#fail("The disk is too slow");
     if (this.#pending.length === 0) this.#writing = this.#writing.then(() => this.#write());
@@ -156,7 +160,7 @@ export class AuditLog {
         if (text.length < CHUNK_BYTES) continue;
         chunks.push(Buffer.from(text));
         text = "";
-        if (scheduler.isSpent && this.#pendingBytes < BACKLOG_BYTES) {
+        if (scheduler.isSpent && this.#pendingBytes < PAUSABLE_BACKLOG_BYTES_MAX) {
           await scheduler.pause("prompt");
         }
       }
@@ -188,7 +192,7 @@ export class AuditLog {
     using file = await this.#options.host.disk.openWriter(this.#path, "append");
     await file.write(lines);
     this.#isTorn = this.#hasFailed = false;
-    if ((this.#unsyncedBytes += lines.length) < SYNC_BYTES) return;
+    if ((this.#unsyncedBytes += lines.length) < UNSYNCED_BYTES_MAX) return;
     this.#unsyncedBytes = 0;
     await file.sync();
   }
@@ -219,7 +223,7 @@ export class AuditLog {
   }
 }
 
-function detailOf(change: AuthChange): object {
+function authChangeAuditFields(change: AuthChange): object {
   switch (change.kind) {
     case "settings":
       return { enabled: change.enabled ?? undefined, audit: change.audit ?? undefined };
@@ -233,12 +237,12 @@ function detailOf(change: AuthChange): object {
 }
 
 const FILE_BYTES_MAX = 33_554_432;
-const BACKLOG_BYTES = FILE_BYTES_MAX / 8;
+const PAUSABLE_BACKLOG_BYTES_MAX = FILE_BYTES_MAX / 8;
 const CHUNK_BYTES = 65_536;
 /**
  * The audit log is synced after this many bytes. Otherwise the rename at a rotation would flush the
  * whole file, and syncs of the Raft log would wait for that.
  */
-const SYNC_BYTES = 1_048_576;
+const UNSYNCED_BYTES_MAX = 1_048_576;
 /** The typical size of an audit line without its action, for estimating the size of pending lines. */
-const LINE_BYTES = 160;
+const LINE_OVERHEAD_BYTES = 160;

@@ -82,7 +82,7 @@ export class CertificateValidator implements Disposable {
     const running = this.#running = new AbortController();
     const timer = clock.setTimer(HANDSHAKE_MS_MAX, () => running.abort(new Error("Timed out")));
     const result = await handshake(this.certificates, { isClient, trusted, signal: running.signal })
-      .then((): CertificateStatus => ({ kind: "passed" }), failureOf);
+      .then((): CertificateStatus => ({ kind: "passed" }), failedHandshakeStatus);
     timer.cancel();
     this.#running = null;
     if (this.#isDisposed || result.kind === this.#handshakeStatus.kind) return;
@@ -91,7 +91,7 @@ export class CertificateValidator implements Disposable {
   }
 }
 
-function failureOf(error: unknown): CertificateStatus {
+function failedHandshakeStatus(error: unknown): CertificateStatus {
   const cause = error instanceof Error ? error.message : String(error);
   const reason = `A handshake of the node with itself fails (${cause}); for the certificate and ` +
     "its CAs, use keys on P-256 or P-384, or RSA of 2,048 to 4,096 bits without PSS";

@@ -7,7 +7,7 @@ import {
   readServerCertificates,
   readToken,
 } from "../config/credential_files.ts";
-import type { ChainExpiry } from "../config/certificate_check.ts";
+import type { EarliestCertificateExpiry } from "../config/certificate_check.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
@@ -15,18 +15,18 @@ import {
   type Handshake,
   type ValidatorOptions,
 } from "./certificate_validator.ts";
-import { hashOf, memberTokenOf } from "./tokens.ts";
+import { deriveMemberToken, hashToken } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
 
 /** The credentials that are read from files, by the names that events use for them. */
-interface Content {
+interface ReloadableCredentials {
   certificates: Certificates | null;
   secret: readonly string[];
   "root token": string | null;
 }
 
-type Secrets = Omit<Content, "certificates">;
+type SecretsAndRootToken = Omit<ReloadableCredentials, "certificates">;
 
 export interface CredentialsOptions {
   readonly clock: Clock;
@@ -39,7 +39,7 @@ export interface CredentialsOptions {
 /** The state of a node's certificates, secret and root token, for status and metrics. */
 export interface CredentialGauges {
   /** The certificate of the chain that expires first; null without TLS. */
-  readonly certificate: ChainExpiry | null;
+  readonly certificate: EarliestCertificateExpiry | null;
   /** The kinds of credentials, such as "secret", whose changed files the node could not load. */
   readonly unusable: readonly string[];
   /** Problems of the credentials that are in use, one message each. */
@@ -54,14 +54,16 @@ export interface CredentialGauges {
 export class Credentials implements Disposable {
   /** Whether TLS is optional, required or mutual on this node; null without a certificate. */
   readonly tlsMode: TlsMode | null;
-  readonly #readers: { readonly [Part in keyof Content]: () => Content[Part] };
-  readonly #content: Secrets;
+  readonly #readers: {
+    readonly [Part in keyof ReloadableCredentials]: () => ReloadableCredentials[Part];
+  };
+  readonly #content: SecretsAndRootToken;
   readonly #onEvent: (event: NodeEvent) => void;
   readonly #timer: Pick<Timer, "cancel"> | undefined;
   /**
    * The last reload error of each kind of credential, so that the same error is reported only once.
    */
-  readonly #problems = new Map<keyof Content, string>();
+  readonly #problems = new Map<keyof ReloadableCredentials, string>();
   readonly #watchers: ((certificates: Certificates) => void)[] = [];
   readonly #validatorOptions: ValidatorOptions;
   /** The certificates in use; null without TLS. */
@@ -130,9 +132,9 @@ export class Credentials implements Disposable {
   get builtInByHash(): ReadonlyMap<string, string> {
     const { secret: secrets, "root token": root } = this.#content;
     return this.#builtInByHash ??= new Map([
-      ...secrets.map((secret) => [hashOf(memberTokenOf(secret)), VOUCHED.member] as const),
-      ...secrets.length > 0 ? [] : [[hashOf(memberTokenOf()), VOUCHED.visitor] as const],
-      ...root === null ? [] : [[hashOf(root), VOUCHED.root] as const],
+      ...secrets.map((secret) => [hashToken(deriveMemberToken(secret)), VOUCHED.member] as const),
+      ...secrets.length > 0 ? [] : [[hashToken(deriveMemberToken()), VOUCHED.visitor] as const],
+      ...root === null ? [] : [[hashToken(root), VOUCHED.root] as const],
     ]);
   }
 
@@ -181,7 +183,7 @@ export class Credentials implements Disposable {
     this.#candidate?.[Symbol.dispose]();
   }
 
-  #reloadSecret<Part extends keyof Secrets>(what: Part): void {
+  #reloadSecret<Part extends keyof SecretsAndRootToken>(what: Part): void {
     const content = this.#readers[what]();
     if (isSame(content, this.#content[what])) return;
     this.#content[what] = content;
@@ -227,7 +229,7 @@ export class Credentials implements Disposable {
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
       // Earlier releases treat the white space as part of the secret, so a node that trimmed it
       // could not connect to them.
-      ...this.secrets.some((secret) => secret !== secret.trim()) ? [SPACE_IN_SECRET] : [],
+      ...this.secrets.some((secret) => secret !== secret.trim()) ? [SPACE_IN_SECRET_WARNING] : [],
     ];
     for (const reason of faults) {
       if (!this.#faults.includes(reason)) this.#onEvent({ kind: "faulty_credentials", reason });
@@ -238,7 +240,8 @@ export class Credentials implements Disposable {
 
 const RELOAD_MS = 1_000;
 
-const SPACE_IN_SECRET = "The secret begins or ends with white space, which is part of it: " +
+const SPACE_IN_SECRET_WARNING =
+  "The secret begins or ends with white space, which is part of it: " +
   "Members whose secret lacks that space cannot connect";
 
 function isSame(a: unknown, b: unknown): boolean {

@@ -16,22 +16,22 @@ import {
 } from "@raftkv/core/kv";
 import { keyJson } from "../json/kv_json.ts";
 import type { Credentials } from "./credentials.ts";
-import { hashOf, TOKEN_PREFIX } from "./tokens.ts";
+import { hashToken, TOKEN_PREFIX } from "./tokens.ts";
 
 /** The tokens that a node knows from its own settings. */
-export type GuardCredentials = Pick<Credentials, "builtInByHash" | "hasRootToken">;
+export type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
 
 /**
  * The credential given to every token that is a short number. Such a token is probably the fencing
  * token that a program under `raftkv lock` finds in RAFTKV_TOKEN. It matches no access token, since
  * those have at least 16 characters.
  */
-const FENCING_TOKEN_CREDENTIAL = hashOf("0");
+const MISTAKEN_FENCING_TOKEN_HASH = hashToken("0");
 
 /** Authenticates the callers of one node, and checks their permissions. */
 export class Guard {
   readonly #source: AuthSource;
-  readonly #credentials: GuardCredentials;
+  readonly #credentials: BuiltInTokens;
   /** A cache from recently seen tokens to their hashes. */
   readonly #hashes = new Map<string, string>();
   /**
@@ -44,7 +44,7 @@ export class Guard {
 
   constructor(
     source: AuthSource,
-    credentials: GuardCredentials,
+    credentials: BuiltInTokens,
     { dateMs }: Pick<Guard, "dateMs">,
   ) {
     this.dateMs = dateMs;
@@ -93,8 +93,8 @@ export class Guard {
     if (token.length > TOKEN_LENGTH_MAX) return "";
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
-      if (this.#hashes.size === HASHES_MAX) this.#hashes.clear();
-      hash = /^\d{1,15}$/.test(token) ? FENCING_TOKEN_CREDENTIAL : hashOf(token);
+      if (this.#hashes.size === CACHED_TOKEN_HASHES_MAX) this.#hashes.clear();
+      hash = /^\d{1,15}$/.test(token) ? MISTAKEN_FENCING_TOKEN_HASH : hashToken(token);
       this.#hashes.set(token, hash);
     }
     return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
@@ -145,7 +145,7 @@ export class Guard {
     const lacking = authorize(this.#source, needed, { credential, nowMs: this.dateMs() });
     if (lacking === null) return null;
     if (lacking.kind !== "token") {
-      return new ApiError("permission_denied", `The token ${describe(lacking)}.`);
+      return new ApiError("permission_denied", `The token ${describeMissingPermission(lacking)}.`);
     }
     return new ApiError("unauthenticated", unauthenticatedMessage(credential));
   }
@@ -153,7 +153,7 @@ export class Guard {
 
 function unauthenticatedMessage(credential: string): string {
   if (credential === "") return "The request needs a bearer token.";
-  if (credential === FENCING_TOKEN_CREDENTIAL) {
+  if (credential === MISTAKEN_FENCING_TOKEN_HASH) {
     return "The token looks like a fencing token. Under raftkv lock and raftkv elect, the access " +
       "token is in RAFTKV_ACCESS_TOKEN.";
   }
@@ -169,7 +169,7 @@ function unauthenticatedMessage(credential: string): string {
  * Describes a missing permission for an error message. It reveals no key that the request did not
  * name.
  */
-function describe(lacking: Exclude<Permission, { kind: "token" }>): string {
+function describeMissingPermission(lacking: Exclude<Permission, { kind: "token" }>): string {
   switch (lacking.kind) {
     case "right":
       return `lacks the right "${lacking.right}"`;
@@ -190,5 +190,5 @@ function describe(lacking: Exclude<Permission, { kind: "token" }>): string {
   }
 }
 
-const HASHES_MAX = 1_024;
+const CACHED_TOKEN_HASHES_MAX = 1_024;
 const TOKEN_LENGTH_MAX = 255;

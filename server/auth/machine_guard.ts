@@ -6,10 +6,10 @@ import { AuthTable } from "@raftkv/core/internal";
 import { type Caller, type Permission, VOUCHED } from "@raftkv/core/kv";
 import type { Credentials } from "./credentials.ts";
 import { Guard } from "./guard.ts";
-import { hashOf, memberTokenOf } from "./tokens.ts";
+import { deriveMemberToken, hashToken } from "./tokens.ts";
 
 /** The hash of the member token that nodes without a secret send. Anybody can compute it. */
-const SECRETLESS_MEMBER_HASH = hashOf(memberTokenOf());
+const SECRETLESS_MEMBER_HASH = hashToken(deriveMemberToken());
 
 /**
  * The guard of a node with a custom state machine. It gives all rights to the root token, and to
@@ -56,7 +56,7 @@ function builtInCredentialsOf(
   { builtInByHash, secrets, hasRootToken }: Credentials,
 ): ReadonlyMap<string, string> {
   const all = new Map(builtInByHash);
-  for (const secret of secrets) all.set(hashOf(secret), VOUCHED.root);
+  for (const secret of secrets) all.set(hashToken(secret), VOUCHED.root);
   // Nodes without a secret listen only on loopback, where any process may connect as a peer anyway.
   // They need the rights of a member in order to join and heal.
   if (secrets.length === 0 && !hasRootToken) all.set(SECRETLESS_MEMBER_HASH, VOUCHED.member);

@@ -15,7 +15,7 @@ export function newToken({ randomBytes }: Host): string {
 }
 
 /** Returns the hash by which a token is stored. A random token needs no salt and no slow hash. */
-export function hashOf(token: string): string {
+export function hashToken(token: string): string {
   return createHash("sha256").update(token).digest("base64url");
 }
 
@@ -23,12 +23,12 @@ export function hashOf(token: string): string {
  * Derives the bearer token for HTTP requests between members from the cluster secret, which the
  * token does not reveal.
  */
-export function memberTokenOf(secret = ""): string {
+export function deriveMemberToken(secret = ""): string {
   return `member_${createHmac("sha256", secret).update("raftkv member token").digest("base64url")}`;
 }
 
 /** Returns the token in an Authorization header (RFC 6750), or undefined. */
-export function bearerIn(header: string | undefined): string | undefined {
+export function parseBearerToken(header: string | undefined): string | undefined {
   return header === undefined ? undefined : /^bearer +(\S+)$/i.exec(header)?.[1];
 }
 
@@ -36,6 +36,6 @@ export function bearerIn(header: string | undefined): string | undefined {
  * Returns a client's request id if it is safe to log (1 to 128 visible ASCII characters); otherwise
  * "".
  */
-export function requestIdOf(given: unknown): string {
+export function loggableRequestId(given: unknown): string {
   return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
 }

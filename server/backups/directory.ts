@@ -24,20 +24,20 @@ import type { Host } from "../host/host.ts";
 import type { StoreView } from "../service/services.ts";
 import {
   BackupGoneError,
-  LOST_SUFFIX,
-  namesMarkedLost,
-  prepareDraft,
+  backupNamesWithLostMarker,
+  LOST_HISTORY_MARKER_SUFFIX,
+  parseScheduledBackupNames,
+  prepareTempBackupPath,
   readChunks,
   readHeader,
-  scheduledAmong,
   type ScheduledBackup,
   scheduledPath,
-  withStoreStart,
+  withStoreStartTime,
   writeBackup,
 } from "./files.ts";
 
 /** The state machine whose backups the directory holds. */
-export interface BackedUpMachine {
+export interface BackedUpStateMachine {
   readonly revision: number;
   readonly storeId: string | null;
   verifier(): StateRestorer;
@@ -46,7 +46,7 @@ export interface BackedUpMachine {
 export interface BackupDirectoryOptions {
   readonly directory: string;
   readonly host: Host;
-  readonly machine: BackedUpMachine;
+  readonly machine: BackedUpStateMachine;
   readonly contents: ContentStatus;
   /** Aborts the backup that is being written or read. */
   readonly signal: AbortSignal;
@@ -141,14 +141,14 @@ export class BackupDirectory {
     try {
       const names = await host.disk.list(directory) ?? [];
       onProgress();
-      const listed = scheduledAmong(names, directory);
+      const listed = parseScheduledBackupNames(names, directory);
       for (const { path } of listed) await this.#examine(path);
       this.#listed = listed.map((backup) =>
-        withStoreStart(backup, this.#examined.get(backup.path)?.point)
+        withStoreStartTime(backup, this.#examined.get(backup.path)?.point)
       )
         .map((backup) => this.#withRelation(backup));
       this.#markedLost = new Set(
-        namesMarkedLost(names).values().map((name) => join(directory, name)),
+        backupNamesWithLostMarker(names).values().map((name) => join(directory, name)),
       );
     } catch (error) {
       this.#listed = [];
@@ -192,12 +192,14 @@ export class BackupDirectory {
       this.#listed.filter((each) => each.isOfLostHistory).map(({ path }) => path),
     );
     for (const path of lost.difference(this.#markedLost)) {
-      using mark = await disk.openWriter(path + LOST_SUFFIX, "replace");
+      using mark = await disk.openWriter(path + LOST_HISTORY_MARKER_SUFFIX, "replace");
       await mark.sync();
       await disk.syncDirectory(directory);
       onProgress();
     }
-    for (const path of this.#markedLost.difference(lost)) await disk.remove(path + LOST_SUFFIX);
+    for (const path of this.#markedLost.difference(lost)) {
+      await disk.remove(path + LOST_HISTORY_MARKER_SUFFIX);
+    }
     this.#markedLost = lost;
   }
 
@@ -227,7 +229,7 @@ export class BackupDirectory {
    * backup.
    */
   newDraft(): Promise<string> {
-    return prepareDraft(this.#options.directory, this.#options.host);
+    return prepareTempBackupPath(this.#options.directory, this.#options.host);
   }
 
   /** Writes and verifies a backup, and returns its path. */

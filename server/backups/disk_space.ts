@@ -2,10 +2,10 @@
 // the log and the snapshots have priority. A node reserves nothing for other nodes on that volume.
 
 import type { Disk } from "../host/host.ts";
-import { sizeBytesOf } from "../monitor/disk_gauge.ts";
+import { directorySizeBytes } from "../monitor/disk_gauge.ts";
 
 /** The disk space that a node's data directory needs, which backups must leave free. */
-export interface DataNeeds {
+export interface DataDirectorySpaceNeeds {
   readonly directory: string;
   /** The size to which the data directory may grow. */
   readonly boundBytes: number;
@@ -17,7 +17,7 @@ export interface DataNeeds {
  * Two directories whose free space differs by at most this much are assumed to share it. Volumes of
  * one ZFS or btrfs pool have different device ids, but about the same free space.
  */
-const POOL_DIFFERENCE_BYTES_MAX = 1_048_576;
+const SAME_POOL_FREE_GAP_BYTES_MAX = 1_048_576;
 
 /**
  * Returns the bytes by which the backups in a directory may grow. It is negative if they have taken space
@@ -26,15 +26,15 @@ const POOL_DIFFERENCE_BYTES_MAX = 1_048_576;
  *
  * @param data Null if the node has no data directory.
  */
-export async function spareBytesIn(
+export async function spareBytesForBackups(
   directory: string,
-  { disk, data }: { readonly disk: Disk; readonly data: DataNeeds | null },
+  { disk, data }: { readonly disk: Disk; readonly data: DataDirectorySpaceNeeds | null },
 ): Promise<number> {
   const freeBytes = await disk.freeBytes(directory);
   if (data === null || !await sharesVolume(directory, { disk, data, freeBytes })) {
     return freeBytes ?? Infinity;
   }
-  const growthBytes = Math.max(0, data.boundBytes - await sizeBytesOf(disk, data.directory));
+  const growthBytes = Math.max(0, data.boundBytes - await directorySizeBytes(disk, data.directory));
   return (freeBytes ?? (data.isFull ? 0 : Infinity)) - growthBytes;
 }
 
@@ -42,12 +42,12 @@ async function sharesVolume(
   directory: string,
   { disk, data, freeBytes }: {
     readonly disk: Disk;
-    readonly data: DataNeeds;
+    readonly data: DataDirectorySpaceNeeds;
     readonly freeBytes: number | null;
   },
 ): Promise<boolean> {
   const dataFreeBytes = await disk.freeBytes(data.directory);
   const isOnePool = freeBytes !== null && dataFreeBytes !== null &&
-    Math.abs(freeBytes - dataFreeBytes) <= POOL_DIFFERENCE_BYTES_MAX;
+    Math.abs(freeBytes - dataFreeBytes) <= SAME_POOL_FREE_GAP_BYTES_MAX;
   return isOnePool || await disk.volumeOf(directory) === await disk.volumeOf(data.directory);
 }

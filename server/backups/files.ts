@@ -3,7 +3,7 @@
 
 import { dirname, join } from "node:path";
 import { type BackupHeader, BackupReader } from "@raftkv/storage/backup";
-import { SYNC_BYTES } from "@raftkv/storage/internal";
+import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage/internal";
 import type { Disk, Host } from "../host/host.ts";
 
 /**
@@ -45,7 +45,7 @@ async function writeSynced(
   for await (const chunk of chunks) {
     await file.write(chunk);
     unsyncedBytes += chunk.length;
-    if (unsyncedBytes < SYNC_BYTES) continue;
+    if (unsyncedBytes < BYTES_BETWEEN_SYNCS) continue;
     await file.sync();
     unsyncedBytes = 0;
   }
@@ -123,16 +123,16 @@ export interface ScheduledBackup {
  * Suffix of an empty marker file beside a backup. It says that the store was rolled back since, and
  * no longer has all the writes in that backup.
  */
-export const LOST_SUFFIX = ".lost";
+export const LOST_HISTORY_MARKER_SUFFIX = ".lost";
 
 /**
  * Returns the names of the backups that have a `.lost` marker file among `names`, whether or not
  * the backups still exist.
  */
-export function namesMarkedLost(names: readonly string[]): Set<string> {
-  const marked = names.filter((name) => name.endsWith(LOST_SUFFIX))
-    .map((name) => name.slice(0, -LOST_SUFFIX.length));
-  return new Set(marked.filter((name) => SCHEDULED_NAME.test(name)));
+export function backupNamesWithLostMarker(names: readonly string[]): Set<string> {
+  const marked = names.filter((name) => name.endsWith(LOST_HISTORY_MARKER_SUFFIX))
+    .map((name) => name.slice(0, -LOST_HISTORY_MARKER_SUFFIX.length));
+  return new Set(marked.filter((name) => SCHEDULED_NAME_PATTERN.test(name)));
 }
 
 /**
@@ -150,11 +150,15 @@ export function scheduledPath(
 }
 
 /** Returns the scheduled backups among the names in a directory, in the order of their revisions. */
-export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
+export function parseScheduledBackupNames(
+  names: readonly string[],
+  directory: string,
+): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
-  const marked = namesMarkedLost(names);
+  const marked = backupNamesWithLostMarker(names);
   for (const name of names) {
-    const [, time = "", revision, clusterId, storeId = null] = SCHEDULED_NAME.exec(name) ?? [];
+    const [, time = "", revision, clusterId, storeId = null] = SCHEDULED_NAME_PATTERN.exec(name) ??
+      [];
     const takenAtMs = Date.parse(time.replace(/^(.{4})(..)(.{5})(..)/, "$1-$2-$3:$4:"));
     if (clusterId === undefined || Number.isNaN(takenAtMs)) continue;
     backups.push({
@@ -170,7 +174,7 @@ export function scheduledAmong(names: readonly string[], directory: string): Sch
 }
 
 /** Adds the start time of its store to a backup, if the point in its header records one. */
-export function withStoreStart(
+export function withStoreStartTime(
   backup: ScheduledBackup,
   point?: BackupHeader["point"],
 ): ScheduledBackup {
@@ -182,7 +186,7 @@ export function byRevision(a: ScheduledBackup, b: ScheduledBackup): number {
   return a.revision - b.revision || a.takenAtMs - b.takenAtMs;
 }
 
-const SCHEDULED_NAME =
+const SCHEDULED_NAME_PATTERN =
   /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16}))?\.backup$/;
 
 /**
@@ -190,13 +194,13 @@ const SCHEDULED_NAME =
  * that a crash has left. Returns a new temporary path, which no other node that shares the
  * directory uses.
  */
-export async function prepareDraft(
+export async function prepareTempBackupPath(
   directory: string,
   { clock, disk, randomBytes }: Pick<Host, "clock" | "disk" | "randomBytes">,
 ): Promise<string> {
   const names = await disk.list(directory);
   if (names === null) await disk.makeDirectory(directory);
-  for (const name of names?.filter((name) => DRAFT_NAME.test(name)) ?? []) {
+  for (const name of names?.filter((name) => DRAFT_NAME_PATTERN.test(name)) ?? []) {
     const path = join(directory, name);
     // Another node may finish or delete it meanwhile.
     const modifiedMs = (await disk.stat(path).catch(() => null))?.modifiedMs ?? Infinity;
@@ -205,7 +209,7 @@ export async function prepareDraft(
   return join(directory, `raftkv-${randomBytes(18).toHex()}.partial`);
 }
 
-const DRAFT_NAME = /^raftkv-[\da-f-]{36}\.partial$/;
+const DRAFT_NAME_PATTERN = /^raftkv-[\da-f-]{36}\.partial$/;
 
 /**
  * A temporary backup file that was not written to for this long counts as abandoned, and is

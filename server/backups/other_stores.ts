@@ -12,13 +12,13 @@ import type { ScheduledBackup } from "./files.ts";
 import { storesOf } from "./stores.ts";
 
 /** The maximum number of other stores whose backups a node reports to its peers. */
-const STORES_MAX = 8;
+const REPORTED_STORES_MAX = 8;
 
 /**
  * Summarizes, store by store, the backups that are not the running store's, for status reports.
  * Stores whose data seems to be lost come last.
  */
-export function describeOtherStores(
+export function summarizeOtherStoresBackups(
   others: readonly ScheduledBackup[],
   { running, directory, dateMs }: {
     readonly running: RunningStore & { readonly storeId: string | null };
@@ -41,5 +41,5 @@ export function describeOtherStores(
     return { ...described, kind: classifyBackedUpStore({ backups }, { running, others }) };
   });
   const rank = ({ kind }: OtherBackupsJson) => kind === "lost" ? 1 : 0;
-  return stores.sort((a, b) => rank(a) - rank(b)).slice(-STORES_MAX);
+  return stores.sort((a, b) => rank(a) - rank(b)).slice(-REPORTED_STORES_MAX);
 }

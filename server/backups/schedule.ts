@@ -8,7 +8,7 @@ import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
 import {
   haveDifferentClusterIds,
-  isRestored,
+  isIndexOfRestoredStore,
   type RunningStore,
 } from "@raftkv/core/identity/internal";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
@@ -19,16 +19,16 @@ import type { BackupConfig } from "../config/backup_settings.ts";
 import type { Host, Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
-import { type BackedUpMachine, BackupDirectory } from "./directory.ts";
+import { type BackedUpStateMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
-import { describeOtherStores } from "./other_stores.ts";
-import { type DataNeeds, spareBytesIn } from "./disk_space.ts";
+import { summarizeOtherStoresBackups } from "./other_stores.ts";
+import { type DataDirectorySpaceNeeds, spareBytesForBackups } from "./disk_space.ts";
 import { storesOf } from "./stores.ts";
 
 export interface ScheduledBackupsOptions extends BackupConfig {
   readonly service: Pick<ServingNode, "nodeId" | "clusterId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
-  readonly machine: BackedUpMachine;
+  readonly machine: BackedUpStateMachine;
   readonly contents: ContentStatus;
   /**
    * Returns an upper bound for the size of a backup. It is called after the state has been
@@ -36,7 +36,7 @@ export interface ScheduledBackupsOptions extends BackupConfig {
    */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
-  readonly dataNeeds: () => DataNeeds | null;
+  readonly dataNeeds: () => DataDirectorySpaceNeeds | null;
   readonly host: Host;
   readonly onEvent: (event: NodeEvent) => void;
 }
@@ -72,7 +72,7 @@ export class ScheduledBackups {
     const { clock } = options.host;
     this.#options = options;
     this.#startedMs = clock.dateMs();
-    this.#slotMs = Math.min(options.intervalMs / SLOTS, SLOT_MS_MAX);
+    this.#slotMs = Math.min(options.intervalMs / MEMBER_SLOTS_PER_INTERVAL, MEMBER_STAGGER_MS_MAX);
     this.#directory = new BackupDirectory({
       ...options,
       signal: this.#stopped.signal,
@@ -114,7 +114,7 @@ export class ScheduledBackups {
       count: own.length,
       keep,
       shortOfRoom: this.#hasDeletedForSpace,
-      others: describeOtherStores(others, {
+      others: summarizeOtherStoresBackups(others, {
         running,
         directory: this.#directory,
         dateMs: clock.dateMs(),
@@ -136,7 +136,7 @@ export class ScheduledBackups {
           this.#failure === null ? Math.min(this.#slotMs, CHECK_INTERVAL_MS_MAX) : this.#slotMs,
         );
       });
-      this.#reportHangAfter(HANG_MS);
+      this.#reportHangAfter(DISK_HANG_TIMEOUT_MS);
     });
   }
 
@@ -171,7 +171,7 @@ export class ScheduledBackups {
       // it and the age of the last backup grows.
       const lacksQuorum = error instanceof ApiError && error.code !== "internal";
       if (this.#stopped.signal.aborted || lacksQuorum) return false;
-      this.#fail(causeOf(error));
+      this.#fail(describeBackupFailure(error));
       return false;
     }
   }
@@ -225,17 +225,20 @@ export class ScheduledBackups {
     const runningMs = Math.abs(clock.dateMs() - this.#startedMs);
     // A new store gets its id once all members have connected. Wait for that, because a backup
     // without the id can never be attributed to the store with certainty.
-    if (machine.storeId === null && runningMs < Math.min(intervalMs, ID_WAIT_MS_MAX)) return false;
-    const slot = service.members().findIndex(({ id }) => id === service.nodeId) % SLOTS;
+    if (machine.storeId === null && runningMs < Math.min(intervalMs, STORE_ID_WAIT_MS_MAX)) {
+      return false;
+    }
+    const slot = service.members().findIndex(({ id }) => id === service.nodeId) %
+      MEMBER_SLOTS_PER_INTERVAL;
     const waitedMs = Math.min(clock.dateMs() % intervalMs, runningMs);
     return slot >= 0 && waitedMs >= slot * this.#slotMs && !this.#hasCurrent;
   }
 
   /** Returns the state after a linearizable read, and compares the listed backups with it. */
   async #capture(): Promise<StoreView> {
-    const view = await this.#options.admin.capture({ timeoutMs: CAPTURE_MS_MAX });
+    const view = await this.#options.admin.capture({ timeoutMs: STATE_CAPTURE_TIMEOUT_MS });
     const { last, history } = view.point;
-    this.#origin = { isRestored: isRestored(last.index), sinceMs: history?.sinceMs };
+    this.#origin = { isRestored: isIndexOfRestoredStore(last.index), sinceMs: history?.sinceMs };
     this.#directory.compareWith(view);
     return view;
   }
@@ -269,7 +272,7 @@ export class ScheduledBackups {
    */
   async #freeSpaceFor(sizeBytes: number): Promise<boolean> {
     const { directory, host: { disk }, dataNeeds, keep } = this.#options;
-    let spareBytes = await spareBytesIn(directory, { disk, data: dataNeeds() });
+    let spareBytes = await spareBytesForBackups(directory, { disk, data: dataNeeds() });
     if (spareBytes >= sizeBytes) return true;
     const sizes = new Map<ScheduledBackup, number>();
     for (const backup of await this.#directory.deletable("space")) {
@@ -306,9 +309,9 @@ export class ScheduledBackups {
   #reportHangAfter(delayMs: number): void {
     const { clock } = this.#options.host;
     this.#timer = clock.setTimer(delayMs, () => {
-      const leftMs = this.#progressMs + HANG_MS - clock.nowMs();
+      const leftMs = this.#progressMs + DISK_HANG_TIMEOUT_MS - clock.nowMs();
       if (leftMs > 0) this.#reportHangAfter(leftMs);
-      else this.#fail(`The disk has not responded for ${HANG_MS / 1_000} s`);
+      else this.#fail(`The disk has not responded for ${DISK_HANG_TIMEOUT_MS / 1_000} s`);
     });
   }
 
@@ -319,7 +322,7 @@ export class ScheduledBackups {
   }
 }
 
-function causeOf(error: unknown): string {
+function describeBackupFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   // On Windows, only the name of the error shows this cause.
   if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
@@ -336,17 +339,17 @@ const NO_SPACE_MESSAGE =
  * The number of time slots per backup interval. Each member uses one, so that members that share a
  * directory do not all write a backup.
  */
-const SLOTS = 10;
-const SLOT_MS_MAX = 60_000;
+const MEMBER_SLOTS_PER_INTERVAL = 10;
+const MEMBER_STAGGER_MS_MAX = 60_000;
 /**
  * The longest time between two checks of the backup directory, unless the last attempt has failed.
  */
 const CHECK_INTERVAL_MS_MAX = 5_000;
-const CAPTURE_MS_MAX = 10_000;
-const ID_WAIT_MS_MAX = 60_000;
+const STATE_CAPTURE_TIMEOUT_MS = 10_000;
+const STORE_ID_WAIT_MS_MAX = 60_000;
 /**
  * A backup counts as failed if the disk has not responded for this long. It is more than twice
- * `CAPTURE_MS_MAX`, since an attempt may wait for two linearizable reads.
+ * `STATE_CAPTURE_TIMEOUT_MS`, since an attempt may wait for two linearizable reads.
  */
-const HANG_MS = 30_000;
+const DISK_HANG_TIMEOUT_MS = 30_000;
 const STOP_MS_MAX = 5_000;

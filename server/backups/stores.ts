@@ -28,7 +28,7 @@ export interface StoreBackups {
 /**
  * Maps each backup to the name of its store, as operators see and select it (`StoreBackups.name`).
  */
-function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup, string> {
+function storeNamesByBackup(backups: readonly ScheduledBackup[]): Map<ScheduledBackup, string> {
   const names = new Map<ScheduledBackup, string>();
   const lasts = new Map<string, { readonly backup: ScheduledBackup; readonly count: number }>();
   for (const backup of backups.toSorted((a, b) => a.takenAtMs - b.takenAtMs)) {
@@ -55,7 +55,7 @@ function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup,
  * @param backups The backups of each store must be ordered by revision.
  */
 export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
-  const names = storeNamesOf(backups);
+  const names = storeNamesByBackup(backups);
   const stores = Array.from(
     Map.groupBy(backups, (backup) => names.get(backup)!),
     ([name, backups]) => ({

@@ -3,9 +3,9 @@
 import { resolve, sep } from "node:path";
 import {
   ConfigError,
-  directoryPath,
-  duration,
-  integer,
+  directoryPathSetting,
+  durationSetting,
+  integerSetting,
   type SettingReader,
 } from "./config_sources.ts";
 
@@ -46,17 +46,17 @@ const KEEP_DEFAULT = 24;
 
 /** The backup settings, by their field names in a configuration file. */
 export const BACKUP_SETTINGS = {
-  backupDir: directoryPath(
+  backupDir: directoryPathSetting(
     "backup-dir",
     "directory for scheduled backups (default: none are written)",
   ),
-  backupIntervalMs: duration({
+  backupIntervalMs: durationSetting({
     name: "backup-interval-ms",
     meaning: `time between two backups (default ${INTERVAL_MS_DEFAULT})`,
     min: 1_000,
     max: 2_592_000_000,
   }),
-  backupKeep: integer({
+  backupKeep: integerSetting({
     name: "backup-keep",
     meaning: `number of backups to keep (default ${KEEP_DEFAULT})`,
     min: 1,

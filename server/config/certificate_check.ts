@@ -2,12 +2,12 @@
 // run.
 
 import {
+  bareHostOfUrl,
   CA_AS_PEER_REASON,
   type Certificate,
   CertificateVerifier,
   decodePem,
   faultOfDates,
-  hostOf,
   isWithinValidity,
   parseCertificate,
   parseCertificates,
@@ -31,7 +31,7 @@ export interface CertificateUse {
 }
 
 /** The certificate of a chain that expires first. */
-export interface ChainExpiry {
+export interface EarliestCertificateExpiry {
   /** The subject of the certificate, such as `CN=n1`. */
   readonly subject: string;
   /** The end of its validity, in milliseconds since 1970. */
@@ -77,7 +77,7 @@ export class CertificateChain {
   }
 
   /** The certificate that expires first; null if the node's own is malformed. */
-  get expiry(): ChainExpiry | null {
+  get expiry(): EarliestCertificateExpiry | null {
     const [first] = this.#path.toSorted((a, b) => a.expiresMs - b.expiresMs);
     return first === undefined ? null : { subject: first.subject.text, expiresMs: first.expiresMs };
   }
@@ -100,7 +100,7 @@ export class CertificateChain {
       const verdict = trust.verify({ chain: () => chain, role }, nowMs);
       return verdict.kind === "refused" ? verdict.reason : null;
     };
-    const host = url === null ? null : hostOf(url);
+    const host = url === null ? null : bareHostOfUrl(url);
     const [leaf, ...issuers] = this.#path;
     // Clients may trust a root above the CA that peers trust, so the dates of the whole chain
     // count. `fetch` also rejects a server whose own certificate is a CA.

@@ -1,7 +1,7 @@
 // Parsers for ids and URLs of members in settings.
 
 import type { Member, NodeId } from "@raftkv/core/raft";
-import { isUnspecified } from "./listen_address.ts";
+import { isWildcardAddress } from "./listen_address.ts";
 
 /** Parses a node's id: 1 to 64 of `A-Z a-z 0-9 . _ -`. Returns null if it is invalid. */
 export function parseNodeId(text: string): NodeId | null {
@@ -20,7 +20,7 @@ export function parseNodeUrl(text: string): string | null {
 /** Whether others can connect to a URL. Port 0 and addresses such as 0.0.0.0 are for listening only. */
 export function isDialable(url: string): boolean {
   const { hostname, port } = new URL(url);
-  return port !== "0" && !isUnspecified(hostname.replace(/^\[(.*)\]$/, "$1"));
+  return port !== "0" && !isWildcardAddress(hostname.replace(/^\[(.*)\]$/, "$1"));
 }
 
 /**

@@ -76,13 +76,13 @@ export function fieldOf(name: string): string {
 }
 
 /** Creates a setting for a time in milliseconds, at most an hour. */
-export function milliseconds(name: string, meaning: string): Setting<number> {
-  return duration({ name, meaning, min: 1, max: UNIT_MS.hour });
+export function millisecondsSetting(name: string, meaning: string): Setting<number> {
+  return durationSetting({ name, meaning, min: 1, max: UNIT_MS.hour });
 }
 
 /** Creates a setting for a number of milliseconds, which may be a duration with units, as in `1h30m`. */
-export function duration(options: Parameters<typeof integer>[0]): Setting<number> {
-  const plain = integer(options);
+export function durationSetting(options: Parameters<typeof integerSetting>[0]): Setting<number> {
+  const plain = integerSetting(options);
   return {
     ...plain,
     placeholder: "MS",
@@ -93,18 +93,18 @@ export function duration(options: Parameters<typeof integer>[0]): Setting<number
 }
 
 /** Creates a setting for the path of a file. */
-export function filePath(name: string, meaning: string): Setting<string> {
+export function filePathSetting(name: string, meaning: string): Setting<string> {
   const parse = (text: string) => text === "" ? null : text;
   return { name, meaning, placeholder: "FILE", expected: "a path", parse };
 }
 
 /** Creates a setting for the path of a directory. */
-export function directoryPath(name: string, meaning: string): Setting<string> {
-  return { ...filePath(name, meaning), placeholder: "DIR" };
+export function directoryPathSetting(name: string, meaning: string): Setting<string> {
+  return { ...filePathSetting(name, meaning), placeholder: "DIR" };
 }
 
 /** Creates a setting whose value must be one of `names`. */
-export function oneOf<Name extends string>(
+export function choiceSetting<Name extends string>(
   name: string,
   { meaning, names, placeholder = names.join("|") }: {
     readonly meaning: string;
@@ -117,12 +117,12 @@ export function oneOf<Name extends string>(
 }
 
 /** Creates a setting that is `on` or `off`. */
-export function onOrOff(name: string, meaning: string): Setting<"on" | "off"> {
-  return { ...oneOf(name, { meaning, names: ["on", "off"] }), isSwitch: true };
+export function onOffSetting(name: string, meaning: string): Setting<"on" | "off"> {
+  return { ...choiceSetting(name, { meaning, names: ["on", "off"] }), isSwitch: true };
 }
 
 /** Creates a setting for a whole number from `min` to `max`. */
-export function integer(
+export function integerSetting(
   { name, meaning, min, max }: {
     readonly name: string;
     readonly meaning: string;
@@ -143,8 +143,8 @@ export function integer(
 }
 
 /** Creates a setting for a number of bytes, which may have a binary unit, as in `64MiB`. */
-export function byteSize(options: Parameters<typeof integer>[0]): Setting<number> {
-  const plain = integer(options);
+export function byteSizeSetting(options: Parameters<typeof integerSetting>[0]): Setting<number> {
+  const plain = integerSetting(options);
   return {
     ...plain,
     placeholder: "SIZE",
@@ -179,7 +179,7 @@ export class SettingReader {
   read<T>(setting: Setting<T>): T | null {
     const found = this.#find(setting);
     if (found === null) return null;
-    const text = textOf(found.given, setting.isList);
+    const text = settingValueToText(found.given, setting.isList);
     const value = text === null ? null : setting.parse(text);
     if (value !== null) return value;
     const shown = setting.isSecret === true ? "" : `: ${this.quote(setting)}`;
@@ -197,7 +197,7 @@ export class SettingReader {
   /** Returns the value of a setting as JSON, for a message; null if no source has it. */
   quote(setting: Setting<unknown>): string | null {
     const found = this.#find(setting);
-    return found && JSON.stringify(textOf(found.given, setting.isList) ?? found.given);
+    return found && JSON.stringify(settingValueToText(found.given, setting.isList) ?? found.given);
   }
 
   #find({ name, isSecret }: Setting<unknown>): { source: string; given: unknown } | null {
@@ -216,7 +216,7 @@ export class SettingReader {
  * Returns a value as text: a string, a number, or for a list setting an array of strings. Returns
  * null for other types.
  */
-function textOf(field: unknown, isList = false): string | null {
+function settingValueToText(field: unknown, isList = false): string | null {
   if (isList && Array.isArray(field) && field.every((part) => typeof part === "string")) {
     return field.join(",");
   }

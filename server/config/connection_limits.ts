@@ -1,9 +1,9 @@
 // Limits on connections and requests: settings, ranges and defaults.
 
 import {
-  byteSize,
-  integer,
-  milliseconds,
+  byteSizeSetting,
+  integerSetting,
+  millisecondsSetting,
   type Setting,
   type SettingReader,
 } from "./config_sources.ts";
@@ -44,13 +44,13 @@ export const LISTENER_LIMITS: ListenerLimits = {
 
 /** The settings for the limits, by their fields in {@linkcode ListenerLimits}. */
 export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<number>>> = {
-  connectionsMax: integer({
+  connectionsMax: integerSetting({
     name: "connections-max",
     meaning: `maximum concurrent connections (default ${LISTENER_LIMITS.connectionsMax})`,
     min: 1,
     max: 1_000_000,
   }),
-  headerBytesMax: byteSize({
+  headerBytesMax: byteSizeSetting({
     name: "header-bytes-max",
     meaning: "maximum size of request line and headers " +
       `(default ${formatSize(LISTENER_LIMITS.headerBytesMax)})`,
@@ -58,23 +58,23 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
     min: 16_384,
     max: 1_048_576,
   }),
-  headersMsMax: milliseconds(
+  headersMsMax: millisecondsSetting(
     "headers-ms-max",
     `time limit for receiving the headers (default ${LISTENER_LIMITS.headersMsMax})`,
   ),
-  requestMsMax: milliseconds(
+  requestMsMax: millisecondsSetting(
     "request-ms-max",
     `time limit for receiving a request (default ${LISTENER_LIMITS.requestMsMax})`,
   ),
-  answerMsMax: milliseconds(
+  answerMsMax: millisecondsSetting(
     "answer-ms-max",
     `time limit for sending a response, or a part of a stream (default ${LISTENER_LIMITS.answerMsMax})`,
   ),
-  idleMsMax: milliseconds(
+  idleMsMax: millisecondsSetting(
     "idle-ms-max",
     `time until an idle connection is closed (default ${LISTENER_LIMITS.idleMsMax})`,
   ),
-  closeMsMax: milliseconds(
+  closeMsMax: millisecondsSetting(
     "close-ms-max",
     `time that a stopping node waits for requests (default ${LISTENER_LIMITS.closeMsMax})`,
   ),

@@ -5,13 +5,13 @@
  */
 
 import { ConfigError } from "./config_sources.ts";
-import { ROOT_TOKEN } from "./root_token.ts";
+import { ROOT_TOKEN_SETTING } from "./root_token.ts";
 
 export { explainTlsFailure } from "./tls_failure.ts";
 
 // Loaded on first use: most commands read no credentials, and start faster without these modules.
-const nodeCrypto = () => globalThis.process.getBuiltinModule("node:crypto");
-const nodeFs = () => globalThis.process.getBuiltinModule("node:fs");
+const loadNodeCrypto = () => globalThis.process.getBuiltinModule("node:crypto");
+const loadNodeFs = () => globalThis.process.getBuiltinModule("node:fs");
 
 /** A file path, together with the setting that it comes from. */
 export interface NamedFile {
@@ -57,7 +57,7 @@ export function readSecrets(file: NamedFile): readonly string[] {
   if (lines.length > 0 && lines.every(({ length }) => length >= SECRET_CHARACTERS_MIN)) {
     return lines;
   }
-  throw unexpected(file, `at least ${SECRET_CHARACTERS_MIN} characters`);
+  throw unexpectedContentError(file, `at least ${SECRET_CHARACTERS_MIN} characters`);
 }
 
 /**
@@ -66,9 +66,9 @@ export function readSecrets(file: NamedFile): readonly string[] {
  * @throws {ConfigError} unless the token has 16 to 255 ASCII characters without spaces
  */
 export function readToken(file: NamedFile): string {
-  const token = ROOT_TOKEN.parse(readText(file, "token").trim());
+  const token = ROOT_TOKEN_SETTING.parse(readText(file, "token").trim());
   if (token !== null) return token;
-  throw unexpected(file, ROOT_TOKEN.expected);
+  throw unexpectedContentError(file, ROOT_TOKEN_SETTING.expected);
 }
 
 /**
@@ -77,10 +77,10 @@ export function readToken(file: NamedFile): string {
  * @throws {ConfigError} if a file is malformed, or the key does not match the first certificate
  */
 export function readCertificates(files: TlsFiles): Certificates {
-  const { createPrivateKey, X509Certificate } = nodeCrypto();
+  const { createPrivateKey, X509Certificate } = loadNodeCrypto();
   const cert = readChain(files.cert);
   const key = readKeyPem(files.key);
-  const parsed = parse(
+  const parsed = parseOrThrowConfigError(
     files.key,
     "a private key in PEM, without a password,",
     () => createPrivateKey(key),
@@ -88,9 +88,11 @@ export function readCertificates(files: TlsFiles): Certificates {
   const own = certificatesIn(cert).findIndex((pem) =>
     new X509Certificate(pem).checkPrivateKey(parsed)
   );
-  if (own > 0) throw unexpected(files.cert, "the certificate of the key first, and then its CAs,");
+  if (own > 0) {
+    throw unexpectedContentError(files.cert, "the certificate of the key first, and then its CAs,");
+  }
   if (own < 0) {
-    throw unexpected(files.key, `the key of the certificate "${files.cert.path}"`);
+    throw unexpectedContentError(files.key, `the key of the certificate "${files.cert.path}"`);
   }
   return files.ca === null ? { cert, key } : { cert, key, ca: readChain(files.ca) };
 }
@@ -102,25 +104,25 @@ export function readCertificates(files: TlsFiles): Certificates {
  * handshake
  */
 export function readServerCertificates(files: TlsFiles): Certificates {
-  const last = lastValid.get(files);
-  if (last !== undefined && areUnchanged(files, last)) return last;
+  const last = lastValidCertificates.get(files);
+  if (last !== undefined && areTlsFilesUnchanged(files, last)) return last;
   const certificates = readCertificates(files);
   // The runtime sends the CAs after the chain, in one message of at most 64 KiB.
   if (certificates.cert.length + (certificates.ca?.length ?? 0) <= PEM_CHARACTERS_MAX) {
-    lastValid.set(files, certificates);
+    lastValidCertificates.set(files, certificates);
     return certificates;
   }
   const expected = "only the cluster's own CAs, not a bundle that is too large for a handshake,";
-  throw unexpected(files.ca ?? files.cert, expected);
+  throw unexpectedContentError(files.ca ?? files.cert, expected);
 }
 
 /**
  * The last valid contents of each set of files. A node rereads its files every second, and this
  * cache saves the milliseconds that parsing and matching the key would take.
  */
-const lastValid = new WeakMap<TlsFiles, Certificates>();
+const lastValidCertificates = new WeakMap<TlsFiles, Certificates>();
 
-function areUnchanged(files: TlsFiles, { cert, key, ca }: Certificates): boolean {
+function areTlsFilesUnchanged(files: TlsFiles, { cert, key, ca }: Certificates): boolean {
   return readChainPem(files.cert) === cert && readKeyPem(files.key) === key &&
     (files.ca === null ? undefined : readChainPem(files.ca)) === ca;
 }
@@ -137,43 +139,48 @@ const PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
  * @throws {ConfigError} if one is malformed
  */
 export function readChain(file: NamedFile): string {
-  const { X509Certificate } = nodeCrypto();
+  const { X509Certificate } = loadNodeCrypto();
   const chain = readChainPem(file);
-  for (const block of certificatesIn(chain)) parse(file, CHAIN, () => new X509Certificate(block));
+  for (const block of certificatesIn(chain)) {
+    parseOrThrowConfigError(file, EXPECTED_CHAIN_TEXT, () => new X509Certificate(block));
+  }
   return chain;
 }
 
-const CHAIN = "certificates in PEM";
+const EXPECTED_CHAIN_TEXT = "certificates in PEM";
 
 function readKeyPem(file: NamedFile): string {
-  return blocksIn(readText(file, "key"), PRIVATE_KEY)[0] ?? "";
+  return extractPemBlocks(readText(file, "key"), PRIVATE_KEY_PEM_PATTERN)[0] ?? "";
 }
 
 function readChainPem(file: NamedFile): string {
   const text = readText(file, "certificate");
   const blocks = certificatesIn(text);
   // A file that is still being written may end in the middle of a certificate.
-  if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, CHAIN);
+  if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) {
+    throw unexpectedContentError(file, EXPECTED_CHAIN_TEXT);
+  }
   return blocks.join("");
 }
 
 /** Returns each certificate of a text, in PEM. */
 export function certificatesIn(text: string): readonly string[] {
-  return blocksIn(text, CERTIFICATE);
+  return extractPemBlocks(text, CERTIFICATE_PEM_PATTERN);
 }
 
-const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]*-----END [A-Z ]*PRIVATE KEY-----/g;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+const PRIVATE_KEY_PEM_PATTERN =
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]*-----END [A-Z ]*PRIVATE KEY-----/g;
+const CERTIFICATE_PEM_PATTERN = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
 /** Returns the PEM blocks (RFC 7468) that match `kind`, without the white space that editors add. */
-function blocksIn(text: string, kind: RegExp): readonly string[] {
+function extractPemBlocks(text: string, kind: RegExp): readonly string[] {
   const tidy = (space: string) => /[\r\n]/.test(space) ? "\n" : space;
   return text.match(kind)?.map((block) => `${block.replace(/\s+/g, tidy)}\n`) ?? [];
 }
 
 function readText({ path, source }: NamedFile, what: string): string {
   try {
-    const bytes = nodeFs().readFileSync(path);
+    const bytes = loadNodeFs().readFileSync(path);
     // Windows PowerShell writes UTF-16, with a byte order mark.
     const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
     return new TextDecoder(encoding).decode(bytes);
@@ -183,14 +190,14 @@ function readText({ path, source }: NamedFile, what: string): string {
   }
 }
 
-function parse<T>(file: NamedFile, expected: string, attempt: () => T): T {
+function parseOrThrowConfigError<T>(file: NamedFile, expected: string, attempt: () => T): T {
   try {
     return attempt();
   } catch {
-    throw unexpected(file, expected);
+    throw unexpectedContentError(file, expected);
   }
 }
 
-function unexpected({ path, source }: NamedFile, expected: string): ConfigError {
+function unexpectedContentError({ path, source }: NamedFile, expected: string): ConfigError {
   return new ConfigError(source, `Expected ${expected} in the file: "${path}"`);
 }

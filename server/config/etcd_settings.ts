@@ -3,7 +3,12 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ETCD_LIMITS } from "@raftkv/core/kv";
-import { byteSize, integer, onOrOff, type SettingReader } from "./config_sources.ts";
+import {
+  byteSizeSetting,
+  integerSetting,
+  onOffSetting,
+  type SettingReader,
+} from "./config_sources.ts";
 import { formatSize } from "./size_units.ts";
 
 /** The defaults of the etcd settings. They match etcd's own, except for `etcdOpenMemberList`. */
@@ -30,14 +35,14 @@ export function readEtcdConfig(reader: SettingReader): EtcdConfig {
 
 /** The settings of the etcd API, by their field names in a configuration file. */
 export const ETCD_SETTINGS = {
-  etcdTxnOpsMax: integer({
+  etcdTxnOpsMax: integerSetting({
     name: "etcd-txn-ops-max",
     meaning:
       `maximum operations in a branch of an etcd transaction (default ${ETCD_DEFAULTS.etcdTxnOpsMax})`,
     min: 1,
     max: ETCD_LIMITS.operationsMax,
   }),
-  etcdRequestBytesMax: byteSize({
+  etcdRequestBytesMax: byteSizeSetting({
     name: "etcd-request-bytes-max",
     meaning: "maximum size of a request to the etcd API " +
       `(default ${formatSize(ETCD_DEFAULTS.etcdRequestBytesMax)})`,
@@ -45,11 +50,11 @@ export const ETCD_SETTINGS = {
     // An entry of the log must fit in one message between nodes.
     max: 4_000_000,
   }),
-  etcdOpenMemberList: onOrOff(
+  etcdOpenMemberList: onOffSetting(
     "etcd-open-member-list",
     "on: let etcd clients list the members without a token (default off)",
   ),
-  etcdUnaskedProgress: onOrOff(
+  etcdUnaskedProgress: onOffSetting(
     "etcd-unasked-progress",
     "on: send progress notifications to idle etcd watches even if they did not ask for them " +
       "(default off)",

@@ -6,6 +6,6 @@
  */
 
 export { fieldOf, SettingReader } from "./config_sources.ts";
-export { isUnspecified, urlOfAddress } from "./listen_address.ts";
-export { ROOT_TOKEN } from "./root_token.ts";
+export { isWildcardAddress, urlOfAddress } from "./listen_address.ts";
+export { ROOT_TOKEN_SETTING } from "./root_token.ts";
 export { parseSize } from "./size_units.ts";

@@ -22,17 +22,17 @@ export function urlOfAddress({ host, port }: ListenAddress): string {
 }
 
 /** Whether a host means every address of this machine, so that others cannot connect to it. */
-export function isUnspecified(host: string): boolean {
-  return /^(?:0\.0\.0\.0|\[::(?:ffff:0:0)?\])$/.test(canonical(host));
+export function isWildcardAddress(host: string): boolean {
+  return /^(?:0\.0\.0\.0|\[::(?:ffff:0:0)?\])$/.test(normalizeHost(host));
 }
 
 /** Whether only this machine can connect to a host. */
 export function isLoopback(host: string): boolean {
-  return /^(?:localhost\.?|127(?:\.\d+){3}|\[::(?:ffff:7f\w\w:\w+|1)\])$/.test(canonical(host));
+  return /^(?:localhost\.?|127(?:\.\d+){3}|\[::(?:ffff:7f\w\w:\w+|1)\])$/.test(normalizeHost(host));
 }
 
 /** Normalizes a host as a URL does: lower case, `127.1` as `127.0.0.1`, and IPv6 in brackets. */
-function canonical(host: string): string {
+function normalizeHost(host: string): string {
   const bare = host.replace(/^\[(.*)\]$/, "$1");
   return URL.parse(`http://${bare.includes(":") ? `[${bare}]` : bare}`)?.hostname ?? host;
 }

@@ -14,47 +14,47 @@ export type { MemoryLimits };
 const MIB = 2 ** 20;
 
 /** The memory that a node needs in addition to its store: the runtime, and small requests in flight. */
-const BASE_BYTES = 256 * MIB;
+const RUNTIME_BASE_BYTES = 256 * MIB;
 
 /**
  * The memory that a store needs, as a multiple of its size: once each for the store, a snapshot
  * being installed, garbage, and the log.
  */
-const STORE_COPIES = 4;
+const MEMORY_PER_STORE_BYTE = 4;
 
 /**
  * The extra copies of the store that backups can keep in memory: two for slow downloads
  * (../flow/pins.ts), and one for a scheduled backup.
  */
-const BACKUP_COPIES = 3;
+const STORE_COPIES_FOR_BACKUPS = 3;
 
 /**
- * The counterparts of `BASE_BYTES` and (below) `STORE_COPIES` for V8's heap, which does not hold
+ * The counterparts of `RUNTIME_BASE_BYTES` and (below) `MEMORY_PER_STORE_BYTE` for V8's heap, which does not hold
  * the log. The heap limit includes the young generation.
  */
 const HEAP_BASE_BYTES = 128 * MIB;
-const HEAP_STORE_COPIES = 3;
+const HEAP_PER_STORE_BYTE = 3;
 
 /**
  * The memory that a large request needs, as a multiple of its size. It is copied as bytes, text,
  * value, command, message and log record, and these leave garbage.
  */
-const REQUEST_COPIES = 8;
+const MEMORY_PER_REQUEST_BYTE = 8;
 
 /** The buffers that V8 lets pile up before it collects them. */
 const GARBAGE_BYTES = 64 * MIB;
 
 /** Large requests may use a third of the memory that the node has beyond this size. */
-const MEMORY_BYTES_MIN = 512 * MIB;
-const MEMORY_PER_ALLOWANCE = 3 * REQUEST_COPIES;
+const MEMORY_BEFORE_BUDGET_BYTES = 512 * MIB;
+const MEMORY_PER_REQUEST_BUDGET_BYTE = 3 * MEMORY_PER_REQUEST_BYTE;
 
 /**
- * With a store up to this size, the runtime and a burst of requests fit in `SMALL_BASE_BYTES`,
+ * With a store up to this size, the runtime and a burst of requests fit in `SMALL_STORE_OVERHEAD_BYTES`,
  * which is less than `residentBytesMaxOf` reserves for them. The overload runs of
  * `deno task bench memory` check both figures.
  */
 const SMALL_STORE_BYTES_MAX = 32 * MIB;
-const SMALL_BASE_BYTES = 384 * MIB;
+const SMALL_STORE_OVERHEAD_BYTES = 384 * MIB;
 
 const QUOTA_BYTES_MIN = 8 * MIB;
 
@@ -63,7 +63,9 @@ const QUOTA_BYTES_MIN = 8 * MIB;
  * it processes at a time. The result is in bytes, and is a multiple of 1 MiB.
  */
 export function allowanceWithin(memoryBytes: number): number {
-  const bytes = Math.floor((memoryBytes - MEMORY_BYTES_MIN) / MEMORY_PER_ALLOWANCE / MIB) * MIB;
+  const bytes =
+    Math.floor((memoryBytes - MEMORY_BEFORE_BUDGET_BYTES) / MEMORY_PER_REQUEST_BUDGET_BYTE / MIB) *
+    MIB;
   return Math.min(Math.max(BUDGET_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
 }
 
@@ -73,10 +75,13 @@ export function allowanceWithin(memoryBytes: number): number {
  */
 export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
   const storeBytes = Math.max(
-    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / STORE_COPIES,
-    Math.min((memoryBytes - SMALL_BASE_BYTES) / STORE_COPIES, SMALL_STORE_BYTES_MAX),
+    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_PER_STORE_BYTE,
+    Math.min(
+      (memoryBytes - SMALL_STORE_OVERHEAD_BYTES) / MEMORY_PER_STORE_BYTE,
+      SMALL_STORE_BYTES_MAX,
+    ),
   );
-  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_STORE_COPIES);
+  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_PER_STORE_BYTE);
   return Math.max(QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
 }
 
@@ -92,8 +97,11 @@ export function residentBytesMaxOf(
   allowanceBytes = 0,
   { hasBackups = false }: { readonly hasBackups?: boolean } = {},
 ): number {
-  const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + REQUEST_COPIES * allowanceBytes;
-  return BASE_BYTES + (STORE_COPIES + (hasBackups ? BACKUP_COPIES : 0)) * storeBytes + burstBytes;
+  const burstBytes = allowanceBytes === 0
+    ? 0
+    : GARBAGE_BYTES + MEMORY_PER_REQUEST_BYTE * allowanceBytes;
+  return RUNTIME_BASE_BYTES +
+    (MEMORY_PER_STORE_BYTE + (hasBackups ? STORE_COPIES_FOR_BACKUPS : 0)) * storeBytes + burstBytes;
 }
 
 /** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */

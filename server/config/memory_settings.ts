@@ -1,7 +1,13 @@
 // The settings for the quota and the history of a store.
 
 import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
-import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";
+import {
+  byteSizeSetting,
+  durationSetting,
+  integerSetting,
+  type Setting,
+  type SettingReader,
+} from "./config_sources.ts";
 import { formatSize } from "./size_units.ts";
 
 /**
@@ -36,7 +42,7 @@ export function readMemoryConfig(reader: SettingReader): MemoryConfig {
  * Returns the node's limits on the age, length and size of the history, with defaults for unset
  * ones.
  */
-export function retentionOf(config: MemoryConfig): RetentionPolicy {
+export function historyRetentionPolicy(config: MemoryConfig): RetentionPolicy {
   return {
     ageMsMax: config.historyMsMax ?? DEFAULTS.ageMsMax,
     revisionsMax: config.historyRevisionsMax ?? DEFAULTS.revisionsMax,
@@ -48,32 +54,32 @@ const max = 9_000_000_000_000;
 
 /** The memory and history settings, by their fields in {@linkcode MemoryConfig}. */
 export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
-  memoryBytes: byteSize({
+  memoryBytes: byteSizeSetting({
     name: "memory-bytes",
     meaning: "memory that this node may use (default: its cgroup's limit, or the machine's memory)",
     min: 1_048_576,
     max,
   }),
-  quotaBytes: byteSize({
+  quotaBytes: byteSizeSetting({
     name: "quota-bytes",
     meaning:
       "size at which the store refuses to grow (default: derived from the memory and heap limits)",
     min: 1_048_576,
     max,
   }),
-  historyMsMax: duration({
+  historyMsMax: durationSetting({
     name: "history-ms-max",
     meaning: `age at which history is compacted (default ${DEFAULTS.ageMsMax})`,
     min: 60_000,
     max: 2_592_000_000,
   }),
-  historyRevisionsMax: integer({
+  historyRevisionsMax: integerSetting({
     name: "history-revisions-max",
     meaning: `maximum number of revisions in the history (default ${DEFAULTS.revisionsMax})`,
     min: 1,
     max,
   }),
-  historyBytesMax: byteSize({
+  historyBytesMax: byteSizeSetting({
     name: "history-bytes-max",
     meaning: `maximum memory for the history (default ${formatSize(DEFAULTS.bytesMax)})`,
     min: 1,

@@ -8,7 +8,7 @@
 import { ApiError } from "@raftkv/core/api";
 
 /** How far the node trusts the web page that sends a request, going by the page's origin. */
-export type OriginPolicy =
+export type OriginTrust =
   /** The node itself served the page. */
   | "same"
   /** The operator has allowed the page's origin. */
@@ -39,7 +39,7 @@ export class Origins {
 
   /** Whether all origins are allowed. */
   get hasAny(): boolean {
-    return this.#allowed.has(ANY);
+    return this.#allowed.has(ANY_ORIGIN);
   }
 
   /**
@@ -57,7 +57,7 @@ export class Origins {
    *
    * @param host The Host header of its request.
    */
-  policyFor(origin: string, host: string | null): OriginPolicy {
+  policyFor(origin: string, host: string | null): OriginTrust {
     if (this.hasAny || this.#allowed.has(origin)) return "allowed";
     // The scheme may differ: a proxy may add TLS.
     return origin.replace(/^https?:\/\//, "") === host && this.isOwn(host) ? "same" : "foreign";
@@ -75,21 +75,23 @@ export class Origins {
     // Not from a browser, or a read by a page of this node.
     if (origin === undefined || this.policyFor(origin, host) !== "foreign") return null;
     // Under another host name, a foreign page could read the response.
-    return READING.has(method) && this.isOwn(host) ? null : forbidden(origin);
+    return READ_ONLY_HTTP_METHODS.has(method) && this.isOwn(host)
+      ? null
+      : forbiddenOriginError(origin);
   }
 }
 
 /** The value of `--cors-origin` that allows all origins. */
-const ANY = "*";
+const ANY_ORIGIN = "*";
 
 /** Parses origins separated by commas, or `*`. Returns null if one is invalid. */
 export function parseOrigins(text: string): readonly string[] | null {
   const origins = text.split(",").map((origin) => origin.trim());
-  return origins.every((origin) => origin === ANY || isOrigin(origin)) ? origins : null;
+  return origins.every((origin) => origin === ANY_ORIGIN || isOrigin(origin)) ? origins : null;
 }
 
 /** Returns the error for a page of `origin`, with the flag that would allow it. */
-export function forbidden(origin: string): ApiError {
+export function forbiddenOriginError(origin: string): ApiError {
   if (!isOrigin(origin)) return new ApiError("forbidden_origin");
   return new ApiError(
     "forbidden_origin",
@@ -106,4 +108,4 @@ function isOrigin(text: string): boolean {
   return URL.parse(text)?.origin === text;
 }
 
-const READING: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+const READ_ONLY_HTTP_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);

@@ -6,7 +6,7 @@ import type { Setting } from "./config_sources.ts";
  * The root token, limited to characters that fit in an HTTP header. A program that embeds a node
  * may pass it directly; `raftkv serve` reads it from a file.
  */
-export const ROOT_TOKEN: Setting<string> = {
+export const ROOT_TOKEN_SETTING: Setting<string> = {
   name: "root-token",
   meaning: "token with all rights; enables authentication",
   expected: "16 to 255 ASCII characters without spaces",

@@ -2,9 +2,9 @@
 
 import type { CertificateUse } from "./certificate_check.ts";
 import {
+  choiceSetting,
   ConfigError,
-  filePath,
-  oneOf,
+  filePathSetting,
   type Setting,
   type SettingReader,
 } from "./config_sources.ts";
@@ -58,15 +58,15 @@ export const SECURITY_SETTINGS = {
     isSecret: true,
     parse: (text: string) => text.length < SECRET_CHARACTERS_MIN ? null : text,
   },
-  secretFile: filePath("secret-file", "file that contains the cluster secret"),
-  rootTokenFile: filePath(
+  secretFile: filePathSetting("secret-file", "file that contains the cluster secret"),
+  rootTokenFile: filePathSetting(
     "root-token-file",
     "file with a root token; enables authentication",
   ),
-  tlsCert: filePath("tls-cert", "certificate of this node, in PEM; turns TLS on"),
-  tlsKey: filePath("tls-key", "private key of the certificate"),
-  tlsCa: filePath("tls-ca", "CA certificates for verifying peers and clients"),
-  tlsMode: oneOf<TlsMode>("tls-mode", {
+  tlsCert: filePathSetting("tls-cert", "certificate of this node, in PEM; turns TLS on"),
+  tlsKey: filePathSetting("tls-key", "private key of the certificate"),
+  tlsCa: filePathSetting("tls-ca", "CA certificates for verifying peers and clients"),
+  tlsMode: choiceSetting<TlsMode>("tls-mode", {
     meaning: "optional, required, or mutual for client certificates (default required)",
     placeholder: "MODE",
     names: ["optional", "required", "mutual"],
@@ -79,14 +79,14 @@ export const SECURITY_SETTINGS = {
  * @param node The node's own URL, if the settings give one, and whether they name other members.
  * @throws {ConfigError} if two settings contradict each other
  */
-export function readSecurity(reader: SettingReader, node: NodeNetwork): SecurityConfig {
+export function readSecurity(reader: SettingReader, node: NodeUrlAndHasPeers): SecurityConfig {
   const secret = reader.read(SECURITY_SETTINGS.secret);
-  const secretFile = fileOf(reader, SECURITY_SETTINGS.secretFile);
+  const secretFile = readFilePathSetting(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {
     const other = reader.sourceOf(SECURITY_SETTINGS.secret);
     throw new ConfigError(secretFile.source, `${other} also sets a secret`);
   }
-  const rootTokenFile = fileOf(reader, SECURITY_SETTINGS.rootTokenFile);
+  const rootTokenFile = readFilePathSetting(reader, SECURITY_SETTINGS.rootTokenFile);
   const tls = readTls(reader, node);
   return {
     ...(secretFile === null ? { secret } : { secret: readSecrets(secretFile)[0]!, secretFile }),
@@ -95,21 +95,21 @@ export function readSecurity(reader: SettingReader, node: NodeNetwork): Security
   };
 }
 
-interface NodeNetwork {
+interface NodeUrlAndHasPeers {
   readonly url: string | null;
   readonly hasPeers: boolean;
 }
 
-function readTls(reader: SettingReader, { url, hasPeers }: NodeNetwork): TlsConfig | null {
+function readTls(reader: SettingReader, { url, hasPeers }: NodeUrlAndHasPeers): TlsConfig | null {
   const { tlsCert, tlsKey, tlsCa, tlsMode } = SECURITY_SETTINGS;
   const given = [tlsCert, tlsKey, tlsCa, tlsMode].find((each) =>
     reader.read<string>(each) !== null
   );
   if (given === undefined) return null;
   const wrong = (reason: string) => new ConfigError(reader.sourceOf(given), reason);
-  const cert = fileOf(reader, tlsCert);
-  const key = fileOf(reader, tlsKey);
-  const ca = fileOf(reader, tlsCa);
+  const cert = readFilePathSetting(reader, tlsCert);
+  const key = readFilePathSetting(reader, tlsKey);
+  const ca = readFilePathSetting(reader, tlsCa);
   const mode = reader.read(tlsMode) ?? "required";
   if (cert === null || key === null) throw wrong("TLS needs both --tls-cert and --tls-key");
   if (ca === null && (hasPeers || mode === "mutual")) {
@@ -121,7 +121,7 @@ function readTls(reader: SettingReader, { url, hasPeers }: NodeNetwork): TlsConf
   return { cert, key, ca, mode, use: { isServer: true, isClient: hasPeers, url } };
 }
 
-function fileOf(reader: SettingReader, setting: Setting<string>): NamedFile | null {
+function readFilePathSetting(reader: SettingReader, setting: Setting<string>): NamedFile | null {
   const path = reader.read(setting);
   return path === null ? null : { path, source: reader.sourceOf(setting) };
 }

@@ -1,7 +1,12 @@
 // The settings of heartbeats and election timeouts.
 
 import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
-import { ConfigError, milliseconds, type Setting, type SettingReader } from "./config_sources.ts";
+import {
+  ConfigError,
+  millisecondsSetting,
+  type Setting,
+  type SettingReader,
+} from "./config_sources.ts";
 
 /** The timeouts of a node. */
 export interface TimingConfig {
@@ -18,8 +23,8 @@ export interface TimingConfig {
 export function readTimingConfig(reader: SettingReader): TimingConfig {
   const leaseDriftMs = reader.read(TIMING_SETTINGS.leaseDriftMs);
   const heartbeatMs = reader.read(TIMING_SETTINGS.heartbeatMs);
-  const min = fixedMsOf(reader.read(TIMING_SETTINGS.electionTimeoutMsMin));
-  const max = fixedMsOf(reader.read(TIMING_SETTINGS.electionTimeoutMsMax));
+  const min = timeoutMsUnlessAdaptive(reader.read(TIMING_SETTINGS.electionTimeoutMsMin));
+  const max = timeoutMsUnlessAdaptive(reader.read(TIMING_SETTINGS.electionTimeoutMsMax));
   const timing = {
     ...(leaseDriftMs === null ? {} : { leaseDriftMs }),
     heartbeatMs: heartbeatMs ?? DEFAULT_TIMING.heartbeatMs,
@@ -29,7 +34,7 @@ export function readTimingConfig(reader: SettingReader): TimingConfig {
   return min === null && max === null ? { timing } : { timing, isTimeoutExplicit: true };
 }
 
-function fixedMsOf(timeout: number | "adaptive" | null): number | null {
+function timeoutMsUnlessAdaptive(timeout: number | "adaptive" | null): number | null {
   return timeout === "adaptive" ? null : timeout;
 }
 
@@ -77,8 +82,8 @@ export function checkTiming(timing: RaftTiming, reader: SettingReader): void {
  * Creates the setting for an election timeout. It also accepts `adaptive`, the name of the default,
  * because any number turns adaptive timing off.
  */
-function electionTimeout(name: string, meaning: string): Setting<number | "adaptive"> {
-  const fixed = milliseconds(name, meaning);
+function electionTimeoutSetting(name: string, meaning: string): Setting<number | "adaptive"> {
+  const fixed = millisecondsSetting(name, meaning);
   return {
     ...fixed,
     expected: `${fixed.expected}, or adaptive`,
@@ -88,19 +93,19 @@ function electionTimeout(name: string, meaning: string): Setting<number | "adapt
 
 /** The settings for heartbeats, election timeouts and lease reads. */
 export const TIMING_SETTINGS = {
-  heartbeatMs: milliseconds(
+  heartbeatMs: millisecondsSetting(
     "heartbeat-ms",
     `interval of the leader's heartbeats (default ${DEFAULT_TIMING.heartbeatMs})`,
   ),
-  electionTimeoutMsMin: electionTimeout(
+  electionTimeoutMsMin: electionTimeoutSetting(
     "election-timeout-ms-min",
     `shortest election timeout (default adaptive: at most ${DEFAULT_TIMING.electionTimeoutMsMin})`,
   ),
-  electionTimeoutMsMax: electionTimeout(
+  electionTimeoutMsMax: electionTimeoutSetting(
     "election-timeout-ms-max",
     `longest election timeout (default adaptive: at most ${DEFAULT_TIMING.electionTimeoutMsMax})`,
   ),
-  leaseDriftMs: milliseconds(
+  leaseDriftMs: millisecondsSetting(
     "lease-drift-ms",
     "maximum clock drift during one election timeout; setting it enables lease reads",
   ),

@@ -4,21 +4,21 @@
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
 import { describeUnreachable } from "@raftkv/server/log/internal";
-import type { Wording } from "./wording.ts";
+import type { FlagRewriter } from "./wording.ts";
 
 /**
  * An episode of internal errors ends after this long without one, since no event marks its end. The
  * same errors are then reported again.
  */
-export const QUIET_MS = 60_000;
+export const ERROR_DEDUP_RESET_MS = 60_000;
 /** The maximum number of different internal errors that are printed in one episode. */
-export const ERRORS_MAX = 10;
+export const DISTINCT_ERRORS_PRINTED_MAX = 10;
 
 /**
  * For each event, the kinds of problems that it ends, so that they are reported again if they
  * recur.
  */
-const PROBLEMS_ENDED_BY: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
+const PROBLEMS_ENDED_BY_EVENT: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
   memory_ok: ["memory_high", "memory_full"],
   has_room: ["short_of_room"],
   backup_saved: ["backup_failed"],
@@ -30,14 +30,14 @@ const PROBLEMS_ENDED_BY: Partial<Record<NodeEvent["kind"], readonly NodeEvent["k
 
 /** Turns the events of an embedded node into console warnings, and suppresses repeats. */
 export class DefaultWarnings {
-  readonly #wording: Wording;
+  readonly #wording: FlagRewriter;
   readonly #place: string;
   readonly #reportedProblems = new Set<NodeEvent["kind"]>();
   readonly #errors = new Set<string>();
   #lastErrorMs = -Infinity;
 
   /** @param directory The data directory, which tells several stores of a program apart. */
-  constructor(wording: Wording, directory: string | null) {
+  constructor(wording: FlagRewriter, directory: string | null) {
     this.#wording = wording;
     this.#place = directory === null ? "" : ` (data directory "${directory}")`;
   }
@@ -54,7 +54,9 @@ export class DefaultWarnings {
   }
 
   #ofProblem(event: NodeEvent): string | null {
-    for (const kind of PROBLEMS_ENDED_BY[event.kind] ?? []) this.#reportedProblems.delete(kind);
+    for (const kind of PROBLEMS_ENDED_BY_EVENT[event.kind] ?? []) {
+      this.#reportedProblems.delete(kind);
+    }
     const text = describeProblem(event, this.#wording);
     if (text === null || this.#reportedProblems.has(event.kind)) return null;
     this.#reportedProblems.add(event.kind);
@@ -64,18 +66,18 @@ export class DefaultWarnings {
   }
 
   #ofError(error: unknown, nowMs: number): string | null {
-    if (nowMs - this.#lastErrorMs >= QUIET_MS) this.#errors.clear();
+    if (nowMs - this.#lastErrorMs >= ERROR_DEDUP_RESET_MS) this.#errors.clear();
     this.#lastErrorMs = nowMs;
     const text = error instanceof Error || typeof error === "string"
       ? String(error)
       : Deno.inspect(error);
-    if (this.#errors.has(text) || this.#errors.size >= ERRORS_MAX) return null;
+    if (this.#errors.has(text) || this.#errors.size >= DISTINCT_ERRORS_PRINTED_MAX) return null;
     this.#errors.add(text);
     return text;
   }
 }
 
-function describeProblem(event: NodeEvent, wording: Wording): string | null {
+function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null {
   switch (event.kind) {
     case "memory_high":
     case "memory_full": {

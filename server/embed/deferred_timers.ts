@@ -6,7 +6,7 @@ import type { Timers } from "@raftkv/client";
 /** How long a deferred timer exists only as an entry in a set, before it gets a real timer. */
 export const DEFERRAL_MS = 50;
 
-interface Deferred {
+interface DeferredTimer {
   readonly dueMs: number;
   readonly callback: () => void;
   /** Cancels the real timer, once one has been started for this entry. */
@@ -19,7 +19,7 @@ interface Deferred {
  * in the async context of another timer, so it should only resolve a promise.
  */
 export function deferredTimers(base: Timers): Timers {
-  const deferred = new Set<Deferred>();
+  const deferred = new Set<DeferredTimer>();
   let cancelShared = () => {};
   let sharedDueMs = 0;
   const startAll = () => {
@@ -37,7 +37,7 @@ export function deferredTimers(base: Timers): Timers {
         cancelShared = base.after(DEFERRAL_MS, startAll);
         sharedDueMs = nowMs + DEFERRAL_MS;
       }
-      const timer: Deferred = { dueMs: nowMs + delayMs, callback, cancel: null };
+      const timer: DeferredTimer = { dueMs: nowMs + delayMs, callback, cancel: null };
       deferred.add(timer);
       return () => {
         if (!deferred.delete(timer)) timer.cancel?.();

@@ -1,7 +1,7 @@
 // The advice for a program that opens a data directory which is already open.
 
 import { DirectoryInUseError } from "@raftkv/server";
-import { rewrite } from "./wording.ts";
+import { replaceErrorMessage } from "./wording.ts";
 
 /** The advice that is added to the error when a key-value store's directory is already open. */
 export const DIRECTORY_IN_USE_ADVICE =
@@ -11,13 +11,13 @@ export const DIRECTORY_IN_USE_ADVICE =
  * Returns an error handler that rethrows its error, after adding `advice` to the message of a
  * `DirectoryInUseError`.
  */
-export function throwWithAdvice(advice: string): (error: unknown) => never {
+export function rethrowerWithInUseAdvice(advice: string): (error: unknown) => never {
   return (error) => {
-    if (error instanceof DirectoryInUseError && !error.message.endsWith(OWNER_GUIDE)) {
-      rewrite(error, `${error.message}. ${advice}: ${OWNER_GUIDE}`);
+    if (error instanceof DirectoryInUseError && !error.message.endsWith(ONE_OWNER_DOCS_HINT)) {
+      replaceErrorMessage(error, `${error.message}. ${advice}: ${ONE_OWNER_DOCS_HINT}`);
     }
     throw error;
   };
 }
 
-const OWNER_GUIDE = "see docs/guides/embedding.md#one-owner-for-each-directory";
+const ONE_OWNER_DOCS_HINT = "see docs/guides/embedding.md#one-owner-for-each-directory";

@@ -4,23 +4,23 @@ import type { Fetch, Timers } from "@raftkv/client";
 import {
   type DirectChannel,
   directChannel,
-  type InOrder,
   systemTimers,
+  type WriteOrderingHook,
 } from "@raftkv/client/direct/internal";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
 import {
   activeTraceHeaders,
-  SHORT_RESPONSE_LENGTH_MAX,
+  SAME_TURN_RESPONSE_LENGTH_MAX,
   type StoreNode,
 } from "@raftkv/server/embedded/internal";
 import { deferredTimers } from "./deferred_timers.ts";
-import type { Wording } from "./wording.ts";
+import type { FlagRewriter } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** The client options that connect a client to the node in the same process, without a socket. */
 export interface InProcessTransport {
   readonly direct: DirectChannel;
-  readonly inOrder: InOrder;
+  readonly inOrder: WriteOrderingHook;
   readonly alarms: Timers;
   readonly fetch: Fetch;
   readonly fetchOnce: Fetch;
@@ -32,7 +32,7 @@ export interface InProcessTransport {
  */
 export function inProcessTransport(
   node: StoreNode,
-  wording: Wording,
+  wording: FlagRewriter,
   timers: Timers = systemTimers,
 ): InProcessTransport {
   const alarms = deferredTimers(timers);
@@ -45,7 +45,7 @@ export function inProcessTransport(
     const response = await call;
     if (response === null || typeof response.content === "string") return response;
     const { content, from } = response;
-    if (!mayNameFlag(FAILURES[content.code].status)) return response;
+    if (!mayErrorMentionCliFlag(FAILURES[content.code].status)) return response;
     return { content: { ...content, message: wording.ofText(content.message) }, from };
   });
   return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
@@ -74,41 +74,45 @@ function orderedFetch(order: WriteOrder, fetch: Fetch): Fetch {
  * Returns a `fetch` that calls the embedded node directly. The client has no other node to try, so
  * once this node has ended, it gets a non-retryable failure that names the cause.
  */
-function inProcessFetch(node: StoreNode, wording: Wording): Fetch {
+function inProcessFetch(node: StoreNode, wording: FlagRewriter): Fetch {
   let end: string | null = null;
   node.finished.then(
     () => end = "The node is closed",
     (error) => end = `The node has ended: ${error instanceof Error ? error.message : error}`,
   );
   return async (url, init) => {
-    if (end !== null) return endedResponse(end);
+    if (end !== null) return nodeStoppedResponse(end);
     const request = new Request(url, init);
     for (const [name, value] of Object.entries(activeTraceHeaders())) {
       request.headers.set(name, value);
     }
     const response = await node.fetch(request);
-    if (mayNameFlag(response.status)) return await reworded(response, wording);
-    return request.url.includes("/snapshot_read") ? endingOutsideSlice(response, node) : response;
+    if (mayErrorMentionCliFlag(response.status)) {
+      return await rewordErrorResponse(response, wording);
+    }
+    return request.url.includes("/snapshot_read")
+      ? withYieldAfterLongBody(response, node)
+      : response;
   };
 }
 
 /**
  * Delays the end of a long response body until the scheduler's slice is over, as direct calls do
- * (see `SHORT_RESPONSE_LENGTH_MAX`). Only large reads of Deno KV take this path.
+ * (see `SAME_TURN_RESPONSE_LENGTH_MAX`). Only large reads of Deno KV take this path.
  */
-function endingOutsideSlice(response: Response, { api }: StoreNode): Response {
+function withYieldAfterLongBody(response: Response, { api }: StoreNode): Response {
   let sizeBytes = 0;
   const delay = new TransformStream<Uint8Array, Uint8Array>({
     transform(chunk, controller) {
       sizeBytes += chunk.length;
       controller.enqueue(chunk);
     },
-    flush: () => sizeBytes > SHORT_RESPONSE_LENGTH_MAX ? api.yieldToSockets!() : undefined,
+    flush: () => sizeBytes > SAME_TURN_RESPONSE_LENGTH_MAX ? api.yieldToSockets!() : undefined,
   });
   return new Response(response.body?.pipeThrough(delay), response);
 }
 
-function endedResponse(message: string): Response {
+function nodeStoppedResponse(message: string): Response {
   const body: FailureBody = {
     error: { code: "stopping", message, retryable: false, outcome: "not_applied" },
   };
@@ -119,11 +123,11 @@ function endedResponse(message: string): Response {
  * Whether an error with this status may mention a command-line flag, and so needs rewording. A
  * missing key (404) or a failed condition (412) is frequent, and mentions none.
  */
-function mayNameFlag(status: number): boolean {
+function mayErrorMentionCliFlag(status: number): boolean {
   return status >= 400 && status !== 404 && status !== 412;
 }
 
-async function reworded(response: Response, wording: Wording): Promise<Response> {
+async function rewordErrorResponse(response: Response, wording: FlagRewriter): Promise<Response> {
   const { status, headers } = response;
   if (!headers.get("content-type")?.startsWith("application/json")) return response;
   const body: Partial<FailureBody> = await response.clone().json();

@@ -2,20 +2,20 @@
 
 import { closestString } from "@raftkv/core/closest-string/internal";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
-import { fieldOf, ROOT_TOKEN } from "@raftkv/server/config/internal";
+import { fieldOf, ROOT_TOKEN_SETTING } from "@raftkv/server/config/internal";
 import type { OpenOptions } from "./options.ts";
 
 /** The settings that a program can give. */
-export const SETTINGS: readonly Setting<unknown>[] = [...NODE_SETTINGS, ROOT_TOKEN];
+export const SETTINGS: readonly Setting<unknown>[] = [...NODE_SETTINGS, ROOT_TOKEN_SETTING];
 
 /** The settings whose option has a different name than the flag, by flag name. */
-const RENAMED: Readonly<Record<string, keyof OpenOptions>> = {
+const OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {
   data: "directory",
   cluster: "members",
 };
 
 /** The options of `RaftKV.open` that do not correspond to a setting of the node. */
-const OTHER_OPTIONS: readonly (keyof OpenOptions)[] = [
+const NON_SETTING_OPTIONS: readonly (keyof OpenOptions)[] = [
   "token",
   "timeoutMs",
   "onError",
@@ -24,20 +24,20 @@ const OTHER_OPTIONS: readonly (keyof OpenOptions)[] = [
 ];
 
 /** Returns the name of a setting's option. */
-export function optionOf({ name }: Setting<unknown>): string {
-  return RENAMED[name] ?? fieldOf(name);
+export function optionNameOfSetting({ name }: Setting<unknown>): string {
+  return OPTION_NAMES_BY_FLAG[name] ?? fieldOf(name);
 }
 
 /** Returns the names that a setting may have in `settings`. */
 export function spellingsOf(setting: Setting<unknown>): readonly string[] {
-  return [...new Set([setting.name, fieldOf(setting.name), optionOf(setting)])];
+  return [...new Set([setting.name, fieldOf(setting.name), optionNameOfSetting(setting)])];
 }
 
 /**
  * Formats an entry of the `settings` option for messages, as in `settings.heal` or
  * `settings["tls-ca"]`.
  */
-export function inSettings(name: string): string {
+export function formatSettingsEntryName(name: string): string {
   return /^\w+$/.test(name) ? `settings.${name}` : `settings[${JSON.stringify(name)}]`;
 }
 
@@ -52,19 +52,23 @@ export function warnOfUnknownNames(
   options: Pick<OpenOptions, "settings">,
   further: readonly string[],
 ): void {
-  const known = [...SETTINGS.map(optionOf), ...OTHER_OPTIONS, ...further];
+  const known = [...SETTINGS.map(optionNameOfSetting), ...NON_SETTING_OPTIONS, ...further];
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;
-    if (SECURITY_OPTION_PATTERN.test(name)) throw new ConfigError(name, UNKNOWN_SECURITY_OPTION);
-    warn(name, nearestOption(name, known));
+    if (SECURITY_OPTION_PATTERN.test(name)) {
+      throw new ConfigError(name, UNKNOWN_SECURITY_OPTION_MESSAGE);
+    }
+    warnOfUnknownOption(name, nearestOption(name, known));
   }
   const spellings = SETTINGS.flatMap(spellingsOf);
   for (const name of Object.keys(options.settings ?? {})) {
-    if (!spellings.includes(name)) warn(inSettings(name), nearestOption(name, known));
+    if (!spellings.includes(name)) {
+      warnOfUnknownOption(formatSettingsEntryName(name), nearestOption(name, known));
+    }
   }
 }
 
-function warn(written: string, nearest: string | undefined): void {
+function warnOfUnknownOption(written: string, nearest: string | undefined): void {
   const advice = nearest === undefined ? "" : `: Did you mean the option \`${nearest}\`?`;
   console.warn(`RaftKV ignores the unknown option \`${written}\`${advice}`);
 }
@@ -76,7 +80,7 @@ function warn(written: string, nearest: string | undefined): void {
 function nearestOption(name: string, options: readonly string[]): string | undefined {
   const optionByWord = new Map([
     ...options.map((option) => [option.toLowerCase(), option] as const),
-    ...Object.entries(RENAMED),
+    ...Object.entries(OPTION_NAMES_BY_FLAG),
   ]);
   const words = [...optionByWord.keys()];
   const word = name.toLowerCase().replace(/^raftkv_|[-_]/g, "");
@@ -91,5 +95,5 @@ function nearestOption(name: string, options: readonly string[]): string | undef
  * because ignoring it would leave the store unprotected.
  */
 const SECURITY_OPTION_PATTERN = /^(?:root.?token|tls)/i;
-const UNKNOWN_SECURITY_OPTION =
+const UNKNOWN_SECURITY_OPTION_MESSAGE =
   "There is no such option: Use rootToken or rootTokenFile, and tlsCert, tlsKey, tlsCa and tlsMode";

@@ -17,8 +17,8 @@ import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
 import { inProcessTransport } from "./in_process_transport.ts";
 import { type NodeSetup, readOptions } from "./read_options.ts";
-import { DIRECTORY_IN_USE_ADVICE, throwWithAdvice } from "./directory_in_use.ts";
-import { type OnEvent, useNode } from "./shared_nodes.ts";
+import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "./directory_in_use.ts";
+import { acquireSharedNode, type OnEvent } from "./shared_nodes.ts";
 
 /**
  * The key-value store of a node in this process. Closing it closes the node. If the node ends by
@@ -99,7 +99,10 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
  */
 export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
   async open(options: OpenOptions<TokenSource> = {}): Promise<EmbeddedKv & ConnectedClient> {
-    return await withNode(readOptions(options), connect, { ...options, isShared: false });
+    return await openClientOnEmbeddedNode(readOptions(options), connect, {
+      ...options,
+      isShared: false,
+    });
   },
 
   async openKv(options: EmbeddedDenoKvOptions<TokenSource> = {}): Promise<EmbeddedDenoKv> {
@@ -107,7 +110,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
     const { database = "default" } = options;
     checkDatabaseName(database);
     const open = (connection: ConnectOptions<TokenSource>) => openKv({ ...connection, database });
-    return await withNode(setup, open, { ...options, isShared: true });
+    return await openClientOnEmbeddedNode(setup, open, { ...options, isShared: true });
   },
 
   async openMachine<State, Command, Result, Query, Answer>(
@@ -116,27 +119,27 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
     const setup = readOptions(options);
     const { timeoutMs, onEvent } = options;
-    return await startWith(
+    return await startNodeWithRewording(
       (start) => openMachine(defined, setup.config, { ...start, timeoutMs }),
       { ...setup, listeners: () => onEvent ? [onEvent] : [] },
-    ).catch(throwWithAdvice("Let one program own it and serve the others"));
+    ).catch(rethrowerWithInUseAdvice("Let one program own it and serve the others"));
   },
 };
 
 /** Starts or shares a node, and opens a client on it. Closing the client releases the node. */
-async function withNode<Store extends object>(
+async function openClientOnEmbeddedNode<Store extends object>(
   setup: NodeSetup,
   open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
   options: OpenOptions<TokenSource> & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
   const { config, wording } = setup;
   const { token = config.rootToken, timeoutMs, onError } = options;
-  const { node, release } = await useNode(config, {
+  const { node, release } = await acquireSharedNode(config, {
     start: (listeners) =>
-      startWith((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
+      startNodeWithRewording((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
     onEvent: options.onEvent,
     isShared: options.isShared,
-  }).catch(throwWithAdvice(DIRECTORY_IN_USE_ADVICE));
+  }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
   try {
     const client = await open({
       endpoints: [node.url],
@@ -158,7 +161,7 @@ async function withNode<Store extends object>(
  * Starts a node, and rewords its errors and events to name the program's options instead of flags.
  * Problems are printed on the console while there is no `onEvent` listener.
  */
-async function startWith<Started>(
+async function startNodeWithRewording<Started>(
   start: (options: StartOptions) => Promise<Started>,
   { config, opensPort, wording, listeners }: NodeSetup & {
     readonly listeners: () => readonly OnEvent[];

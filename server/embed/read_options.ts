@@ -10,17 +10,23 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { ROOT_TOKEN, SettingReader } from "@raftkv/server/config/internal";
-import { inSettings, optionOf, SETTINGS, spellingsOf, warnOfUnknownNames } from "./option_names.ts";
+import { ROOT_TOKEN_SETTING, SettingReader } from "@raftkv/server/config/internal";
+import {
+  formatSettingsEntryName,
+  optionNameOfSetting,
+  SETTINGS,
+  spellingsOf,
+  warnOfUnknownNames,
+} from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
-import { Wording } from "./wording.ts";
+import { FlagRewriter } from "./wording.ts";
 
 /** The configuration of an embedded node, as derived from a program's options. */
 export interface NodeSetup {
   readonly config: NodeConfig;
   readonly opensPort: boolean;
   /** Rewords the node's messages to name the program's options instead of command-line flags. */
-  readonly wording: Wording;
+  readonly wording: FlagRewriter;
 }
 
 /** A setting as the program has given it. */
@@ -38,13 +44,13 @@ type GivenSettings = ReadonlyMap<string, GivenSetting>;
  * The settings that a program has given. Each is valid on its own; their combination is not checked
  * yet.
  */
-export interface Settings {
+export interface SettingsWithWording {
   readonly given: GivenSettings;
-  readonly wording: Wording;
+  readonly wording: FlagRewriter;
 }
 
 /** The other inputs of {@linkcode readSettings}. */
-interface Context {
+interface ReadSettingsOptions {
   /** Additional option names that are valid for this call. */
   readonly further?: readonly string[];
   /** The `RAFTKV_*` variables, which override the options; null if the program reads none. */
@@ -65,7 +71,7 @@ export function readOptions(
   const { given, wording } = readSettings(options, { further });
   try {
     const opensPort = given.has("listen") || given.has("cluster");
-    return { config: configOf(given), opensPort, wording };
+    return { config: buildNodeConfig(given), opensPort, wording };
   } catch (error) {
     throw wording.ofError(error);
   }
@@ -79,8 +85,8 @@ export function readOptions(
  */
 export function readSettings(
   options: OpenOptions<TokenSource>,
-  { further = [], variables = null }: Context,
-): Settings {
+  { further = [], variables = null }: ReadSettingsOptions,
+): SettingsWithWording {
   if (!isRecord(options)) {
     throw new TypeError(
       `Expected options, such as { directory: "./data" }: ${inspectValue(options)}`,
@@ -98,9 +104,12 @@ export function readSettings(
     const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
     if (found !== null) given.set(setting.name, found);
   }
-  checkSecuritySettings(options, given);
+  refuseUndefinedSecurityOptions(options, given);
   const written = new Map(given.entries().map(([name, { source }]) => [name, source]));
-  return { given, wording: new Wording(written, variables === null ? "options" : "variables") };
+  return {
+    given,
+    wording: new FlagRewriter(written, variables === null ? "options" : "variables"),
+  };
 }
 
 /**
@@ -108,13 +117,13 @@ export function readSettings(
  *
  * @throws {ConfigError} if two settings contradict each other
  */
-export function configOf(given: GivenSettings): NodeConfig {
+export function buildNodeConfig(given: GivenSettings): NodeConfig {
   const flags: Record<string, string> = { data: MEMORY };
   for (const [name, { text }] of given) flags[name] = text;
   // There is no flag for the secret.
   const env = { [variableOf("secret")]: flags.secret };
   const config = loadNodeConfig({ flags, env, file: null });
-  const rootToken = given.get(ROOT_TOKEN.name);
+  const rootToken = given.get(ROOT_TOKEN_SETTING.name);
   if (rootToken === undefined) return config;
   if (config.rootTokenFile !== undefined) {
     throw new ConfigError(config.rootTokenFile.source, "--root-token also sets a root token");
@@ -123,14 +132,14 @@ export function configOf(given: GivenSettings): NodeConfig {
 }
 
 /** Returns every option or `settings` entry that names a setting, each with its value. */
-function mentionsOf(
+function optionEntriesForSetting(
   options: OpenOptions<TokenSource>,
   setting: Setting<unknown>,
 ): [string, unknown][] {
   const { settings = {} } = options;
-  const option = optionOf(setting);
+  const option = optionNameOfSetting(setting);
   const mentions = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
-    .map((name): [string, unknown] => [inSettings(name), settings[name]]);
+    .map((name): [string, unknown] => [formatSettingsEntryName(name), settings[name]]);
   return option in options ? [[option, Reflect.get(options, option)], ...mentions] : mentions;
 }
 
@@ -140,12 +149,12 @@ function readSetting(
   setting: Setting<unknown>,
 ): GivenSetting | null {
   let first: GivenSetting | null = null;
-  for (const [source, value] of mentionsOf(options, setting)) {
+  for (const [source, value] of optionEntriesForSetting(options, setting)) {
     if (value === undefined || isEmptyOriginList(value, setting)) continue;
-    const text = textOf(value, setting);
+    const text = optionValueToFlagText(value, setting);
     if (text === null || setting.parse(text) === null) {
       const found = setting.isSecret === true ? "" : `: ${inspectValue(value)}`;
-      throw new ConfigError(source, `Expected ${expectedOf(setting)}${found}`);
+      throw new ConfigError(source, `Expected ${describeExpectedValue(setting)}${found}`);
     }
     first ??= { source, text };
     if (!isDeepStrictEqual(setting.parse(text), setting.parse(first.text))) {
@@ -164,7 +173,10 @@ function isEmptyOriginList(value: unknown, { name }: Setting<unknown>): boolean 
 }
 
 /** Converts an option's value to the text of the equivalent flag; null if it has the wrong type. */
-function textOf(value: unknown, { name, isList, isSwitch }: Setting<unknown>): string | null {
+function optionValueToFlagText(
+  value: unknown,
+  { name, isList, isSwitch }: Setting<unknown>,
+): string | null {
   if (typeof value === "string" || typeof value === "number") return `${value}`;
   if (isSwitch === true && typeof value === "boolean") return value ? "on" : "off";
   if (isList === true && Array.isArray(value)) return value.join(",");
@@ -172,12 +184,12 @@ function textOf(value: unknown, { name, isList, isSwitch }: Setting<unknown>): s
   return Object.entries(value).map(([id, url]) => `${id}=${url}`).join(",");
 }
 
-function expectedOf({ name, expected, isSwitch }: Setting<unknown>): string {
-  return isSwitch === true ? "true or false" : EXPECTED_LISTS[name] ?? expected;
+function describeExpectedValue({ name, expected, isSwitch }: Setting<unknown>): string {
+  return isSwitch === true ? "true or false" : EXPECTED_TEXT_BY_LIST_SETTING[name] ?? expected;
 }
 
 /** For error messages: the expected form of the options whose flags take comma-separated lists. */
-const EXPECTED_LISTS: Readonly<Record<string, string>> = {
+const EXPECTED_TEXT_BY_LIST_SETTING: Readonly<Record<string, string>> = {
   cluster: 'distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }',
   join: 'one or more reachable URLs, as in ["http://10.0.0.1:8001"]',
   "cors-origin": 'origins, as in ["https://app.example.com"]',
@@ -194,11 +206,14 @@ const SECURITY_SETTINGS: readonly (readonly string[])[] = [
  * variable would make it, and no alternative is given. Ignoring it would leave the store
  * unprotected.
  */
-function checkSecuritySettings(options: OpenOptions<TokenSource>, given: GivenSettings): void {
+function refuseUndefinedSecurityOptions(
+  options: OpenOptions<TokenSource>,
+  given: GivenSettings,
+): void {
   for (const names of SECURITY_SETTINGS) {
     if (names.some((name) => given.has(name))) continue;
     const settings = SETTINGS.filter(({ name }) => names.includes(name));
-    const [mention] = settings.flatMap((setting) => mentionsOf(options, setting));
+    const [mention] = settings.flatMap((setting) => optionEntriesForSetting(options, setting));
     if (mention === undefined) continue;
     const reason = "It is undefined: Give a value, or leave the option out to run without it";
     throw new ConfigError(mention[0], reason);

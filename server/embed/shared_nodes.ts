@@ -7,7 +7,7 @@ import { DirectoryInUseError, type NodeConfig, type NodeEvent } from "@raftkv/se
 import type { StoreNode } from "@raftkv/server/embedded/internal";
 
 /** One reference to an embedded node, which several databases of a process may share. */
-export interface NodeUse {
+export interface SharedNodeReference {
   readonly node: StoreNode;
   /** Releases the reference. Releasing the last one closes the node. */
   release(): Promise<void>;
@@ -16,7 +16,7 @@ export interface NodeUse {
 /** A listener for the events of a node. */
 export type OnEvent = (event: NodeEvent) => void;
 
-interface User {
+interface SharedNodeUser {
   readonly onEvent: OnEvent | undefined;
 }
 
@@ -26,12 +26,12 @@ interface SharedNode {
    */
   readonly config: NodeConfig | null;
   readonly started: Promise<StoreNode>;
-  readonly users: Set<User>;
+  readonly users: Set<SharedNodeUser>;
   /** Resolves when the directory is free again; undefined until the last reference is released. */
   closed?: Promise<unknown>;
 }
 
-const nodes = new Map<string, SharedNode>();
+const nodesByDirectory = new Map<string, SharedNode>();
 
 /**
  * Returns a reference to the node for a configuration, and starts the node unless this process
@@ -39,7 +39,7 @@ const nodes = new Map<string, SharedNode>();
  *
  * @throws {DirectoryInUseError} if a node runs on the directory and cannot be shared
  */
-export async function useNode(
+export async function acquireSharedNode(
   given: NodeConfig,
   { start, onEvent, isShared }: {
     readonly isShared: boolean;
@@ -47,15 +47,15 @@ export async function useNode(
     readonly start: (listeners: () => readonly OnEvent[]) => Promise<StoreNode>;
     readonly onEvent: OnEvent | undefined;
   },
-): Promise<NodeUse> {
+): Promise<SharedNodeReference> {
   if (given.dataDirectory === null) {
     const node = await start(() => listenersOf([{ onEvent }]));
     return { node, release: () => node.close() };
   }
   const path = resolve(given.dataDirectory);
   const config = isShared ? { ...given, dataDirectory: path } : null;
-  while (nodes.get(path)?.closed !== undefined) await nodes.get(path)?.closed;
-  const running = nodes.get(path);
+  while (nodesByDirectory.get(path)?.closed !== undefined) await nodesByDirectory.get(path)?.closed;
+  const running = nodesByDirectory.get(path);
   if (running !== undefined && (config === null || !isDeepStrictEqual(running.config, config))) {
     const how = config !== null && running.config !== null ? " with other options" : "";
     throw new DirectoryInUseError(given.dataDirectory, `This process has it open${how}`);
@@ -64,12 +64,13 @@ export async function useNode(
   const users = running?.users ?? new Set([user]);
   const shared: SharedNode = running ??
     { config, users, started: start(() => listenersOf(users)) };
-  const forget = () => void (nodes.get(path) === shared && nodes.delete(path));
+  const forget = () =>
+    void (nodesByDirectory.get(path) === shared && nodesByDirectory.delete(path));
   // A node also ends by a failure, or by `node.close()`.
   if (running === undefined) {
     void shared.started.then(({ finished }) => finished).then(forget, forget);
   }
-  nodes.set(path, shared);
+  nodesByDirectory.set(path, shared);
   users.add(user);
   const node = await shared.started;
   return {
@@ -83,6 +84,6 @@ export async function useNode(
   };
 }
 
-function listenersOf(users: Iterable<User>): OnEvent[] {
+function listenersOf(users: Iterable<SharedNodeUser>): OnEvent[] {
   return [...users].flatMap(({ onEvent }) => onEvent ?? []);
 }

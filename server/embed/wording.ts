@@ -3,20 +3,20 @@
 // program's options or variables.
 
 import { type NodeEvent, variableOf } from "@raftkv/server";
-import { optionOf, SETTINGS } from "./option_names.ts";
+import { optionNameOfSetting, SETTINGS } from "./option_names.ts";
 
 /** The fields of errors and events that hold a message, or the source of a setting. */
-const TEXT_FIELDS = ["message", "source", "reason", "problem"];
+const REWORDED_FIELD_NAMES = ["message", "source", "reason", "problem"];
 
 /**
  * How messages name a setting that the program has not given: as an option, or as an environment
  * variable.
  */
-export type Naming = keyof typeof NAMINGS;
+export type SettingNamingStyle = keyof typeof SETTING_NAMING_STYLES;
 
-const NAMINGS = {
+const SETTING_NAMING_STYLES = {
   options: {
-    nameOf: optionOf,
+    nameOf: optionNameOfSetting,
     healing: "`heal: true`",
     replacing: '`{ join: [URL], replaces: "$1", advertise: "$2" }`',
   },
@@ -31,14 +31,14 @@ const NAMINGS = {
  * Rewords a node's messages for an embedding program: replaces command-line flags with the names of
  * its options or environment variables.
  */
-export class Wording {
+export class FlagRewriter {
   /** The name of each setting in the program, by its flag. */
   readonly #names: ReadonlyMap<string, string>;
-  readonly #naming: typeof NAMINGS[Naming];
+  readonly #naming: typeof SETTING_NAMING_STYLES[SettingNamingStyle];
 
   /** @param written The names under which the program has given settings, by their flags. */
-  constructor(written: ReadonlyMap<string, string>, naming: Naming = "options") {
-    this.#naming = NAMINGS[naming];
+  constructor(written: ReadonlyMap<string, string>, naming: SettingNamingStyle = "options") {
+    this.#naming = SETTING_NAMING_STYLES[naming];
     const names = SETTINGS.map((setting) => [setting.name, this.#naming.nameOf(setting)] as const);
     this.#names = new Map([...names, ...written]);
   }
@@ -48,12 +48,12 @@ export class Wording {
     return text
       .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
       .replace("--heal on", this.#naming.healing)
-      .replace(REPLACE_COMMAND, this.#naming.replacing)
-      .replace(SOURCE, (found, lead, flag) => {
+      .replace(REPLACE_MEMBER_COMMAND_PATTERN, this.#naming.replacing)
+      .replace(LEADING_FLAG_PATTERN, (found, lead, flag) => {
         const name = this.#names.get(flag);
         return name === undefined ? found : lead + name;
       })
-      .replace(QUOTED_OR_FLAG, (found, flag) => {
+      .replace(QUOTED_TEXT_OR_FLAG_PATTERN, (found, flag) => {
         const name = this.#names.get(flag);
         return name === undefined ? found : `\`${name}\``;
       });
@@ -64,7 +64,7 @@ export class Wording {
     if (!(error instanceof Error)) return error;
     const { message, stack } = error;
     for (const [field, text] of this.#changesOf(error)) Reflect.set(error, field, text);
-    const permission = missingPermissionOf(error);
+    const permission = denoPermissionErrorMessage(error);
     if (permission !== null && !message.endsWith(permission)) error.message += `: ${permission}`;
     if (error.message !== message) error.stack = stack?.replace(message, () => error.message) ?? "";
     return error;
@@ -77,7 +77,7 @@ export class Wording {
   }
 
   *#changesOf(subject: object): Generator<[field: string, text: string]> {
-    for (const field of TEXT_FIELDS) {
+    for (const field of REWORDED_FIELD_NAMES) {
       const text: unknown = Reflect.get(subject, field);
       if (typeof text !== "string") continue;
       const reworded = this.ofText(text);
@@ -87,18 +87,18 @@ export class Wording {
 }
 
 /** Gives an error another message, also in its stack. */
-export function rewrite(error: Error, message: string): void {
+export function replaceErrorMessage(error: Error, message: string): void {
   error.stack = error.stack?.replace(error.message, () => message) ?? "";
   error.message = message;
 }
 
 /** Returns Deno's message about a missing permission if that caused the error; otherwise null. */
-function missingPermissionOf({ cause }: Error): string | null {
+function denoPermissionErrorMessage({ cause }: Error): string | null {
   return cause instanceof Error && cause.name === "NotCapable" ? cause.message : null;
 }
 
 /** Matches the flag at the start of a `ConfigError`'s message, which names the setting at fault. */
-const SOURCE = /^(default of |)--([a-z-]+)(?=:|$)/;
-const QUOTED_OR_FLAG = /"[^"]*"|(?<![\w/.-])`?--([a-z-]+)`?/g;
-const REPLACE_COMMAND =
+const LEADING_FLAG_PATTERN = /^(default of |)--([a-z-]+)(?=:|$)/;
+const QUOTED_TEXT_OR_FLAG_PATTERN = /"[^"]*"|(?<![\w/.-])`?--([a-z-]+)`?/g;
+const REPLACE_MEMBER_COMMAND_PATTERN =
   /raftkv serve --join URL --replaces (\S{1,99}) --advertise (\S{0,299}[^\s.])/;

@@ -8,8 +8,8 @@
 // A write waits here before it takes a sequence number, since an earlier write may need the last free one.
 
 import type { Timers } from "@raftkv/client";
-import type { InOrder } from "@raftkv/client/direct/internal";
-import type { WhenProposed } from "@raftkv/server/embedded/internal";
+import type { WriteOrderingHook } from "@raftkv/client/direct/internal";
+import type { AddProposalListener } from "@raftkv/server/embedded/internal";
 
 /** The place of a write in the queue. */
 interface QueuePlace {
@@ -30,12 +30,12 @@ interface QueuePlace {
  * is sent; it leaves the queue when the replica has taken it or it has failed.
  */
 export class WriteOrder {
-  readonly #whenProposed: WhenProposed;
+  readonly #whenProposed: AddProposalListener;
   readonly #timers: Timers;
   #first: QueuePlace | null = null;
   #last: QueuePlace | null = null;
 
-  constructor(whenProposed: WhenProposed, timers: Timers) {
+  constructor(whenProposed: AddProposalListener, timers: Timers) {
     this.#whenProposed = whenProposed;
     this.#timers = timers;
   }
@@ -43,7 +43,7 @@ export class WriteOrder {
   /**
    * The client's `inOrder` option: waits until the write is first in the queue, and then sends it.
    */
-  readonly inOrder: InOrder = async (scope, send) => {
+  readonly inOrder: WriteOrderingHook = async (scope, send) => {
     const place = this.#enter();
     try {
       // A timer may fire a little early. Without time left, `send` rejects before it has sent anything.

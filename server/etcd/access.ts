@@ -10,7 +10,7 @@ import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
 /**
  * Returns the implementations of etcd's `Authenticate` and `AuthStatus`, and of the gRPC health check.
  */
-export function accessMethods(
+export function authAndHealthMethods(
   { service, reports }: Omit<Services, "admin">,
   header: () => ResponseHeader,
 ): Pick<EtcdService, "authenticate" | "authStatus" | "healthCheck"> {

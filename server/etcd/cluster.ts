@@ -9,9 +9,9 @@ import { numericIdOf } from "./numeric_id.ts";
 import { AlarmAction, type AlarmMember, AlarmType } from "./protocol/messages.ts";
 import { ETCD_VERSION } from "./protocol/methods.ts";
 import type { EtcdService } from "./protocol/service.ts";
-import { type EtcdStore, timeoutOf } from "./store.ts";
+import { cappedCallTimeoutMs, type EtcdStore } from "./store.ts";
 
-const TOKEN = { kind: "token" } as const;
+const ANY_TOKEN_PERMISSION = { kind: "token" } as const;
 
 /** Returns the methods of the services Cluster and Maintenance. */
 export function clusterMethods(
@@ -37,8 +37,8 @@ export function clusterMethods(
       if (isAnonymous && isListOpen && service.guard.isEnforced) return respond();
       try {
         return await (linearizable
-          ? store.read(call, { needs: TOKEN }, respond)
-          : store.execute(call, { kind: "node", needs: TOKEN, respond }));
+          ? store.read(call, { needs: ANY_TOKEN_PERMISSION }, respond)
+          : store.execute(call, { kind: "node", needs: ANY_TOKEN_PERMISSION, respond }));
       } catch (thrown) {
         const lacksToken = thrown instanceof ApiError && thrown.code === "unauthenticated";
         throw isAnonymous && lacksToken ? ETCD_ERRORS.memberListClosed : thrown;
@@ -46,11 +46,15 @@ export function clusterMethods(
     },
 
     status: (_, call) =>
-      store.execute(call, { kind: "node", needs: TOKEN, respond: () => statusOf(store, reports) }),
+      store.execute(call, {
+        kind: "node",
+        needs: ANY_TOKEN_PERMISSION,
+        respond: () => statusOf(store, reports),
+      }),
 
     // An alarm clears automatically, so there is never one to deactivate.
     alarm: ({ action }, call) =>
-      store.read(call, { needs: TOKEN }, () => {
+      store.read(call, { needs: ANY_TOKEN_PERMISSION }, () => {
         if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.manualAlarm;
         return {
           header: store.header(),
@@ -60,7 +64,7 @@ export function clusterMethods(
 
     moveLeader({ targetId }, call) {
       const member = service.members().find(({ id }) => numericIdOf(id) === targetId)?.id ?? null;
-      const timeoutMs = timeoutOf(call);
+      const timeoutMs = cappedCallTimeoutMs(call);
       return store.execute(call, {
         kind: "node",
         needs: { kind: "right", right: "members" },

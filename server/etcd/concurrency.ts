@@ -18,7 +18,7 @@ import {
   type TxnResponse,
 } from "@raftkv/core/kv";
 import { ETCD_ERRORS } from "./protocol/status.ts";
-import { readRange, write, writeOne } from "./kv.ts";
+import { commitOne, commitTxn, readRange } from "./kv.ts";
 import { grant } from "./leases.ts";
 import {
   type CampaignRequest,
@@ -29,29 +29,39 @@ import {
   type ProclaimRequest,
 } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
-import { keyRangeOf, putOf } from "./requests.ts";
+import { keyRangeOf, toPutOperation } from "./requests.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 import { eventFormat } from "./watcher.ts";
 import { WatchSession } from "../service/watches/range_watch.ts";
 
 /** The time to live of the lease that a contender without one gets. */
-const TTL_SECONDS = 60;
+const DEFAULT_LEASE_TTL_SECONDS = 60;
 
-type Method = "lock" | "unlock" | "campaign" | "proclaim" | "leader" | "observe" | "resign";
+type LockOrElectionMethodName =
+  | "lock"
+  | "unlock"
+  | "campaign"
+  | "proclaim"
+  | "leader"
+  | "observe"
+  | "resign";
 
 /** Returns the methods of the services Lock and Election. */
-export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> {
+export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, LockOrElectionMethodName> {
   const wins = new RecentWinners();
   return {
     async lock({ name, lease }, call) {
-      const won = await new ContenderQueue(store, name, call).join({ lease, value: EMPTY }, wins);
+      const won = await new ContenderQueue(store, name, call).join(
+        { lease, value: EMPTY_BYTES },
+        wins,
+      );
       if (won === null) throw ETCD_ERRORS.sessionExpired;
       return { header: store.header(won.revision), key: won.key };
     },
 
     async unlock({ key }, call) {
-      const { revision } = await writeOne(store, deletionOf(oneKey(key)), call);
+      const { revision } = await commitOne(store, deletionOf(singleKeyRange(key)), call);
       return { header: store.header(revision) };
     },
 
@@ -65,8 +75,8 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
     async proclaim({ leader, value }, call) {
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
       const operations = [contenderPut(leader.key, { value, lease: leader.lease })];
-      const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
-      const { succeeded, revision } = await write(store, txn, call).catch(rethrowAsLockError);
+      const txn = { compares: [leaderKeyCompare(leader)], operations, otherwise: [] };
+      const { succeeded, revision } = await commitTxn(store, txn, call).catch(rethrowAsLockError);
       if (!succeeded) throw ETCD_ERRORS.notElected;
       return { header: store.header(revision) };
     },
@@ -81,9 +91,9 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
 
     async resign({ leader }, call) {
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
-      const operations = [deletionOf(oneKey(leader.key))];
-      const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
-      return { header: store.header((await write(store, txn, call)).revision) };
+      const operations = [deletionOf(singleKeyRange(leader.key))];
+      const txn = { compares: [leaderKeyCompare(leader)], operations, otherwise: [] };
+      return { header: store.header((await commitTxn(store, txn, call)).revision) };
     },
   };
 }
@@ -164,12 +174,15 @@ class ContenderQueue {
     const store = this.#store;
     const call = this.#call;
     // A denied call must leave no lease behind.
-    const needs = MODES.map((mode) => ({ kind: "range", mode, range: this.#keys }) as const);
+    const needs = READ_AND_WRITE_MODES.map((mode) =>
+      ({ kind: "range", mode, range: this.#keys }) as const
+    );
     if (contender.lease === 0) await store.read(call, { needs, serializable: true }, () => {});
-    const lease = contender.lease || (await grant(store, { id: 0, ttl: TTL_SECONDS }, call)).id;
+    const lease = contender.lease ||
+      (await grant(store, { id: 0, ttl: DEFAULT_LEASE_TTL_SECONDS }, call)).id;
     const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
     const put = contenderPut(bytes, { lease, value: contender.value });
-    const own = oneKey(bytes);
+    const own = singleKeyRange(bytes);
     const place = await this.#enter(put, wins).catch(rethrowAsLockError);
     const { createRevision, modRevision, joinRevision } = place;
     try {
@@ -178,7 +191,7 @@ class ContenderQueue {
       call.signal.throwIfAborted();
       if (record?.createRevision !== createRevision) return null;
       if (record.modRevision !== modRevision && !wins.has(createRevision)) {
-        const again = putOf({ ...TOUCH_ONLY_PUT, key: bytes });
+        const again = toPutOperation({ ...TOUCH_ONLY_PUT, key: bytes });
         if (!(await this.#rewrite(again, createRevision)).succeeded) return null;
       }
       wins.add(createRevision);
@@ -195,12 +208,12 @@ class ContenderQueue {
   async #enter(put: EtcdPut, wins: RecentWinners): Promise<ContenderKey> {
     const own = { start: put.key, end: keyAfter(put.key) };
     while (true) {
-      const { revision: joinRevision, results: [found] } = await write(this.#store, {
+      const { revision: joinRevision, results: [found] } = await commitTxn(this.#store, {
         compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
         operations: [put],
         otherwise: [{ ...OLDEST_KEY_RANGE, ...own }],
       }, this.#call);
-      const before = recordIn(found);
+      const before = firstRecordOfRangeResult(found);
       const { createRevision = joinRevision, modRevision = joinRevision } = before ?? {};
       const place = { joinRevision, createRevision, modRevision, mayBeHeld: before !== undefined };
       if (before === undefined) return place;
@@ -208,14 +221,18 @@ class ContenderQueue {
       if (wins.has(createRevision) && bytesEqual(before.value, put.value)) return place;
       const { succeeded, revision, results } = await this.#rewrite(put, createRevision);
       if (!succeeded) continue;
-      return { ...place, modRevision: revision, mayBeHeld: recordIn(results[1])?.key === put.key };
+      return {
+        ...place,
+        modRevision: revision,
+        mayBeHeld: firstRecordOfRangeResult(results[1])?.key === put.key,
+      };
     }
   }
 
   /** Writes a key again unless it was deleted, and reads the oldest key. */
   #rewrite(put: EtcdPut, createRevision: number) {
     const own = { start: put.key, end: keyAfter(put.key) };
-    return write(this.#store, {
+    return commitTxn(this.#store, {
       compares: [{ ...own, target: "create", relation: "=", operand: createRevision }],
       operations: [put, { ...OLDEST_KEY_RANGE, ...this.#keys }],
       otherwise: [],
@@ -228,7 +245,7 @@ class ContenderQueue {
    */
   async #leave(own: KeyRange, modRevision: number): Promise<void> {
     const { caller, signal } = this.#call;
-    await write(this.#store, {
+    await commitTxn(this.#store, {
       compares: [{ ...own, target: "mod", relation: "=", operand: modRevision }],
       operations: [deletionOf(own)],
       otherwise: [],
@@ -283,7 +300,7 @@ class ContenderQueue {
         if (!this.#hasWaited || !isLeaderless) throw thrown;
         this.#call.signal.throwIfAborted();
         await new Promise<void>((resolve) =>
-          this.#store.service.host.clock.setTimer(RETRY_MS, resolve)
+          this.#store.service.host.clock.setTimer(NO_LEADER_RETRY_MS, resolve)
         );
       }
     }
@@ -297,7 +314,7 @@ class ContenderQueue {
     const close = () => session.close();
     signal.addEventListener("abort", close);
     try {
-      session.add({ id: 0, session, ...range, next: after + 1, ...ALL_EVENTS });
+      session.add({ id: 0, session, ...range, next: after + 1, ...ALL_EVENTS_WATCH_OPTIONS });
       while (!signal.aborted) {
         const notice = await session.next();
         if (notice.kind !== "events") break;
@@ -312,7 +329,9 @@ class ContenderQueue {
   }
 }
 
-function recordIn(result: TxnResponse["results"][number] | undefined): KvRecord | undefined {
+function firstRecordOfRangeResult(
+  result: TxnResponse["results"][number] | undefined,
+): KvRecord | undefined {
   return result?.kind === "range" ? result.records[0] : undefined;
 }
 
@@ -322,15 +341,15 @@ function rethrowAsLockError(thrown: unknown): never {
 }
 
 function contenderPut(key: Uint8Array, fields: Omit<CampaignRequest, "name">): EtcdPut {
-  return putOf({ key, ...fields, prevKv: false, ignoreValue: false, ignoreLease: false });
+  return toPutOperation({ key, ...fields, prevKv: false, ignoreValue: false, ignoreLease: false });
 }
 
-function isLeader({ key, rev }: NonNullable<ProclaimRequest["leader"]>): EtcdCompare {
-  return { ...oneKey(key), target: "create", relation: "=", operand: rev };
+function leaderKeyCompare({ key, rev }: NonNullable<ProclaimRequest["leader"]>): EtcdCompare {
+  return { ...singleKeyRange(key), target: "create", relation: "=", operand: rev };
 }
 
-function oneKey(key: Uint8Array): KeyRange {
-  return keyRangeOf({ key, rangeEnd: EMPTY });
+function singleKeyRange(key: Uint8Array): KeyRange {
+  return keyRangeOf({ key, rangeEnd: EMPTY_BYTES });
 }
 
 function deletionOf({ start, end }: KeyRange) {
@@ -349,16 +368,20 @@ const OLDEST_KEY_RANGE = {
   filter: null,
 } as const;
 
-const ALL_EVENTS = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
-const MODES = ["read", "write"] as const;
-const EMPTY = new Uint8Array(0);
+const ALL_EVENTS_WATCH_OPTIONS = {
+  kinds: ["put", "delete"],
+  previous: "none",
+  isCurrent: false,
+} as const;
+const READ_AND_WRITE_MODES = ["read", "write"] as const;
+const EMPTY_BYTES = new Uint8Array(0);
 const NO_LEADER_CODES: readonly ApiError["code"][] = ["no_leader", "leadership_lost", "timeout"];
-const RETRY_MS = 100;
+const NO_LEADER_RETRY_MS = 100;
 const RECENT_WINNERS_MAX = 4_096;
 
 /** The fields of a put that changes only the revision of a key. */
 const TOUCH_ONLY_PUT = {
-  value: EMPTY,
+  value: EMPTY_BYTES,
   lease: 0,
   prevKv: false,
   ignoreValue: true,

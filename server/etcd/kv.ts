@@ -2,7 +2,7 @@
 // read.
 
 import { ApiError } from "@raftkv/core/api";
-import { type PagedRangeResult, pagingReader } from "@raftkv/core/internal";
+import { createPagedRangeReader, type PagedRangeResult } from "@raftkv/core/internal";
 import {
   type DeleteResult,
   type EtcdOperation,
@@ -22,7 +22,13 @@ import { finishSteps } from "../steps.ts";
 import type { RequestOp } from "./protocol/messages.ts";
 import { CHUNK_BYTES } from "./protocol/message_type.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
-import { clampToSafeCount, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
+import {
+  clampToSafeCount,
+  toDeleteOperation,
+  toPutOperation,
+  toRangeOperation,
+  toValidatedTxn,
+} from "./requests.ts";
 import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 
@@ -34,33 +40,37 @@ export function kvMethods(
   return {
     async range(request, call) {
       const { serializable } = request;
-      const result = await readRange(store, rangeOf(request), { call, serializable });
+      const result = await readRange(store, toRangeOperation(request), { call, serializable });
       return rangeResponse(result, store.header(result.revision));
     },
 
     async put(request, call) {
-      const put = putOf(request);
+      const put = toPutOperation(request);
       try {
-        const { results, revision } = await writeOne(store, put, call);
+        const { results, revision } = await commitOne(store, put, call);
         return putResponse(results[0] as PutResult, store.header(revision));
       } catch (thrown) {
         // Outside a transaction, etcd looks for the lease before the key.
         const lacksKey = thrown instanceof ApiError && thrown.code === "key_not_found";
         if (!lacksKey || put.lease === 0) throw thrown;
-        const lease = await store.read(call, { needs: NONE }, () => store.machine.lease(put.lease));
+        const lease = await store.read(
+          call,
+          { needs: EMPTY_LIST },
+          () => store.machine.lease(put.lease),
+        );
         throw lease === null ? new ApiError("lease_not_found") : thrown;
       }
     },
 
     async deleteRange(request, call) {
-      const { results, revision } = await writeOne(store, deletionOf(request), call);
+      const { results, revision } = await commitOne(store, toDeleteOperation(request), call);
       return deleteResponse(results[0] as DeleteResult, store.header(revision));
     },
 
     async txn(request, call) {
-      const txn = txnOf(request, txnOpsMax);
+      const txn = toValidatedTxn(request, txnOpsMax);
       if (!isReadOnly(txn)) {
-        const result = await write(store, txn, call);
+        const result = await commitTxn(store, txn, call);
         return txnResponse(result, store.header(result.revision));
       }
       const needs = permissionsOf({ kind: "etcd_txn", ...txn });
@@ -84,7 +94,7 @@ export function kvMethods(
       // A compaction creates no revision that `propose` could wait for. A linearizable read makes
       // sure that the client's next watch on this node sees it.
       if (store.machine.etcdCompactRevision < command.revision) {
-        await store.read(call, { needs: NONE }, () => {}).catch(() => {});
+        await store.read(call, { needs: EMPTY_LIST }, () => {}).catch(() => {});
       }
       return { header: store.header(revision) };
     },
@@ -100,23 +110,27 @@ function revisionOf(operation: EtcdOperation): number {
 }
 
 /** Commits a transaction that may write. */
-export function write(store: EtcdStore, txn: EtcdTxn, call: Call): Promise<TxnResponse> {
+export function commitTxn(store: EtcdStore, txn: EtcdTxn, call: Call): Promise<TxnResponse> {
   const { compares, operations, otherwise } = txn;
   const command = { kind: "etcd_txn", compares, operations, otherwise } as const;
   return store.propose(call, command) as Promise<TxnResponse>;
 }
 
 /** Commits one operation. */
-export function writeOne(
+export function commitOne(
   store: EtcdStore,
   operation: EtcdOperation,
   call: Call,
 ): Promise<TxnResponse> {
-  return write(store, { compares: NONE, operations: [operation], otherwise: NONE }, call);
+  return commitTxn(
+    store,
+    { compares: EMPTY_LIST, operations: [operation], otherwise: EMPTY_LIST },
+    call,
+  );
 }
 
 /** The records of a range, and the revision of the store when they were read. */
-export type RangeAtRevision = PagedRangeResult & { readonly revision: number };
+export type RangeResultWithRevision = PagedRangeResult & { readonly revision: number };
 
 /**
  * Reads a range. With a limit of a few keys the result has `records`. A longer one may have `pages`
@@ -126,7 +140,7 @@ export function readRange(
   store: EtcdStore,
   range: EtcdRange,
   { call, serializable = false }: { readonly call: Call; readonly serializable?: boolean },
-): Promise<RangeAtRevision> {
+): Promise<RangeResultWithRevision> {
   const needs = { kind: "range", mode: "read", range } as const;
   return store.read(call, { needs, serializable, revision: range.revision }, () => {
     const { revision, etcdCompactRevision: compactRevision } = store.machine;
@@ -136,7 +150,7 @@ export function readRange(
   });
 }
 
-function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
+function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResultWithRevision> {
   const { machine, machine: { revision } } = store;
   if (isOneKey(range)) {
     // Taking a view would make the next write copy its path in the tree. Copying a small value
@@ -154,14 +168,16 @@ function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeAtRev
  * Returns the function that reads the ranges of one request. While other responses wait for memory,
  * this one may have to wait too, so it keeps only a few records in memory.
  */
-function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof pagingReader> {
-  return pagingReader(service.budget.responses.isCrowded ? CROWDED_RECORDS_MAX : RECORDS_MAX);
+function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof createPagedRangeReader> {
+  return createPagedRangeReader(
+    service.budget.responses.isCrowded ? LOW_MEMORY_UNPAGED_RECORDS_MAX : UNPAGED_RECORDS_MAX,
+  );
 }
 
 /**
  * How many records a range response may keep in memory; a longer one is read in pages. Kubernetes
  * asks for 500 at a time.
  */
-const RECORDS_MAX = 1_024;
-const CROWDED_RECORDS_MAX = 16;
-const NONE = [] as const;
+const UNPAGED_RECORDS_MAX = 1_024;
+const LOW_MEMORY_UNPAGED_RECORDS_MAX = 16;
+const EMPTY_LIST = [] as const;

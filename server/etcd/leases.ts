@@ -26,9 +26,9 @@ import { drawId } from "@raftkv/core";
 const TTL_SECONDS_MIN = 2;
 
 /** The maximum number of renewals in progress on one keep-alive stream. */
-const RENEWALS_MAX = 256;
+const STREAM_RENEWALS_IN_FLIGHT_MAX = 256;
 
-const PAGE_LEASES = 1_024;
+const LEASES_PER_PAGE = 1_024;
 
 type LeaseMethod = `lease${"Grant" | "Revoke" | "KeepAlive" | "TimeToLive" | "Leases"}`;
 
@@ -61,7 +61,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
           header,
           id,
           ttl,
-          grantedTtl: secondsOf(found.ttlMs),
+          grantedTtl: ttlSecondsRoundedUp(found.ttlMs),
           keys: keys ? found.keys : [],
         };
       });
@@ -105,7 +105,7 @@ async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeep
     try {
       // A renewal changes no key, so a follower that lags need not let its client wait.
       const { ttlMs } = await store.proposeAtLeader(call, command) as LeaseGranted;
-      return { header: store.header(), id, ttl: secondsOf(ttlMs) };
+      return { header: store.header(), id, ttl: ttlSecondsRoundedUp(ttlMs) };
     } catch (thrown) {
       const code = thrown instanceof ApiError ? thrown.code : null;
       if (code === "lease_not_found") return { header: store.header(), id };
@@ -125,7 +125,7 @@ function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
   const { machine } = store;
   const leases: LeaseStatus[] = [];
   for (let after = 0;;) {
-    const ids = machine.leaseIds(after, PAGE_LEASES);
+    const ids = machine.leaseIds(after, LEASES_PER_PAGE);
     if (ids.length === 0) return { header: store.header(), leases };
     leases.push(...ids.map((id) => ({ id: etcdLeaseIdOf(id, machine.leaseAlias(id)) })));
     after = ids.at(-1)!;
@@ -142,7 +142,7 @@ async function* mapInOrder<Request, Response>(
   const pending: Promise<{ readonly response: Response }>[] = [];
   let next: Promise<IteratorResult<Request>> | null = withoutUnhandledRejection(iterator.next());
   while (next !== null || pending.length > 0) {
-    const mayRead: boolean = next !== null && pending.length < RENEWALS_MAX;
+    const mayRead: boolean = next !== null && pending.length < STREAM_RENEWALS_IN_FLIGHT_MAX;
     const first = await Promise.race([...pending.slice(0, 1), ...mayRead ? [next!] : []]);
     if ("response" in first) {
       void pending.shift();
@@ -167,7 +167,7 @@ function withoutUnhandledRejection<T>(promise: Promise<T>): Promise<T> {
 }
 
 /** Rounds up, since a time to live of 0 tells a client that its lease has ended. */
-function secondsOf(ttlMs: number): number {
+function ttlSecondsRoundedUp(ttlMs: number): number {
   return Math.ceil(ttlMs / 1_000);
 }
 

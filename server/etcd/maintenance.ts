@@ -6,12 +6,12 @@ import { StreamedResponse } from "../flow/mod.ts";
 import type { AdminService } from "../service/services.ts";
 import type { Encodable, ResponseHeader } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
-import { type EtcdStore, timeoutOf } from "./store.ts";
+import { cappedCallTimeoutMs, type EtcdStore } from "./store.ts";
 
 /** The most bytes of a backup in one response, far below the limit of any client. */
-const BLOB_BYTES_MAX = 131_072;
+const SNAPSHOT_CHUNK_BYTES_MAX = 131_072;
 
-/** Returns the implementations of etcd's `Snapshot` and `Defragment`. */
+/** Returns the implementations of etcd's `KeysAtRevision` and `Defragment`. */
 export function maintenanceMethods(
   store: EtcdStore,
   admin: AdminService,
@@ -41,13 +41,13 @@ async function openBackup(
   call: Call,
 ): Promise<AsyncIterable<SnapshotResponse>> {
   const { service } = store;
-  const limit = { timeoutMs: timeoutOf(call) };
+  const limit = { timeoutMs: cappedCallTimeoutMs(call) };
   const { header, chunks, check } = await beginBackup({ service, admin }, call.caller, limit);
-  const responses = responsesOf(chunks, store.header(header.revision));
+  const responses = toSnapshotResponses(chunks, store.header(header.revision));
   return new StreamedResponse(responses, { service, check }).open({ pin: service.pinView(), call });
 }
 
-function* responsesOf(
+function* toSnapshotResponses(
   chunks: Iterable<Uint8Array>,
   header: ResponseHeader,
 ): Generator<SnapshotResponse> {
@@ -55,8 +55,8 @@ function* responsesOf(
     // The real size is known only at the end. Some clients read until `remainingBytes` is 0, so it
     // is positive until then.
     const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;
-    for (let at = 0; at < bytes.length; at += BLOB_BYTES_MAX) {
-      yield { header, remainingBytes, blob: bytes.subarray(at, at + BLOB_BYTES_MAX) };
+    for (let at = 0; at < bytes.length; at += SNAPSHOT_CHUNK_BYTES_MAX) {
+      yield { header, remainingBytes, blob: bytes.subarray(at, at + SNAPSHOT_CHUNK_BYTES_MAX) };
     }
   }
 }

@@ -35,7 +35,7 @@ const SORT_ORDERS = ["none", "ascend", "descend"] as const;
 const SORT_TARGETS = ["key", "version", "create", "mod", "value"] as const;
 const RELATIONS = ["=", ">", "<", "!="] as const;
 const COMPARE_TARGETS = ["version", "create", "mod", "value", "lease"] as const;
-const OPERANDS = {
+const OPERAND_FIELD_BY_COMPARE_TARGET = {
   version: "version",
   create: "createRevision",
   mod: "modRevision",
@@ -55,9 +55,11 @@ interface RangeFields {
 /** Returns the keys that a request names. */
 export function keyRangeOf({ key, rangeEnd }: RangeFields): KeyRange {
   if (key.length === 0) throw ETCD_ERRORS.keyMissing;
-  const start = boundOf(key);
+  const start = rangeBoundFromBytes(key);
   if (rangeEnd.length === 0) return { start, end: keyAfter(start) };
-  if (rangeEnd.length > 1 || rangeEnd[0] !== 0) return { start, end: boundOf(rangeEnd) };
+  if (rangeEnd.length > 1 || rangeEnd[0] !== 0) {
+    return { start, end: rangeBoundFromBytes(rangeEnd) };
+  }
   return { start, end: null };
 }
 
@@ -65,7 +67,7 @@ export function keyRangeOf({ key, rangeEnd }: RangeFields): KeyRange {
  * Converts bytes into the bound of a range. A long bound is cut to one byte more than the longest
  * key, which keeps its order relative to all keys.
  */
-function boundOf(bytes: Uint8Array): Key {
+function rangeBoundFromBytes(bytes: Uint8Array): Key {
   const isLong = bytes.length > STORED_KEY_BYTES_MAX;
   return keyFromBytes(isLong ? bytes.subarray(0, STORED_KEY_BYTES_MAX + 1) : bytes);
 }
@@ -79,7 +81,7 @@ export function clampToSafeCount(integer: Int64): number {
 }
 
 /** Converts etcd's `RangeRequest` into the store's operation. */
-export function rangeOf(request: RangeRequest): EtcdRange {
+export function toRangeOperation(request: RangeRequest): EtcdRange {
   const { start, end } = keyRangeOf(request);
   const sortOrder = SORT_ORDERS[request.sortOrder];
   const sortTarget = SORT_TARGETS[request.sortTarget];
@@ -110,7 +112,7 @@ export function rangeOf(request: RangeRequest): EtcdRange {
  * Converts etcd's `PutRequest` into the store's operation. A value that is valid UTF-8 is stored as
  * text.
  */
-export function putOf(request: PutRequest): EtcdPut {
+export function toPutOperation(request: PutRequest): EtcdPut {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = request;
   if (key.length === 0) throw ETCD_ERRORS.keyMissing;
   if (ignoreValue && value.length > 0) throw ETCD_ERRORS.valueProvided;
@@ -119,7 +121,7 @@ export function putOf(request: PutRequest): EtcdPut {
   return {
     kind: "put",
     key: keyFromBytes(key),
-    value: checkedValue(value),
+    value: checkValueSize(value),
     encoding: isUtf8(value) ? "text" : "bytes",
     prevKv,
     lease: leaseIdOf(lease),
@@ -129,7 +131,7 @@ export function putOf(request: PutRequest): EtcdPut {
 }
 
 /** Converts etcd's `DeleteRangeRequest` into the store's operation. */
-export function deletionOf(request: DeleteRangeRequest): DeleteRangeOperation {
+export function toDeleteOperation(request: DeleteRangeRequest): DeleteRangeOperation {
   const deletion = { kind: "delete_range", ...keyRangeOf(request) } as const;
   return request.prevKv ? { ...deletion, prevKv: true } : deletion;
 }
@@ -140,11 +142,11 @@ export function deletionOf(request: DeleteRangeRequest): DeleteRangeOperation {
  * @param lengthMax The maximum length of each of its lists. For a nested transaction, the limit is
  *   reduced by the length of its parent's longest list.
  */
-export function txnOf(request: TxnRequest, lengthMax: number): EtcdTxn {
-  const txn = branchesOf(request, lengthMax);
+export function toValidatedTxn(request: TxnRequest, lengthMax: number): EtcdTxn {
+  const txn = toUnvalidatedTxn(request, lengthMax);
   const fault = validateEtcdTxn(txn);
   if (fault !== null) throw new ApiError(fault === "duplicate_key" ? fault : "too_many_operations");
-  if (contentBytesOf(txn) > CONTENT_BYTES_MAX) throw ETCD_ERRORS.requestTooLarge;
+  if (txnKeyValueBytes(txn) > TXN_KEY_VALUE_BYTES_MAX) throw ETCD_ERRORS.requestTooLarge;
   return txn;
 }
 
@@ -152,55 +154,63 @@ export function txnOf(request: TxnRequest, lengthMax: number): EtcdTxn {
  * The maximum size of the keys and values in a transaction. It leaves space in one message between
  * nodes for the numeric fields of all operations, and for the caller.
  */
-const CONTENT_BYTES_MAX = LIMITS.payloadBytesMax - 128 * ETCD_LIMITS.operationsMax - 1_024;
+const TXN_KEY_VALUE_BYTES_MAX = LIMITS.payloadBytesMax - 128 * ETCD_LIMITS.operationsMax - 1_024;
 
 /**
  * Returns the size that a transaction's keys and values have in the log. Unlike in a request, even
  * the range of a single key has an explicit end there.
  */
-function contentBytesOf({ compares, operations, otherwise }: EtcdTxn): number {
+function txnKeyValueBytes({ compares, operations, otherwise }: EtcdTxn): number {
   let bytes = 0;
   for (const part of [...compares, ...operations, ...otherwise]) {
     if ("start" in part) bytes += part.start.length + (part.end?.length ?? 0);
     if ("operand" in part && part.operand instanceof Uint8Array) bytes += part.operand.length;
     if ("key" in part) bytes += part.key.length + part.value.length;
-    if ("operations" in part) bytes += contentBytesOf(part);
+    if ("operations" in part) bytes += txnKeyValueBytes(part);
   }
   return bytes;
 }
 
 /** Refuses a value that the log cannot hold, whatever size of requests the node allows. */
-function checkedValue(value: Uint8Array): Uint8Array {
+function checkValueSize(value: Uint8Array): Uint8Array {
   if (value.length > ETCD_LIMITS.valueBytesMax) throw ETCD_ERRORS.requestTooLarge;
   return value;
 }
 
-function branchesOf({ compare, success, failure }: TxnRequest, lengthMax: number): EtcdTxn {
+function toUnvalidatedTxn({ compare, success, failure }: TxnRequest, lengthMax: number): EtcdTxn {
   const left = lengthMax - Math.max(compare.length, success.length, failure.length);
   if (left < 0) throw new ApiError("too_many_operations");
   return {
-    compares: compare.map(compareOf),
-    operations: success.map((operation) => operationOf(operation, left)),
-    otherwise: failure.map((operation) => operationOf(operation, left)),
+    compares: compare.map(toStoreCompare),
+    operations: success.map((operation) => toStoreOperation(operation, left)),
+    otherwise: failure.map((operation) => toStoreOperation(operation, left)),
   };
 }
 
-function operationOf(request: RequestOp, lengthMax: number): EtcdOperation {
+function toStoreOperation(request: RequestOp, lengthMax: number): EtcdOperation {
   const { requestRange, requestPut, requestDeleteRange, requestTxn } = request;
-  if (requestRange !== undefined) return rangeOf(requestRange);
-  if (requestPut !== undefined) return putOf(requestPut);
-  if (requestDeleteRange !== undefined) return deletionOf(requestDeleteRange);
-  if (requestTxn !== undefined) return { kind: "commit", ...branchesOf(requestTxn, lengthMax) };
+  if (requestRange !== undefined) return toRangeOperation(requestRange);
+  if (requestPut !== undefined) return toPutOperation(requestPut);
+  if (requestDeleteRange !== undefined) return toDeleteOperation(requestDeleteRange);
+  if (requestTxn !== undefined) {
+    return { kind: "commit", ...toUnvalidatedTxn(requestTxn, lengthMax) };
+  }
   // etcd reports an empty operation as "key not found", too.
   throw new ApiError("key_not_found");
 }
 
-function compareOf(compare: Compare): EtcdCompare {
+function toStoreCompare(compare: Compare): EtcdCompare {
   const { start, end } = keyRangeOf(compare);
   const relation = RELATIONS[compare.result];
   const target = COMPARE_TARGETS[compare.target];
   if (relation === undefined || target === undefined) throw ETCD_ERRORS.invalidCompare;
   return target === "value"
-    ? { start, end, relation, target, operand: checkedValue(compare.value ?? new Uint8Array(0)) }
-    : { start, end, relation, target, operand: compare[OPERANDS[target]] ?? 0 };
+    ? { start, end, relation, target, operand: checkValueSize(compare.value ?? new Uint8Array(0)) }
+    : {
+      start,
+      end,
+      relation,
+      target,
+      operand: compare[OPERAND_FIELD_BY_COMPARE_TARGET[target]] ?? 0,
+    };
 }

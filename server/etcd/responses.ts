@@ -66,13 +66,13 @@ export function txnResponse(
   header: ResponseHeader & { readonly revision: number },
 ): TxnResponse {
   const { revision: last } = header;
-  let revision = result.results.some(isChange) ? last - 1 : last;
+  let revision = result.results.some(hasChangedKeys) ? last - 1 : last;
   const branchOf = ({ succeeded, results }: TxnResult, header: ResponseHeader): TxnResponse => {
     return { header, succeeded, responses: results.map(responseOf) };
   };
   const responseOf = (result: OperationResult): ResponseOp => {
     if (result.kind === "commit") return { responseTxn: branchOf(result, {}) };
-    if (isChange(result)) revision = last;
+    if (hasChangedKeys(result)) revision = last;
     if (result.kind === "put") return { responsePut: putResponse(result, { revision }) };
     if (result.kind === "range") return { responseRange: rangeResponse(result, { revision }) };
     invariant(result.kind === "delete", "etcd has no other operations");
@@ -81,7 +81,7 @@ export function txnResponse(
   return branchOf(result, header);
 }
 
-function isChange(result: OperationResult): boolean {
-  if (result.kind === "commit") return result.results.some(isChange);
+function hasChangedKeys(result: OperationResult): boolean {
+  if (result.kind === "commit") return result.results.some(hasChangedKeys);
   return result.kind === "put" || (result.kind === "delete" && result.deleted > 0);
 }

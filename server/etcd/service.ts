@@ -17,7 +17,7 @@
 
 import { ETCD_DEFAULTS, type EtcdConfig } from "../config/etcd_settings.ts";
 import type { Services } from "../service/services.ts";
-import { accessMethods } from "./access.ts";
+import { authAndHealthMethods } from "./access.ts";
 import { clusterMethods } from "./cluster.ts";
 import { concurrencyMethods } from "./concurrency.ts";
 import { kvMethods } from "./kv.ts";
@@ -44,6 +44,6 @@ export function createEtcdService(
     ...concurrencyMethods(store),
     ...clusterMethods(store, { ...node, isListOpen: etcdOpenMemberList }),
     ...maintenanceMethods(store, node.admin),
-    ...accessMethods(node, () => store.header()),
+    ...authAndHealthMethods(node, () => store.header()),
   };
 }

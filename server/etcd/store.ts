@@ -3,7 +3,11 @@
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
 import type { Semaphore } from "../flow/mod.ts";
 import { runSteps } from "../steps.ts";
-import { type Accepted, type ServiceCall, start } from "../service/calls/service_call.ts";
+import {
+  type AcceptedResult,
+  authorizeAndRunCall,
+  type ServiceCall,
+} from "../service/calls/service_call.ts";
 import type { StoreService } from "../service/services.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import type { ResponseHeader } from "./protocol/messages.ts";
@@ -65,7 +69,7 @@ export class EtcdStore {
   /** Executes a `ServiceCall` with the permissions of an etcd call's caller. */
   execute<Result>({ caller }: Call, serviceCall: ServiceCall<Result>): Promise<Result> {
     return new Promise((resolve, reject) =>
-      start(this.service, serviceCall, { caller, resolve, reject })
+      authorizeAndRunCall(this.service, serviceCall, { caller, resolve, reject })
     );
   }
 
@@ -74,19 +78,19 @@ export class EtcdStore {
    * watch or serializable read here sees the write, as with etcd. If that wait times out, it resolves
    * all the same.
    */
-  propose(call: Call, command: Command): Promise<Accepted> {
+  propose(call: Call, command: Command): Promise<AcceptedResult> {
     return this.proposeAtLeader(call, command).then(
       (result) =>
         this.machine.revision >= result.revision ? result : this.service.events
-          .reached(result.revision, { waitMsMax: timeoutOf(call) }).then(() => result),
+          .reached(result.revision, { waitMsMax: cappedCallTimeoutMs(call) }).then(() => result),
     );
   }
 
   /** Proposes a command. It resolves once the leader has applied it, however far behind this node is. */
-  proposeAtLeader(call: Call, command: Command): Promise<Accepted> {
+  proposeAtLeader(call: Call, command: Command): Promise<AcceptedResult> {
     const { connection } = call;
-    const timeoutMs = timeoutOf(call);
-    const respond = (result: Accepted) => result;
+    const timeoutMs = cappedCallTimeoutMs(call);
+    const respond = (result: AcceptedResult) => result;
     call.hasProposed = true;
     return this.execute(call, { kind: "propose", command, timeoutMs, connection, respond });
   }
@@ -99,7 +103,7 @@ export class EtcdStore {
   ): Promise<Result> {
     const { machine, service } = this;
     if (serializable && revision > machine.revision && service.status().role !== "leader") {
-      const waitMsMax = Math.min(timeoutOf(call) / 2, REVISION_WAIT_MS_MAX);
+      const waitMsMax = Math.min(cappedCallTimeoutMs(call) / 2, REVISION_WAIT_MS_MAX);
       return service.events.reached(revision, { waitMsMax })
         .then(() => this.read(call, { needs, serializable }, respond));
     }
@@ -108,7 +112,7 @@ export class EtcdStore {
       kind: "read",
       needs,
       freshness,
-      timeoutMs: timeoutOf(call),
+      timeoutMs: cappedCallTimeoutMs(call),
       respond,
     });
   }
@@ -132,7 +136,7 @@ export class EtcdStore {
 }
 
 /** Returns the timeout of a request: the client's, but at most etcd's limit of 7 seconds. */
-export function timeoutOf({ timeoutMs }: Call): number {
+export function cappedCallTimeoutMs({ timeoutMs }: Call): number {
   return Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_MAX);
 }
 

@@ -8,7 +8,7 @@
 // responses, and some programs crash on them.
 
 import { ApiError } from "@raftkv/core/api";
-import { eventsToResume } from "@raftkv/core/internal";
+import { missedEventsIfResumable } from "@raftkv/core/internal";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type WatchNotice, WatchSession } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
@@ -32,17 +32,17 @@ import type { Timer } from "../host/host.ts";
  */
 const WATCHES_MAX = 100_000;
 /** The interval of `progress_notify`. etcd's is ten minutes. */
-const PROGRESS_MS = 60_000;
+const PROGRESS_NOTIFY_INTERVAL_MS = 60_000;
 /** The interval at which a node looks for streams that need a progress response. */
-const POLL_MS = 250;
+const PROGRESS_CHECK_INTERVAL_MS = 250;
 /** The `watch_id` of a response that belongs to no watch, or to all watches of the stream. */
-const NO_WATCH = -1;
+const NO_WATCH_ID = -1;
 /**
  * How many ids of watches that a compaction has ended a stream remembers, in order to confirm their
  * cancellation.
  */
-const COMPACTED_IDS_MAX = 1_024;
-const KINDS = ["put", "delete"] as const;
+const COMPACTED_WATCH_IDS_MAX = 1_024;
+const EVENT_KINDS = ["put", "delete"] as const;
 
 /**
  * The `cancel_reason` of a watch that is denied, by failure code. The texts are etcd's errors as Go
@@ -59,7 +59,12 @@ export function watchMethods(
   { hasUnaskedProgress }: { readonly hasUnaskedProgress: boolean },
 ): Pick<EtcdService, "watch"> {
   const { service, service: { host: { clock }, events, monitor } } = store;
-  const node: WatchNode = { store, streams: new Set(), watchesLeft: WATCHES_MAX, timer: null };
+  const node: NodeWideWatchState = {
+    store,
+    streams: new Set(),
+    watchesLeft: WATCHES_MAX,
+    timer: null,
+  };
   const poll = () => {
     const agingRevision =
       hasUnaskedProgress || store.machine.version < STATE_VERSIONS.resumableWatches
@@ -70,19 +75,19 @@ export function watchMethods(
         : 0;
     const nowMs = clock.nowMs();
     for (const stream of node.streams) stream.onPoll(agingRevision, nowMs);
-    node.timer = clock.setTimer(POLL_MS, poll);
+    node.timer = clock.setTimer(PROGRESS_CHECK_INTERVAL_MS, poll);
   };
   return {
     async *watch(requests, call) {
       call.signal.throwIfAborted();
-      if (node.streams.size === 0) node.timer = clock.setTimer(POLL_MS, poll);
+      if (node.streams.size === 0) node.timer = clock.setTimer(PROGRESS_CHECK_INTERVAL_MS, poll);
       yield* new WatchStream(node, call).responses(requests[Symbol.asyncIterator]());
     },
   };
 }
 
 /** The state that the streams of a node share. */
-interface WatchNode {
+interface NodeWideWatchState {
   readonly store: EtcdStore;
   readonly streams: Set<WatchStream>;
   watchesLeft: number;
@@ -101,7 +106,7 @@ interface Watch extends RangeWatch {
 }
 
 class WatchStream {
-  readonly #node: WatchNode;
+  readonly #node: NodeWideWatchState;
   readonly #store: EtcdStore;
   readonly #call: Call;
   readonly #session: WatchSession<Event[], Watch>;
@@ -124,12 +129,12 @@ class WatchStream {
   #request: WatchRequest | null = null;
   #failure: unknown = ETCD_ERRORS.stopped;
 
-  constructor(node: WatchNode, call: Call) {
+  constructor(node: NodeWideWatchState, call: Call) {
     this.#node = node;
     this.#store = node.store;
     this.#call = call;
     this.#session = new WatchSession(node.store.service, call.caller, eventFormat(node.store));
-    this.#progressAtMs = node.store.service.host.clock.nowMs() + PROGRESS_MS;
+    this.#progressAtMs = node.store.service.host.clock.nowMs() + PROGRESS_NOTIFY_INTERVAL_MS;
     node.streams.add(this);
     call.signal.addEventListener("abort", () => this.#close(call.signal.reason));
   }
@@ -161,7 +166,7 @@ class WatchStream {
   onPoll(agingRevision: number, nowMs: number): void {
     this.#agingRevision = agingRevision;
     if (nowMs >= this.#progressAtMs) {
-      this.#progressAtMs = nowMs + PROGRESS_MS;
+      this.#progressAtMs = nowMs + PROGRESS_NOTIFY_INTERVAL_MS;
       this.#isProgressDue = true;
     }
     if (this.#isProgressDue || this.#toldRevision < agingRevision) this.#session.interrupt();
@@ -217,11 +222,11 @@ class WatchStream {
         ? "mvcc: watcher range is empty"
         : request.watchId !== 0 && session.watches.has(request.watchId)
         ? "mvcc: duplicate watch ID provided on the WatchStream"
-        : weightOf({ start, end }) > this.#node.watchesLeft
+        : watchQuotaCost({ start, end }) > this.#node.watchesLeft
         ? "The node has too many watches."
         : null);
     if (cancelReason !== null) {
-      return { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason };
+      return { header, watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason };
     }
     const { startRevision, filters } = request;
     const next = startRevision === 0 ? header.revision + 1 : clampToSafeCount(startRevision);
@@ -233,7 +238,7 @@ class WatchStream {
       session,
       start,
       end,
-      kinds: filters.length === 0 ? KINDS : KINDS.filter(isWanted),
+      kinds: filters.length === 0 ? EVENT_KINDS : EVENT_KINDS.filter(isWanted),
       previous: request.prevKv ? "all" : "none",
       next,
       isCurrent: false,
@@ -245,7 +250,7 @@ class WatchStream {
       isQuiet: true,
     };
     session.add(watch);
-    this.#count(1, weightOf(watch));
+    this.#count(1, watchQuotaCost(watch));
     this.#toldRevision = Math.min(this.#toldRevision, watch.toldRevision);
     return { header, watchId: watch.id, created: true };
   }
@@ -258,7 +263,7 @@ class WatchStream {
   }
 
   #cancel(watch: Watch, fields: WatchResponse = {}): WatchResponse {
-    if (!this.#session.isEnded) this.#count(-1, -weightOf(watch));
+    if (!this.#session.isEnded) this.#count(-1, -watchQuotaCost(watch));
     this.#session.remove(watch);
     return { header: this.#store.header(), watchId: watch.id, canceled: true, ...fields };
   }
@@ -272,11 +277,11 @@ class WatchStream {
     const { next: revision } = watch;
     const needsPrevious = watch.previous !== "none";
     const span = await store.service.events.quietSpanOf(watch);
-    const rebuilt = eventsToResume(span, { next: revision, needsPrevious });
+    const rebuilt = missedEventsIfResumable(span, { next: revision, needsPrevious });
     const denial = this.#session.denialOf(watch);
     if (denial !== null) return this.#responsesTo(denial);
     if (rebuilt === null) {
-      if (this.#compactedIds.size < COMPACTED_IDS_MAX) this.#compactedIds.add(watch.id);
+      if (this.#compactedIds.size < COMPACTED_WATCH_IDS_MAX) this.#compactedIds.add(watch.id);
       const compactRevision = store.machine.compactRevision + 1;
       return [this.#cancel(watch, { header: store.header(0), compactRevision })];
     }
@@ -340,11 +345,11 @@ class WatchStream {
       watch.isQuiet ||= isDue;
       this.#toldRevision = Math.min(this.#toldRevision, watch.toldRevision);
     }
-    if (tellsAll) yield { header, watchId: NO_WATCH };
+    if (tellsAll) yield { header, watchId: NO_WATCH_ID };
   }
 }
 
-function weightOf({ start, end }: Pick<Watch, "start" | "end">): number {
+function watchQuotaCost({ start, end }: Pick<Watch, "start" | "end">): number {
   return 1 + Math.floor((start.length + (end?.length ?? 0)) / 1_024);
 }
 

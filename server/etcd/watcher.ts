@@ -47,8 +47,9 @@ export function fragmentsOf(events: readonly Event[]): Event[][] {
   const fragments: Event[][] = [];
   let bytes = Infinity;
   for (const event of events) {
-    const eventBytes = sizeBytesOf(event.kv) + sizeBytesOf(event.prevKv) + EVENT_BYTES;
-    if (bytes + eventBytes >= FRAGMENT_BYTES) {
+    const eventBytes = keyValueSizeBytes(event.kv) + keyValueSizeBytes(event.prevKv) +
+      EVENT_OVERHEAD_BYTES;
+    if (bytes + eventBytes >= FRAGMENT_BYTES_MAX) {
       fragments.push([]);
       bytes = 0;
     }
@@ -58,9 +59,9 @@ export function fragmentsOf(events: readonly Event[]): Event[][] {
   return fragments;
 }
 
-function sizeBytesOf(record: Event["kv"]): number {
+function keyValueSizeBytes(record: Event["kv"]): number {
   return (record?.key?.length ?? 0) + (record?.value?.length ?? 0);
 }
 
-const EVENT_BYTES = 32;
-const FRAGMENT_BYTES = 2_097_152;
+const EVENT_OVERHEAD_BYTES = 32;
+const FRAGMENT_BYTES_MAX = 2_097_152;

@@ -8,7 +8,7 @@
 
 import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { type FairItem, FairQueue, ownerOf, type Sender } from "./fair_queue.ts";
+import { type FairItem, fairnessKeyOf, FairQueue, type Sender } from "./fair_queue.ts";
 import { ADMISSION_COST_MIN, BACKLOG_SHARE, POLL_COST, SLICE_COST } from "./limits.ts";
 
 /** The parts of a host that admission control uses. */
@@ -23,7 +23,7 @@ export interface AdmissionHost {
  */
 export type Admit = (cost: number) => Promise<void> | null;
 
-interface Waiting extends FairItem {
+interface WaitingWork extends FairItem {
   readonly sender: Sender;
   /** The cost without the surcharge for the connection's backlog (`BACKLOG_SHARE`). */
   readonly ownCost: number;
@@ -36,7 +36,7 @@ interface Waiting extends FairItem {
  */
 export class Admission {
   readonly #host: AdmissionHost;
-  readonly #waiting = new FairQueue<Waiting>();
+  readonly #waiting = new FairQueue<WaitingWork>();
   /** The cost that each connection has waiting, without surcharges. */
   readonly #backlogs = new WeakMap<Sender, number>();
   #pollCost = 0;
@@ -55,7 +55,7 @@ export class Admission {
       this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
       // Start the timer that resets the count early, so that a light load never reaches the limit.
       if (this.#pollCost >= POLL_COST / 4) {
-        this.#timer ??= clock.setTimer(POLL_MS_MIN, this.#onPoll);
+        this.#timer ??= clock.setTimer(POLL_COST_RESET_DELAY_MS, this.#onPoll);
       }
       return null;
     }
@@ -63,7 +63,7 @@ export class Admission {
     const backlog = this.#backlogs.get(sender) ?? 0;
     this.#backlogs.set(sender, backlog + cost);
     const surcharge = BACKLOG_SHARE * Math.min(backlog, SLICE_COST);
-    const owner = ownerOf(sender);
+    const owner = fairnessKeyOf(sender);
     return new Promise((begin) =>
       this.#waiting.add({ owner, cost: cost + surcharge, ownCost: cost, sender, begin })
     );
@@ -94,4 +94,4 @@ export class Admission {
  * The delay of the timer that resets the cost admitted per poll. Timers fire between two polls, so
  * the shortest delay is enough. It delays no work.
  */
-const POLL_MS_MIN = 1;
+const POLL_COST_RESET_DELAY_MS = 1;

@@ -24,7 +24,7 @@ import { ResponseWindows } from "./response_windows.ts";
 import { Semaphore } from "./semaphore.ts";
 
 /** The longest time that a large request body, already received, waits for memory from the budget. */
-export const HOLD_WAIT_MS_MAX = 10_000;
+export const BUDGET_WAIT_MS_MAX = 10_000;
 
 /** Memory that is set aside in the byte budget for a large request that is still arriving. */
 export interface Reservation {
@@ -95,7 +95,7 @@ export class ByteBudget {
     let lapse: Timer | null = null;
     const grant = () => {
       this.take(LIMITS.requestBytesMax);
-      lapse = this.#clock.setTimer(RESERVATION_MS, end);
+      lapse = this.#clock.setTimer(RESERVATION_EXPIRY_MS, end);
       resolve();
     };
     const end = () => {
@@ -112,7 +112,7 @@ export class ByteBudget {
 
   /**
    * Charges bytes to the budget, in the order of the calls. If too few are free, it waits for up to
-   * {@linkcode HOLD_WAIT_MS_MAX}.
+   * {@linkcode BUDGET_WAIT_MS_MAX}.
    *
    * @throws {ApiError} `overloaded`
    */
@@ -145,7 +145,7 @@ export class ByteBudget {
   async #takeWhenFree(sizeBytes: number): Promise<boolean> {
     if (this.#queuedBytes + sizeBytes > this.sizeBytes) return false;
     this.#queuedBytes += sizeBytes;
-    const limit = { clock: this.#clock, waitMsMax: HOLD_WAIT_MS_MAX };
+    const limit = { clock: this.#clock, waitMsMax: BUDGET_WAIT_MS_MAX };
     const isTaken = await this.#bytes.acquireWithin(sizeBytes, limit);
     this.#queuedBytes -= sizeBytes;
     return isTaken;
@@ -160,4 +160,4 @@ export class ByteBudget {
   }
 }
 
-const RESERVATION_MS = 1_000;
+const RESERVATION_EXPIRY_MS = 1_000;

@@ -4,7 +4,7 @@
 
 import type { CommandCopies } from "@raftkv/core/replica";
 
-interface Group<Write> {
+interface DuplicateWriteGroup<Write> {
   readonly hash: number;
   readonly payload: Uint8Array;
   readonly waiting: Set<Write>;
@@ -15,10 +15,10 @@ interface Group<Write> {
  * Groups the writes that are copies of one request (retries or hedged attempts), from their arrival
  * until they end. Only writes with a request key are tracked.
  */
-export class CopyGroups<Write extends { readonly payload: Uint8Array }> {
+export class DuplicateWriteGroups<Write extends { readonly payload: Uint8Array }> {
   readonly #copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
-  readonly #byHash = new Map<number, Group<Write>>();
-  readonly #byWrite = new Map<Write, Group<Write>>();
+  readonly #byHash = new Map<number, DuplicateWriteGroup<Write>>();
+  readonly #byWrite = new Map<Write, DuplicateWriteGroup<Write>>();
 
   constructor(copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">) {
     this.#copies = copies;

@@ -6,7 +6,7 @@
 // wait for only half of its timeout.
 
 /** How long a request has waited in a queue, and how long that queue has been backed up. */
-export interface Wait {
+export interface QueueWaitTimes {
   readonly waitedMs: number;
   /** The time since the request's queue was last empty. */
   readonly standingMs: number;
@@ -16,6 +16,9 @@ export interface Wait {
  * Whether a queued request should be refused: its queue has not been empty for a whole timeout, and
  * the request has used up half of its own.
  */
-export function hasWaitedTooLong(timeoutMs: number, { waitedMs, standingMs }: Wait): boolean {
+export function hasWaitedTooLong(
+  timeoutMs: number,
+  { waitedMs, standingMs }: QueueWaitTimes,
+): boolean {
   return standingMs >= timeoutMs && waitedMs >= timeoutMs / 2;
 }

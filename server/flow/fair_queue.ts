@@ -12,7 +12,7 @@ export interface Sender {
  * Returns the key under which a client is queued fairly: its credential, or else its address.
  * Clients with the same key get one share together.
  */
-export function ownerOf({ credential, address }: Sender): string {
+export function fairnessKeyOf({ credential, address }: Sender): string {
   return credential || address;
 }
 
@@ -27,8 +27,8 @@ export interface FairItem {
  * owner.
  */
 export class FairQueue<Item extends FairItem> {
-  readonly #owners = new FinishHeap<string>();
-  readonly #itemsOf = new Map<string, FinishHeap<Item>>();
+  readonly #owners = new VirtualFinishTimeHeap<string>();
+  readonly #itemsOf = new Map<string, VirtualFinishTimeHeap<Item>>();
 
   get isEmpty(): boolean {
     return this.#itemsOf.size === 0;
@@ -37,7 +37,7 @@ export class FairQueue<Item extends FairItem> {
   add(item: Item): void {
     let items = this.#itemsOf.get(item.owner);
     if (items === undefined) {
-      this.#itemsOf.set(item.owner, items = new FinishHeap());
+      this.#itemsOf.set(item.owner, items = new VirtualFinishTimeHeap());
       this.#owners.add(item.owner, item.cost);
     }
     items.add(item, item.cost);
@@ -73,7 +73,7 @@ interface HeapEntry<Item> {
 }
 
 /** A binary min-heap of items, ordered by their virtual finish times. */
-class FinishHeap<Item> {
+class VirtualFinishTimeHeap<Item> {
   #heap: HeapEntry<Item>[] = [];
   #virtualTime = 0;
   #arrivals = 0;
@@ -88,7 +88,7 @@ class FinishHeap<Item> {
     let at = heap.length;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      if (compare(heap[parent]!, entry) < 0) break;
+      if (compareByFinishTime(heap[parent]!, entry) < 0) break;
       heap[at] = heap[parent]!;
       at = parent;
     }
@@ -114,14 +114,16 @@ class FinishHeap<Item> {
     const heap = this.#heap;
     let at = from;
     for (let child; (child = 2 * at + 1) < heap.length; at = child) {
-      if (child + 1 < heap.length && compare(heap[child + 1]!, heap[child]!) < 0) child++;
-      if (compare(entry, heap[child]!) < 0) break;
+      if (child + 1 < heap.length && compareByFinishTime(heap[child + 1]!, heap[child]!) < 0) {
+        child++;
+      }
+      if (compareByFinishTime(entry, heap[child]!) < 0) break;
       heap[at] = heap[child]!;
     }
     heap[at] = entry;
   }
 }
 
-function compare(a: HeapEntry<unknown>, b: HeapEntry<unknown>): number {
+function compareByFinishTime(a: HeapEntry<unknown>, b: HeapEntry<unknown>): number {
   return a.finish - b.finish || a.arrival - b.arrival;
 }

@@ -47,13 +47,17 @@
 
 export { Admission, type Admit } from "./admission.ts";
 export { YieldTimer } from "./yield_timer.ts";
-export { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "./byte_budget.ts";
-export { hasWaitedTooLong, type Wait } from "./deadline.ts";
-export { ownerOf } from "./fair_queue.ts";
+export { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "./byte_budget.ts";
+export { hasWaitedTooLong, type QueueWaitTimes } from "./deadline.ts";
+export { fairnessKeyOf } from "./fair_queue.ts";
 export { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "./limits.ts";
-export { Pacer } from "./pacer.ts";
-export { type Pin, viewPin } from "./pins.ts";
-export { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
+export { ThreadTimePacer } from "./pacer.ts";
+export { type PinnedMemory, pinStoreView } from "./pins.ts";
+export {
+  RESPONSE_MEMORY_WINDOW_BYTES,
+  type ResponseWindow,
+  type WindowRequest,
+} from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
 export { chunksOfText, type ChunkSource, StreamedResponse } from "./streamed_response.ts";
-export { type Pipeline, type QueuedWrite, WriteQueue } from "./write_queue.ts";
+export { type PipelinedConnection, type QueuedWrite, WriteQueue } from "./write_queue.ts";

@@ -2,14 +2,14 @@
 // responses to reads. They run at once while they use less than half of the thread's time. Beyond
 // that they wait for the scheduler.
 
-import { BUDGET_MS } from "../scheduler.ts";
+import { WORK_BETWEEN_POLLS_MS } from "../scheduler.ts";
 import type { Host } from "../host/host.ts";
 
 /**
  * Runs short steps at once until they take half of the thread's time, and then defers them to the
  * scheduler. Each client's steps keep their order, and waiting clients are served round-robin.
  */
-export class Pacer {
+export class ThreadTimePacer {
   readonly #host: Host;
   readonly #waiting = new Map<object, (() => void)[]>();
   /**
@@ -29,7 +29,7 @@ export class Pacer {
   run(step: () => void, client: object = step): void {
     const { clock } = this.#host;
     const startMs = clock.nowMs();
-    const mustWait = this.#idleDueUntilMs > startMs + BUDGET_MS ||
+    const mustWait = this.#idleDueUntilMs > startMs + WORK_BETWEEN_POLLS_MS ||
       (this.#waiting.size > 0 && this.#waiting.has(client));
     if (mustWait) return this.#defer(step, client);
     step();

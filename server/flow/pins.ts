@@ -5,9 +5,12 @@
 // at the time.
 
 /** The old data that a response keeps alive: a view of the state, or values of its own. */
-export type Pin = ViewPin | { readonly kind: "values"; readonly sizeBytes: number };
+export type PinnedMemory = PinnedStoreView | {
+  readonly kind: "values";
+  readonly sizeBytes: number;
+};
 
-interface ViewPin {
+interface PinnedStoreView {
   readonly kind: "view";
   readonly stateBytes: number;
   /** The store's running total of freed bytes when the view was taken. */
@@ -20,13 +23,13 @@ interface ViewPin {
  * Describes the memory that a newly taken view of the store may keep alive. Without `freedBytes`,
  * the view counts as a whole copy of the state.
  */
-export function viewPin(
+export function pinStoreView(
   store: {
     readonly stateBytes: number;
     readonly freedBytes?: number;
     trackRecords?(): () => number;
   },
-): Pin {
+): PinnedMemory {
   const { stateBytes, freedBytes } = store;
   return { kind: "view", stateBytes, freedBytes, keptBytes: store.trackRecords?.() };
 }
@@ -38,7 +41,7 @@ export function viewPin(
  *
  * @param responses In the order of their arrival.
  */
-export function responsesOverPinLimit<Response extends { readonly pin: Pin | undefined }>(
+export function responsesOverPinLimit<Response extends { readonly pin: PinnedMemory | undefined }>(
   responses: readonly Response[],
   spareBytes: number,
 ): Response[] {
@@ -50,7 +53,7 @@ export function responsesOverPinLimit<Response extends { readonly pin: Pin | und
     if (pin?.kind === "values") shares.set(response, pin.sizeBytes);
     if (pin?.kind !== "view") continue;
     const freedBytes = nextFreedBytes === null ? 0 : nextFreedBytes - (pin.freedBytes ?? 0);
-    if (freedBytes > 0) shares.set(response, shareOf(pin, freedBytes));
+    if (freedBytes > 0) shares.set(response, bytesPinnedByView(pin, freedBytes));
     stateBytesMax = Math.max(stateBytesMax, pin.stateBytes);
     nextFreedBytes = pin.freedBytes ?? Infinity;
   }
@@ -63,8 +66,8 @@ export function responsesOverPinLimit<Response extends { readonly pin: Pin | und
  * Returns an upper bound for the memory that a view keeps alive, given the bytes that the store
  * freed between this view and the next.
  */
-function shareOf({ stateBytes, keptBytes }: ViewPin, freedBytes: number): number {
-  const isMeasured = keptBytes !== undefined && freedBytes >= MEASURED_BYTES_MIN;
+function bytesPinnedByView({ stateBytes, keptBytes }: PinnedStoreView, freedBytes: number): number {
+  const isMeasured = keptBytes !== undefined && freedBytes >= FREED_BYTES_TO_MEASURE_MIN;
   return Math.min(freedBytes, isMeasured ? keptBytes() : stateBytes);
 }
 
@@ -72,4 +75,4 @@ function shareOf({ stateBytes, keptBytes }: ViewPin, freedBytes: number): number
  * If the store has freed less than this, a view's share is estimated, since measuring it takes too
  * long.
  */
-const MEASURED_BYTES_MIN = 1_048_576;
+const FREED_BYTES_TO_MEASURE_MIN = 1_048_576;

@@ -3,7 +3,7 @@
 import { type FairItem, FairQueue } from "./fair_queue.ts";
 
 /** The waiting writes of one connection, which leave in the order of their arrival. */
-export interface Flow<Write> {
+export interface ConnectionWriteFlow<Write> {
   readonly writes: Write[];
   /** The time at which the flow last became non-empty. */
   readonly sinceMs: number;
@@ -16,7 +16,7 @@ export interface Flow<Write> {
 export class PriorityClass<Write extends FairItem> {
   readonly #costMax: number;
   readonly #bytesMax: number;
-  readonly #flows = new FairQueue<FairItem & { readonly flow: Flow<Write> }>();
+  readonly #flows = new FairQueue<FairItem & { readonly flow: ConnectionWriteFlow<Write> }>();
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
   /**
@@ -83,13 +83,13 @@ export class PriorityClass<Write extends FairItem> {
   }
 
   /** Queues a flow, with the cost of its first write. */
-  schedule(flow: Flow<Write>): void {
+  schedule(flow: ConnectionWriteFlow<Write>): void {
     const { owner, cost } = flow.writes[0]!;
     this.#flows.add({ owner, cost, flow });
   }
 
   /** Removes and returns the next flow. Its writes may have left meanwhile. */
-  nextFlow(): Flow<Write> {
+  nextFlow(): ConnectionWriteFlow<Write> {
     return this.#flows.take()!.flow;
   }
 

@@ -13,10 +13,10 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
-import { type Pin, responsesOverPinLimit } from "./pins.ts";
+import { type PinnedMemory, responsesOverPinLimit } from "./pins.ts";
 
 /** The memory reserved for a response that is sent in chunks: enough for one chunk and its copy. */
-export const WINDOW_BYTES = 131_072;
+export const RESPONSE_MEMORY_WINDOW_BYTES = 131_072;
 
 /** A response fails after it has waited this long for a window of memory. */
 export const WINDOW_WAIT_SECONDS_MAX = 60;
@@ -25,7 +25,7 @@ export const WINDOW_WAIT_SECONDS_MAX = 60;
  * A response counts as stalled once its client has read nothing for this long. The old data that a
  * response keeps alive also counts toward the limit only after this time.
  */
-export const GRACE_SECONDS = 5;
+export const SLOW_CLIENT_GRACE_SECONDS = 5;
 
 /** A response's request for a window: the memory that it may hold until its client has read it. */
 export interface WindowRequest {
@@ -34,7 +34,7 @@ export interface WindowRequest {
    */
   readonly sizeBytes: number;
   /** The old data that the response keeps alive, even while it waits for its window. */
-  readonly pin?: Pin | undefined;
+  readonly pin?: PinnedMemory | undefined;
   /**
    * Identifies the response's connection if that is multiplexed, so that its responses share a
    * limit.
@@ -65,7 +65,7 @@ export interface ResponseWindow {
 
 interface OpenResponse {
   readonly sizeBytes: number;
-  readonly pin: Pin | undefined;
+  readonly pin: PinnedMemory | undefined;
   readonly connection: object;
   readonly onEvicted: () => void;
   ageSeconds: number;
@@ -91,7 +91,7 @@ export class ResponseWindows {
   /** The responses that have a window or wait for one, oldest first. */
   readonly #open = new Set<OpenResponse>();
   readonly #waiting = new Map<OpenResponse, Waiter>();
-  /** Ticks each second while a response waits, or one is still younger than `GRACE_SECONDS`. */
+  /** Ticks each second while a response waits, or one is still younger than `SLOW_CLIENT_GRACE_SECONDS`. */
   #timer: Timer | null = null;
 
   constructor(sizeBytes: number, clock: Clock) {
@@ -194,12 +194,15 @@ export class ResponseWindows {
     for (const [response, { secondsMax }] of this.#waiting) {
       if (response.ageSeconds >= secondsMax) this.#remove(response);
     }
-    if (this.isCrowded || !this.#open.values().every(isOld)) this.#startTimer();
+    if (this.isCrowded || !this.#open.values().every(isPastGracePeriod)) this.#startTimer();
   }
 
   #limitPins(): void {
     for (;;) {
-      const pinning = responsesOverPinLimit([...this.#open].filter(isOld), this.#sizeBytes);
+      const pinning = responsesOverPinLimit(
+        [...this.#open].filter(isPastGracePeriod),
+        this.#sizeBytes,
+      );
       if (pinning.length === 0) return;
       this.#evict(pinning.find(isStalled) ?? pinning[0]!);
     }
@@ -214,12 +217,12 @@ export class ResponseWindows {
   }
 
   /**
-   * Whether these stalled responses hold more than `STALLED_SHARE` of the memory, and a waiting
+   * Whether these stalled responses hold more than `STALLED_MEMORY_SHARE_MAX` of the memory, and a waiting
    * response would fit without them.
    */
   #areBlockingOthers(responses: readonly OpenResponse[]): boolean {
     const heldBytes = responses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (heldBytes <= STALLED_SHARE * this.#sizeBytes) return false;
+    if (heldBytes <= STALLED_MEMORY_SHARE_MAX * this.#sizeBytes) return false;
     for (const response of responses) this.#memory.release(response);
     const wouldFit = this.#waiting.keys().some((each) => this.#memory.fits(each));
     for (const response of responses) this.#memory.take(response);
@@ -263,12 +266,12 @@ class DynamicThresholdPool {
   }
 }
 
-function isOld({ ageSeconds }: OpenResponse): boolean {
-  return ageSeconds > GRACE_SECONDS;
+function isPastGracePeriod({ ageSeconds }: OpenResponse): boolean {
+  return ageSeconds > SLOW_CLIENT_GRACE_SECONDS;
 }
 
 function isStalled({ blockedSeconds }: OpenResponse): boolean {
-  return blockedSeconds !== null && blockedSeconds > GRACE_SECONDS;
+  return blockedSeconds !== null && blockedSeconds > SLOW_CLIENT_GRACE_SECONDS;
 }
 
 /**
@@ -276,5 +279,5 @@ function isStalled({ blockedSeconds }: OpenResponse): boolean {
  * client looks stalled while it reads the megabytes in its socket's buffers, and a burst of other
  * responses must not abort its download of a backup.
  */
-const STALLED_SHARE = 1 / 8;
+const STALLED_MEMORY_SHARE_MAX = 1 / 8;
 const SECOND_MS = 1_000;

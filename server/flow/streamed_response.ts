@@ -6,7 +6,11 @@ import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import type { Host } from "../host/host.ts";
 import type { ByteBudget } from "./byte_budget.ts";
-import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
+import {
+  RESPONSE_MEMORY_WINDOW_BYTES,
+  type ResponseWindow,
+  type WindowRequest,
+} from "./response_windows.ts";
 
 /**
  * An iterator over the chunks of a response. It yields a number instead for a step of work that has
@@ -48,13 +52,13 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
   }
 
   /**
-   * Waits for a window of response memory, of {@linkcode WINDOW_BYTES} by default.
+   * Waits for a window of response memory, of {@linkcode RESPONSE_MEMORY_WINDOW_BYTES} by default.
    *
    * @throws {ApiError} `timeout`, or the failure of the check
    */
   async open(request: Partial<Omit<WindowRequest, "onEvicted">>): Promise<this> {
     this.#window = await this.#options.service.budget.responses.acquire({
-      sizeBytes: WINDOW_BYTES,
+      sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES,
       ...request,
       onEvicted: () => void this.return(),
     });
@@ -115,7 +119,7 @@ export function* chunksOfText(
   for (const parts of texts) {
     for (const part of parts) {
       chunk += part;
-      if (part !== "" && chunk.length < WINDOW_BYTES / 2) continue;
+      if (part !== "" && chunk.length < RESPONSE_MEMORY_WINDOW_BYTES / 2) continue;
       const bytes = Buffer.from(chunk);
       chunk = "";
       yield bytes.length > 0 ? bytes : 0;

@@ -17,14 +17,14 @@
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Host } from "../host/host.ts";
-import { CopyGroups } from "./copy_groups.ts";
+import { DuplicateWriteGroups } from "./copy_groups.ts";
 import { hasWaitedTooLong } from "./deadline.ts";
 import * as limits from "./limits.ts";
-import { Pacer } from "./pacer.ts";
-import { type Flow, PriorityClass } from "./priority_class.ts";
+import { ThreadTimePacer } from "./pacer.ts";
+import { type ConnectionWriteFlow, PriorityClass } from "./priority_class.ts";
 
 /** A connection that can have many requests in flight, such as a WebSocket. */
-export interface Pipeline {
+export interface PipelinedConnection {
   /** The total size of the connection's pending requests. */
   readonly pendingBytes: number;
 }
@@ -35,7 +35,7 @@ export interface QueuedWrite {
   /** The estimated work of applying the write, from `writeCostOf`. */
   readonly cost: number;
   /** The connection that sent the write, if any. Writes of one connection keep their order. */
-  readonly connection: Partial<Pipeline> | undefined;
+  readonly connection: Partial<PipelinedConnection> | undefined;
   /** Identifies the client, such as by its access token, for fair queueing. */
   readonly owner: string;
   /** Whether the write is a lease renewal that may overtake all other writes. */
@@ -57,10 +57,10 @@ export interface WriteQueueOptions {
   readonly writesMax?: number;
 }
 
-interface Waiting {
+interface WriteQueueEntry {
   readonly write: QueuedWrite;
-  readonly priority: PriorityClass<Waiting>;
-  readonly flow: Flow<Waiting>;
+  readonly priority: PriorityClass<WriteQueueEntry>;
+  readonly flow: ConnectionWriteFlow<WriteQueueEntry>;
   readonly owner: string;
   /**
    * What the write counts toward the limit of its class: its estimated cost if it is costly,
@@ -77,18 +77,18 @@ interface Waiting {
  */
 export class WriteQueue {
   readonly #options: WriteQueueOptions;
-  readonly #renewals: PriorityClass<Waiting>;
-  readonly #small: PriorityClass<Waiting>;
-  readonly #costly: PriorityClass<Waiting>;
-  readonly #waiting = new Map<QueuedWrite, Waiting>();
-  readonly #flows = new Map<object | undefined, Flow<Waiting>>();
-  readonly #renewalFlows = new Map<object | undefined, Flow<Waiting>>();
-  readonly #copies: CopyGroups<QueuedWrite>;
+  readonly #renewals: PriorityClass<WriteQueueEntry>;
+  readonly #small: PriorityClass<WriteQueueEntry>;
+  readonly #costly: PriorityClass<WriteQueueEntry>;
+  readonly #waiting = new Map<QueuedWrite, WriteQueueEntry>();
+  readonly #flows = new Map<object | undefined, ConnectionWriteFlow<WriteQueueEntry>>();
+  readonly #renewalFlows = new Map<object | undefined, ConnectionWriteFlow<WriteQueueEntry>>();
+  readonly #copies: DuplicateWriteGroups<QueuedWrite>;
   /**
    * Paces the rejections: thousands of writes may time out together, and sending a failure costs
    * almost as much as sending a result.
    */
-  readonly #rejections: Pacer;
+  readonly #rejections: ThreadTimePacer;
   #isDraining = false;
   /** The last time at which a renewal was proposed. */
   #renewedAtMs = -Infinity;
@@ -100,8 +100,8 @@ export class WriteQueue {
     const bytesMax = Math.min(limits.WAITING_BYTES_MAX, limits.WAITING_SHARE_MAX * budgetBytes);
     this.#options = options;
     this.#term = options.replica.term;
-    this.#copies = new CopyGroups(options.copies);
-    this.#rejections = new Pacer(options.host);
+    this.#copies = new DuplicateWriteGroups(options.copies);
+    this.#rejections = new ThreadTimePacer(options.host);
     this.#renewals = new PriorityClass(writesMax ?? limits.RENEWALS_MAX, bytesMax);
     this.#small = new PriorityClass(writesMax ?? limits.SMALL_WRITES_MAX, bytesMax);
     this.#costly = new PriorityClass(limits.PROPOSED_COST_MAX, bytesMax);
@@ -124,7 +124,7 @@ export class WriteQueue {
     const priority = isRenewal ? this.#renewals : isSmall ? this.#small : this.#costly;
     const sizeBytes = Math.max(write.payload.length, limits.WAITING_BYTES_MIN);
     if (this.#isDraining && !priority.isEmpty) return write.reject(new ApiError("stopping"));
-    if (!priority.maybeAdmit(owner, sizeBytes)) return write.reject(OVERLOADED);
+    if (!priority.maybeAdmit(owner, sizeBytes)) return write.reject(OVERLOADED_ERROR);
     const cost = priority === this.#costly
       ? Math.min(Math.ceil(write.cost) + limits.ENTRY_COST, limits.PROPOSED_COST_MAX)
       : 1;
@@ -178,7 +178,7 @@ export class WriteQueue {
 
   #advance(nowMs: number): void {
     this.#forgetSlowWrites(nowMs);
-    if (nowMs >= this.#sweptAtMs + SWEEP_MS) this.#sweep(nowMs);
+    if (nowMs >= this.#sweptAtMs + EXPIRY_SWEEP_INTERVAL_MS) this.#sweep(nowMs);
     for (;;) {
       const priority = [this.#renewals, this.#small, this.#costly]
         .find(({ hasRoom, hasFlows }) => hasRoom && hasFlows);
@@ -203,7 +203,7 @@ export class WriteQueue {
   }
 
   /** Queues a flow in the class of its first write. A copy of a write under way is proposed at once. */
-  #schedule(flow: Flow<Waiting>, nowMs: number): void {
+  #schedule(flow: ConnectionWriteFlow<WriteQueueEntry>, nowMs: number): void {
     for (let first; (first = flow.writes[0]) !== undefined;) {
       if (!this.#copies.isUnderWay(first.write)) return first.priority.schedule(flow);
       this.#propose(first, nowMs);
@@ -214,7 +214,7 @@ export class WriteQueue {
    * Proposes a write unless it has waited too long, together with those of its copies that are
    * first in their flows.
    */
-  #propose(waiting: Waiting, nowMs: number): void {
+  #propose(waiting: WriteQueueEntry, nowMs: number): void {
     if (this.#maybeExpire(waiting, nowMs)) return;
     const { write, priority, owner, cost, sizeBytes } = waiting;
     if (priority === this.#renewals) this.#renewedAtMs = nowMs;
@@ -244,11 +244,11 @@ export class WriteQueue {
    * Rejects a write if it has waited too long, and returns whether it did. Its size stays counted
    * in its class until the paced rejection has run.
    */
-  #maybeExpire(waiting: Waiting, nowMs: number): boolean {
+  #maybeExpire(waiting: WriteQueueEntry, nowMs: number): boolean {
     const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
     const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
     if (!hasWaitedTooLong(write.deadlineMs - sinceMs, wait)) return false;
-    const failure = this.#options.replica.leaderId === null ? NO_LEADER : OVERLOADED;
+    const failure = this.#options.replica.leaderId === null ? NO_LEADER_ERROR : OVERLOADED_ERROR;
     this.#remove(waiting);
     this.#copies.delete(write);
     this.#rejections.run(() => {
@@ -258,20 +258,22 @@ export class WriteQueue {
     return true;
   }
 
-  #remove(waiting: Waiting): void {
+  #remove(waiting: WriteQueueEntry): void {
     const { write, flow: { writes } } = waiting;
     this.#waiting.delete(write);
     writes.splice(writes.indexOf(waiting), 1);
     if (writes.length === 0) this.#flowsOf(write).delete(write.connection ?? write);
   }
 
-  #flowsOf({ isRenewal }: QueuedWrite): Map<object | undefined, Flow<Waiting>> {
+  #flowsOf(
+    { isRenewal }: QueuedWrite,
+  ): Map<object | undefined, ConnectionWriteFlow<WriteQueueEntry>> {
     return isRenewal ? this.#renewalFlows : this.#flows;
   }
 }
 
 /** The minimum time between two scans of the whole queue for writes that have waited too long. */
-const SWEEP_MS = 50;
+const EXPIRY_SWEEP_INTERVAL_MS = 50;
 /**
  * If no lease renewal was proposed for this long, those in flight stop counting toward their limit,
  * so that waiting renewals can proceed.
@@ -280,5 +282,5 @@ const RENEWAL_WAIT_MS_MAX = 250;
 
 // These errors are shared, since a stack trace for each of thousands of failures would cost more
 // than the rest of their work.
-const OVERLOADED = new ApiError("overloaded");
-const NO_LEADER = new ApiError("no_leader");
+const OVERLOADED_ERROR = new ApiError("overloaded");
+const NO_LEADER_ERROR = new ApiError("no_leader");

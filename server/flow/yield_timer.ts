@@ -11,7 +11,7 @@ import type { EventLoop } from "../scheduler.ts";
  */
 export const BUSY_MS_MAX = 25;
 /** Deno polls the sockets at least once in this many turns of the event loop (../scheduler.ts). */
-const POLL_TURNS = 64;
+const LOOP_TURNS_PER_SOCKET_POLL = 64;
 
 /**
  * Makes an embedding program's calls yield to the event loop after each `BUSY_MS_MAX` of continuous
@@ -71,7 +71,7 @@ export class YieldTimer {
    * uses no timer, which would never fire in a test that mocks `setTimeout`.
    */
   async #pause(startMs: number): Promise<void> {
-    for (let turns = 0; turns < POLL_TURNS; turns++) {
+    for (let turns = 0; turns < LOOP_TURNS_PER_SOCKET_POLL; turns++) {
       await this.nextTurn();
       if (this.#loop.nowMs() >= startMs + BUSY_MS_MAX) break;
     }

@@ -15,22 +15,22 @@ export function cgroupLimitBytes(read: ReadText): number {
   const own = v1 ?? groups.find(({ id }) => id === "0");
   if (own === undefined) return Infinity;
   const version = v1 === undefined ? V2 : V1;
-  const texts = mountsOf(version, read("/proc/self/mountinfo"))
-    .flatMap((mount) => directoriesOf(own.path, mount))
+  const texts = parseCgroupMounts(version, read("/proc/self/mountinfo"))
+    .flatMap((mount) => groupAndAncestorDirectories(own.path, mount))
     .flatMap((directory) => version.limitsIn((name) => read(`${directory}/${name}`)));
   // "max" is no number, and a missing file is 0.
   return Math.min(...texts.map(Number).filter((bytes) => bytes > 0));
 }
 
 /** What differs between cgroup versions 1 and 2. */
-interface Version {
+interface CgroupVersionRules {
   readonly usualPoint: string;
   readonly isMount: (type: string, options: readonly string[]) => boolean;
   /** Returns the limits in the files of one group. */
   readonly limitsIn: (read: ReadText) => readonly string[];
 }
 
-const V1: Version = {
+const V1: CgroupVersionRules = {
   usualPoint: "/sys/fs/cgroup/memory",
   isMount: (type, options) => type === "cgroup" && options.includes("memory"),
   limitsIn: (read) => [
@@ -40,7 +40,7 @@ const V1: Version = {
   ],
 };
 
-const V2: Version = {
+const V2: CgroupVersionRules = {
   usualPoint: "/sys/fs/cgroup",
   isMount: (type) => type === "cgroup2",
   // Above memory.high the kernel all but stops a process whose memory it cannot reclaim.
@@ -59,9 +59,12 @@ interface Mount {
  * Returns the mounts of one cgroup version from text in the format of proc_pid_mountinfo(5), or the
  * usual mount point if there are none.
  */
-function mountsOf({ isMount, usualPoint }: Version, mountinfo: string): readonly Mount[] {
+function parseCgroupMounts(
+  { isMount, usualPoint }: CgroupVersionRules,
+  mountinfo: string,
+): readonly Mount[] {
   const mounts = mountinfo.split("\n").flatMap((line) => {
-    const fields = line.split(" ").map(unescaped);
+    const fields = line.split(" ").map(decodeOctalEscapes);
     const [, , , group = "", point = ""] = fields;
     const [type = "", , options = ""] = fields.slice(fields.indexOf("-") + 1);
     return isMount(type, options.split(",")) ? [{ group, point }] : [];
@@ -69,7 +72,7 @@ function mountsOf({ isMount, usualPoint }: Version, mountinfo: string): readonly
   return mounts.length > 0 ? mounts : [{ group: "/", point: usualPoint }];
 }
 
-function unescaped(field: string): string {
+function decodeOctalEscapes(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));
 }
 
@@ -77,15 +80,15 @@ function unescaped(field: string): string {
  * Returns the directories of a group and of its parents. A container may see its group under the path
  * that the host uses, and have only that group mounted: the mount point is always among them.
  */
-function directoriesOf(path: string, { group, point }: Mount): readonly string[] {
-  const names = namesOf(path);
-  const above = namesOf(group);
+function groupAndAncestorDirectories(path: string, { group, point }: Mount): readonly string[] {
+  const names = pathSegments(path);
+  const above = pathSegments(group);
   const isBelow = above.every((name, at) => name === names[at]);
   const below = names.slice(above.length);
   if (!isBelow || below.includes("..")) return [point];
   return [point, ...below.map((_, at) => [point, ...below.slice(0, at + 1)].join("/"))];
 }
 
-function namesOf(path: string): readonly string[] {
+function pathSegments(path: string): readonly string[] {
   return path.split("/").filter((name) => name !== "");
 }

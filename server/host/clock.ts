@@ -8,7 +8,7 @@ import type { Clock, Timer } from "./host.ts";
  * Reads the clock for a replica. The timestamps of entries advance with the monotonic time: a change of
  * the system's time must not end leases early or extend them.
  */
-export function instantOf(clock: Clock): Instant {
+export function monotonicInstantOf(clock: Clock): Instant {
   const monotonicMs = clock.nowMs();
   const wallMs = Math.round(clock.originMs + monotonicMs);
   return { monotonicMs, wallMs, systemMs: clock.dateMs() };
@@ -24,13 +24,13 @@ export function wallClockInstantOf(clock: Clock): Instant {
 }
 
 /** Adapts a clock to the `Timers` interface of the transport. */
-export function meshTimersOn(clock: Clock): Timers {
+export function toTransportTimers(clock: Clock): Timers {
   return {
     setTimer(delayMs, ring) {
       const timer = clock.setTimer(delayMs, ring);
       return () => timer.cancel();
     },
-    nextRoundMs: (intervalMs) => nextRoundMs(clock, intervalMs),
+    nextRoundMs: (intervalMs) => nextAlignedTickDelayMs(clock, intervalMs),
   };
 }
 
@@ -56,22 +56,22 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
  */
 export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {
   const onTimer = () => {
-    timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);
+    timer = clock.setTimer(nextAlignedTickDelayMs(clock, intervalMs), onTimer);
     ring();
   };
-  let timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);
+  let timer = clock.setTimer(nextAlignedTickDelayMs(clock, intervalMs), onTimer);
   return { cancel: () => timer.cancel() };
 }
 
 /**
  * Returns the delay until the next tick of a repeating timer. If the interval is a multiple of
- * `GRID_MS`, the tick is moved to the nearest such multiple, so that timers fire together. For an
+ * `TIMER_ALIGNMENT_MS`, the tick is moved to the nearest such multiple, so that timers fire together. For an
  * idle node, a wake-up costs more than the work that follows it.
  */
-function nextRoundMs(clock: Clock, intervalMs: number): number {
-  if (intervalMs % GRID_MS !== 0) return intervalMs;
+function nextAlignedTickDelayMs(clock: Clock, intervalMs: number): number {
+  if (intervalMs % TIMER_ALIGNMENT_MS !== 0) return intervalMs;
   const nowMs = clock.nowMs();
-  return Math.round(nowMs / GRID_MS) * GRID_MS + intervalMs - nowMs;
+  return Math.round(nowMs / TIMER_ALIGNMENT_MS) * TIMER_ALIGNMENT_MS + intervalMs - nowMs;
 }
 
-const GRID_MS = 500;
+const TIMER_ALIGNMENT_MS = 500;

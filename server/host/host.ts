@@ -111,7 +111,7 @@ export interface Network {
    *
    * @throws {PortTakenError} if another program has it
    */
-  listen(address: PortAddress): Port;
+  listen(address: PortAddress): ListeningPort;
   /** Sends a request like the standard `fetch`. An `http:` request bypasses any configured proxy. */
   fetch(
     url: string,
@@ -148,7 +148,7 @@ export interface PortAddress {
 }
 
 /** An open TCP port. */
-export interface Port {
+export interface ListeningPort {
   /** The IP address and port number to which the socket is bound. */
   readonly address: PortAddress;
   /**

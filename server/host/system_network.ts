@@ -1,12 +1,12 @@
 // The ports and connections of this machine.
 
 import { addressOf } from "@raftkv/core/api/address/internal";
-import { dialWsWith, hasTls, systemLookups } from "@raftkv/transport/internal";
+import { dialWsWithExtras, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { fetchPlain } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
-const REDIRECTS = [301, 302, 303, 307, 308];
+const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 
 /** The network of this machine. */
 export const systemNetwork: Network = {
@@ -23,7 +23,7 @@ export const systemNetwork: Network = {
     if (!hasTls(url)) {
       const response = await fetchPlain(url, init);
       // A redirected request has had no effect. The runtime sends it again, and follows.
-      if (!REDIRECTS.includes(response.status)) return response;
+      if (!REDIRECT_STATUSES.includes(response.status)) return response;
     }
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
@@ -36,7 +36,7 @@ export const systemNetwork: Network = {
     return response.body === null ? response : new Response(await response.bytes(), response);
   },
   isLookingUp: (signal) => systemLookups.isAwaitedBy(signal),
-  dialPeer: (url, certificates, extras = {}) => dialWsWith(url, certificates ?? {}, extras),
+  dialPeer: (url, certificates, extras = {}) => dialWsWithExtras(url, certificates ?? {}, extras),
 };
 
 function openPort({ host, port }: PortAddress): Deno.TcpListener {
@@ -62,7 +62,7 @@ function openPort({ host, port }: PortAddress): Deno.TcpListener {
 async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
   for (;;) {
     const stream = await listener.accept().catch((error) => {
-      if (CLIENT_ERRORS.some((type) => error instanceof type)) return null;
+      if (CLIENT_DISCONNECT_ERRORS.some((type) => error instanceof type)) return null;
       throw error;
     });
     if (stream === null) continue;
@@ -79,7 +79,7 @@ async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
  * The errors of `accept` that only mean that a client has already disconnected. The port still
  * works.
  */
-const CLIENT_ERRORS = [
+const CLIENT_DISCONNECT_ERRORS = [
   Deno.errors.NotConnected,
   Deno.errors.ConnectionAborted,
   Deno.errors.ConnectionReset,

@@ -21,7 +21,7 @@ export const systemResources: Resources = {
  * The factor for estimating the available memory from V8's heap limit. V8 sets that limit to a
  * little more than half of the machine's memory, or of the cgroup's with DENO_USE_CGROUPS.
  */
-const MEMORY_PER_HEAP = 1.75;
+const MEMORY_TO_HEAP_LIMIT_RATIO = 1.75;
 
 /**
  * Returns the memory limits of this process, as far as its Deno permissions reveal them. With all
@@ -31,7 +31,7 @@ const MEMORY_PER_HEAP = 1.75;
 export function readMemoryLimits(): MemoryLimits {
   const heapBytes = getHeapStatistics().heap_size_limit;
   if (!isGranted({ name: "sys", kind: "systemMemoryInfo" })) {
-    return { memoryBytes: Math.floor(heapBytes * MEMORY_PER_HEAP), heapBytes };
+    return { memoryBytes: Math.floor(heapBytes * MEMORY_TO_HEAP_LIMIT_RATIO), heapBytes };
   }
   const memoryBytes = Math.min(
     Deno.systemMemoryInfo().total,

@@ -6,7 +6,7 @@
 import type { Context } from "hono";
 import type { StatusCode } from "hono/utils/http-status";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
-import { type RequestTarget, targetOf } from "../listener/request_target.ts";
+import { parseRequestTarget, type RequestTarget } from "../listener/request_target.ts";
 
 /** Wraps a Hono app as a request handler for the node's own listener. */
 export function listenerHandler(
@@ -29,8 +29,8 @@ export function listenerRequestOf(request: Request): HttpRequest | undefined {
 }
 
 /** Returns path and query as the client sent them. */
-export function rawTargetOf(request: Request): RequestTarget {
-  return listenerRequestOf(request) ?? targetOf(request.url);
+export function rawPathAndQueryOf(request: Request): RequestTarget {
+  return listenerRequestOf(request) ?? parseRequestTarget(request.url);
 }
 
 /** Creates a response: a lazy one for the listener, and a standard one for any other server. */
@@ -59,12 +59,12 @@ function toListenerResponse(response: Response): HttpResponse {
 
 class LazyRequest {
   readonly message: HttpRequest;
-  readonly #headers: RequestHeaders;
+  readonly #headers: LazyRequestHeaders;
   #standard: Request | undefined;
 
   constructor(message: HttpRequest) {
     this.message = message;
-    this.#headers = new RequestHeaders(message.headers);
+    this.#headers = new LazyRequestHeaders(message.headers);
   }
 
   get method(): string {
@@ -77,7 +77,7 @@ class LazyRequest {
     return `${origin}${path}${query === "" ? "" : "?"}${query}`;
   }
 
-  get headers(): RequestHeaders {
+  get headers(): LazyRequestHeaders {
     return this.#headers;
   }
 
@@ -91,7 +91,7 @@ class LazyRequest {
   }
 }
 
-class RequestHeaders {
+class LazyRequestHeaders {
   readonly #fields: HttpRequest["headers"];
   #standard: Headers | undefined;
 
@@ -126,8 +126,8 @@ class LazyResponse {
     return this.parts.status;
   }
 
-  get headers(): Headers | ResponseHeaders {
-    return this.#standard?.headers ?? new ResponseHeaders(this);
+  get headers(): Headers | LazyResponseHeaders {
+    return this.#standard?.headers ?? new LazyResponseHeaders(this);
   }
 
   get standard(): Response {
@@ -135,7 +135,7 @@ class LazyResponse {
   }
 }
 
-class ResponseHeaders {
+class LazyResponseHeaders {
   readonly #response: LazyResponse;
 
   constructor(response: LazyResponse) {
@@ -187,5 +187,5 @@ function forwardMissingMembers<Standard extends object>(
 
 forwardMissingMembers(LazyRequest, new Request("http://localhost"));
 forwardMissingMembers(LazyResponse, new Response());
-forwardMissingMembers(RequestHeaders, new Headers());
-forwardMissingMembers(ResponseHeaders, new Headers());
+forwardMissingMembers(LazyRequestHeaders, new Headers());
+forwardMissingMembers(LazyResponseHeaders, new Headers());

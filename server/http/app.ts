@@ -22,7 +22,7 @@ import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
 import { healthCheckRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
-import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
+import { getKeyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
 import { withTimeoutHint } from "./timeout_hint.ts";
 import { watchHandler } from "./watch_stream.ts";
 import { webSocketRoutes } from "./websocket_routes.ts";
@@ -49,7 +49,7 @@ export interface AppOptions {
 /** The operations that need a handler of their own, because their response is not just a JSON body. */
 const CUSTOM_HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
   ...CLUSTER_HANDLERS,
-  get: keyHandler,
+  get: getKeyHandler,
   range: rangeHandler,
   watch: watchHandler,
   auditLog: auditHandler,

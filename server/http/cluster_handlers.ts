@@ -3,9 +3,9 @@
 import { invariant } from "@raftkv/core";
 import type { OperationName } from "@raftkv/core/api";
 import type { RouteHandler } from "./context.ts";
-import { refuseIgnoredCondition, requestFields } from "./request_fields.ts";
+import { refuseUnsupportedIfMatch, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
-import { reply, replyBytes } from "./response.ts";
+import { replyBytes, replyJson } from "./response.ts";
 import { AUDIT_PERMISSION, auditLog } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
 import { type ClusterCall, execute } from "../service/calls/service_call.ts";
@@ -24,11 +24,11 @@ export const clusterOperationHandler: RouteHandler<ServingNode, ClusterCall> = a
   const { service, caller } = c.get("raftkv");
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
-  if (route.method !== "get") refuseIgnoredCondition(c, schema);
+  if (route.method !== "get") refuseUnsupportedIfMatch(c, schema);
   const call = schema.parseCall(await requestFields(c, route), c.get("raftkv"));
   const { result, served } = await execute(service, call, caller);
   invariant(typeof result.json === "string", "a response about the cluster is small");
-  return reply(c, result.json, { served });
+  return replyJson(c, result.json, { served });
 };
 
 const metricsHandler: ClusterHandler = async (c, route) => {

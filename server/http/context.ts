@@ -53,7 +53,7 @@ export interface ApiContext<Service = StoreService>
 }
 
 /** The context of a handler that needs no store. */
-export type ClusterContext = ApiContext<ServingNode>;
+export type StorelessApiContext = ApiContext<ServingNode>;
 
 export type ApiHandler<Service = StoreService> = (c: ApiContext<Service>) => Promise<Response>;
 

@@ -27,10 +27,10 @@ export function cors(origins: Origins): MiddlewareHandler {
     headers.set("access-control-allow-origin", origins.hasAny ? "*" : origin);
     if (c.req.method === "OPTIONS" && c.req.header("access-control-request-method") !== undefined) {
       headers.set("access-control-allow-methods", headers.get("allow") ?? "");
-      headers.set("access-control-allow-headers", REQUEST_HEADERS);
-      headers.set("access-control-max-age", PREFLIGHT_SECONDS);
+      headers.set("access-control-allow-headers", ALLOWED_REQUEST_HEADERS);
+      headers.set("access-control-max-age", PREFLIGHT_CACHE_SECONDS);
     } else {
-      const exposed = [...headers.keys()].filter((name) => EXPOSED_HEADERS.test(name));
+      const exposed = [...headers.keys()].filter((name) => EXPOSED_HEADER_PATTERN.test(name));
       headers.set("access-control-expose-headers", exposed.join(", "));
     }
   };
@@ -50,7 +50,7 @@ export function hostOf({ req }: Pick<Context, "req">): string {
  * Matches the API's response headers that CORS must expose, since browsers hide them from pages by
  * default.
  */
-const EXPOSED_HEADERS = /^raftkv-|^etag$|^idempotent|^retry|^server-t/;
-const REQUEST_HEADERS =
+const EXPOSED_HEADER_PATTERN = /^raftkv-|^etag$|^idempotent|^retry|^server-t/;
+const ALLOWED_REQUEST_HEADERS =
   "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
-const PREFLIGHT_SECONDS = "600";
+const PREFLIGHT_CACHE_SECONDS = "600";

@@ -11,7 +11,7 @@ import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
 import type { Databases } from "../kv_connect/databases.ts";
-import { metadataOf } from "../kv_connect/metadata.ts";
+import { serveMetadataExchange } from "../kv_connect/metadata.ts";
 import { type LargeRead, type RequestedRange, snapshotRead } from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
 import {
@@ -22,21 +22,21 @@ import {
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "../kv_connect/requests.ts";
 import { runSteps } from "../steps.ts";
-import { bearerIn } from "../auth/tokens.ts";
+import { parseBearerToken } from "../auth/tokens.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
 import { allowOnlyMethods, withBody, withMetrics } from "./middleware.ts";
 import { honoPatternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
-import { acceptsType, replyBytes, replyFailure } from "./response.ts";
+import { prefersMediaType, replyBytes, replyFailure } from "./response.ts";
 import {
+  memoryRequestForWholeBody,
   openChunkedBody,
-  replyHoldingWindow,
+  replyHoldingMemoryWindow,
   throwAsOverloaded,
-  windowRequestForBody,
 } from "./large_response.ts";
-import { WINDOW_BYTES } from "../flow/mod.ts";
+import { RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
 
 /** Creates the Hono sub-app with the KV Connect routes of the Deno KV databases. */
 export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
@@ -61,7 +61,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
       call.node.service.host,
     );
     await writes.dryRun(call, command);
-    return replyBytes(c, "", PROTOBUF);
+    return replyBytes(c, "", PROTOBUF_REPLY_OPTIONS);
   });
   post(OPERATIONS.watchKeys.path, async (c) => {
     const call = callOf(c);
@@ -92,16 +92,18 @@ function databaseCallParser({ node, databaseOf }: Databases): (c: ApiContext) =>
     const database = databaseOf(path.split("/")[2] ?? "default");
     const version = c.req.header("x-denokv-version") ?? "3";
     if (version !== "2" && version !== "3") {
-      throw invalid("The x-denokv-version header must be 2 or 3");
+      throw invalidArgumentError("The x-denokv-version header must be 2 or 3");
     }
     const id = c.req.header("x-denokv-database-id") ?? c.req.header("x-transaction-domain-id");
     if (id !== undefined && id !== database.id) {
-      throw invalid("This is not the database that the client has opened: open it again");
+      throw invalidArgumentError(
+        "This is not the database that the client has opened: open it again",
+      );
     }
     let timeoutMs = isWrite(c) ? WRITE_TIMEOUT_MS_DEFAULT : READ_TIMEOUT_MS_DEFAULT;
     parseQuery(
       query,
-      PARAMETERS,
+      KNOWN_QUERY_PARAMETERS,
       (_, value) => timeoutMs = parsedOrThrow("timeout", duration.safeParse(value)),
     );
     // Deno's `fetch` sends the same `User-Agent` as `Deno.openKv`, but also sends `Accept-Language`.
@@ -123,9 +125,9 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
   const root = prefix !== "" || path === ""
     ? known
     : `.${"/..".repeat(path.split("/").length - 2)}`;
-  const metadata = await metadataOf(call, {
+  const metadata = await serveMetadataExchange(call, {
     body,
-    token: bearerIn(c.req.header("authorization")),
+    token: parseBearerToken(c.req.header("authorization")),
     absoluteUrl: `${isSecure ? "https" : "http"}://${hostOf(c)}${known}${endpoint}`,
     relativeUrl: root + endpoint,
   });
@@ -138,12 +140,16 @@ async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> 
     call.node.service.host,
   );
   const read = await snapshotRead(call, wanted);
-  if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF);
+  if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF_REPLY_OPTIONS);
   const window = call.node.service.budget.responses.maybeAcquire(
-    windowRequestForBody(c, read.sizeBytes),
+    memoryRequestForWholeBody(c, read.sizeBytes),
   );
   if (window === null) return replyInChunks(c, read, wanted);
-  return replyHoldingWindow(c, window, async () => replyBytes(c, await read.whole(), PROTOBUF));
+  return replyHoldingMemoryWindow(
+    c,
+    window,
+    async () => replyBytes(c, await read.whole(), PROTOBUF_REPLY_OPTIONS),
+  );
 }
 
 async function replyInChunks(
@@ -155,11 +161,11 @@ async function replyInChunks(
   // This wait ignores the request's timeout: KV Connect defines none, and a client retries a
   // refused read.
   const body = await openChunkedBody(c, await read.chunks(), {
-    sizeBytes: WINDOW_BYTES + read.valueBytesMax,
+    sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES + read.valueBytesMax,
     pin: service.pinView(),
     check: () => service.guard.check(caller, wanted),
   }).catch(throwAsOverloaded);
-  return replyBytes(c, body, PROTOBUF);
+  return replyBytes(c, body, PROTOBUF_REPLY_OPTIONS);
 }
 
 async function atomicWrite(
@@ -181,12 +187,12 @@ async function atomicWrite(
     ? undefined
     : () => {
       isHeadSent = true;
-      return send({ status: 200, headers: { "content-type": PROTOBUF.type } });
+      return send({ status: 200, headers: { "content-type": PROTOBUF_REPLY_OPTIONS.type } });
     };
   try {
     const named = once === undefined ? command : { ...command, once };
     const output = await writes.write(call, named, { sendHead });
-    return replyBytes(c, ATOMIC_WRITE_OUTPUT.encode(output), PROTOBUF);
+    return replyBytes(c, ATOMIC_WRITE_OUTPUT.encode(output), PROTOBUF_REPLY_OPTIONS);
   } catch (thrown) {
     if (!isHeadSent) throw thrown;
     // The headers have been sent, so the client gets only the body. The status is for the metrics.
@@ -203,7 +209,9 @@ function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Respons
   const failure = apiErrorOf(thrown);
   const { code, message, outcome } = failure;
   if (code === "internal") node.onInternalError(thrown);
-  if (acceptsType(c, "application/json", { usual: "text/plain" })) return replyFailure(c, failure);
+  if (prefersMediaType(c, "application/json", { usual: "text/plain" })) {
+    return replyFailure(c, failure);
+  }
   const { status, headers } = failureResponse(failure);
   headers["content-type"] = "text/plain; charset=utf-8";
   return outcome === "unknown" && isWrite(c)
@@ -220,10 +228,10 @@ function isWrite(c: ApiContext): boolean {
 
 function parsedOrThrow<Value>(name: string, parsed: z.ZodSafeParseResult<Value>): Value {
   if (parsed.success) return parsed.data;
-  throw invalid(`The ${name} ${parsed.error.issues[0]?.message}`);
+  throw invalidArgumentError(`The ${name} ${parsed.error.issues[0]?.message}`);
 }
 
-function invalid(reason: string): ApiError {
+function invalidArgumentError(reason: string): ApiError {
   return new ApiError("invalid_argument", `${reason}.`);
 }
 
@@ -236,5 +244,8 @@ const KV_CONNECT_STATUSES: Readonly<Record<number, number>> = {
   429: 503,
   503: 503,
 };
-const PROTOBUF = { type: "application/x-protobuf" };
-const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };
+const PROTOBUF_REPLY_OPTIONS = { type: "application/x-protobuf" };
+const KNOWN_QUERY_PARAMETERS = {
+  has: (name: string) => name === "timeout",
+  names: () => ["timeout"],
+};

@@ -7,27 +7,33 @@ import {
   type Dispatcher,
   type Metadata,
   type OpenCall,
-  unimplemented,
+  unimplementedError,
 } from "../etcd/protocol/dispatcher.ts";
-import { jsonChunks, parseJson, splitJson } from "../etcd/protocol/json.ts";
+import { jsonChunks, parseJson, splitConcatenatedJson } from "../etcd/protocol/json.ts";
 import {
   CHUNK_BYTES,
+  encodedSizeOf,
   type Message,
   type MessageType,
-  sizeOf,
-  typeOf,
+  messageTypeNamed,
 } from "../etcd/protocol/message_type.ts";
 import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/protocol/methods.ts";
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
 import { listenerRequestOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
+import type {
+  ApiContext,
+  ApiEnv,
+  ApiErrorHandler,
+  ApiHandler,
+  StorelessApiContext,
+} from "./context.ts";
 import { allowOnlyMethods, type OtherProtocolHooks, withBody, withMetrics } from "./middleware.ts";
-import { openChunkedBody, windowRequestForBody } from "./large_response.ts";
-import { reply, replyBytes, replyFailure } from "./response.ts";
+import { memoryRequestForWholeBody, openChunkedBody } from "./large_response.ts";
+import { replyBytes, replyFailure, replyJson } from "./response.ts";
 import { chunksOfText } from "../flow/mod.ts";
-import { windowRequestOf } from "../etcd/protocol/response_window.ts";
-import { beginChunk } from "../listener/http1/response.ts";
+import { responseMemoryRequest } from "../etcd/protocol/response_window.ts";
+import { chunkStartMarker } from "../listener/http1/response.ts";
 
 /**
  * Creates the Hono sub-app of etcd's JSON gateway. It also serves `/v3alpha` and `/v3beta`, which
@@ -51,11 +57,13 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
     app.post(`${version}/*`, async (c) => {
       const request = c.get("raftkv");
       const route = routes.get(request.path.slice(version.length));
-      if (route === undefined) return replyEtcdError(c, dispatcher, unimplemented(request.path));
+      if (route === undefined) {
+        return replyEtcdError(c, dispatcher, unimplementedError(request.path));
+      }
       return await route(c);
     }).all(allowOnlyMethods("POST"));
   }
-  app.get("/version", (c) => reply(c, VERSION_JSON)).all(allowOnlyMethods("GET"));
+  app.get("/version", (c) => replyJson(c, VERSION_JSON)).all(allowOnlyMethods("GET"));
   return app;
 }
 
@@ -66,7 +74,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
 export function gatewayProtocolHooks(dispatcher: Dispatcher): OtherProtocolHooks {
   return {
     callerAt: (path, request, client) =>
-      isGatewayPath(path) ? dispatcher.callerOf(metadataOf(request), client) : null,
+      isGatewayPath(path) ? dispatcher.callerOf(grpcMetadataFromHeaders(request), client) : null,
     refuse: (c, failure) =>
       isGatewayPath(c.get("raftkv").path) && failure.code === "body_too_large"
         ? replyEtcdError(c, dispatcher, failure)
@@ -79,7 +87,7 @@ function isGatewayPath(path: string): boolean {
 }
 
 /** Creates the gateway of a node that is still starting. It refuses each call in etcd's form. */
-export function startingEtcdRoutes(): Hono {
+export function etcdRoutesDuringStartup(): Hono {
   const app = new Hono();
   for (const version of GATEWAY_PREFIXES) {
     app.post(`${version}/*`, (c) => c.json(errorBodyOf(ETCD_ERRORS.noLeader), 503));
@@ -94,10 +102,10 @@ const VERSION_JSON = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.
  * data, and not again while it sends the response.
  */
 const NO_PERMISSION_RECHECK = () => null;
-const WATCH_DISCONNECT_AFTER_MS = 5_000;
+const DISCONNECT_LISTENER_DELAY_MS = 5_000;
 const JSON_TYPE = { type: "application/json" };
 
-function metadataOf({ headers }: Request): Metadata {
+function grpcMetadataFromHeaders({ headers }: Request): Metadata {
   return { get: (name) => headers.get(`grpc-metadata-${name}`) ?? headers.get(name) ?? undefined };
 }
 
@@ -111,12 +119,12 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const implementation = dispatcher.implementationOf(name);
   const text = textOfBody(body);
   const client = listenerRequestOf(c.req.raw) ?? {};
-  const call = dispatcher.open(name, { caller, client }, metadataOf(c.req.raw));
+  const call = dispatcher.open(name, { caller, client }, grpcMetadataFromHeaders(c.req.raw));
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"
-      ? requestsOf(method, { text, call, dispatcher })
-      : await (c.get("raftkv").parsing = requestOf(method, text, dispatcher));
+      ? parseRequestStream(method, { text, call, dispatcher })
+      : await (c.get("raftkv").parsing = parseRequestMessage(method, text, dispatcher));
     if (method.kind === "unary") {
       return replyMessage(c, await implementation(request, call), { method, call });
     }
@@ -137,19 +145,21 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   }
 }
 
-async function requestOf(
+async function parseRequestMessage(
   { request: name }: Method,
   text: string,
   dispatcher: Dispatcher,
 ): Promise<Message> {
-  const request = await parseJson(typeOf(name), text, dispatcher.service.host.scheduler);
+  const request = await parseJson(messageTypeNamed(name), text, dispatcher.service.host.scheduler);
   if (text.length > CHUNK_BYTES) {
-    dispatcher.checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
+    dispatcher.checkSize(
+      encodedSizeOf(messageTypeNamed(name), request, { sizeBytesMax: Infinity }),
+    );
   }
   return request;
 }
 
-async function* requestsOf(
+async function* parseRequestStream(
   method: Method,
   { text, call, dispatcher }: {
     readonly text: string;
@@ -160,11 +170,11 @@ async function* requestsOf(
   const { host: { scheduler }, monitor } = dispatcher.service;
   let isFirst = true;
   try {
-    for (const part of splitJson(text)) {
+    for (const part of splitConcatenatedJson(text)) {
       // The first message was already counted, as the HTTP request.
       if (!isFirst) monitor.clients.onRequest(call.caller);
       isFirst = false;
-      yield await requestOf(method, part, dispatcher);
+      yield await parseRequestMessage(method, part, dispatcher);
       if (part.length < text.length && scheduler.isSpent) await scheduler.pause();
     }
   } catch (thrown) {
@@ -193,7 +203,7 @@ function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): 
     listen();
     return null;
   }
-  const timer = c.get("raftkv").service.host.clock.setTimer(WATCH_DISCONNECT_AFTER_MS, listen);
+  const timer = c.get("raftkv").service.host.clock.setTimer(DISCONNECT_LISTENER_DELAY_MS, listen);
   return { [Symbol.dispose]: () => timer.cancel() };
 }
 
@@ -212,12 +222,12 @@ async function replyMessage(
   response: Message,
   { method, call }: { readonly method: Method; readonly call: OpenCall },
 ): Promise<Response> {
-  const type = typeOf(method.response);
-  if (sizeOf(type, response) <= CHUNK_BYTES) {
-    return reply(c, [...jsonChunks(type, response)].join(""));
+  const type = messageTypeNamed(method.response);
+  if (encodedSizeOf(type, response) <= CHUNK_BYTES) {
+    return replyJson(c, [...jsonChunks(type, response)].join(""));
   }
   const body = await openChunkedBody(c, chunksOfText(jsonChunks(type, response)), {
-    ...windowRequestOf(type, response, { service: c.get("raftkv").service, call }),
+    ...responseMemoryRequest(type, response, { service: c.get("raftkv").service, call }),
     check: NO_PERMISSION_RECHECK,
   });
   return replyBytes(c, body, JSON_TYPE);
@@ -240,7 +250,7 @@ function jsonLineStream(
   c: ApiContext,
   { method, first, responses, call, errorOf }: StartedResponseStream,
 ): ReadableStream<Uint8Array> {
-  const type = typeOf(method.response);
+  const type = messageTypeNamed(method.response);
   let ready: IteratorResult<Message> | null = first;
   /** The remaining bytes of the line that is being sent. */
   let chunks: AsyncIterator<Uint8Array, undefined> | null = null;
@@ -252,7 +262,7 @@ function jsonLineStream(
     const { done, value } = ready ?? await raceWithCallEnd(call, responses.next());
     ready = null;
     if (done) return null;
-    chunks = lineChunks(c, { type, message: value });
+    chunks = jsonLineChunks(c, { type, message: value });
     return nextChunk();
   };
   return new ReadableStream({
@@ -279,7 +289,7 @@ function jsonLineStream(
  * Yields the bytes of one JSON line. A long line is encoded twice, first only to measure it, since
  * an HTTP chunk begins with its size.
  */
-async function* lineChunks(
+async function* jsonLineChunks(
   c: ApiContext,
   { type, message }: { readonly type: MessageType; readonly message: Message },
 ): AsyncGenerator<Uint8Array, undefined> {
@@ -290,7 +300,7 @@ async function* lineChunks(
       if (typeof chunk !== "number") yield chunk;
     }
   }
-  if (sizeOf(type, message) <= CHUNK_BYTES) {
+  if (encodedSizeOf(type, message) <= CHUNK_BYTES) {
     if (scheduler.isSpent) await scheduler.pause("prompt");
     yield Buffer.from(`{"result":${[...jsonChunks(type, message)].join("")}}\n`);
     return;
@@ -298,12 +308,12 @@ async function* lineChunks(
   let sizeBytes = 0;
   for await (const { length } of encode()) sizeBytes += length;
   if (listenerRequestOf(c.req.raw) !== undefined) {
-    yield beginChunk(sizeBytes);
+    yield chunkStartMarker(sizeBytes);
     yield* encode();
     return;
   }
   // Another server would send each part as a separate HTTP chunk, so the line is joined in memory.
-  const window = await budget.responses.acquire(windowRequestForBody(c, sizeBytes));
+  const window = await budget.responses.acquire(memoryRequestForWholeBody(c, sizeBytes));
   yield await Array.fromAsync(encode()).then(Buffer.concat).finally(window.release);
 }
 
@@ -316,11 +326,11 @@ function errorLineOf({ code, message }: GrpcError): Uint8Array {
   return Buffer.from(`${JSON.stringify({ error })}\n`);
 }
 
-function replyEtcdError(c: ClusterContext, dispatcher: Dispatcher, thrown: unknown): Response {
+function replyEtcdError(c: StorelessApiContext, dispatcher: Dispatcher, thrown: unknown): Response {
   const error = thrown instanceof ApiError && thrown.code === "body_too_large"
     ? ETCD_ERRORS.bodyTooLarge
     : dispatcher.errorOf(thrown, c.get("raftkv").caller);
-  return reply(c, JSON.stringify(errorBodyOf(error)), { status: httpStatusOf(error.code) });
+  return replyJson(c, JSON.stringify(errorBodyOf(error)), { status: httpStatusOf(error.code) });
 }
 
 function errorBodyOf({ code, message }: GrpcError): object {

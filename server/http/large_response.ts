@@ -9,13 +9,14 @@ import {
   type WindowRequest,
 } from "../flow/mod.ts";
 import { listenerRequestOf } from "./adapter.ts";
-import type { ClusterContext } from "./context.ts";
+import type { StorelessApiContext } from "./context.ts";
 
 /**
  * The memory to reserve for a streamed body, and `check`, which verifies the client's permission
  * again before each chunk.
  */
-export interface BodyOptions extends Partial<Omit<WindowRequest, "connection" | "onEvicted">> {
+export interface ChunkedBodyOptions
+  extends Partial<Omit<WindowRequest, "connection" | "onEvicted">> {
   readonly check: () => ApiError | null;
 }
 
@@ -26,9 +27,9 @@ export interface BodyOptions extends Partial<Omit<WindowRequest, "connection" | 
  * @throws {ApiError} `timeout` if no window becomes free, or the failure of the check
  */
 export async function openChunkedBody(
-  c: ClusterContext,
+  c: StorelessApiContext,
   chunks: ChunkSource,
-  { check, ...request }: BodyOptions,
+  { check, ...request }: ChunkedBodyOptions,
 ): Promise<ReadableStream<Uint8Array>> {
   const streamed = new StreamedResponse(chunks, { service: c.get("raftkv").service, check });
   const connection = listenerRequestOf(c.req.raw)?.connection;
@@ -48,7 +49,10 @@ export function throwAsOverloaded(thrown: unknown): never {
  * Returns the memory reservation for a response that is sent whole: twice the size of the body, to
  * cover the body and the values that it is built from.
  */
-export function windowRequestForBody(c: ClusterContext, bodyBytes: number): WindowRequest {
+export function memoryRequestForWholeBody(
+  c: StorelessApiContext,
+  bodyBytes: number,
+): WindowRequest {
   // Eviction cannot take back a body that its connection already holds. The listener disconnects
   // the connections that hold too much memory.
   const onEvicted = () => {};
@@ -63,8 +67,8 @@ export function windowRequestForBody(c: ClusterContext, bodyBytes: number): Wind
  * Creates a response, and keeps its memory window reserved until it has been sent. Only the node's own
  * listener reports that; under another server, the window is released once the response is created.
  */
-export async function replyHoldingWindow(
-  c: ClusterContext,
+export async function replyHoldingMemoryWindow(
+  c: StorelessApiContext,
   window: ResponseWindow,
   respond: () => Response | Promise<Response>,
 ): Promise<Response> {

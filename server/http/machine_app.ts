@@ -19,7 +19,7 @@ import { replyFailure } from "./response.ts";
 import type { Origins } from "../config/origins.ts";
 
 /** Creates the app of a node without a store. */
-export function createMachineApp(
+export function createCustomStateMachineApp(
   services: Services<ServingNode & { readonly guard: MachineGuard }>,
   { onInternalError, origins }: Pick<AppOptions, "onInternalError"> & { readonly origins: Origins },
 ): Hono {

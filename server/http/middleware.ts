@@ -6,20 +6,20 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { decodeStoreMediaRange, isOtherStore } from "@raftkv/core/identity/internal";
 import type { Caller } from "@raftkv/core/kv";
-import { bearerIn, requestIdOf } from "../auth/tokens.ts";
+import { loggableRequestId, parseBearerToken } from "../auth/tokens.ts";
 import { bodyBytesMaxOf, type Client } from "../listener/message.ts";
-import { targetFailure } from "../listener/request_target.ts";
+import { ambiguousPathFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { requireToken } from "../service/calls/service_call.ts";
 import {
-  HOLD_WAIT_MS_MAX,
+  BUDGET_WAIT_MS_MAX,
   type Reservation,
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
 } from "../flow/mod.ts";
 import type { Services, ServingNode } from "../service/services.ts";
-import { listenerRequestOf, rawTargetOf } from "./adapter.ts";
-import type { ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
+import { listenerRequestOf, rawPathAndQueryOf } from "./adapter.ts";
+import type { ApiEnv, ApiErrorHandler, ApiHandler, StorelessApiContext } from "./context.ts";
 import { mountPathOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
@@ -45,10 +45,13 @@ export interface OtherProtocolHooks {
    * Creates the error response for a request that the middleware refuses, such as one that the
    * listener could not read.
    */
-  readonly refuse: (c: ClusterContext, failure: ApiError) => Response;
+  readonly refuse: (c: StorelessApiContext, failure: ApiError) => Response;
 }
 
-const NATIVE_PROTOCOL_ONLY: OtherProtocolHooks = { callerAt: () => null, refuse: replyFailure };
+const NATIVE_ONLY_PROTOCOL_HOOKS: OtherProtocolHooks = {
+  callerAt: () => null,
+  refuse: replyFailure,
+};
 
 /**
  * Identifies the caller by its bearer token or certificate, counts the request, and refuses it if
@@ -57,12 +60,12 @@ const NATIVE_PROTOCOL_ONLY: OtherProtocolHooks = { callerAt: () => null, refuse:
  */
 export function authenticate(
   { service, admin, reports }: Services<ServingNode>,
-  { callerAt, refuse }: OtherProtocolHooks = NATIVE_PROTOCOL_ONLY,
+  { callerAt, refuse }: OtherProtocolHooks = NATIVE_ONLY_PROTOCOL_HOOKS,
 ): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
     const message = listenerRequestOf(raw);
-    const target = rawTargetOf(raw);
+    const target = rawPathAndQueryOf(raw);
     const base = mountPathOf(c, target.path);
     const path = target.path.slice(base.length);
     const { query } = target;
@@ -70,7 +73,7 @@ export function authenticate(
     const caller = callerAt(path, raw, client) ?? callerOf(service, client);
     service.monitor.clients.onRequest(caller, message?.source);
     c.set("raftkv", { service, admin, reports, caller, base, path, query, body: NO_BYTES });
-    const failure = (message === undefined ? targetFailure(path) : message.failure) ??
+    const failure = (message === undefined ? ambiguousPathFailure(path) : message.failure) ??
       wrongStoreFailure(service, (message ?? raw).headers.get("accept") ?? "");
     if (failure === null) return next();
     c.res = refuse(c, failure);
@@ -103,9 +106,12 @@ export function callerOf(
   },
 ): Caller {
   return {
-    credential: guard.credentialOf(bearerIn(headers.get("authorization") ?? undefined), commonName),
+    credential: guard.credentialOf(
+      parseBearerToken(headers.get("authorization") ?? undefined),
+      commonName,
+    ),
     address,
-    requestId: requestIdOf(headers.get("x-request-id") ?? headers.get("idempotency-key")),
+    requestId: loggableRequestId(headers.get("x-request-id") ?? headers.get("idempotency-key")),
   };
 }
 
@@ -150,7 +156,7 @@ export function withBody<Service extends ServingNode>(
     if (body === undefined) return readBodyThenHandle(c, () => handler(c));
     request.body = body;
     if (body.length <= SMALL_REQUEST_BYTES && decoding?.free !== 0) return handler(c);
-    return handleInOrder(c, () => handler(c));
+    return handleInConnectionOrder(c, () => handler(c));
   };
 }
 
@@ -158,8 +164,8 @@ export function withBody<Service extends ServingNode>(
  * Handles a request once the earlier writes of its connection have been parsed, and makes later
  * writes wait until this one is parsed.
  */
-async function handleInOrder(
-  c: ClusterContext,
+async function handleInConnectionOrder(
+  c: StorelessApiContext,
   handle: () => Promise<Response>,
 ): Promise<Response> {
   const request = c.get("raftkv");
@@ -188,7 +194,7 @@ async function handleInOrder(
  * it takes memory from the budget, so that a burst does not fill the budget with incomplete bodies.
  */
 async function readBodyThenHandle(
-  c: ClusterContext,
+  c: StorelessApiContext,
   handle: () => Promise<Response>,
 ): Promise<Response> {
   const request = c.get("raftkv");
@@ -201,7 +207,7 @@ async function readBodyThenHandle(
   };
   let reservation: Reservation | null = null;
   try {
-    for await (const chunk of chunksOf(c)) {
+    for await (const chunk of requestBodyChunks(c)) {
       const wasSmall = body.sizeBytes <= SMALL_REQUEST_BYTES;
       if (body.sizeBytes + chunk.length > bodyBytesMaxOf(request.path)) {
         throw new ApiError("body_too_large");
@@ -213,7 +219,7 @@ async function readBodyThenHandle(
       if (body.sizeBytes <= UNRESERVED_BYTES) continue;
       if (reservation === null) {
         reservation = budget.reserve();
-        const timer = clock.setTimer(HOLD_WAIT_MS_MAX, reservation.end);
+        const timer = clock.setTimer(BUDGET_WAIT_MS_MAX, reservation.end);
         await reservation.ready;
         timer.cancel();
       }
@@ -232,7 +238,7 @@ async function readBodyThenHandle(
   }
 }
 
-async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
+async function* requestBodyChunks(c: StorelessApiContext): AsyncGenerator<Uint8Array> {
   const { req } = c;
   if (Number(req.header("content-length")) > bodyBytesMaxOf(c.get("raftkv").path)) {
     req.raw.body?.cancel().catch(() => {});

@@ -9,8 +9,8 @@ import type { RouterRoute } from "hono/types";
 import { splitRoutingPath } from "hono/utils/url";
 import { ApiError } from "@raftkv/core/api";
 import { failureResponse } from "../listener/message.ts";
-import { rawTargetOf } from "./adapter.ts";
-import type { ApiEnv, ClusterContext } from "./context.ts";
+import { rawPathAndQueryOf } from "./adapter.ts";
+import type { ApiEnv, StorelessApiContext } from "./context.ts";
 
 /**
  * Returns a handler that serves an app under a path, and responds with a 404 outside of it. The app
@@ -24,7 +24,7 @@ export function fetchHandler(
 ): (request: Request, info?: { readonly remoteAddr?: object }) => Promise<Response> {
   const raftkvBase = parseBasePath(basePath);
   return async (request, info) => {
-    if (`${rawTargetOf(request).path}/`.startsWith(`${raftkvBase}/`)) {
+    if (`${rawPathAndQueryOf(request).path}/`.startsWith(`${raftkvBase}/`)) {
       // The app gets the request itself: Deno cannot upgrade a copy to a WebSocket.
       return await app.fetch(request, { raftkvBase, remoteAddr: info?.remoteAddr });
     }
@@ -52,31 +52,32 @@ function parseBasePath(path: string): string {
  */
 export function getPath(request: Request, options?: { readonly env?: unknown }): string {
   const env = options?.env as ApiEnv["Bindings"] | undefined;
-  return rawTargetOf(request).path.slice(env?.raftkvBase?.length) || "/";
+  return rawPathAndQueryOf(request).path.slice(env?.raftkvBase?.length) || "/";
 }
 
 /**
  * Returns the prefix of `path` under which the app is mounted. Only middleware with the route `/*`
  * may call it.
  */
-export function mountPathOf(c: ClusterContext, path: string): string {
-  return c.env?.raftkvBase ?? path.split("/", splitRoutingPath(routeOf(c.req)).length).join("/");
+export function mountPathOf(c: StorelessApiContext, path: string): string {
+  return c.env?.raftkvBase ??
+    path.split("/", splitRoutingPath(matchedRoutePattern(c.req)).length).join("/");
 }
 
 /**
  * The shape of Hono's internal match result: the handlers that match a request, each with its route.
  */
-type MatchResult = readonly [readonly (readonly [readonly [unknown, RouterRoute]])[]];
+type HonoMatchResult = readonly [readonly (readonly [readonly [unknown, RouterRoute]])[]];
 
 /**
  * Returns the route pattern of the running handler, as the outermost app sees it. That app may come
  * from any copy of Hono 4 or 5, so this cannot use `routePath` of `hono/route`, which reads a
  * symbol that differs from copy to copy.
  */
-function routeOf(request: HonoRequest): string {
+function matchedRoutePattern(request: HonoRequest): string {
   if ("routePath" in request) return String(request.routePath);
   for (const symbol of Object.getOwnPropertySymbols(Object.getPrototypeOf(request))) {
-    const matched: MatchResult | undefined = Reflect.get(request, symbol);
+    const matched: HonoMatchResult | undefined = Reflect.get(request, symbol);
     const path = matched?.[0]?.[request.routeIndex]?.[0]?.[1]?.path;
     if (path !== undefined) return path;
   }

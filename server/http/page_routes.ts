@@ -4,22 +4,22 @@
 import { Hono } from "hono";
 import { type OpenApiDocument, openApiDocument } from "../openapi/document.ts";
 import { referencePage } from "../openapi/reference_page.ts";
-import { NO_FIELDS } from "../operations/operation.ts";
+import { EMPTY_REQUEST_SCHEMA } from "../operations/operation.ts";
 import { FILES as DASHBOARD } from "../page/built/dashboard.ts";
 import { FILES as PLAYGROUND } from "../page/built/playground.ts";
 import type { ApiContext, ApiEnv } from "./context.ts";
 import { allowOnlyMethods } from "./middleware.ts";
 import { requestFields } from "./request_fields.ts";
-import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
-import { staticFile } from "./static_file.ts";
+import { prefersMediaType, replyBytes, replyEmpty, replyJson } from "./response.ts";
+import { staticFileHandler } from "./static_file.ts";
 
 /** Creates the Hono sub-app that serves the API reference, the playground and the dashboard. */
 export function pageRoutes(): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
-  app.route("/", referenceRoutes());
+  app.route("/", apiReferenceRoutes());
 
-  app.get("/playground", indexPageHandler(PLAYGROUND)).all(onlyGet);
-  app.get("/playground/", (c) => redirect(c, "../playground")).all(onlyGet);
+  app.get("/playground", indexPageHandler(PLAYGROUND)).all(refuseNonGetMethods);
+  app.get("/playground/", (c) => redirect(c, "../playground")).all(refuseNonGetMethods);
   app.route("/playground", fileRoutes(PLAYGROUND));
 
   app.route("/ui", fileRoutes(DASHBOARD));
@@ -27,30 +27,30 @@ export function pageRoutes(): Hono<ApiEnv> {
   // Mounted under `/store`, the route `/` would not match `/store/`.
   app.get("/*", async (c, next) => {
     const { base, path } = c.get("raftkv");
-    if (path.length > 1 || !acceptsType(c, "text/html")) return await next();
+    if (path.length > 1 || !prefersMediaType(c, "text/html")) return await next();
     return path === "/" ? dashboard(c) : redirect(c, `./${base.split("/").at(-1)}/`);
   });
   return app;
 }
 
-function referenceRoutes(): Hono<ApiEnv> {
+function apiReferenceRoutes(): Hono<ApiEnv> {
   // Created at the first request, so that they do not delay the start of a node.
   let document: Promise<OpenApiDocument> | undefined;
   let page: string | undefined;
   const documentFor = async (c: ApiContext) => {
-    await requestFields(c, { schema: NO_FIELDS, path: "" });
+    await requestFields(c, { schema: EMPTY_REQUEST_SCHEMA, path: "" });
     return await (document ??= openApiDocument(c.get("raftkv").service.host.scheduler));
   };
   const app = new Hono<ApiEnv>();
-  app.get("/openapi.json", async (c) => reply(c, JSON.stringify(await documentFor(c))))
-    .all(onlyGet);
+  app.get("/openapi.json", async (c) => replyJson(c, JSON.stringify(await documentFor(c))))
+    .all(refuseNonGetMethods);
   app.get("/reference", async (c) => {
     const document = await documentFor(c);
     return replyBytes(c, page ??= referencePage(document), {
       type: "text/html; charset=utf-8",
       headers: { "content-security-policy": "default-src 'none'; style-src 'unsafe-inline'" },
     });
-  }).all(onlyGet);
+  }).all(refuseNonGetMethods);
   return app;
 }
 
@@ -60,18 +60,20 @@ type PackedPageFiles = Readonly<Record<string, string>>;
 function fileRoutes(files: PackedPageFiles): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   for (const [name, packed] of Object.entries(files)) {
-    if (name !== INDEX) app.get(`/${name}`, staticFile({ name, packed })).all(onlyGet);
+    if (name !== INDEX_FILE_NAME) {
+      app.get(`/${name}`, staticFileHandler({ name, packed })).all(refuseNonGetMethods);
+    }
   }
   return app;
 }
 
 function indexPageHandler(files: PackedPageFiles): (c: ApiContext) => Response {
-  return staticFile({ name: INDEX, packed: files[INDEX]! });
+  return staticFileHandler({ name: INDEX_FILE_NAME, packed: files[INDEX_FILE_NAME]! });
 }
 
 function redirect(c: ApiContext, location: string): Response {
   return replyEmpty(c, { status: 308, headers: { location } });
 }
 
-const INDEX = "index.html";
-const onlyGet = allowOnlyMethods("GET");
+const INDEX_FILE_NAME = "index.html";
+const refuseNonGetMethods = allowOnlyMethods("GET");

@@ -2,7 +2,7 @@
 // `?consistency=` would give a wrong response.
 
 import { ApiError } from "@raftkv/core/api";
-import { quote } from "../operations/operation.ts";
+import { quoteTruncated } from "../operations/operation.ts";
 
 /**
  * Parses a query and calls back for each decoded parameter.
@@ -23,9 +23,11 @@ export function parseQuery(
     const name = decode(equals < 0 ? pair : pair.slice(0, equals));
     if (!known.has(name)) {
       const names = known.names().join(", ") || "none";
-      throw invalid(`Query parameters here are ${names}, not ${quote(name)}.`);
+      throw invalidArgumentError(
+        `Query parameters here are ${names}, not ${quoteTruncated(name)}.`,
+      );
     }
-    if (seen.has(name)) throw invalid(`The query parameter ${name} appears twice.`);
+    if (seen.has(name)) throw invalidArgumentError(`The query parameter ${name} appears twice.`);
     seen.add(name);
     onParameter(name, equals < 0 ? "" : decode(pair.slice(equals + 1)));
   }
@@ -36,10 +38,10 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text.replaceAll("+", " "));
   } catch {
-    throw invalid("The query is not percent-encoded UTF-8.");
+    throw invalidArgumentError("The query is not percent-encoded UTF-8.");
   }
 }
 
-function invalid(message: string): ApiError {
+function invalidArgumentError(message: string): ApiError {
   return new ApiError("invalid_argument", message);
 }

@@ -3,13 +3,13 @@
 // numbers and parses the whole body in one step.
 
 import { ApiError } from "@raftkv/core/api";
-import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
+import { IncrementalJsonParser, type JsonFields, requireJsonObject } from "../json/json_input.ts";
 import { textOfBody } from "../json/request_body.ts";
 import type { RequestSchema } from "../operations/operation.ts";
 import type { Route } from "../operations/routes.ts";
-import type { ClusterContext } from "./context.ts";
+import type { StorelessApiContext } from "./context.ts";
 import { parseQuery } from "./query.ts";
-import { runSteps, STEP_WORK, type Steps } from "../steps.ts";
+import { runSteps, type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /**
  * Collects the fields of a request, without validating their values. Returns a promise only if the
@@ -18,7 +18,7 @@ import { runSteps, STEP_WORK, type Steps } from "../steps.ts";
  * @throws {ApiError} if a field is unknown or repeated, or the request cannot be parsed
  */
 export function requestFields(
-  c: ClusterContext,
+  c: StorelessApiContext,
   { schema, path: template }: Pick<Route, "schema" | "path">,
 ): JsonFields | Promise<JsonFields> {
   const { service, path, query, body } = c.get("raftkv");
@@ -29,17 +29,18 @@ export function requestFields(
     if (value !== undefined) fields[name] = value;
   }
   if (!schema.hasBody) return fields;
-  refusePartialBody(c);
-  if (schema.takesBytes && OCTET_STREAM_TYPE.test(c.req.header("content-type") ?? "")) {
+  refuseEncodedOrPartialBody(c);
+  if (schema.takesBytes && OCTET_STREAM_TYPE_PATTERN.test(c.req.header("content-type") ?? "")) {
     // A copy, since the listener reuses this buffer for the next request.
     fields.value = body.slice();
     return fields;
   }
-  const input = new JsonInput(textOfBody(body));
+  const input = new IncrementalJsonParser(textOfBody(body));
   const complete = () => addBodyFields(fields, input.result, schema);
-  if (parseSlice(input, schema)) return complete();
+  if (parseNextJsonSlice(input, schema)) return complete();
   const { scheduler } = service.host;
-  const rest = runSteps(parseRest(input, schema), { scheduler, hasBegun: true }).then(complete);
+  const rest = runSteps(parseRemainingJsonSlices(input, schema), { scheduler, hasBegun: true })
+    .then(complete);
   return c.get("raftkv").parsing = rest;
 }
 
@@ -48,8 +49,8 @@ export function requestFields(
  *
  * @throws {ApiError} `invalid_argument`
  */
-export function refuseIgnoredCondition(
-  c: ClusterContext,
+export function refuseUnsupportedIfMatch(
+  c: StorelessApiContext,
   { groups, condition }: RequestSchema,
 ): void {
   if (groups.header.ifMatch !== undefined) return;
@@ -65,7 +66,7 @@ export function refuseIgnoredCondition(
  *
  * @throws {ApiError} `unsupported_encoding`, or `invalid_argument`
  */
-function refusePartialBody(c: ClusterContext): void {
+function refuseEncodedOrPartialBody(c: StorelessApiContext): void {
   const coding = c.req.header("content-encoding");
   if (coding !== undefined && coding.toLowerCase() !== "identity") {
     throw new ApiError("unsupported_encoding");
@@ -121,7 +122,7 @@ function addBodyFields(
   body: unknown,
   { locations }: RequestSchema,
 ): JsonFields {
-  const given = fieldsOf(body);
+  const given = requireJsonObject(body);
   for (const name of Object.keys(given)) {
     if (locations.get(name) === "body") continue;
     if (locations.get(name) === "query") {
@@ -134,17 +135,20 @@ function addBodyFields(
 }
 
 /** Parses the next part of a JSON body, and returns whether the body is complete. */
-function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
+function parseNextJsonSlice(input: IncrementalJsonParser, { failures }: RequestSchema): boolean {
   const isLast = input.readSlice();
   input.checkComplete(input.result, failures);
   return isLast;
 }
 
 /** Parses the rest of a long body. */
-function* parseRest(input: JsonInput, schema: RequestSchema): Steps<void> {
-  while (!parseSlice(input, schema)) yield STEP_WORK;
-  yield STEP_WORK;
+function* parseRemainingJsonSlices(
+  input: IncrementalJsonParser,
+  schema: RequestSchema,
+): Steps<void> {
+  while (!parseNextJsonSlice(input, schema)) yield WORK_UNITS_PER_STEP;
+  yield WORK_UNITS_PER_STEP;
 }
 
 /** Matches the `Content-Type` of a body of raw bytes. A body of any other type is parsed as JSON. */
-const OCTET_STREAM_TYPE = /^\s*application\/octet-stream\s*(?:;|$)/i;
+const OCTET_STREAM_TYPE_PATTERN = /^\s*application\/octet-stream\s*(?:;|$)/i;

@@ -6,8 +6,8 @@ import type { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
 import type { ServingNode } from "../service/services.ts";
 import { listenerRequestOf, newResponse } from "./adapter.ts";
-import type { ClusterContext } from "./context.ts";
-import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
+import type { StorelessApiContext } from "./context.ts";
+import { formatServerTimingHeader, type ResponseInfo } from "../service/response_info.ts";
 
 export interface ReplyOptions {
   /** The HTTP status; 200 if not given. */
@@ -27,13 +27,21 @@ export interface ReplyOptions {
 }
 
 /** Creates a JSON response. It ends with a line feed, so that it prints well in a terminal. */
-export function reply(c: ClusterContext, json: string, options: ReplyOptions = {}): Response {
-  return respond(c, { body: `${json}\n`, headers: contentHeaders("application/json") }, options);
+export function replyJson(
+  c: StorelessApiContext,
+  json: string,
+  options: ReplyOptions = {},
+): Response {
+  return replyWithNodeHeaders(
+    c,
+    { body: `${json}\n`, headers: contentHeaders("application/json") },
+    options,
+  );
 }
 
 /** Creates the response of a failure. */
 export function replyFailure(
-  c: ClusterContext,
+  c: StorelessApiContext,
   failure: ApiError,
   headers: Readonly<Record<string, string>> = {},
 ): Response {
@@ -43,23 +51,23 @@ export function replyFailure(
 
 /** Creates a response of bytes, text or a stream. */
 export function replyBytes(
-  c: ClusterContext,
+  c: StorelessApiContext,
   body: HttpResponse["body"],
   options: ReplyOptions,
 ): Response {
   const headers = contentHeaders(options.type ?? "application/octet-stream");
   // A proxy that buffers a whole response before it forwards it would never forward a watch.
   if (body instanceof ReadableStream) headers["x-accel-buffering"] = "no";
-  return respond(c, { body, headers }, options);
+  return replyWithNodeHeaders(c, { body, headers }, options);
 }
 
 /** Creates a response without a body; a 204 if no status is given. */
-export function replyEmpty(c: ClusterContext, options: ReplyOptions = {}): Response {
-  return respond(c, { body: null, headers: {} }, { status: 204, ...options });
+export function replyEmpty(c: StorelessApiContext, options: ReplyOptions = {}): Response {
+  return replyWithNodeHeaders(c, { body: null, headers: {} }, { status: 204, ...options });
 }
 
-function respond(
-  c: ClusterContext,
+function replyWithNodeHeaders(
+  c: StorelessApiContext,
   { body, headers }: Pick<HttpResponse, "body" | "headers">,
   options: ReplyOptions,
 ): Response {
@@ -109,7 +117,7 @@ function addNodeHeaders(
   if (consistency !== undefined) headers["raftkv-consistency"] = consistency;
   headers["raftkv-revision"] = `${revision ?? status.revision}`;
   if (stalenessMs !== undefined) headers["raftkv-staleness-ms"] = `${Math.ceil(stalenessMs)}`;
-  if (spans !== undefined) headers["server-timing"] = serverTiming(spans);
+  if (spans !== undefined) headers["server-timing"] = formatServerTimingHeader(spans);
   if (etag !== undefined) headers.etag = etag;
   if (others !== undefined) Object.assign(headers, others);
 }
@@ -118,8 +126,8 @@ function addNodeHeaders(
  * Whether the `Accept` header prefers `type` to the default type, `usual`. The header must name
  * `type` explicitly, so that programs that send a wildcard get the default.
  */
-export function acceptsType(
-  c: ClusterContext,
+export function prefersMediaType(
+  c: StorelessApiContext,
   type: string,
   { usual = "application/json" }: { readonly usual?: string } = {},
 ): boolean {

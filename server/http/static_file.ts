@@ -39,7 +39,7 @@ export interface StaticFile {
 }
 
 /** Creates the handler of GET for a file. It unpacks the file on the first request. */
-export function staticFile({ name, packed }: StaticFile): (c: ApiContext) => Response {
+export function staticFileHandler({ name, packed }: StaticFile): (c: ApiContext) => Response {
   const type = CONTENT_TYPES[extname(name)] ?? "application/octet-stream";
   let etag: string | undefined;
   let gzip: Uint8Array | undefined;

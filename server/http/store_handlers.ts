@@ -7,13 +7,13 @@ import type { KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
-import { refuseIgnoredCondition, requestFields } from "./request_fields.ts";
+import { refuseUnsupportedIfMatch, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
-import { ndjsonOf } from "../operations/ndjson.ts";
+import { rangeToNdjson } from "../operations/ndjson.ts";
 import {
+  type CallResult,
   execute,
-  type Executed,
-  needsOf,
+  permissionsNeededBy,
   type ReadCall,
   repeatRead,
   type ServiceCall,
@@ -26,19 +26,25 @@ import {
   keyReadCall,
   keyResponse,
   rangeViewCall,
-  viewOfKey,
+  rereadKeyWithoutCopy,
   wholeRange,
 } from "../operations/read.ts";
 import { listenerRequestOf } from "./adapter.ts";
-import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
 import {
+  prefersMediaType,
+  replyBytes,
+  replyEmpty,
+  replyJson,
+  type ReplyOptions,
+} from "./response.ts";
+import {
+  memoryRequestForWholeBody,
   openChunkedBody,
-  replyHoldingWindow,
+  replyHoldingMemoryWindow,
   throwAsOverloaded,
-  windowRequestForBody,
 } from "./large_response.ts";
-import { chunksOfText, type ChunkSource, WINDOW_BYTES } from "../flow/mod.ts";
-import { getResponseBytes, getResponseParts } from "../json/kv_json.ts";
+import { chunksOfText, type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
+import { keyResponseJsonBytes, keyResponseJsonParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
 /** Executes an operation, and responds with its JSON. */
@@ -47,7 +53,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const { service, caller } = request;
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
-  if (route.method !== "get") refuseIgnoredCondition(c, schema);
+  if (route.method !== "get") refuseUnsupportedIfMatch(c, schema);
   let call: ServiceCall;
   try {
     const fields = requestFields(c, route);
@@ -59,14 +65,16 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const executed = await execute(service, call, caller);
   // A write has already taken effect, so its response must neither wait for memory nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
-    return replyExecuted(c, executed);
+    return replyOperationResult(c, executed);
   }
   const window = service.budget.responses.maybeAcquire(
-    windowRequestForBody(c, LIMITS.listBytesMax),
+    memoryRequestForWholeBody(c, LIMITS.listBytesMax),
   );
-  if (window !== null) return replyHoldingWindow(c, window, () => replyExecuted(c, executed));
+  if (window !== null) {
+    return replyHoldingMemoryWindow(c, window, () => replyOperationResult(c, executed));
+  }
   const { result: { parts, revision }, served } = executed;
-  if (parts === undefined) return repeatReadWithWindow(c, call);
+  if (parts === undefined) return repeatReadWhenMemoryIsFree(c, call);
   return replyInChunks(c, chunksOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
 
@@ -85,14 +93,17 @@ function withPutBodyHint(error: unknown): unknown {
  * Waits for a response window (reserved memory), and then repeats the read. This way the request
  * holds no result in memory while it waits.
  */
-async function repeatReadWithWindow(c: ApiContext, call: ReadCall): Promise<Response> {
+async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promise<Response> {
   const { service, caller } = c.get("raftkv");
-  const request = { ...windowRequestForBody(c, LIMITS.listBytesMax), waitMsMax: call.timeoutMs };
+  const request = {
+    ...memoryRequestForWholeBody(c, LIMITS.listBytesMax),
+    waitMsMax: call.timeoutMs,
+  };
   const window = await service.budget.responses.acquire(request).catch(throwAsOverloaded);
-  return replyHoldingWindow(
+  return replyHoldingMemoryWindow(
     c,
     window,
-    async () => replyExecuted(c, await repeatRead(service, call, caller)),
+    async () => replyOperationResult(c, await repeatRead(service, call, caller)),
   );
 }
 
@@ -106,81 +117,86 @@ async function replyInChunks(
   const body = await openChunkedBody(c, chunks, {
     pin: service.pinView(),
     waitMsMax: call.timeoutMs,
-    check: () => service.guard.check(caller, needsOf(call)),
+    check: () => service.guard.check(caller, permissionsNeededBy(call)),
   }).catch(throwAsOverloaded);
   return replyBytes(c, body, options);
 }
 
-function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
+function replyOperationResult(
+  c: ApiContext,
+  { result, served }: CallResult,
+): Response | Promise<Response> {
   const { json, revision, modRevision, replayed, valueBytes = 0 } = result;
   const etag = modRevision === undefined ? undefined : etagOf(modRevision);
-  const options = { revision, served, etag, headers: replayed && REPLAYED_HEADERS };
-  if (typeof json === "string") return reply(c, json, options);
+  const options = { revision, served, etag, headers: replayed && IDEMPOTENT_REPLAY_HEADERS };
+  if (typeof json === "string") return replyJson(c, json, options);
   const { host, budget } = c.get("raftkv").service;
   // Writing the JSON in later time slices keeps the value and its text in memory. If the budget has
   // no capacity for that, the node writes it at once.
   const heldBytes = 3 * valueBytes;
-  if (!budget.maybeTake(heldBytes)) return reply(c, finishSteps(json), options);
+  if (!budget.maybeTake(heldBytes)) return replyJson(c, finishSteps(json), options);
   return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
     .finally(() => budget.release(heldBytes))
-    .then((text) => reply(c, text, options));
+    .then((text) => replyJson(c, text, options));
 }
 
 /** Handles the read of one key. Responds with JSON, with the raw bytes of the value, or with 304. */
-export const keyHandler: RouteHandler = async (c, route) => {
+export const getKeyHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = requestFields(c, route);
   const query = get.parse(fields instanceof Promise ? await fields : fields);
-  const call = keyCall(c, query);
+  const call = buildGetKeyCall(c, query);
   const executed = await execute(service, call, caller);
   const { result: { viewed, form }, served } = executed;
   if (viewed === null || form === "unchanged") return replyKey(c, executed);
   const { record, revision } = viewed;
   const window = service.budget.responses.maybeAcquire(
-    windowRequestForBody(c, record.value.length),
+    memoryRequestForWholeBody(c, record.value.length),
   );
-  if (window !== null) return replyHoldingWindow(c, window, () => replyKey(c, executed));
+  if (window !== null) return replyHoldingMemoryWindow(c, window, () => replyKey(c, executed));
   const options = { call, revision, served, etag: etagOf(record.modRevision) };
   if (form === "bytes") {
-    const headers = { ...rawHeaders(record), "content-length": `${record.value.length}` };
+    const headers = { ...keyMetadataHeaders(record), "content-length": `${record.value.length}` };
     return replyInChunks(c, splitIntoChunks(record.value), { ...options, headers });
   }
-  const chunks = chunksOfText(getResponseParts(record, revision), "\n");
+  const chunks = chunksOfText(keyResponseJsonParts(record, revision), "\n");
   return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
 };
 
 /**
  * Creates the call that reads one key. It is a separate function because a closure inside
- * `keyHandler` would keep that handler's result in memory.
+ * `getKeyHandler` would keep that handler's result in memory.
  */
-function keyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
+function buildGetKeyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
   return keyReadCall(query, (found, reader) => ({
     found,
-    viewed: found.record.value.length > WINDOW_BYTES ? viewOfKey(found, reader) : null,
+    viewed: found.record.value.length > RESPONSE_MEMORY_WINDOW_BYTES
+      ? rereadKeyWithoutCopy(found, reader)
+      : null,
     form: chooseResponseForm(c, found),
   }));
 }
 
 /** Splits a value into chunks. They are copies, since a program that mounts the app may modify them. */
 function* splitIntoChunks(bytes: Uint8Array): Generator<Uint8Array> {
-  const chunkBytes = WINDOW_BYTES / 2;
+  const chunkBytes = RESPONSE_MEMORY_WINDOW_BYTES / 2;
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.slice(at, at + chunkBytes);
 }
 
 function replyKey(
   c: ApiContext,
-  { result: { found, form }, served }: Executed<KeyResult>,
+  { result: { found, form }, served }: CallResult<KeyResult>,
 ): Response | Promise<Response> {
-  if (typeof form === "object") return replyExecuted(c, { result: form, served });
+  if (typeof form === "object") return replyOperationResult(c, { result: form, served });
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
   if (form === "document") {
-    const body = joinParts(getResponseBytes(record, revision));
+    const body = joinParts(keyResponseJsonBytes(record, revision));
     freeBytes(record.value);
     return replyBytes(c, body, { ...options, type: JSON_TYPE });
   }
   return form === "bytes"
-    ? replyBytes(c, record.value, { ...options, headers: rawHeaders(record) })
+    ? replyBytes(c, record.value, { ...options, headers: keyMetadataHeaders(record) })
     : replyEmpty(c, { ...options, status: 304, headers: { "cache-control": "no-store" } });
 }
 
@@ -213,19 +229,19 @@ function chooseResponseForm(c: ApiContext, found: FoundKey): KeyResponseForm {
     throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
   }
   if (matchesIfNoneMatch(c, etag)) return "unchanged";
-  if (acceptsType(c, "application/octet-stream")) return "bytes";
+  if (prefersMediaType(c, "application/octet-stream")) return "bytes";
   const isDocument = record.encoding === "json" && record.value.length > INLINE_JSON_BYTES_MAX;
   return isDocument ? "document" : keyResponse(found);
 }
 
 /** Responds with one page of a range as JSON, or with the whole range as newline-delimited JSON. */
 export const rangeHandler: RouteHandler = async (c, route) => {
-  if (!acceptsType(c, NDJSON_TYPE)) return await operationHandler(c, route);
+  if (!prefersMediaType(c, NDJSON_TYPE)) return await operationHandler(c, route);
   const { service, caller } = c.get("raftkv");
   const query = wholeRange.parse(await requestFields(c, { ...route, schema: wholeRange }));
   // A count is one line either way.
   if (query.countOnly === true) {
-    return replyExecuted(
+    return replyOperationResult(
       c,
       await execute(service, wholeRange.call(query, c.get("raftkv")), caller),
     );
@@ -233,7 +249,7 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   const call = rangeViewCall(query);
   const { result: view, served } = await execute(service, call, caller);
   const { revision } = view.range;
-  return replyInChunks(c, chunksOfText(ndjsonOf(view)), {
+  return replyInChunks(c, chunksOfText(rangeToNdjson(view)), {
     call,
     revision,
     served,
@@ -248,13 +264,13 @@ export const rangeHandler: RouteHandler = async (c, route) => {
 const INLINE_JSON_BYTES_MAX = 2_048;
 const JSON_TYPE = "application/json";
 const NDJSON_TYPE = "application/x-ndjson";
-const REPLAYED_HEADERS = { "idempotent-replayed": "true" };
+const IDEMPOTENT_REPLAY_HEADERS = { "idempotent-replayed": "true" };
 
 function etagOf(modRevision: number): string {
   return `"${modRevision}"`;
 }
 
-function rawHeaders(record: KvRecord): Record<string, string> {
+function keyMetadataHeaders(record: KvRecord): Record<string, string> {
   return {
     "raftkv-create-revision": `${record.createRevision}`,
     "raftkv-mod-revision": `${record.modRevision}`,

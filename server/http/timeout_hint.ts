@@ -3,7 +3,7 @@
 // is added here.
 
 import { ApiError, type FailureCode } from "@raftkv/core/api";
-import type { ClusterContext } from "./context.ts";
+import type { StorelessApiContext } from "./context.ts";
 
 /** The failures with which a request ends when its time is up. */
 const TIMEOUT_CODES: readonly FailureCode[] = [
@@ -17,7 +17,7 @@ const TIMEOUT_CODES: readonly FailureCode[] = [
  * Adds a hint about units to a timeout failure if the request's `?timeout=` has no unit. Returns
  * any other failure unchanged.
  */
-export function withTimeoutHint(c: ClusterContext, failure: ApiError): ApiError {
+export function withTimeoutHint(c: StorelessApiContext, failure: ApiError): ApiError {
   const { code, message, outcome } = failure;
   if (!TIMEOUT_CODES.includes(code)) return failure;
   const timeout = new URLSearchParams(c.get("raftkv").query).get("timeout") ?? "";

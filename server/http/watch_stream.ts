@@ -15,7 +15,7 @@ import { execute } from "../service/calls/service_call.ts";
 import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";
-import { acceptsType, replyBytes } from "./response.ts";
+import { prefersMediaType, replyBytes } from "./response.ts";
 import {
   bookmarkJson,
   eventsMessage,
@@ -30,16 +30,16 @@ import {
 export const watchHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const asked = watchSchema.parse(await requestFields(c, route));
-  const revision = revisionAfterLast(c.req.header("last-event-id")) ?? asked.revision;
+  const revision = revisionAfterLastEventId(c.req.header("last-event-id")) ?? asked.revision;
   const { result: watch } = await execute(
     service,
     watchCall(service, { ...asked, revision }),
     caller,
   );
-  const isLines = acceptsType(c, "application/x-ndjson", { usual: "text/event-stream" });
+  const isLines = prefersMediaType(c, "application/x-ndjson", { usual: "text/event-stream" });
   const stream = watchStream(service, watch, {
     caller,
-    encode: isLines ? encodeLine : encodeEvent,
+    encode: isLines ? encodeLine : encodeServerSentEvent,
   });
   // Python's `requests` reads any `text/*` without a charset as Latin-1.
   const type = isLines ? "application/x-ndjson" : "text/event-stream; charset=utf-8";
@@ -47,7 +47,7 @@ export const watchHandler: RouteHandler = async (c, route) => {
 };
 
 /** Returns the revision after the one in a `Last-Event-ID` header; null if there is no such header. */
-function revisionAfterLast(last: string | undefined): number | null {
+function revisionAfterLastEventId(last: string | undefined): number | null {
   if (last === undefined) return null;
   const revision = /^\d{1,16}$/.test(last) ? Number(last) + 1 : NaN;
   if (Number.isSafeInteger(revision)) return revision;
@@ -62,7 +62,7 @@ function revisionAfterLast(last: string | undefined): number | null {
 function watchStream(
   service: StoreService,
   asked: Watch,
-  { caller, encode }: { readonly caller: Caller; readonly encode: typeof encodeEvent },
+  { caller, encode }: { readonly caller: Caller; readonly encode: typeof encodeServerSentEvent },
 ): ReadableStream<Uint8Array> {
   const session = new WatchSession(service, caller, {
     nameOf: () => encode === encodeLine ? "lines" : "events",
@@ -108,7 +108,7 @@ function watchStream(
  * Encodes a server-sent event, with `revision` as its id. A browser resumes after the last id, so
  * the message that ends a watch has none.
  */
-function encodeEvent(
+function encodeServerSentEvent(
   json: string,
   { type, revision }: { readonly type: string; readonly revision?: number },
 ): Uint8Array {

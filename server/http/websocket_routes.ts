@@ -20,7 +20,7 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
     const headers = new Map(raw.headers);
     const failure = upgradeFailure({ path: WEBSOCKET_PATH, headers, failure: null }, origins);
     if (failure !== null) throw failure;
-    if (isCopy(raw)) {
+    if (isCopiedRequest(raw)) {
       throw new ApiError(
         "route_not_found",
         "WebSockets need the request of Deno.serve, not a copy: Use app.route or node.handler.",
@@ -41,7 +41,7 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
  * Whether a request is a copy of the one that `Deno.serve` made. Only the original has immutable
  * headers. Deno would upgrade a copy without an error, and leave the client waiting.
  */
-function isCopy({ headers }: Request): boolean {
+function isCopiedRequest({ headers }: Request): boolean {
   try {
     headers.set("upgrade", "websocket");
     return true;

@@ -1,7 +1,7 @@
 // Builds long strings over several turns of the event loop, so that they do not block it: escaping
 // 1 MiB for JSON alone takes 6 ms.
 
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /**
  * A generator that builds a string in steps. It yields the work done in each step, and returns the
@@ -16,7 +16,7 @@ export type ChunkedText = string | TextSteps;
  * Runs the first step of building a string. Returns the string if that finished it, and else the
  * generator.
  */
-export function startText(slices: TextSteps): ChunkedText {
+export function runFirstTextStep(slices: TextSteps): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
 }
@@ -48,7 +48,7 @@ export function* joinWithCommas<Item>(
     units += one.length;
     if (units < CHARACTERS_PER_STEP) continue;
     units = 0;
-    yield STEP_WORK;
+    yield WORK_UNITS_PER_STEP;
   }
   return text;
 }

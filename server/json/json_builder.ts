@@ -10,7 +10,7 @@ import type { JsonSink } from "./json_reader.ts";
  * The maximum number of object members and array elements in one request, not counting those inside
  * stored values. It is about twice what the largest valid transaction has.
  */
-export const REQUEST_PARTS_MAX = 4_096;
+export const REQUEST_JSON_ITEMS_MAX = 4_096;
 
 /** A JSON member with this name holds a value for the store. */
 const STORED_VALUE_FIELD = "value";
@@ -26,15 +26,15 @@ interface OpenContainer {
 export class JsonBuilder implements JsonSink {
   /** The result, complete after the last token. */
   result: unknown;
-  /** The requests from which members were dropped because they exceed `REQUEST_PARTS_MAX`. */
+  /** The requests from which members were dropped because they exceed `REQUEST_JSON_ITEMS_MAX`. */
   truncated: Set<unknown> | undefined;
   readonly #text: string;
   readonly #unfinished: OpenContainer[] = [];
-  #partsLeft = REQUEST_PARTS_MAX;
-  /** Whether the array or object that began last is within `REQUEST_PARTS_MAX`, and so is kept. */
+  #partsLeft = REQUEST_JSON_ITEMS_MAX;
+  /** Whether the array or object that began last is within `REQUEST_JSON_ITEMS_MAX`, and so is kept. */
   #isKept = true;
   /** Where a string that arrives in several parts begins in the text, and its decoded parts so far. */
-  #stringStart = NO_STRING;
+  #stringStart = NO_STRING_START;
   #parts = "";
 
   constructor(text: string) {
@@ -65,7 +65,7 @@ export class JsonBuilder implements JsonSink {
 
   /** Receives a part of a string or member name that continues. */
   onPart(start: number, end: number): void {
-    if (this.#stringStart === NO_STRING) this.#stringStart = start;
+    if (this.#stringStart === NO_STRING_START) this.#stringStart = start;
     this.#parts += this.#decode(start, end);
   }
 
@@ -75,7 +75,7 @@ export class JsonBuilder implements JsonSink {
   }
 
   onString(start: number, end: number): void {
-    const from = this.#stringStart === NO_STRING ? start : this.#stringStart;
+    const from = this.#stringStart === NO_STRING_START ? start : this.#stringStart;
     const text = this.#stringTo(start, end);
     if (!this.#isWithinLimit()) return;
     // Half a surrogate pair is valid JSON but not UTF-8: it is stored as the escape that the client
@@ -109,7 +109,7 @@ export class JsonBuilder implements JsonSink {
     const last = this.#decode(start, end);
     const whole = this.#parts === "" ? last : this.#parts + last;
     this.#parts = "";
-    this.#stringStart = NO_STRING;
+    this.#stringStart = NO_STRING_START;
     return whole;
   }
 
@@ -119,22 +119,22 @@ export class JsonBuilder implements JsonSink {
   }
 
   /**
-   * Counts one more member or element, and returns whether it is within `REQUEST_PARTS_MAX` and so
+   * Counts one more member or element, and returns whether it is within `REQUEST_JSON_ITEMS_MAX` and so
    * is built.
    *
-   * @throws {ApiError} `invalid_body` if the outermost array has more than `REQUEST_PARTS_MAX` elements
+   * @throws {ApiError} `invalid_body` if the outermost array has more than `REQUEST_JSON_ITEMS_MAX` elements
    */
   #isWithinLimit(): boolean {
     const outermost = this.#unfinished.at(0);
     const inner = this.#unfinished.at(1);
     if (outermost === undefined) return true;
     if (inner === undefined && Array.isArray(outermost.container)) {
-      if (outermost.container.length === REQUEST_PARTS_MAX) {
-        const message = `The body is a list of more than ${REQUEST_PARTS_MAX} elements.`;
+      if (outermost.container.length === REQUEST_JSON_ITEMS_MAX) {
+        const message = `The body is a list of more than ${REQUEST_JSON_ITEMS_MAX} elements.`;
         throw new ApiError("invalid_body", message);
       }
       // Each element of an outermost array is a separate request, with its own limit.
-      this.#partsLeft = REQUEST_PARTS_MAX;
+      this.#partsLeft = REQUEST_JSON_ITEMS_MAX;
       return true;
     }
     if (this.#partsLeft > 0) {
@@ -162,4 +162,4 @@ export class JsonBuilder implements JsonSink {
 }
 
 /** The value of `#stringStart` while no string is in progress. */
-const NO_STRING = -1;
+const NO_STRING_START = -1;

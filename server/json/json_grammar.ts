@@ -5,7 +5,7 @@
 
 /**
  * The entries of the transition table that are actions instead of states. They are smaller than
- * {@linkcode FIRST_STATE}.
+ * {@linkcode LOWEST_STATE}.
  */
 export const ACTION = {
   refuse: 0,
@@ -16,10 +16,10 @@ export const ACTION = {
   close: 5,
 } as const;
 
-const ROW_LENGTH = 256;
+const TRANSITIONS_PER_STATE = 256;
 
 /** The smallest number that is a state. Smaller entries of the transition table are actions. */
-export const FIRST_STATE: number = ROW_LENGTH;
+export const LOWEST_STATE: number = TRANSITIONS_PER_STATE;
 
 /**
  * Where in the JSON text a state is: between tokens, in a string, in an escape, or in an incomplete
@@ -30,12 +30,12 @@ export type StateKind = "between" | "string" | "escape" | "word";
 const STATES_MAX = 72;
 
 /** The next state or the action, for each state and each byte of UTF-8. */
-export const TRANSITIONS: Uint16Array = new Uint16Array(STATES_MAX * ROW_LENGTH);
+export const TRANSITIONS: Uint16Array = new Uint16Array(STATES_MAX * TRANSITIONS_PER_STATE);
 
-const kinds: StateKind[] = ["between"];
+const stateKinds: StateKind[] = ["between"];
 
-export function kindOf(state: number): StateKind {
-  return kinds[state / ROW_LENGTH]!;
+export function kindOfState(state: number): StateKind {
+  return stateKinds[state / TRANSITIONS_PER_STATE]!;
 }
 
 const SPACE = " \t\n\r";
@@ -46,8 +46,8 @@ const DIGITS = "0123456789";
  * none.
  */
 function newState(kind: StateKind, like = 0): number {
-  const state = (kinds.push(kind) - 1) * ROW_LENGTH;
-  TRANSITIONS.set(TRANSITIONS.subarray(like, like + ROW_LENGTH), state);
+  const state = (stateKinds.push(kind) - 1) * TRANSITIONS_PER_STATE;
+  TRANSITIONS.set(TRANSITIONS.subarray(like, like + TRANSITIONS_PER_STATE), state);
   return state;
 }
 
@@ -57,7 +57,7 @@ function setTransition(state: number, characters: string, next: number): number 
   return state;
 }
 
-function betweenTokens(): number {
+function newBetweenTokensState(): number {
   return setTransition(newState("between"), SPACE, ACTION.skipSpace);
 }
 
@@ -65,29 +65,33 @@ function betweenTokens(): number {
  * Adds a chain of states that reads one character of each set in turn, and then leads to `after`.
  * Returns its first state.
  */
-function sequence(kind: StateKind, sets: readonly string[], after: number): number {
+function addStateChain(kind: StateKind, sets: readonly string[], after: number): number {
   return sets.reduceRight(
     (next, characters) => setTransition(newState(kind), characters, next),
     after,
   );
 }
 
-function addString(before: number, after: number): void {
+function addStringStates(before: number, after: number): void {
   const inside = newState("string");
   const escape = newState("escape");
   setTransition(before, '"', inside);
-  TRANSITIONS.fill(inside, inside + " ".charCodeAt(0), inside + ROW_LENGTH);
+  TRANSITIONS.fill(inside, inside + " ".charCodeAt(0), inside + TRANSITIONS_PER_STATE);
   setTransition(inside, '"', after);
   setTransition(inside, "\\", escape);
   setTransition(escape, '"\\/bfnrt', inside);
-  setTransition(escape, "u", sequence("escape", Array(4).fill(`${DIGITS}abcdefABCDEF`), inside));
+  setTransition(
+    escape,
+    "u",
+    addStateChain("escape", Array(4).fill(`${DIGITS}abcdefABCDEF`), inside),
+  );
 }
 
 /**
  * Adds the states that read a number. A number has no terminator, so each state in which it may end
  * also has the transitions of `after`.
  */
-function addNumber(before: number, after: number): void {
+function addNumberStates(before: number, after: number): void {
   const moreDigits = () => {
     const state = newState("between", after);
     return setTransition(state, DIGITS, state);
@@ -95,8 +99,8 @@ function addNumber(before: number, after: number): void {
   const zero = newState("between", after);
   const [integer, fraction, exponent] = [moreDigits(), moreDigits(), moreDigits()];
   const minus = newState("word");
-  const point = sequence("word", [DIGITS], fraction);
-  const letterE = sequence("word", ["+-", DIGITS], exponent);
+  const point = addStateChain("word", [DIGITS], fraction);
+  const letterE = addStateChain("word", ["+-", DIGITS], exponent);
   setTransition(letterE, DIGITS, exponent);
   setTransition(before, "-", minus);
   for (const state of [before, minus]) {
@@ -110,13 +114,13 @@ function addNumber(before: number, after: number): void {
   }
 }
 
-function addValue(before: number, after: number): void {
+function addValueStates(before: number, after: number): void {
   setTransition(before, "[", ACTION.openArray);
   setTransition(before, "{", ACTION.openObject);
-  addString(before, after);
-  addNumber(before, after);
+  addStringStates(before, after);
+  addNumberStates(before, after);
   for (const [first, ...rest] of ["true", "false", "null"]) {
-    setTransition(before, first!, sequence("word", rest, after));
+    setTransition(before, first!, addStateChain("word", rest, after));
   }
 }
 
@@ -128,27 +132,27 @@ export interface ContainerStates {
   readonly afterValue: number;
 }
 
-function addArray(): ContainerStates {
-  const [value, afterValue] = [betweenTokens(), betweenTokens()];
+function addArrayStates(): ContainerStates {
+  const [value, afterValue] = [newBetweenTokensState(), newBetweenTokensState()];
   setTransition(afterValue, ",", value);
   setTransition(afterValue, "]", ACTION.close);
-  addValue(value, afterValue);
+  addValueStates(value, afterValue);
   return { first: setTransition(newState("between", value), "]", ACTION.close), afterValue };
 }
 
-function addObject(): ContainerStates {
-  const [name, afterName] = [betweenTokens(), betweenTokens()];
-  const [value, afterValue] = [betweenTokens(), betweenTokens()];
-  addString(name, afterName);
+function addObjectStates(): ContainerStates {
+  const [name, afterName] = [newBetweenTokensState(), newBetweenTokensState()];
+  const [value, afterValue] = [newBetweenTokensState(), newBetweenTokensState()];
+  addStringStates(name, afterName);
   setTransition(afterName, ":", value);
   setTransition(afterValue, ",", name);
   setTransition(afterValue, "}", ACTION.close);
-  addValue(value, afterValue);
+  addValueStates(value, afterValue);
   return { first: setTransition(newState("between", name), "}", ACTION.close), afterValue };
 }
 
 /** The states of an array. */
-export const ARRAY: ContainerStates = addArray();
+export const ARRAY_STATES: ContainerStates = addArrayStates();
 
 /** The states of an object. */
-export const OBJECT: ContainerStates = addObject();
+export const OBJECT_STATES: ContainerStates = addObjectStates();

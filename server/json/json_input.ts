@@ -2,17 +2,17 @@
 // requests by no more than the time of one slice.
 
 import { ApiError, type FailureCode } from "@raftkv/core/api";
-import { JsonBuilder, REQUEST_PARTS_MAX } from "./json_builder.ts";
+import { JsonBuilder, REQUEST_JSON_ITEMS_MAX } from "./json_builder.ts";
 import { JsonReader } from "./json_reader.ts";
 
 /** The number of characters that are parsed in one slice, which takes two milliseconds at most. */
-export const SLICE_CHARACTERS = 131_072;
+export const PARSE_SLICE_CHARACTERS = 131_072;
 
 /** The members of a parsed JSON object. */
 export type JsonFields = Record<string, unknown>;
 
 /** A JSON text that is parsed incrementally, one slice per call of `readSlice`. */
-export class JsonInput {
+export class IncrementalJsonParser {
   readonly #builder: JsonBuilder;
   readonly #reader: JsonReader;
 
@@ -22,13 +22,13 @@ export class JsonInput {
   }
 
   /**
-   * Parses the next `SLICE_CHARACTERS` characters.
+   * Parses the next `PARSE_SLICE_CHARACTERS` characters.
    *
    * @returns Whether the end of the text was reached.
    * @throws {ApiError} `invalid_json`, or `invalid_body` if it nests too deep
    */
   readSlice(): boolean {
-    return this.#reader.read(SLICE_CHARACTERS);
+    return this.#reader.read(PARSE_SLICE_CHARACTERS);
   }
 
   /** The result, complete after the last slice. */
@@ -37,7 +37,7 @@ export class JsonInput {
   }
 
   /**
-   * Throws if the parser has dropped members of a request because it exceeds `REQUEST_PARTS_MAX`.
+   * Throws if the parser has dropped members of a request because it exceeds `REQUEST_JSON_ITEMS_MAX`.
    *
    * @param request The parsed result, or one of its elements.
    * @param failures The failure codes that the requested operation can have.
@@ -46,7 +46,7 @@ export class JsonInput {
   checkComplete(request: unknown, failures: readonly FailureCode[]): void {
     if (!this.#builder.truncated?.has(request)) return;
     if (failures.includes("too_many_operations")) throw new ApiError("too_many_operations");
-    const reason = `The body has more than ${REQUEST_PARTS_MAX} fields and elements.`;
+    const reason = `The body has more than ${REQUEST_JSON_ITEMS_MAX} fields and elements.`;
     throw new ApiError("invalid_body", reason);
   }
 }
@@ -56,7 +56,7 @@ export class JsonInput {
  *
  * @throws {ApiError} `invalid_body` if the value is not an object
  */
-export function fieldsOf(value: unknown): JsonFields {
+export function requireJsonObject(value: unknown): JsonFields {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) {
     return value as JsonFields;
   }

@@ -4,7 +4,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { JsonValidator } from "./json_validator.ts";
 import type { RawJson } from "./raw_json.ts";
-import { NO_NUMBER, numberEnd, spaceEnd, stringContentEnd } from "./tokenizer.ts";
+import { NO_NUMBER, numberEnd, skipWhitespace, stringContentEnd } from "./tokenizer.ts";
 
 /** The maximum nesting depth of arrays and objects in a body. */
 export const BODY_DEPTH_MAX = 200;
@@ -33,7 +33,7 @@ export interface JsonSink {
 }
 
 /** The tokens that may come next. */
-type Expected =
+type ExpectedToken =
   | "value"
   | "valueOrEnd"
   | "name"
@@ -53,7 +53,7 @@ export class JsonReader {
   #at = 0;
   /** The position in the text at which the current call of `read` stops. */
   #until = 0;
-  #expected: Expected = "value";
+  #expected: ExpectedToken = "value";
   /** Reads the array or object that the sink wants as text; null outside of one. */
   #validator: JsonValidator | null = null;
 
@@ -80,7 +80,7 @@ export class JsonReader {
         continue;
       }
       const until = Math.min(this.#until, this.#text.length);
-      this.#at = spaceEnd(this.#text, { from: this.#at, until });
+      this.#at = skipWhitespace(this.#text, { from: this.#at, until });
       if (this.#at === this.#until) break;
       if (this.#at === this.#text.length && this.#expected === "nothing") return true;
       this.#onToken(this.#text.charCodeAt(this.#at));
@@ -162,7 +162,7 @@ export class JsonReader {
 
   #begin(isList: boolean): void {
     const depthMax = BODY_DEPTH_MAX - this.#open.length;
-    if (depthMax === 0) throw tooDeep();
+    if (depthMax === 0) throw nestingTooDeepError();
     if (this.#sink.wantsText?.()) {
       this.#validator = new JsonValidator(this.#text, { start: this.#at, depthMax });
       return;
@@ -177,7 +177,7 @@ export class JsonReader {
     this.#at = validator.at;
     if (result === "incomplete") return;
     if (result === "invalid") return this.#fail();
-    if (result === "too deep") throw tooDeep();
+    if (result === "too deep") throw nestingTooDeepError();
     this.#validator = null;
     this.#sink.onText?.(validator.result);
     this.#afterValue();
@@ -226,7 +226,7 @@ export class JsonReader {
 /** Matches the start of `'{"name": 1}'` after cmd or PowerShell 5 has stripped its double quotes. */
 const SHELL_STRIPPED_QUOTES = /^'?\{ ?\w{1,64}:/;
 
-function tooDeep(): ApiError {
+function nestingTooDeepError(): ApiError {
   return new ApiError("invalid_body", `The body nests deeper than ${BODY_DEPTH_MAX} levels.`);
 }
 

@@ -1,6 +1,13 @@
 // Validates an array or object without splitting it into tokens. A value for the store stays text.
 
-import { ACTION, ARRAY, FIRST_STATE, kindOf, OBJECT, TRANSITIONS } from "./json_grammar.ts";
+import {
+  ACTION,
+  ARRAY_STATES,
+  kindOfState,
+  LOWEST_STATE,
+  OBJECT_STATES,
+  TRANSITIONS,
+} from "./json_grammar.ts";
 import { RawJson } from "./raw_json.ts";
 import { stringContentEnd } from "./tokenizer.ts";
 
@@ -11,14 +18,14 @@ export type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep
  * The maximum number of characters that go through the transition table in one run. After each run the
  * validator checks whether it is inside a string, which `stringContentEnd` skips faster than the table.
  */
-const RUN_CHARACTERS_MAX = 2_048;
-const FIRST_RUN_CHARACTERS = 32;
+const TABLE_SCAN_CHARACTERS_MAX = 2_048;
+const FIRST_TABLE_SCAN_CHARACTERS = 32;
 
 /**
  * Scratch buffer for the UTF-8 bytes of one run. Reading the characters from the string instead
  * would take as long as all the rest of the validation.
  */
-const runBytes = new Uint8Array(3 * RUN_CHARACTERS_MAX);
+const utf8Scratch = new Uint8Array(3 * TABLE_SCAN_CHARACTERS_MAX);
 const encoder = new TextEncoder();
 
 /** Validates one array or object, in slices. */
@@ -30,7 +37,7 @@ export class JsonValidator {
   readonly #depthMax: number;
   /** For each open array or object, the parser state that follows one of its values. */
   readonly #open: number[] = [];
-  #state = ARRAY.first;
+  #state = ARRAY_STATES.first;
   #depth = 0;
   #isCompact = true;
 
@@ -54,12 +61,12 @@ export class JsonValidator {
     // A text may have thousands of short values, so runs start short and grow with what has been read.
     while (this.at < until) {
       const units = Math.min(
-        FIRST_RUN_CHARACTERS + 2 * (this.at - this.#start),
-        RUN_CHARACTERS_MAX,
+        FIRST_TABLE_SCAN_CHARACTERS + 2 * (this.at - this.#start),
+        TABLE_SCAN_CHARACTERS_MAX,
       );
       const result = this.#run(Math.min(this.at + units, until));
       if (result !== "incomplete") return result;
-      if (kindOf(this.#state) === "string") {
+      if (kindOfState(this.#state) === "string") {
         this.at = stringContentEnd(text, { from: this.at, until });
       }
     }
@@ -67,17 +74,17 @@ export class JsonValidator {
   }
 
   #run(until: number): ValidationResult {
-    const { written } = encoder.encodeInto(this.#text.slice(this.at, until), runBytes);
+    const { written } = encoder.encodeInto(this.#text.slice(this.at, until), utf8Scratch);
     // Local copies, since the loop would otherwise load and check each import at every use.
     const { close, skipSpace, endNumber, refuse, openArray } = ACTION;
-    const [table, firstState, open] = [TRANSITIONS, FIRST_STATE, this.#open];
+    const [table, firstState, open] = [TRANSITIONS, LOWEST_STATE, this.#open];
     let state = this.#state;
     for (let at = 0; at < written; at++) {
-      const next = table[state + runBytes[at]!]!;
+      const next = table[state + utf8Scratch[at]!]!;
       if (next >= firstState) {
         state = next;
       } else if (next === close && open.length === 1) {
-        this.at += utf16LengthOf(runBytes, at + 1);
+        this.at += utf16LengthOf(utf8Scratch, at + 1);
         return "complete";
       } else if (next === close) {
         open.pop();
@@ -86,10 +93,10 @@ export class JsonValidator {
         this.#isCompact = false;
         if (next === endNumber) state = open[open.length - 1]!;
       } else if (next === refuse) {
-        return this.#refuse(state, this.at + utf16LengthOf(runBytes, at));
+        return this.#refuse(state, this.at + utf16LengthOf(utf8Scratch, at));
       } else {
         if (open.length === this.#depthMax) return "too deep";
-        const { first, afterValue } = next === openArray ? ARRAY : OBJECT;
+        const { first, afterValue } = next === openArray ? ARRAY_STATES : OBJECT_STATES;
         this.#depth = Math.max(this.#depth, open.push(afterValue));
         state = first;
       }
@@ -104,7 +111,7 @@ export class JsonValidator {
    * to its start.
    */
   #refuse(state: number, at: number): "invalid" {
-    const kind = kindOf(state);
+    const kind = kindOfState(state);
     this.at = kind === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
     while (kind === "word" && isInNumberOrLiteral(this.#text.charCodeAt(this.at - 1))) this.at--;
     return "invalid";

@@ -4,7 +4,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
-import { STEP_WORK } from "../steps.ts";
+import { WORK_UNITS_PER_STEP } from "../steps.ts";
 import {
   type ChunkedText,
   joinWithCommas,
@@ -13,12 +13,12 @@ import {
 } from "./chunked_text.ts";
 
 /** Returns the JSON response to the read of a key (`GetAnswer`). */
-export function getResponseJson(record: KvRecord, revision: number): ChunkedText {
+export function keyResponseJson(record: KvRecord, revision: number): ChunkedText {
   return keyValueJson(record, `,"revision":${revision}`);
 }
 
-/** Like `getResponseJson`, but yields the JSON in short parts, for streaming. */
-export function getResponseParts(record: KvRecord, revision: number): Iterable<string> {
+/** Like `keyResponseJson`, but yields the JSON in short parts, for streaming. */
+export function keyResponseJsonParts(record: KvRecord, revision: number): Iterable<string> {
   return keyValueParts(record, `,"revision":${revision}`);
 }
 
@@ -28,7 +28,7 @@ export function getResponseParts(record: KvRecord, revision: number): Iterable<s
  *
  * @throws {TypeError} if the value is corrupt, so that it is not UTF-8
  */
-export function getResponseBytes(record: KvRecord, revision: number): Uint8Array[] {
+export function keyResponseJsonBytes(record: KvRecord, revision: number): Uint8Array[] {
   if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
   return [
     Buffer.from(`{"key":${keyJson(record.key)},"value":`),
@@ -38,7 +38,7 @@ export function getResponseBytes(record: KvRecord, revision: number): Uint8Array
 }
 
 /** What the JSON of a page of a range needs besides the records. */
-export interface ListedPage {
+export interface ListPageMetadata {
   readonly cursor: string | null;
   readonly revision: number;
   readonly keysOnly?: boolean;
@@ -47,36 +47,36 @@ export interface ListedPage {
 /** Writes the JSON response for a page of a range (`ListAnswer`), in steps. */
 export function* listJson(
   records: readonly KvRecord[],
-  page: ListedPage,
+  page: ListPageMetadata,
 ): TextSteps {
   const { keysOnly = false } = page;
   const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
-  return `{"items":[${items}${listEnd(page)}`;
+  return `{"items":[${items}${listJsonSuffix(page)}`;
 }
 
 /**
  * Yields the JSON response for a page of a range (`ListAnswer`) in short parts. An empty string
  * follows each batch of records, so that the sender can pause there.
  */
-export function* listParts(
+export function* listJsonParts(
   slices: Iterable<readonly KvRecord[]>,
-  page: ListedPage,
+  page: ListPageMetadata,
 ): Generator<string> {
   yield '{"items":[';
   let count = 0;
   for (const records of slices) {
     for (const record of records) {
       if (count++ > 0) yield ",";
-      const item = itemParts(record, page);
+      const item = itemJsonParts(record, page);
       if (typeof item === "string") yield item;
       else yield* item;
     }
     yield "";
   }
-  yield listEnd(page);
+  yield listJsonSuffix(page);
 }
 
-function listEnd({ cursor, revision }: ListedPage): string {
+function listJsonSuffix({ cursor, revision }: ListPageMetadata): string {
   return `],"cursor":${JSON.stringify(cursor)},"revision":${revision}}`;
 }
 
@@ -84,21 +84,21 @@ function listEnd({ cursor, revision }: ListedPage): string {
  * Returns the JSON of a key (`KeyValueJson`), without its value if `keysOnly` is set. For a long
  * value it returns a generator of short parts.
  */
-export function itemParts(
+export function itemJsonParts(
   record: KvRecord,
   { keysOnly = false }: { readonly keysOnly?: boolean },
 ): string | Generator<string> {
-  if (record.value.length > PART_BYTES && !keysOnly) return keyValueParts(record, "");
+  if (record.value.length > VALUE_PART_BYTES && !keysOnly) return keyValueParts(record, "");
   return itemJson(record, { keysOnly }) as string;
 }
 
 /** Returns the JSON of a key (`KeyValueJson`), without its value if `keysOnly` is set. */
 export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean }): ChunkedText {
-  return options.keysOnly ? keyItemJson(record) : keyValueJson(record, "");
+  return options.keysOnly ? keyOnlyItemJson(record) : keyValueJson(record, "");
 }
 
 /** Returns the JSON of a key (`KeyValueJson`) without its value. */
-export function keyItemJson(record: KvRecord): string {
+export function keyOnlyItemJson(record: KvRecord): string {
   return `{"key":${keyJson(record.key)},${revisionFields(record)}}`;
 }
 
@@ -132,9 +132,9 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
   switch (encoding) {
     case "text":
       if (value.length > LONG_TEXT_BYTES) return longTextField(value);
-      return `"value":${JSON.stringify(textOf(value))}`;
+      return `"value":${JSON.stringify(decodeUtf8OrThrow(value))}`;
     case "json":
-      return `"value":${textOf(value)}`;
+      return `"value":${decodeUtf8OrThrow(value)}`;
     case "bytes":
       return `"value":"${value.toBase64()}","encoding":"base64"`;
   }
@@ -147,7 +147,7 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
 function* longTextField(value: Uint8Array): TextSteps {
   let json = "";
   for (const part of valueParts({ value, encoding: "text" })) {
-    yield STEP_WORK;
+    yield WORK_UNITS_PER_STEP;
     json += part;
   }
   return json;
@@ -156,12 +156,12 @@ function* longTextField(value: Uint8Array): TextSteps {
 function* valueParts({ value, encoding }: Pick<KvRecord, "value" | "encoding">): Generator<string> {
   yield encoding === "json" ? '"value":' : '"value":"';
   for (let start = 0, end; start < value.length; start = end) {
-    end = start + PART_BYTES;
+    end = start + VALUE_PART_BYTES;
     // A part ends between two characters.
     while (encoding !== "bytes" && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
     const part = value.subarray(start, end);
-    if (encoding === "text") yield JSON.stringify(textOf(part)).slice(1, -1);
-    else yield encoding === "json" ? textOf(part) : part.toBase64();
+    if (encoding === "text") yield JSON.stringify(decodeUtf8OrThrow(part)).slice(1, -1);
+    else yield encoding === "json" ? decodeUtf8OrThrow(part) : part.toBase64();
   }
   if (encoding !== "json") yield encoding === "text" ? '"' : '","encoding":"base64"';
 }
@@ -171,7 +171,7 @@ const LONG_TEXT_BYTES = 131_072;
  * How many bytes of a value go into one part of its JSON. It is a multiple of three, so that base64
  * needs no padding. Escapes can make a part six times as long.
  */
-const PART_BYTES = 12_288;
+const VALUE_PART_BYTES = 12_288;
 
 /** Returns a key as a quoted JSON string. */
 export function keyJson(key: Key): string {
@@ -184,19 +184,19 @@ export function keyJson(key: Key): string {
  */
 export function keyText(key: Key): string {
   if (ASCII.test(key)) return key;
-  const text = lenient.decode(keyToBytes(key));
+  const text = lenientDecoder.decode(keyToBytes(key));
   return text.includes("\ufffd") ? escapeBytes(key) : text;
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8OrThrow(bytes: Uint8Array): string {
   // The strict decoder takes twice as long. It is needed only if the text has a replacement
   // character, which may stand for corrupt bytes.
-  const text = lenient.decode(bytes);
-  return text.includes("\ufffd") ? strict.decode(bytes) : text;
+  const text = lenientDecoder.decode(bytes);
+  return text.includes("\ufffd") ? strictDecoder.decode(bytes) : text;
 }
 
 // A stored text may begin with U+FEFF, which the decoder removes by default.
-const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
-const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 // deno-lint-ignore no-control-regex -- the range of ASCII begins with them
 const ASCII = /^[\x00-\x7f]*$/;

@@ -10,14 +10,14 @@ import { ApiError } from "@raftkv/core/api";
 export function textOfBody(bytes: Uint8Array): string {
   // The strict decoder takes twice as long. It is needed only if the text has a replacement
   // character, which may stand for invalid bytes.
-  const text = lenient.decode(bytes);
+  const text = lenientDecoder.decode(bytes);
   if (!text.includes("\ufffd")) return text;
   try {
-    return strict.decode(bytes);
+    return strictDecoder.decode(bytes);
   } catch {
     throw new ApiError("invalid_json", "The body is not UTF-8.");
   }
 }
 
-const lenient = new TextDecoder();
-const strict = new TextDecoder("utf-8", { fatal: true });
+const lenientDecoder = new TextDecoder();
+const strictDecoder = new TextDecoder("utf-8", { fatal: true });

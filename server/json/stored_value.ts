@@ -43,7 +43,7 @@ export function storedValueOf(
     ? { value: given, encoding: "bytes" as const }
     : options.isBase64
     ? bytesOf(given)
-    : jsonOf(given);
+    : toStoredTextOrJson(given);
   if ("rule" in stored || stored.value.length <= LIMITS.valueBytesMax) return stored;
   return { code: "value_too_large", rule: "is larger than 1,048,576 bytes" };
 }
@@ -59,11 +59,11 @@ function bytesOf(given: unknown): StoredValue | ValueRejection {
   return { rule: "is not base64" };
 }
 
-function jsonOf(given: unknown): StoredValue | ValueRejection {
+function toStoredTextOrJson(given: unknown): StoredValue | ValueRejection {
   if (typeof given === "string" && given.isWellFormed()) {
     return { value: utf8Of(given), encoding: "text" };
   }
-  const value = storedJsonOf(given, VALUE_DEPTH_MAX);
+  const value = compactJsonBytes(given, VALUE_DEPTH_MAX);
   return value === null
     ? { rule: `nests deeper than ${VALUE_DEPTH_MAX} levels` }
     : { value, encoding: "json" };
@@ -75,16 +75,16 @@ function jsonOf(given: unknown): StoredValue | ValueRejection {
  *
  * @param value A scalar, or JSON that was kept as its text.
  */
-function storedJsonOf(value: unknown, depthMax: number): Uint8Array | null {
+function compactJsonBytes(value: unknown, depthMax: number): Uint8Array | null {
   if (value instanceof ExactNumber) return encoder.encode(value.source);
   if (!(value instanceof RawJson)) return encoder.encode(JSON.stringify(value));
   if (value.depth > depthMax) return null;
   const bytes = utf8Of(value.source);
-  return value.isCompact ? bytes : withoutSpace(bytes);
+  return value.isCompact ? bytes : stripJsonWhitespace(bytes);
 }
 
 /** Removes the white space between JSON tokens, in place. */
-function withoutSpace(json: Uint8Array): Uint8Array {
+function stripJsonWhitespace(json: Uint8Array): Uint8Array {
   let to = 0;
   let isString = false;
   for (let from = 0; from < json.length; from++) {

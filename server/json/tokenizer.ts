@@ -10,7 +10,7 @@ export interface Span {
 }
 
 /** Returns the first position without white space, at most `until`. */
-export function spaceEnd(text: string, { from, until }: Span): number {
+export function skipWhitespace(text: string, { from, until }: Span): number {
   let at = from;
   for (; at < until; at++) {
     const code = text.charCodeAt(at);
@@ -36,11 +36,11 @@ export function stringContentEnd(text: string, { from, until }: Span): number {
     } else if (!(code >= SPACE) || code === QUOTE) {
       // The closing quote, a control character, or the end of the text (where `code` is NaN).
       return at;
-    } else if (++plain < REGEXP_AFTER_CHARACTERS) at++;
+    } else if (++plain < CHARACTERS_BEFORE_REGEXP) at++;
     else {
-      PLAIN_RUN.lastIndex = at;
-      PLAIN_RUN.test(until < text.length ? text.slice(0, until) : text);
-      at = PLAIN_RUN.lastIndex;
+      UNESCAPED_CHARACTERS_PATTERN.lastIndex = at;
+      UNESCAPED_CHARACTERS_PATTERN.test(until < text.length ? text.slice(0, until) : text);
+      at = UNESCAPED_CHARACTERS_PATTERN.lastIndex;
     }
   }
   return at;
@@ -76,7 +76,7 @@ export function numberEnd(text: string, at: number): number {
   const isZero = text.charCodeAt(at) === DIGIT_0;
   at = isZero ? at + 1 : digitsEnd(text, at);
   if (at !== NO_NUMBER && text.charCodeAt(at) === POINT) at = digitsEnd(text, at + 1);
-  if (at === NO_NUMBER || (text.charCodeAt(at) | LOWER_CASE) !== LOWER_E) return at;
+  if (at === NO_NUMBER || (text.charCodeAt(at) | LOWER_CASE_BIT) !== LOWER_E) return at;
   const sign = text.charCodeAt(at + 1);
   return digitsEnd(text, sign === PLUS || sign === MINUS ? at + 2 : at + 1);
 }
@@ -93,19 +93,19 @@ function isDigit(code: number): boolean {
 }
 
 function isHexDigit(code: number): boolean {
-  const lower = code | LOWER_CASE;
+  const lower = code | LOWER_CASE_BIT;
   return isDigit(code) || (lower >= LOWER_A && lower <= LOWER_F);
 }
 
 /**
  * Matches a run of string characters that need no escape. It is faster than the loop but takes time
- * to start, so it is used only after `REGEXP_AFTER_CHARACTERS` such characters.
+ * to start, so it is used only after `CHARACTERS_BEFORE_REGEXP` such characters.
  */
-const PLAIN_RUN = /[ !#-[\]-\uffff]*/y;
-const REGEXP_AFTER_CHARACTERS = 16;
+const UNESCAPED_CHARACTERS_PATTERN = /[ !#-[\]-\uffff]*/y;
+const CHARACTERS_BEFORE_REGEXP = 16;
 
 /** The bit that turns an ASCII capital letter into lower case. */
-const LOWER_CASE = 0x20;
+const LOWER_CASE_BIT = 0x20;
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;

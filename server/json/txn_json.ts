@@ -12,12 +12,15 @@ import {
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
 export function* txnJson({ succeeded, results, revision }: TxnResponse): TextSteps {
-  const responses = yield* joinWithCommas(results, responseJson);
+  const responses = yield* joinWithCommas(results, operationResultJson);
   return `{"succeeded":${succeeded},"responses":[${responses}],"revision":${revision}}`;
 }
 
 /** The response of `DELETE /v1/kv`. */
-export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: number): TextSteps {
+export function* deleteRangeResponseJson(
+  { deleted, prevKvs }: DeleteResult,
+  revision: number,
+): TextSteps {
   return `{"deleted":${deleted}${yield* prevKvsField(prevKvs)},"revision":${revision}}`;
 }
 
@@ -31,7 +34,7 @@ export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
   return prevKv === undefined ? "" : withPrefixAndSuffix(recordJson(prevKv), [',"prevKv":', ""]);
 }
 
-function responseJson(result: OperationResult): ChunkedText {
+function operationResultJson(result: OperationResult): ChunkedText {
   switch (result.kind) {
     case "get":
       return withPrefixAndSuffix(recordJson(result.record), ['{"get":{"kv":', "}}"]);
@@ -41,19 +44,19 @@ function responseJson(result: OperationResult): ChunkedText {
         "}}",
       ]);
     case "delete":
-      return deleteJson(result);
+      return deleteResultJson(result);
     case "range":
       return rangeJson(result);
     case "increment":
       return `{"increment":{"value":"${result.value}",${writtenRevisionFields(result)}}}`;
     case "commit":
-      return nestedJson(result);
+      return nestedTxnResultJson(result);
     default:
       return unreachable(result);
   }
 }
 
-function* deleteJson({ deleted, prevKvs }: DeleteResult): TextSteps {
+function* deleteResultJson({ deleted, prevKvs }: DeleteResult): TextSteps {
   return `{"delete":{"deleted":${deleted}${yield* prevKvsField(prevKvs)}}}`;
 }
 
@@ -62,8 +65,8 @@ function* rangeJson({ records, count, more, keysOnly }: ResultOf<"range">): Text
   return `{"range":{"items":[${items}],"count":${count},"more":${more}}}`;
 }
 
-function* nestedJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
-  const responses = yield* joinWithCommas(results, responseJson);
+function* nestedTxnResultJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
+  const responses = yield* joinWithCommas(results, operationResultJson);
   return `{"txn":{"succeeded":${succeeded},"responses":[${responses}]}}`;
 }
 

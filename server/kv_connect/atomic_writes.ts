@@ -23,20 +23,20 @@ import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
 import { execute } from "../service/calls/service_call.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
-import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
+import { type DatabaseCall, type DatabaseNode, readLinearizably } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
 
 /** Who sends a command, over which connection, and with what timeout. */
-type Sender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
+type WriteSender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
 
 /** Serves the atomic writes of Deno KV that reach one node. */
 export class AtomicWrites {
   readonly #node: DatabaseNode;
   readonly #sessions: SessionPool;
   /** Limits the total size of the large writes that are being proposed at the same time. */
-  readonly #largeWrites = new Semaphore(LARGE_WRITES_BYTES_MAX);
+  readonly #largeWrites = new Semaphore(LARGE_WRITES_IN_FLIGHT_BYTES_MAX);
   /**
    * The highest revision that a write has returned. On a follower it may be ahead of the local
    * state, since results arrive before their entries are applied.
@@ -73,14 +73,14 @@ export class AtomicWrites {
       await this.#checkBeforeProposal(
         call,
         command,
-        sendHead !== undefined && mayBeRefused(command),
+        sendHead !== undefined && hasRefusableMutation(command),
       );
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
       const result = await this.#proposeOrQueue(call, command)
         .catch((thrown) => this.#rethrowWithDetails(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
-      return outputOf(result);
+      return toAtomicWriteOutput(result);
     } finally {
       this.#pending--;
     }
@@ -91,7 +91,7 @@ export class AtomicWrites {
    * it sends the response headers to its own client.
    */
   async dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    await this.#checkBeforeProposal(call, command, mayBeRefused(command));
+    await this.#checkBeforeProposal(call, command, hasRefusableMutation(command));
     await this.#checkQuota(call, command);
   }
 
@@ -114,25 +114,28 @@ export class AtomicWrites {
     const { host: { clock }, guard, events } = service;
     // The wait for the members, below, ends after half of the timeout at most, so that the error
     // reaches the client before its own timer fires.
-    const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
-    if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
+    const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_TIMEOUT_MS);
+    if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_TIMEOUT_MS });
     const faultOf = () => checksMutations ? machine.faultOf(command) : null;
     const needsConfirmingRead = !machine.isExtended || isUpgrading() ||
       service.status().leaderId === null ||
       faultOf() !== null ||
       (guard.isEnforced && guard.check(call.caller, permissionsOf(command)) !== null);
     if (!needsConfirmingRead) return;
-    const fault = await read(call, { needs: permissionsOf(command), respond: faultOf }).catch(
-      (thrown) => {
-        throw thrown instanceof ApiError
-          ? new ApiError(thrown.code, thrown.message, "not_applied")
-          : thrown;
-      },
-    );
+    const fault = await readLinearizably(call, { needs: permissionsOf(command), respond: faultOf })
+      .catch(
+        (thrown) => {
+          throw thrown instanceof ApiError
+            ? new ApiError(thrown.code, thrown.message, "not_applied")
+            : thrown;
+        },
+      );
     if (fault !== null) throw new ApiError(fault.reason, fault.message);
     // The last member of a new cluster may be about to connect.
     const isEarly = () => outdatedFailure() !== null || isUpgrading();
-    while (isEarly() && !this.#isDraining && clock.nowMs() < endMs) await sleep(clock, PAUSE_MS);
+    while (isEarly() && !this.#isDraining && clock.nowMs() < endMs) {
+      await sleep(clock, RETRY_PAUSE_MS);
+    }
     const failure = outdatedFailure();
     if (failure !== null) throw failure;
   }
@@ -145,7 +148,7 @@ export class AtomicWrites {
         ? this.#proposeInSession({ caller, connection, timeoutMs }, command)
         : this.#propose<TxnResponse>(command, { caller, connection, timeoutMs });
     const sizeBytes = atomicWriteBytes(command);
-    if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
+    if (sizeBytes <= SMALL_WRITE_BYTES_MAX) return await propose(timeoutMs);
     const { clock, scheduler } = this.#node.service.host;
     const endMs = clock.nowMs() + timeoutMs;
     if (
@@ -174,7 +177,9 @@ export class AtomicWrites {
       service.memory.level === "ok" || command.once !== undefined || growthBytesOf(command) === 0
     ) return;
     const respond = () => service.memory.level === "full";
-    const isFull = await read(call, { needs: permissionsOf(command), respond }).catch(() => false);
+    const isFull = await readLinearizably(call, { needs: permissionsOf(command), respond }).catch(
+      () => false,
+    );
     if (isFull) throw new ApiError("quota_exceeded");
   }
 
@@ -183,7 +188,7 @@ export class AtomicWrites {
    * result or the timeout expires.
    */
   async #proposeInSession(
-    sender: Sender,
+    sender: WriteSender,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
     const { timeoutMs } = sender;
@@ -194,7 +199,7 @@ export class AtomicWrites {
     try {
       for (;;) {
         try {
-          const limitMs = Math.min(timeoutMs, ATTEMPT_MS);
+          const limitMs = Math.min(timeoutMs, ATTEMPT_TIMEOUT_MS);
           once ??= await this.#sessions.acquire(limitMs);
           const attempt = { ...sender, timeoutMs: limitMs };
           const result = await this.#propose<TxnResponse>({ ...command, once }, attempt);
@@ -215,7 +220,7 @@ export class AtomicWrites {
           }
           // A retry after a timeout needs no pause. Sent at once, it finds the first attempt's
           // entry still pending.
-          if (code !== "timeout") await sleep(clock, PAUSE_MS);
+          if (code !== "timeout") await sleep(clock, RETRY_PAUSE_MS);
         }
       }
     } finally {
@@ -225,7 +230,7 @@ export class AtomicWrites {
 
   async #propose<Result>(
     command: Command,
-    { caller, connection, timeoutMs }: Sender,
+    { caller, connection, timeoutMs }: WriteSender,
   ): Promise<Result> {
     const call = {
       kind: "propose",
@@ -248,7 +253,9 @@ export class AtomicWrites {
   ): Promise<never> {
     if (!(thrown instanceof ApiError) || !MUTATION_FAILURE_CODES.has(thrown.code)) throw thrown;
     const respond = () => this.#node.machine.faultOf(command);
-    const fault = await read(call, { needs: permissionsOf(command), respond }).catch(() => null);
+    const fault = await readLinearizably(call, { needs: permissionsOf(command), respond }).catch(
+      () => null,
+    );
     const message = fault?.reason === thrown.code
       ? fault.message
       : "A mutation could not be applied to the values that its keys had.";
@@ -256,7 +263,7 @@ export class AtomicWrites {
   }
 }
 
-function outputOf({ succeeded, revision, results }: TxnResponse): AtomicWriteOutput {
+function toAtomicWriteOutput({ succeeded, revision, results }: TxnResponse): AtomicWriteOutput {
   if (succeeded) return { status: STATUS.success, versionstamp: versionstampOf(revision) };
   const failedChecks = results.flatMap((check, at) =>
     check.kind === "commit" && check.succeeded ? [] : at
@@ -264,7 +271,7 @@ function outputOf({ succeeded, revision, results }: TxnResponse): AtomicWriteOut
   return { status: STATUS.checkFailure, failedChecks };
 }
 
-function mayBeRefused({ mutations }: AtomicWriteCommand): boolean {
+function hasRefusableMutation({ mutations }: AtomicWriteCommand): boolean {
   return mutations.some((mutation) => "operand" in mutation || mutation.kind === "delete_prefix");
 }
 
@@ -284,20 +291,20 @@ const TRANSIENT_FAILURE_CODES: ReadonlySet<string> = new Set([
   "overloaded",
 ]);
 /** The timeout of one attempt to propose a write. A leader that hangs has been replaced by then. */
-const ATTEMPT_MS = 2_000;
-const PAUSE_MS = 10;
+const ATTEMPT_TIMEOUT_MS = 2_000;
+const RETRY_PAUSE_MS = 10;
 /**
  * The maximum total size of the large writes in flight. It bounds what a small write waits behind
  * in the log.
  */
-const LARGE_WRITES_BYTES_MAX = 4_194_304;
-const SMALL_BYTES = 16_384;
+const LARGE_WRITES_IN_FLIGHT_BYTES_MAX = 4_194_304;
+const SMALL_WRITE_BYTES_MAX = 16_384;
 /**
  * The fraction of its timeout for which a large write may wait behind other large ones. A write
  * that starts later risks an unknown outcome.
  */
 const QUEUE_TIMEOUT_SHARE = 2 / 3;
-const NODE_AS_SENDER: Sender = {
+const NODE_AS_SENDER: WriteSender = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
   timeoutMs: TIMEOUT_MS_DEFAULT,
 };

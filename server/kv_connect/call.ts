@@ -40,7 +40,7 @@ export interface DatabaseCall {
  *
  * @throws {ApiError} if the caller lacks a permission, or the cluster a quorum
  */
-export async function read<Result>(
+export async function readLinearizably<Result>(
   { node, caller, timeoutMs }: DatabaseCall,
   { needs, respond }: {
     readonly needs: readonly Permission[];

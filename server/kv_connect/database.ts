@@ -62,29 +62,29 @@ export class Database {
   }
 
   #wholeKeyOf(tuple: string): string {
-    if (tuple.length > REQUEST_MAX.readKeyBytes) throw tooLong();
+    if (tuple.length > REQUEST_MAX.readKeyBytes) throw keyTooLongError();
     const text = pathOfTuple(tuple);
-    if (text === null) throw invalidKeyEncoding();
+    if (text === null) throw invalidKeyEncodingError();
     return this.#folder + text;
   }
 
   #boundOf(bound: string, justAfter: string): Key {
-    if (bound.length > BOUND_BYTES_MAX) throw tooLong();
+    if (bound.length > RANGE_BOUND_BYTES_MAX) throw keyTooLongError();
     if (bound === "") return `${this.#folder}/` as Key;
     const exact = pathOfTuple(bound);
     if (exact !== null) return this.#folder + exact as Key;
     const text = pathOfTuple(bound.slice(0, -1));
     const last = bound.at(-1);
-    if (text === null || (last !== "\0" && last !== "\xff")) throw invalidKeyEncoding();
+    if (text === null || (last !== "\0" && last !== "\xff")) throw invalidKeyEncodingError();
     return this.#folder + text + (last === "\0" ? justAfter : "0") as Key;
   }
 }
 
-function tooLong(): ApiError {
+function keyTooLongError(): ApiError {
   return new ApiError("invalid_key", "A key is larger than 2,048 bytes.");
 }
 
-function invalidKeyEncoding(): ApiError {
+function invalidKeyEncodingError(): ApiError {
   return new ApiError("invalid_key", "A key or cursor is not in the encoding of Deno KV.");
 }
 
@@ -92,4 +92,4 @@ function invalidKeyEncoding(): ApiError {
  * The maximum size of a range bound. A list cursor may point just after a key of the maximum length
  * that has a versionstamp appended.
  */
-const BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;
+const RANGE_BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;

@@ -5,7 +5,7 @@ import type { DatabaseNode } from "./call.ts";
 import { Database } from "./database.ts";
 
 /** The number of databases that a node keeps in its cache. */
-const CACHED_MAX = 1_024;
+const CACHED_DATABASES_MAX = 1_024;
 
 /** The databases of Deno KV on one node. */
 export interface Databases {
@@ -19,7 +19,7 @@ export function createDatabases(node: DatabaseNode): Databases {
   const { clusterId } = node.service;
   const cache = new Map<string, Database>();
   const databaseOf = (name: string) => {
-    if (cache.size === CACHED_MAX) cache.clear();
+    if (cache.size === CACHED_DATABASES_MAX) cache.clear();
     return cache.getOrInsertComputed(name, () => new Database(name, clusterId));
   };
   return { node, writes: new AtomicWrites(node), databaseOf };

@@ -22,7 +22,7 @@ import {
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
 import { utf8Of } from "../json/stored_value.ts";
 import type { DatabaseCall } from "./call.ts";
-import { type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, workUnitsForBytes } from "../steps.ts";
 import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
 
 /**
@@ -36,7 +36,7 @@ export function* toStoredValue(
   { data = NO_BYTES, encoding = 0 }: KvValue,
   { isOpaque }: { readonly isOpaque: boolean },
 ): Steps<EncodedValue> {
-  yield workOfBytes(data.length);
+  yield workUnitsForBytes(data.length);
   if (encoding === ENCODING.u64 && data.length === 8) {
     return encodeNumeric({ type: "KvU64", value: Buffer.from(data).readBigUInt64LE() });
   }
@@ -53,12 +53,12 @@ export function* toStoredValue(
  * Converts a store record into a KV Connect entry for `key`, with the value in a format that the
  * client's runtime can read.
  */
-export function* entryOf(
+export function* toKvEntry(
   key: string,
   record: KvRecord,
   { isDenoClient }: Pick<DatabaseCall, "isDenoClient">,
 ): Steps<KvEntry> {
-  yield workOfBytes(record.value.length);
+  yield workUnitsForBytes(record.value.length);
   const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
     ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
     : wireValueOf(record);

@@ -4,7 +4,7 @@
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
 import * as z from "zod";
-import { errorMessage, refuse, text, timeout } from "../operations/fields.ts";
+import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/fields.ts";
 import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
 import { type MessageOperation, messageSchema } from "../operations/operation.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
@@ -17,7 +17,7 @@ import {
   translateWrite,
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "./requests.ts";
-import { beginRead } from "./snapshot_read.ts";
+import { readAuthorizedRanges } from "./snapshot_read.ts";
 
 /**
  * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
@@ -25,22 +25,31 @@ import { beginRead } from "./snapshot_read.ts";
  */
 const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
   (given) => typeof given === "string" || given instanceof Uint8Array,
-  errorMessage("must be a string"),
+  zodErrorOption("must be a string"),
 ).transform((given, context) => {
   if (typeof given !== "string") return given;
   let bytes: Uint8Array;
   try {
     bytes = Uint8Array.fromBase64(given);
   } catch {
-    return refuse(context, "is not base64");
+    return addZodIssue(context, "is not base64");
   }
   if (bytes.length <= MESSAGE_BYTES_MAX) return bytes;
   const problem = `has more than ${MESSAGE_BYTES_MAX / 1_024} KiB: use HTTP`;
-  return refuse(context, problem, { code: "body_too_large" });
+  return addZodIssue(context, problem, { code: "body_too_large" });
 });
 
-const READ = messageSchema("snapshotRead", { database: text, message, timeout });
-const WRITE = messageSchema("atomicWrite", { database: text, message, timeout, idempotencyKey });
+const SNAPSHOT_READ_SCHEMA = messageSchema("snapshotRead", {
+  database: textSchema,
+  message,
+  timeout,
+});
+const ATOMIC_WRITE_SCHEMA = messageSchema("atomicWrite", {
+  database: textSchema,
+  message,
+  timeout,
+  idempotencyKey,
+});
 
 /**
  * The result of a read whose response is too large for a message. Such a response needs reserved
@@ -53,9 +62,10 @@ export function denoKvOperations(
   { node, writes, databaseOf }: Databases,
 ): readonly MessageOperation[] {
   const parseRead: MessageOperation["parseCall"] = (fields) => {
-    const { database: name, message, timeout: timeoutMs = READ_TIMEOUT_MS_DEFAULT } = READ.parse(
-      fields,
-    );
+    const { database: name, message, timeout: timeoutMs = READ_TIMEOUT_MS_DEFAULT } =
+      SNAPSHOT_READ_SCHEMA.parse(
+        fields,
+      );
     const database = databaseOf(name);
     const wanted = finishSteps(translateRead(database, message));
     return {
@@ -65,13 +75,13 @@ export function denoKvOperations(
       timeoutMs,
       async respond(store, { caller }) {
         const call = { node, database, caller, timeoutMs, isDenoClient: false };
-        const output = await beginRead(call, { store, wanted });
-        return output instanceof Uint8Array ? responseOf(output) : TOO_LARGE_RESULT;
+        const output = await readAuthorizedRanges(call, { store, wanted });
+        return output instanceof Uint8Array ? base64MessageResponse(output) : TOO_LARGE_RESULT;
       },
     };
   };
   const parseWrite: MessageOperation["parseCall"] = (fields, { connection }) => {
-    const request = WRITE.parse(fields);
+    const request = ATOMIC_WRITE_SCHEMA.parse(fields);
     const { message, timeout: timeoutMs = WRITE_TIMEOUT_MS_DEFAULT } = request;
     const database = databaseOf(request.database);
     return {
@@ -84,13 +94,16 @@ export function denoKvOperations(
         const { command } = await runSteps(translateWrite(database, message), host);
         const named = { ...command, ...requestKeyOf(request) };
         const output = await writes.write(call, named, { sendHead: undefined });
-        return responseOf(ATOMIC_WRITE_OUTPUT.encode(output));
+        return base64MessageResponse(ATOMIC_WRITE_OUTPUT.encode(output));
       },
     };
   };
-  return [{ ...READ, parseCall: parseRead }, { ...WRITE, parseCall: parseWrite }];
+  return [{ ...SNAPSHOT_READ_SCHEMA, parseCall: parseRead }, {
+    ...ATOMIC_WRITE_SCHEMA,
+    parseCall: parseWrite,
+  }];
 }
 
-function responseOf(output: Uint8Array): ServiceResponse {
+function base64MessageResponse(output: Uint8Array): ServiceResponse {
   return { json: `{"message":"${output.toBase64()}"}` };
 }

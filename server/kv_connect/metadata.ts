@@ -20,14 +20,14 @@ export interface MetadataRequest {
  *
  * @throws {ApiError} if the token is invalid, or client and node share no version
  */
-export async function metadataOf(
+export async function serveMetadataExchange(
   { node, database, caller }: DatabaseCall,
   { body, token = "none", absoluteUrl, relativeUrl }: MetadataRequest,
 ): Promise<string> {
   if (body.length > BODY_BYTES_MAX) {
     throw new ApiError("body_too_large", "The body of a metadata exchange is larger than 16 KiB.");
   }
-  const version = body.length === 0 ? 1 : newestVersionIn(textOfBody(body));
+  const version = body.length === 0 ? 1 : negotiateProtocolVersion(textOfBody(body));
   await execute(node.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
     // If the node cannot check the token now, it is checked with the client's first request for data.
     .catch((thrown) =>
@@ -42,7 +42,7 @@ export async function metadataOf(
   });
 }
 
-function newestVersionIn(json: string): number {
+function negotiateProtocolVersion(json: string): number {
   let supported: unknown;
   try {
     supported = JSON.parse(json)?.supportedVersions;

@@ -9,9 +9,9 @@ import {
   type MessageCodec,
   SNAPSHOT_READ,
 } from "@raftkv/core/kv-connect";
-import { type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, workUnitsForBytes } from "../steps.ts";
 import type { Database } from "./database.ts";
-import { rangesOf, type RequestedRange } from "./snapshot_read.ts";
+import { type RequestedRange, translateReadRanges } from "./snapshot_read.ts";
 import { commandOf } from "./write_command.ts";
 
 /** The default timeout of a read. It can be short, since a client retries a read. */
@@ -27,7 +27,7 @@ export function* translateRead(
   database: Database,
   body: Uint8Array,
 ): Steps<readonly RequestedRange[]> {
-  return yield* rangesOf({ database }, yield* parseMessage(SNAPSHOT_READ, body));
+  return yield* translateReadRanges({ database }, yield* parseMessage(SNAPSHOT_READ, body));
 }
 
 /** Decodes an `AtomicWrite` message, and returns it together with the store command that it becomes. */
@@ -48,7 +48,7 @@ export function* parseMessage<Message>(
   codec: MessageCodec<Message>,
   body: Uint8Array,
 ): Steps<Message> {
-  yield workOfBytes(body.length);
+  yield workUnitsForBytes(body.length);
   try {
     return codec.decode(body);
   } catch (error) {

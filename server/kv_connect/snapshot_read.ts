@@ -1,7 +1,7 @@
 // Reads ranges of a database at one revision.
 
 import { ByteWriter } from "@raftkv/core/codec";
-import { READ_RANGE_OUTPUT } from "@raftkv/core/internal";
+import { READ_RANGE_OUTPUT_CODEC } from "@raftkv/core/internal";
 import { ApiError } from "@raftkv/core/api";
 import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
 import {
@@ -13,10 +13,10 @@ import {
   type SnapshotRead,
   STATUS,
 } from "@raftkv/core/kv-connect";
-import { type DatabaseCall, read } from "./call.ts";
-import { entryOf, versionstampOf } from "./entries.ts";
-import { type ChunkSource, WINDOW_BYTES } from "../flow/mod.ts";
-import { runSteps, type Steps, workOfBytes } from "../steps.ts";
+import { type DatabaseCall, readLinearizably } from "./call.ts";
+import { toKvEntry, versionstampOf } from "./entries.ts";
+import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
+import { runSteps, type Steps, workUnitsForBytes } from "../steps.ts";
 
 /**
  * A range that a client wants to read, translated to store keys. It doubles as the `Permission`
@@ -34,7 +34,7 @@ export interface RequestedRange {
  *
  * @throws {ApiError} if it is malformed, or asks for too much
  */
-export function* rangesOf(
+export function* translateReadRanges(
   { database }: Pick<DatabaseCall, "database">,
   { ranges = [] }: SnapshotRead,
 ): Steps<readonly RequestedRange[]> {
@@ -48,7 +48,7 @@ export function* rangesOf(
         "Each range needs a limit of at least 1, and the limits must total at most 1,000.",
       );
     }
-    yield workOfBytes(start.length + end.length);
+    yield workUnitsForBytes(start.length + end.length);
     wanted.push({ kind: "range", mode: "read", range: database.rangeOf(start, end), asked });
   }
   return wanted;
@@ -81,11 +81,14 @@ export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly RequestedRange[],
 ): Promise<Uint8Array | LargeRead> {
-  return read(call, { needs: wanted, respond: (store) => beginRead(call, { store, wanted }) });
+  return readLinearizably(call, {
+    needs: wanted,
+    respond: (store) => readAuthorizedRanges(call, { store, wanted }),
+  });
 }
 
 /** Like `snapshotRead`, for a caller that has already passed the permission and consistency checks. */
-export function beginRead(
+export function readAuthorizedRanges(
   call: DatabaseCall,
   ranges: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
 ): Promise<Uint8Array | LargeRead> {
@@ -165,10 +168,10 @@ class RangeReader implements LargeRead {
         valueBytes += length;
         this.valueBytesMax = Math.max(this.valueBytesMax, length);
         this.sizeBytes += RECORD_OVERHEAD_BYTES + found.key.length + length;
-        if (this.sizeBytes <= WINDOW_BYTES) kept.push(found);
+        if (this.sizeBytes <= RESPONSE_MEMORY_WINDOW_BYTES) kept.push(found);
       }
     }
-    if (this.sizeBytes <= WINDOW_BYTES) return yield* this.#encode(ranges);
+    if (this.sizeBytes <= RESPONSE_MEMORY_WINDOW_BYTES) return yield* this.#encode(ranges);
     if (valueBytes > RESPONSE_BYTES_MAX) {
       throw new ApiError(
         "range_too_large",
@@ -190,7 +193,7 @@ class RangeReader implements LargeRead {
       ranges.push(wanted.asked.countOnly === true ? this.#countOf(wanted) : { values });
     }
     const output = { ranges, ...SUCCESS };
-    return this.sizeBytes > WINDOW_BYTES
+    return this.sizeBytes > RESPONSE_MEMORY_WINDOW_BYTES
       ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
       : SNAPSHOT_READ_OUTPUT.encode(output);
   }
@@ -212,7 +215,7 @@ class RangeReader implements LargeRead {
   *#encodeInChunks(sizes: readonly number[]): Generator<Uint8Array | number> {
     let chunk = new ByteWriter();
     for (const [at, wanted] of this.#wanted.entries()) {
-      chunk.u8(RANGE_TAG);
+      chunk.u8(RANGES_PROTOBUF_TAG);
       chunk.varint(sizes[at]!);
       for (const part of this.#partsOf(wanted)) {
         if (typeof part === "number") {
@@ -236,10 +239,12 @@ class RangeReader implements LargeRead {
    * messages into one.
    */
   *#partsOf(wanted: RequestedRange): Generator<Uint8Array | number> {
-    if (wanted.asked.countOnly === true) yield READ_RANGE_OUTPUT.encode(this.#countOf(wanted));
+    if (wanted.asked.countOnly === true) {
+      yield READ_RANGE_OUTPUT_CODEC.encode(this.#countOf(wanted));
+    }
     for (const found of this.#find(wanted)) {
       if (typeof found === "number") yield found;
-      else yield READ_RANGE_OUTPUT.encode({ values: [yield* this.#entryOf(found, wanted)] });
+      else yield READ_RANGE_OUTPUT_CODEC.encode({ values: [yield* this.#entryOf(found, wanted)] });
     }
   }
 
@@ -250,7 +255,7 @@ class RangeReader implements LargeRead {
   *#entryOf({ key, record }: FoundEntry, { asked }: RequestedRange): Steps<KvEntry> {
     const entry = asked.keysOnly === true
       ? { key, versionstamp: versionstampOf(record.modRevision) }
-      : yield* entryOf(key, record, this.#call);
+      : yield* toKvEntry(key, record, this.#call);
     const expireAtMs = record.lease && this.#expiries.get(record.lease);
     return expireAtMs === undefined ? entry : { ...entry, expireAtMs };
   }
@@ -273,7 +278,7 @@ class RangeReader implements LargeRead {
       const { records, next } = this.#reader.range(request);
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (const [at, record] of records.entries()) {
-        yield workOfBytes(RECORD_OVERHEAD_BYTES + record.key.length);
+        yield workUnitsForBytes(RECORD_OVERHEAD_BYTES + record.key.length);
         const key = database.tupleOf(record.key);
         if (key === null) continue;
         const { lease } = record;
@@ -292,10 +297,10 @@ class RangeReader implements LargeRead {
 
 const SUCCESS = { readIsStronglyConsistent: true, status: STATUS.success };
 /** The Protocol Buffers tag of the response's field `ranges`. */
-const RANGE_TAG = 0x0a;
+const RANGES_PROTOBUF_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */
 const RECORD_OVERHEAD_BYTES = 64;
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 262_144;
-const CHUNK_BYTES = WINDOW_BYTES / 4;
+const CHUNK_BYTES = RESPONSE_MEMORY_WINDOW_BYTES / 4;
 const RESPONSE_BYTES_MAX = 134_217_728;

@@ -4,7 +4,7 @@
 import { ByteSlab } from "@raftkv/core/codec";
 import { END, STEP_BYTES, V8Writer, writeJsonValue } from "@raftkv/core/deno-kv";
 import { JsonReader, type JsonSink } from "../json/json_reader.ts";
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /** An array, or an object as a map. */
 type Container = unknown[] | Map<string, unknown>;
@@ -21,7 +21,7 @@ export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
 
 /** Serializes the value of a large JSON text in steps. */
 export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
-  const tree = yield* parseTree(json);
+  const tree = yield* parseJsonWithMaps(json);
   if (!isContainer(tree)) return v8OfJson(tree, json.length);
   const writer = new V8Writer(json.length);
   let steppedBytes = 0;
@@ -37,7 +37,7 @@ export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
       else writeJsonValue(value, writer);
       if (writer.sizeBytes - steppedBytes < STEP_BYTES) continue;
       steppedBytes = writer.sizeBytes;
-      yield STEP_WORK;
+      yield WORK_UNITS_PER_STEP;
     }
     writer.write(END);
   }
@@ -50,10 +50,10 @@ function isContainer(value: unknown): value is Container {
 }
 
 /** Parses JSON in steps, like `JSON.parse`, but with a `Map` for each object. */
-function* parseTree(json: string): Steps<unknown> {
+function* parseJsonWithMaps(json: string): Steps<unknown> {
   const builder = new TreeBuilder(json);
   const reader = new JsonReader(json, builder);
-  do yield STEP_WORK; while (!reader.read(STEP_BYTES));
+  do yield WORK_UNITS_PER_STEP; while (!reader.read(STEP_BYTES));
   return builder.top[0];
 }
 

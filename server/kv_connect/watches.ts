@@ -6,8 +6,8 @@ import { type Key, keyAfter } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
 import { type WatchFormat, WatchSession } from "../service/watches/range_watch.ts";
 import type { Steps } from "../steps.ts";
-import { type DatabaseCall, read } from "./call.ts";
-import { entryOf } from "./entries.ts";
+import { type DatabaseCall, readLinearizably } from "./call.ts";
+import { toKvEntry } from "./entries.ts";
 
 /**
  * Serves a `watch`. Its first message reflects every write that was acknowledged before the request.
@@ -23,19 +23,19 @@ export async function openWatch(
   const keys = asked.map(({ key: tuple = "" }) =>
     ({ kind: "key", mode: "read", key: database.keyOf(tuple), tuple }) as const
   );
-  await read(call, { needs: keys, respond: () => {} });
-  const session = new WatchSession(service, caller, NO_EVENTS);
+  await readLinearizably(call, { needs: keys, respond: () => {} });
+  const session = new WatchSession(service, caller, NO_MESSAGES_FORMAT);
   session.countWatches = () => 1;
   const next = machine.revision + 1;
   for (const [id, { key }] of keys.entries()) {
-    session.add({ id, session, start: key, end: keyAfter(key), next, ...ANY_CHANGE });
+    session.add({ id, session, start: key, end: keyAfter(key), next, ...ANY_CHANGE_WATCH_OPTIONS });
   }
   monitor.streamedWatches++;
   const close = () => void (session.close() && monitor.streamedWatches--);
   let isFirst = true;
   return new ReadableStream({
     async pull(controller) {
-      const isIdle = !isFirst && (await session.next(PING_MS)).kind === "idle";
+      const isIdle = !isFirst && (await session.next(KEEP_ALIVE_INTERVAL_MS)).kind === "idle";
       isFirst = false;
       if (session.isClosed) return;
       // A node without a leader may miss writes, so it ends the watch, and the client must reconnect.
@@ -44,7 +44,7 @@ export async function openWatch(
         close();
         return controller.close();
       }
-      if (isIdle) return controller.enqueue(PING);
+      if (isIdle) return controller.enqueue(KEEP_ALIVE_FRAME);
       session.skip();
       // All records are read before the first pause, and so at one revision.
       const states = await Promise.all(keys.map(({ key, tuple }) => {
@@ -61,7 +61,9 @@ export async function openWatch(
       // Many watches of a key may have waited for the same state.
       if (scheduler.isSpent) await scheduler.pause();
       if (session.isClosed) return;
-      for (const part of frameOf(states.map(({ result }) => result))) controller.enqueue(part);
+      for (const part of watchFrameParts(states.map(({ result }) => result))) {
+        controller.enqueue(part);
+      }
     },
     cancel: close,
   }, { highWaterMark: 0 });
@@ -71,32 +73,42 @@ export async function openWatch(
  * Returns the parts of one length-prefixed watch message. Protocol Buffers merges the concatenated
  * `states` into one message.
  */
-function frameOf(states: readonly Uint8Array[]): Uint8Array[] {
-  const sizeBytes = states.reduce((sum, { length }) => sum + length, SUCCESS.length);
+function watchFrameParts(states: readonly Uint8Array[]): Uint8Array[] {
+  const sizeBytes = states.reduce((sum, { length }) => sum + length, ENCODED_SUCCESS_STATUS.length);
   const length = Buffer.alloc(4);
   length.writeUInt32LE(sizeBytes);
-  const parts = [length, SUCCESS, ...states];
-  return sizeBytes > COPIED_BYTES_MAX ? parts : [Buffer.concat(parts)];
+  const parts = [length, ENCODED_SUCCESS_STATUS, ...states];
+  return sizeBytes > JOINED_FRAME_BYTES_MAX ? parts : [Buffer.concat(parts)];
 }
 
 function* encodeKeyState(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {
   const record = call.node.machine.get(key);
   // Every key is marked as changed, since Deno's client treats an unmarked key as deleted.
-  const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record, call) };
+  const entry = record === undefined
+    ? {}
+    : { entryIfChanged: yield* toKvEntry(tuple, record, call) };
   return WATCH_OUTPUT.encode({ keys: [{ changed: true, ...entry }] });
 }
 
 /**
  * A watch format that builds no messages: a KV Connect watch only needs to know that a key has changed.
  */
-const NO_EVENTS: WatchFormat<void> = { nameOf: () => "none", isBatched: false, *build() {} };
-const ANY_CHANGE = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
-const SUCCESS = WATCH_OUTPUT.encode({ status: STATUS.success });
+const NO_MESSAGES_FORMAT: WatchFormat<void> = {
+  nameOf: () => "none",
+  isBatched: false,
+  *build() {},
+};
+const ANY_CHANGE_WATCH_OPTIONS = {
+  kinds: ["put", "delete"],
+  previous: "none",
+  isCurrent: false,
+} as const;
+const ENCODED_SUCCESS_STATUS = WATCH_OUTPUT.encode({ status: STATUS.success });
 /**
  * A frame up to this size is copied into one buffer. A larger one is sent in parts, which watches
  * share.
  */
-const COPIED_BYTES_MAX = 8_192;
+const JOINED_FRAME_BYTES_MAX = 8_192;
 /** The keep-alive of a watch: a frame of length 0. */
-const PING = new Uint8Array(4);
-const PING_MS = 5_000;
+const KEEP_ALIVE_FRAME = new Uint8Array(4);
+const KEEP_ALIVE_INTERVAL_MS = 5_000;

@@ -20,7 +20,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
 import { revisionOf, toStoredValue, versionstampOf } from "./entries.ts";
-import { type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, workUnitsForBytes } from "../steps.ts";
 
 /**
  * Translates an atomic write into a store command. Every node produces the same command, so a
@@ -33,14 +33,15 @@ export function* commandOf(
   { checks = [], mutations = [], enqueue }: AtomicWrite,
 ): Steps<AtomicWriteCommand> {
   if (enqueue !== undefined) {
-    throw invalid("Queues are not supported: KV Connect has no way to deliver a message");
+    throw invalidBodyError("Queues are not supported: KV Connect has no way to deliver a message");
   }
   const checked: RevisionCheck[] = [];
   for (const check of checks) {
-    yield workOfBytes(check.key?.length ?? 0);
-    checked.push(checkOf(database, check));
+    yield workUnitsForBytes(check.key?.length ?? 0);
+    checked.push(toRevisionCheck(database, check));
   }
-  const availableBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
+  const availableBytes = CHECKS_AND_MUTATIONS_BYTES_MAX -
+    atomicWriteBytes({ checks: checked, mutations: [] });
   const keys: Key[] = [];
   // If the write is too large, a second round stores the values in V8's format. That round reuses
   // the translated keys, and only copies the values.
@@ -49,10 +50,14 @@ export function* commandOf(
     let leftBytes = availableBytes;
     for (let at = 0; at < mutations.length && leftBytes >= 0; at++) {
       const mutation = mutations[at]!;
-      yield workOfBytes(mutation.key?.length ?? 0);
-      const change = yield* mutationOf(keys[at] ??= keyOf(database, mutation), mutation, {
-        isOpaque,
-      });
+      yield workUnitsForBytes(mutation.key?.length ?? 0);
+      const change = yield* toKeyMutation(
+        keys[at] ??= storeKeyOfMutation(database, mutation),
+        mutation,
+        {
+          isOpaque,
+        },
+      );
       changes.push(change);
       leftBytes -= atomicWriteBytes({ checks: [], mutations: [change] });
     }
@@ -61,13 +66,13 @@ export function* commandOf(
   throw new ApiError("body_too_large", "The keys and values of the write are too large together.");
 }
 
-function checkOf(database: Database, check: Check): RevisionCheck {
+function toRevisionCheck(database: Database, check: Check): RevisionCheck {
   const { versionstamp = "" } = check;
   const key = database.keyOf(check.key ?? "");
   const relation = RELATIONS[check.relation ?? 0];
-  if (relation === undefined) throw invalid("A check has an unknown relation");
+  if (relation === undefined) throw invalidBodyError("A check has an unknown relation");
   if (versionstamp === "") return { key, relation, revision: 0 };
-  if (versionstamp.length !== 10) throw invalid("A versionstamp must have ten bytes");
+  if (versionstamp.length !== 10) throw invalidBodyError("A versionstamp must have ten bytes");
   const revision = revisionOf(versionstamp);
   const isOurs = revision > 0 && versionstampOf(revision) === versionstamp;
   if (isOurs || relation === ">") return { key, relation, revision };
@@ -75,15 +80,15 @@ function checkOf(database: Database, check: Check): RevisionCheck {
   return { key, relation, revision: relation === "<" ? revision + 1 : Number.MAX_SAFE_INTEGER };
 }
 
-function kindOf({ mutationType = 0 }: Mutation): KeyMutation["kind"] {
-  const kind = KINDS[mutationType];
-  if (kind === undefined) throw invalid("A mutation has an unknown type");
+function mutationKindOf({ mutationType = 0 }: Mutation): KeyMutation["kind"] {
+  const kind = MUTATION_KIND_BY_TYPE[mutationType];
+  if (kind === undefined) throw invalidBodyError("A mutation has an unknown type");
   return kind;
 }
 
-function keyOf(database: Database, mutation: Mutation): Key {
+function storeKeyOfMutation(database: Database, mutation: Mutation): Key {
   const { key: tuple = "" } = mutation;
-  const kind = kindOf(mutation);
+  const kind = mutationKindOf(mutation);
   const isPrefix = kind === "delete_prefix" || kind === "set_versionstamped";
   return isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
 }
@@ -92,12 +97,12 @@ interface ValueFormat {
   readonly isOpaque: boolean;
 }
 
-function* mutationOf(key: Key, mutation: Mutation, form: ValueFormat): Steps<KeyMutation> {
+function* toKeyMutation(key: Key, mutation: Mutation, form: ValueFormat): Steps<KeyMutation> {
   const { value = {}, expireAtMs = 0 } = mutation;
-  const kind = kindOf(mutation);
+  const kind = mutationKindOf(mutation);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
   if (kind === "set" || kind === "set_versionstamped") {
-    if (expireAtMs < -1) throw invalid("The expiry time is negative");
+    if (expireAtMs < -1) throw invalidBodyError("The expiry time is negative");
     const atMs = Math.min(Math.max(0, expireAtMs), Number.MAX_SAFE_INTEGER);
     return { kind, key, value: yield* toStoredValue(value, form), expireAtMs: atMs };
   }
@@ -106,18 +111,21 @@ function* mutationOf(key: Key, mutation: Mutation, form: ValueFormat): Steps<Key
     kind,
     key,
     operand: yield* toStoredValue(value, form),
-    min: yield* boundOf(sumMin, form),
-    max: yield* boundOf(sumMax, form),
+    min: yield* toStoredSumBound(sumMin, form),
+    max: yield* toStoredSumBound(sumMax, form),
     clamps,
   };
 }
 
-function* boundOf(data: Uint8Array | undefined, form: ValueFormat): Steps<EncodedValue | null> {
+function* toStoredSumBound(
+  data: Uint8Array | undefined,
+  form: ValueFormat,
+): Steps<EncodedValue | null> {
   if (data === undefined || data.length === 0) return null;
   return yield* toStoredValue({ data, encoding: ENCODING.v8 }, form);
 }
 
-function invalid(reason: string): ApiError {
+function invalidBodyError(reason: string): ApiError {
   return new ApiError("invalid_body", `${reason}.`);
 }
 
@@ -125,9 +133,9 @@ function invalid(reason: string): ApiError {
  * The maximum size of a write's checks and mutations. It leaves space in the command for the caller
  * and the idempotency key.
  */
-const CONTENT_BYTES_MAX = LIMITS.commandBytesMax - 2_048;
+const CHECKS_AND_MUTATIONS_BYTES_MAX = LIMITS.commandBytesMax - 2_048;
 
-const KINDS: Readonly<Record<number, KeyMutation["kind"]>> = {
+const MUTATION_KIND_BY_TYPE: Readonly<Record<number, KeyMutation["kind"]>> = {
   [MUTATION_TYPE.set]: "set",
   [MUTATION_TYPE.setVersionstampedKey]: "set_versionstamped",
   [MUTATION_TYPE.delete]: "delete",

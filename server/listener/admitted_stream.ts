@@ -47,10 +47,10 @@ export class AdmissionControlledStream implements ByteStream {
     const admission = this.#admit(READ_COST + sizeBytes / BYTES_PER_COST);
     if (admission === null) return sizeBytes;
     return admission.then(() => {
-      if (this.#isClosed) throw CLOSED;
+      if (this.#isClosed) throw CONNECTION_CLOSED_ERROR;
       return sizeBytes;
     });
   };
 }
 
-const CLOSED = new Error("The connection is closed");
+const CONNECTION_CLOSED_ERROR = new Error("The connection is closed");

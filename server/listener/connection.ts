@@ -65,7 +65,7 @@ export interface ConnectionOptions {
  * Returns the most bytes that all connections together may hold: three times the budget, but at most
  * `BUDGET_BYTES_MAX`. A connection holds only one copy of a request, while processing it takes several.
  */
-export function heldBytesMaxOf(budget: ByteBudget | undefined): number {
+export function allConnectionsBytesMax(budget: ByteBudget | undefined): number {
   return Math.min(3 * (budget?.sizeBytes ?? Infinity), BUDGET_BYTES_MAX);
 }
 
@@ -88,7 +88,7 @@ export function closeQuietly(stream: ByteStream): void {
  * The set of open connections. It enforces their deadlines and their total memory, and is their
  * coarse clock.
  */
-export class Connections implements CoarseClock {
+export class OpenConnections implements CoarseClock {
   readonly #connections = new Set<Connection>();
   /** The connections that were admitted to the port's reserve, beyond the limit (port_reserve.ts). */
   readonly #inReserve = new Set<Connection>();
@@ -114,9 +114,9 @@ export class Connections implements CoarseClock {
   ) {
     this.#host = host;
     this.#tickedMs = host.clock.nowMs();
-    this.dateText = dateTextOf(host.clock);
-    this.#heldBytesMax = heldBytesMaxOf(budget);
-    this.#tickMs = Math.min(TICK_MS_MAX, limitMsMin / 4);
+    this.dateText = httpDateText(host.clock);
+    this.#heldBytesMax = allConnectionsBytesMax(budget);
+    this.#tickMs = Math.min(DEADLINE_CHECK_INTERVAL_MS_MAX, limitMsMin / 4);
     this.#timer = repeat(host.clock, this.#tickMs, () => this.#onTick());
   }
 
@@ -186,7 +186,7 @@ export class Connections implements CoarseClock {
     const passedMs = this.#host.clock.nowMs() - this.#tickedMs;
     this.#tickedMs += passedMs;
     this.nowMs += Math.min(passedMs, 2 * this.#tickMs);
-    this.dateText = dateTextOf(this.#host.clock);
+    this.dateText = httpDateText(this.#host.clock);
     if (!this.#isExpiring) void this.#expireAll();
     this.#enforceMemoryLimit();
   }
@@ -201,7 +201,7 @@ export class Connections implements CoarseClock {
     for (const connection of this.#connections) {
       if (connection.deadlineMs >= this.nowMs) continue;
       connection.expire();
-      if (++count % EXPIRIES_IN_A_TURN === 0) await this.#host.scheduler.pause();
+      if (++count % CONNECTIONS_EXPIRED_PER_STEP === 0) await this.#host.scheduler.pause();
     }
     this.#isExpiring = false;
   }
@@ -221,9 +221,9 @@ export class Connections implements CoarseClock {
   }
 }
 
-function dateTextOf(clock: Clock): string {
+function httpDateText(clock: Clock): string {
   return new Date(clock.dateMs()).toUTCString();
 }
 
-const EXPIRIES_IN_A_TURN = 2;
-const TICK_MS_MAX = 1_000;
+const CONNECTIONS_EXPIRED_PER_STEP = 2;
+const DEADLINE_CHECK_INTERVAL_MS_MAX = 1_000;

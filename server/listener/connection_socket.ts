@@ -10,7 +10,7 @@ import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
 /** A `Duplex` stream over a connection that has been upgraded from HTTP/1.1 to another protocol. */
-export class ConnectionSocket extends Duplex implements Connection {
+export class UpgradedConnectionDuplex extends Duplex implements Connection {
   readonly waitingSinceMs = Infinity;
   heldBytes = 0;
   deadlineMs = Infinity;
@@ -49,7 +49,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   /** Stops counting the bytes of a ping or pong as part of an incomplete message. */
   onControlFrame(sizeBytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - sizeBytes);
-    if (this.heldBytes <= NO_DEADLINE_BYTES_MAX) this.deadlineMs = Infinity;
+    if (this.heldBytes <= UNTIMED_MESSAGE_BYTES_MAX) this.deadlineMs = Infinity;
   }
 
   expire(): void {
@@ -82,17 +82,17 @@ export class ConnectionSocket extends Duplex implements Connection {
   #countReceived(sizeBytes: number): void {
     if (this.#options === null) return;
     const { clock, limits, onReceived } = this.#options;
-    if ((this.heldBytes += sizeBytes) > NO_DEADLINE_BYTES_MAX) {
+    if ((this.heldBytes += sizeBytes) > UNTIMED_MESSAGE_BYTES_MAX) {
       this.deadlineMs = Math.min(this.deadlineMs, clock.nowMs + limits.requestMsMax);
       onReceived?.(sizeBytes);
     }
   }
 
-  override _write(bytes: Uint8Array, _encoding: string, onDone: Done): void {
+  override _write(bytes: Uint8Array, _encoding: string, onDone: DoneCallback): void {
     writeAll(this.#stream, bytes).then(() => onDone(), onDone);
   }
 
-  override _writev(parts: readonly { readonly chunk: Uint8Array }[], onDone: Done): void {
+  override _writev(parts: readonly { readonly chunk: Uint8Array }[], onDone: DoneCallback): void {
     this.#writeParts(parts.map(({ chunk }) => chunk)).then(() => onDone(), onDone);
   }
 
@@ -112,18 +112,18 @@ export class ConnectionSocket extends Duplex implements Connection {
     return writeAll(this.#stream, bytes).then(() => freeBytes(bytes));
   }
 
-  override _final(onDone: Done): void {
+  override _final(onDone: DoneCallback): void {
     this.#stream.closeWrite().then(() => onDone(), onDone);
   }
 
-  override _destroy(error: Error | null, onDone: Done): void {
+  override _destroy(error: Error | null, onDone: DoneCallback): void {
     this.#reservation?.end();
     closeQuietly(this.#stream);
     onDone(error);
   }
 }
 
-type Done = (error?: Error | null) => void;
+type DoneCallback = (error?: Error | null) => void;
 
 /** An unfinished message up to this size has no deadline. */
-const NO_DEADLINE_BYTES_MAX = 16_384;
+const UNTIMED_MESSAGE_BYTES_MAX = 16_384;

@@ -101,7 +101,7 @@ export interface GrpcStream extends Client {
 export type GrpcHandler = (stream: GrpcStream) => Promise<void>;
 
 /** The size of a message's prefix: a flag for compression, and the length in 32 bits, big-endian. */
-export const PREFIX_BYTES = 5;
+export const MESSAGE_PREFIX_BYTES = 5;
 
 /**
  * Whether the headers begin a gRPC call. Web pages make no gRPC calls, so a request with `Origin`

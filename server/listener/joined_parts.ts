@@ -1,7 +1,7 @@
 // Joins the parts of a body or a write in memory that can be freed.
 
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { freeBytes, transientBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
 
 /**
  * The most bytes that are copied in order to save a socket write. Copying this much costs about as
@@ -51,10 +51,10 @@ const joinSlab = new ByteSlab();
  */
 export function withCapacity(writer: ByteWriter, moreBytes: number): ByteWriter {
   const sizeBytes = writer.sizeBytes + moreBytes;
-  if (sizeBytes <= SELF_GROWING_BYTES_MAX) return writer;
+  if (sizeBytes <= SELF_GROWING_WRITER_BYTES_MAX) return writer;
   const written = writer.peek(0);
   if (sizeBytes <= written.buffer.byteLength) return writer;
-  const larger = new ByteWriter(transientBytes(2 * sizeBytes));
+  const larger = new ByteWriter(allocateTransientBytes(2 * sizeBytes));
   larger.raw(written);
   freeBytes(written);
   return larger;
@@ -64,4 +64,4 @@ export function withCapacity(writer: ByteWriter, moreBytes: number): ByteWriter 
  * Up to this size, `withCapacity` lets a `ByteWriter` grow by itself, in ordinary memory that is never
  * freed explicitly.
  */
-export const SELF_GROWING_BYTES_MAX = 16_384;
+export const SELF_GROWING_WRITER_BYTES_MAX = 16_384;

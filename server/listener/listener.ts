@@ -20,7 +20,7 @@
 //
 // Invariants:
 //
-// - A connection is in `Connections` (connection.ts) at every stage. That one set enforces the
+// - A connection is in `OpenConnections` (connection.ts) at every stage. That one set enforces the
 //   deadlines, and bounds the bytes of unfinished requests and unread responses.
 // - The clock of the deadlines stands still while the process is paused, so a pause expires no
 //   client.
@@ -37,9 +37,9 @@ import {
   closeQuietly,
   type Connection,
   type ConnectionOptions,
-  Connections,
+  OpenConnections,
 } from "./connection.ts";
-import { ConnectionSocket } from "./connection_socket.ts";
+import { UpgradedConnectionDuplex } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
 import type { ListenerOptions, NodeListener } from "./options.ts";
@@ -52,11 +52,11 @@ import { type NegotiatedConnection, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
 import { AdmissionControlledStream } from "./admitted_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
-import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
+import type { ByteStream, IncomingConnection, ListeningPort } from "../host/host.ts";
 import { Admission, type Admit } from "../flow/mod.ts";
-import { OpenFiles } from "./open_files.ts";
-import { PortReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
-import { isPublicProbePath, mayUseReserve } from "./urgent_paths.ts";
+import { FileDescriptorGuard } from "./open_files.ts";
+import { ConnectionReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
+import { isPublicProbePath, mayUseConnectionReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
@@ -73,14 +73,14 @@ class PortListener implements NodeListener {
   readonly port: number;
   readonly clients = new Set<ClientConnection>();
   readonly #options: ListenerOptions;
-  readonly #port: Port;
-  readonly #connections: Connections;
+  readonly #port: ListeningPort;
+  readonly #connections: OpenConnections;
   readonly #webSockets: WebSocketServer;
   /** Resolves when the accept loop has ended, and the port is free again. */
   readonly #accepting: Promise<void>;
   readonly #tls: TlsServer | null;
-  readonly #files: OpenFiles | null;
-  readonly #reserve: PortReserve;
+  readonly #files: FileDescriptorGuard | null;
+  readonly #reserve: ConnectionReserve;
   /** The connections that have sent no request yet. */
   readonly #withoutRequest = new WeakMap<Connection, AdmittedConnection>();
   readonly #admission: Admission;
@@ -95,8 +95,10 @@ class PortListener implements NodeListener {
   constructor(options: ListenerOptions) {
     const { host, limits, credentials, dataDirectory = null } = options;
     this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
-    this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
-    this.#reserve = new PortReserve(host.clock);
+    this.#files = dataDirectory === null
+      ? null
+      : new FileDescriptorGuard(host.resources, dataDirectory);
+    this.#reserve = new ConnectionReserve(host.clock);
     this.#admission = new Admission(host);
     this.#handshakes = new Admission(host);
     this.#options = options;
@@ -104,7 +106,7 @@ class PortListener implements NodeListener {
     this.host = this.#port.address.host;
     this.port = this.#port.address.port;
     const { headersMsMax, requestMsMax, answerMsMax, idleMsMax } = limits;
-    this.#connections = new Connections(host, {
+    this.#connections = new OpenConnections(host, {
       limitMsMin: Math.min(headersMsMax, requestMsMax, answerMsMax, idleMsMax),
       budget: options.budget,
     });
@@ -145,7 +147,7 @@ class PortListener implements NodeListener {
         if (this.#isClosing) return;
         this.#report(error instanceof Error ? error.message : String(error));
         if (isOutOfFiles(error)) this.#connections.evict(this.#connections.longestWaiting());
-        await sleep(this.#options.host.clock, ACCEPT_PAUSE_MS);
+        await sleep(this.#options.host.clock, ACCEPT_RETRY_PAUSE_MS);
       }
     }
   }
@@ -247,7 +249,7 @@ class PortListener implements NodeListener {
     const handle: HttpHandler = (request) => {
       this.#withoutRequest.delete(connection);
       if (admitted.isInReserve) {
-        if (!mayUseReserve(request.path)) throw CONNECTION_LIMIT_ERROR;
+        if (!mayUseConnectionReserve(request.path)) throw CONNECTION_LIMIT_ERROR;
         // It closes after this response.
         connection.close();
       }
@@ -310,8 +312,8 @@ class PortListener implements NodeListener {
     return (call) => refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message));
   }
 
-  #acceptClient({ request, stream, received }: Upgrade, options: ConnectionOptions): void {
-    const socket = new ConnectionSocket(stream, received);
+  #acceptClient({ request, stream, received }: AcceptedUpgrade, options: ConnectionOptions): void {
+    const socket = new UpgradedConnectionDuplex(stream, received);
     socket.limitMessages(options);
     this.#connections.add(socket);
     this.#deleteWhenClosed(socket, socket);
@@ -323,12 +325,12 @@ class PortListener implements NodeListener {
    * with TLS it gets the socket of `node:tls` without a wrapper.
    */
   #acceptPeer(
-    { request, stream, received }: Upgrade,
+    { request, stream, received }: AcceptedUpgrade,
     { incoming, isInReserve }: AdmittedConnection,
   ): void {
     const socket = stream instanceof TlsStream
       ? stream.handOver(received)
-      : new ConnectionSocket(stream, received);
+      : new UpgradedConnectionDuplex(stream, received);
     const connection = {
       waitingSinceMs: Infinity,
       deadlineMs: Infinity,
@@ -368,7 +370,7 @@ interface AdmittedConnection {
 }
 
 /** A connection whose request for a WebSocket is accepted. */
-interface Upgrade {
+interface AcceptedUpgrade {
   readonly request: HttpRequest;
   readonly stream: ByteStream;
   /** The bytes after the request. */
@@ -382,4 +384,4 @@ interface Upgrade {
 const CONNECTION_LIMIT_ERROR = new Error("The port has reached its connection limit");
 
 /** The pause after an error of `accept`, so that a lasting error causes no busy loop. */
-const ACCEPT_PAUSE_MS = 100;
+const ACCEPT_RETRY_PAUSE_MS = 100;

@@ -4,20 +4,20 @@ import type { Resources } from "../host/host.ts";
 import { RESERVE_CONNECTIONS } from "./port_reserve.ts";
 
 /** The number of file descriptors that connections must leave free. */
-const FREE_FILES = 32;
+const FREE_DESCRIPTORS_MIN = 32;
 /**
  * How many more connections one check of the free descriptors allows, so that not every connection
  * needs a check.
  */
-const CONNECTIONS_PER_CHECK = 32;
+const CONNECTIONS_PER_DESCRIPTOR_CHECK = 32;
 /**
  * How long the node waits before it counts the free descriptors again after a shortage. The program
  * that embeds the node may close files meanwhile.
  */
-const RECHECK_MS = 10_000;
+const DESCRIPTOR_RECHECK_MS = 10_000;
 
 /** Keeps connections from taking the file descriptors that log, snapshots and peers need. */
-export class OpenFiles {
+export class FileDescriptorGuard {
   readonly #resources: Resources;
   readonly #path: string;
   #connectionsMax = 0;
@@ -42,14 +42,14 @@ export class OpenFiles {
    */
   allows(connections: number, { inReserve, nowMs }: { inReserve: number; nowMs: number }): boolean {
     if (connections > this.#connectionsMax && nowMs >= this.#recheckAtMs) {
-      const wanted = FREE_FILES + RESERVE_CONNECTIONS + CONNECTIONS_PER_CHECK;
+      const wanted = FREE_DESCRIPTORS_MIN + RESERVE_CONNECTIONS + CONNECTIONS_PER_DESCRIPTOR_CHECK;
       const free = this.#resources.freeDescriptors(this.#path, wanted);
       const all = connections + inReserve + free;
       // With a very low limit, connections get half of what there is.
-      const share = Math.max(all - FREE_FILES, all / 2);
+      const share = Math.max(all - FREE_DESCRIPTORS_MIN, all / 2);
       this.#reserveMax = Math.min(RESERVE_CONNECTIONS, Math.floor(share / 2));
       this.#connectionsMax = share - this.#reserveMax;
-      if (free < wanted) this.#recheckAtMs = nowMs + RECHECK_MS;
+      if (free < wanted) this.#recheckAtMs = nowMs + DESCRIPTOR_RECHECK_MS;
     }
     return connections <= this.#connectionsMax;
   }

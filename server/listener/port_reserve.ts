@@ -14,10 +14,10 @@ export const RESERVE_CONNECTIONS = 32;
  * How long a connection may stay in the reserve unless it is a peer's: enough for a handshake and a
  * health probe.
  */
-const UNIDENTIFIED_MS_MAX = 5_000;
+const NON_PEER_STAY_MS_MAX = 5_000;
 
 /** The connections of the reserve, from their acceptance to their end. */
-export class PortReserve {
+export class ConnectionReserve {
   readonly #clock: Clock;
   /**
    * The connections in the reserve that are not known to be peers, oldest first, each with the
@@ -46,7 +46,7 @@ export class PortReserve {
     }
     this.#unidentified.set(
       incoming,
-      this.#clock.setTimer(UNIDENTIFIED_MS_MAX, () => this.#end(incoming)),
+      this.#clock.setTimer(NON_PEER_STAY_MS_MAX, () => this.#end(incoming)),
     );
     return true;
   }

@@ -1,6 +1,6 @@
 // The buffer into which a connection reads when the size of the next input is unknown.
 
-import { freeBytes, transientBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
 
 /**
  * A read buffer that adapts its size. It is large only while reads keep filling it. Once a read has
@@ -27,7 +27,7 @@ export class ReadBuffer<Result> {
     } else if (sizeBytes === SMALL_BYTES) {
       this.space = this.#kept = new Uint8Array(MEDIUM_BYTES);
     } else if (sizeBytes === MEDIUM_BYTES) {
-      this.space = transientBytes(LARGE_BYTES);
+      this.space = allocateTransientBytes(LARGE_BYTES);
     }
     return result;
   }

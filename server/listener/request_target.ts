@@ -12,10 +12,10 @@ export interface RequestTarget {
 }
 
 /** The paths under which each key is a resource. */
-const KEY_PATHS = ["/kv/", "/v1/kv/"];
+const KEY_PATH_PREFIXES = ["/kv/", "/v1/kv/"];
 
 /** Splits an absolute URL or a path. */
-export function targetOf(url: string): RequestTarget {
+export function parseRequestTarget(url: string): RequestTarget {
   const scheme = url.startsWith("/") ? -1 : url.indexOf("://");
   const start = scheme < 0 ? 0 : authorityEnd(url, scheme + 3);
   const mark = url.indexOf("?", start);
@@ -28,14 +28,14 @@ export function targetOf(url: string): RequestTarget {
  * `.` or `..`, encoded or not, and turn a backslash into a slash. Such a path would name one key
  * for the node and another for them.
  */
-export function targetFailure(path: string): ApiError | null {
+export function ambiguousPathFailure(path: string): ApiError | null {
   const reason = AMBIGUOUS_SEGMENT.test(path)
     ? "A path segment must not be . or ..; write the slashes of a key as %2F."
     : NOT_A_PATH_CHARACTER.test(path)
     ? "A path must be visible ASCII without # and \\; write other characters percent-encoded."
     : null;
   if (reason === null) return null;
-  return KEY_PATHS.some((prefix) => path.startsWith(prefix))
+  return KEY_PATH_PREFIXES.some((prefix) => path.startsWith(prefix))
     ? new ApiError("invalid_key", reason)
     : new ApiError("route_not_found", reason);
 }

@@ -7,7 +7,10 @@ import type { Certificates } from "../config/credential_files.ts";
  * Caches the TLS options by certificates and version, since parsing the private key takes longer
  * than a handshake.
  */
-const CACHE = new WeakMap<Certificates, Map<SecureVersion | undefined, TLSSocketOptions>>();
+const OPTIONS_BY_CERTIFICATES = new WeakMap<
+  Certificates,
+  Map<SecureVersion | undefined, TLSSocketOptions>
+>();
 
 /**
  * Returns the options of the server's side of a handshake.
@@ -18,7 +21,7 @@ export function serverOptionsOf(
   certificates: Certificates,
   version?: SecureVersion,
 ): TLSSocketOptions {
-  const byVersion = CACHE.getOrInsertComputed(certificates, () => new Map());
+  const byVersion = OPTIONS_BY_CERTIFICATES.getOrInsertComputed(certificates, () => new Map());
   return byVersion.getOrInsertComputed(version, () => ({
     secureContext: createSecureContext({
       ...certificates,

@@ -9,7 +9,7 @@ import type { Certificates } from "../config/credential_files.ts";
 import { HANDSHAKE_COST } from "../flow/limits.ts";
 import type { Admit } from "../flow/mod.ts";
 import { serverOptionsOf } from "./tls_options.ts";
-import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
+import { HANDSHAKE_RECORD_TYPE, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
 
 /** A connection after its TLS handshake, or one that uses no TLS. */
@@ -55,7 +55,7 @@ export class TlsServer {
   ): Promise<NegotiatedConnection> {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = await readByte(raw);
-    if (first !== HANDSHAKE_RECORD) {
+    if (first !== HANDSHAKE_RECORD_TYPE) {
       const failure = requiresTls ? new ApiError("tls_required") : null;
       const stream = withFirstByte(raw, first);
       return { stream, isSecure: false, clientFailure: failure, peerFailure: () => failure };
@@ -79,7 +79,7 @@ export class TlsServer {
     secure.once("close", () => this.#clients.forget(connection));
     const client = decision.kind === "accepted" ? decision : null;
     const fault = decision.kind === "refused" ? decision.reason : "The certificate names no host";
-    const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_ADVICE}` : fault;
+    const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_SESSION_ADVICE}` : fault;
     const lacking = (what: string) => missingCertificateError(what, reason);
     return {
       stream,
@@ -118,7 +118,7 @@ export class TlsServer {
  * Added to a certificate error on a resumed TLS session. Where clients need no certificate, a
  * session is resumed if the node cannot force a full handshake.
  */
-const RESUMED_ADVICE =
+const RESUMED_SESSION_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 
 function presentedCertificateOf(socket: TLSSocket): PresentedCertificates {

@@ -117,7 +117,7 @@ export class TlsStream implements ByteStream {
 
   write(bytes: Uint8Array): Promise<number> {
     return new Promise((resolve, reject) => {
-      if (this.#isClosed) return reject(CLOSED);
+      if (this.#isClosed) return reject(CONNECTION_CLOSED_ERROR);
       this.#failWrite = reject;
       this.#socket!.write(bytes, (error) => error ? reject(error) : resolve(bytes.length));
     });
@@ -125,7 +125,7 @@ export class TlsStream implements ByteStream {
 
   closeWrite(): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#isClosed) return reject(CLOSED);
+      if (this.#isClosed) return reject(CONNECTION_CLOSED_ERROR);
       this.#failWrite = reject;
       this.#socket!.end(() => resolve());
     });
@@ -138,7 +138,7 @@ export class TlsStream implements ByteStream {
     // The runtime never frees a socket that is destroyed before its start.
     if (this.#held === null) this.#destroySocket();
     closeQuietly(this.#raw);
-    this.#failWrite(CLOSED);
+    this.#failWrite(CONNECTION_CLOSED_ERROR);
     this.#onEnd();
   }
 
@@ -156,7 +156,7 @@ export class TlsStream implements ByteStream {
    * @throws {Error} if the connection has ended
    */
   handOver(received: Uint8Array): Duplex {
-    if (this.#isEnded) throw CLOSED;
+    if (this.#isEnded) throw CONNECTION_CLOSED_ERROR;
     this.#isHandedOver = true;
     const socket = this.#socket!.pause().off("data", this.#onDecrypted);
     const unread = Buffer.concat(this.#decrypted.splice(0)).subarray(this.#readBytes);
@@ -202,7 +202,7 @@ export class TlsStream implements ByteStream {
     const refuse = () => {
       isBroken = true;
       // The runtime drops its own alert, and a client that gets none keeps its session.
-      writeAll(this.#raw, HANDSHAKE_FAILURE).then(this.#onBroken, this.#onBroken);
+      writeAll(this.#raw, HANDSHAKE_FAILURE_ALERT).then(this.#onBroken, this.#onBroken);
     };
     const wire: Duplex = this.#wire = new Duplex({
       allowHalfOpen: true,
@@ -224,7 +224,7 @@ export class TlsStream implements ByteStream {
       this.close();
     };
     wire.on("error", onBroken).on("close", onBroken);
-    const settings = { ...options, isServer: true, highWaterMark: BUFFER_BYTES };
+    const settings = { ...options, isServer: true, highWaterMark: HIGH_WATER_MARK_BYTES };
     const socket = this.#socket = new TLSSocket(wire, settings);
     socket.on("secure", () => {
       this.#isSecure = true;
@@ -247,7 +247,7 @@ export class TlsStream implements ByteStream {
     if (opening === null) return false;
     const { check } = opening;
     opening.check = null;
-    if (response[0] === HANDSHAKE_RECORD) opening.alternatives = check?.(this.#socket!) ?? [];
+    if (response[0] === HANDSHAKE_RECORD_TYPE) opening.alternatives = check?.(this.#socket!) ?? [];
     if (this.#maybeTryNext()) return true;
     this.#restartable = null;
     return false;
@@ -255,7 +255,7 @@ export class TlsStream implements ByteStream {
 
   #failsLateCheck(response: Uint8Array): boolean {
     const isLate = this.#restartable === null && !this.#isSecure;
-    return isLate && response[0] === HANDSHAKE_RECORD && !this.#mayGoOn();
+    return isLate && response[0] === HANDSHAKE_RECORD_TYPE && !this.#mayGoOn();
   }
 
   /** Saves received bytes of the ClientHello, so that the handshake can be restarted. */
@@ -330,27 +330,27 @@ export class TlsStream implements ByteStream {
  * for the garbage collector.
  */
 function freeChunk(chunk: Uint8Array): void {
-  if (chunk.length < FREED_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;
+  if (chunk.length < FREED_CHUNK_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;
   (chunk.buffer as ArrayBuffer).transfer(0);
 }
 
-const FREED_BYTES_MIN = 8_192;
+const FREED_CHUNK_BYTES_MIN = 8_192;
 
 /**
  * The `highWaterMark` of the `TLSSocket`. It is more than the socket ever holds, since it is fed
  * only when it is empty. If its buffer filled up, the runtime would lose an end of stream that
  * arrives during a pause.
  */
-const BUFFER_BYTES = 262_144;
+const HIGH_WATER_MARK_BYTES = 262_144;
 
 /**
  * The record type of a TLS handshake, and so the first byte of a TLS connection (RFC 8446, section
  * 5.1). No HTTP method begins with it.
  */
-export const HANDSHAKE_RECORD = 22;
+export const HANDSHAKE_RECORD_TYPE = 22;
 
 /** The record of the fatal alert `handshake_failure` (RFC 8446, section 6). */
-const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
+const HANDSHAKE_FAILURE_ALERT = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 
 /**
  * The maximum size of a ClientHello that is saved for a restart, so that a client cannot fill the
@@ -358,4 +358,4 @@ const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
  */
 const HELLO_BYTES_MAX = 65_536;
 
-const CLOSED = new Error("The connection is closed");
+const CONNECTION_CLOSED_ERROR = new Error("The connection is closed");

@@ -14,14 +14,14 @@ export function isPublicProbePath(path: string): boolean {
  * Whether a path is served even when the port is at its connection limit. Health probes, a joining
  * node, `raftkv status` and `raftkv top` use these paths.
  */
-export function mayUseReserve(path: string): boolean {
+export function mayUseConnectionReserve(path: string): boolean {
   return isPublicProbePath(path) ||
     /^\/(?:health|metrics|cluster\/(?:members|status)|v1\/node\/clients)$/.test(path);
 }
 
 /** Whether a path is that of a probe or of the renewal of a lease. It may include a query string. */
 export function isUrgentPath(path: string): boolean {
-  return PROBE.test(path) || RENEWAL.test(path);
+  return HEALTH_PROBE_PATH_PATTERN.test(path) || LEASE_RENEWAL_PATH_PATTERN.test(path);
 }
 
 /**
@@ -32,6 +32,6 @@ export function isLeasePath(path: string): boolean {
   return /^\/(?:v1\/leases|v3[a-z]*(?:\/kv)?\/lease\/|etcdserverpb\.Lease\/)/.test(path);
 }
 
-const PROBE = /^\/(?:livez|readyz|health|grpc\.health\.)/;
-const RENEWAL =
+const HEALTH_PROBE_PATH_PATTERN = /^\/(?:livez|readyz|health|grpc\.health\.)/;
+const LEASE_RENEWAL_PATH_PATTERN =
   /^\/(?:v1\/leases\/\d+\/keepalive|v3[a-z]*\/lease\/keepalive|etcdserverpb\.Lease\/LeaseKeepAlive)/;

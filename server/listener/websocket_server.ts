@@ -10,7 +10,7 @@ import { peerSocketOfWs } from "@raftkv/transport/internal";
 import { WebSocket, WebSocketServer as Server } from "ws";
 import type { HttpRequest } from "./message.ts";
 import { type ClientSocket, SUBPROTOCOL } from "./client_socket.ts";
-import type { ConnectionSocket } from "./connection_socket.ts";
+import type { UpgradedConnectionDuplex } from "./connection_socket.ts";
 import type { ListenerOptions } from "./options.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
@@ -29,8 +29,8 @@ export class WebSocketServer {
   constructor(options: ListenerOptions) {
     this.#options = options;
     const socketClass = webSocketClassWithCloseTimeout(options.host.clock);
-    this.#peers = serverOf(socketClass, FRAME_BYTES_MAX);
-    this.#clients = serverOf(socketClass, LIMITS.requestBytesMax);
+    this.#peers = createWsServer(socketClass, FRAME_BYTES_MAX);
+    this.#clients = createWsServer(socketClass, LIMITS.requestBytesMax);
   }
 
   /** Completes the upgrade of a peer's request, which has passed `upgradeFailure`. */
@@ -42,7 +42,7 @@ export class WebSocketServer {
   }
 
   /** Completes the upgrade of a client's request, which has passed `upgradeFailure`. */
-  acceptClient(request: HttpRequest, socket: ConnectionSocket): void {
+  acceptClient(request: HttpRequest, socket: UpgradedConnectionDuplex): void {
     const protocol = request.headers.has("sec-websocket-protocol") ? SUBPROTOCOL : undefined;
     this.#clients.handleUpgrade(
       upgradeRequestForWs(request, protocol),
@@ -50,7 +50,7 @@ export class WebSocketServer {
       NO_BYTES,
       (webSocket) => {
         const onControlFrame = ({ length }: Uint8Array) =>
-          socket.onControlFrame(CONTROL_HEAD_BYTES + length);
+          socket.onControlFrame(CONTROL_FRAME_HEADER_BYTES + length);
         webSocket.on("message", () => socket.onMessage());
         webSocket.on("ping", onControlFrame);
         webSocket.on("pong", onControlFrame);
@@ -143,14 +143,14 @@ function clientSocketOf(webSocket: WebSocket): ClientSocket {
 }
 
 /**
- * Returns a subclass of `WebSocket` that is terminated if closing takes longer than `CLOSE_MS_MAX`.
+ * Returns a subclass of `WebSocket` that is terminated if closing takes longer than `CLOSE_TIMEOUT_MS`.
  * The `ws` package has its own timer for that, but it does not use the host's clock.
  */
 function webSocketClassWithCloseTimeout(clock: Clock): typeof WebSocket {
   return class extends WebSocket {
     override close(code?: number, reason?: string): void {
       if (this.readyState === WebSocket.OPEN) {
-        const timer = clock.setTimer(CLOSE_MS_MAX, () => this.terminate());
+        const timer = clock.setTimer(CLOSE_TIMEOUT_MS, () => this.terminate());
         this.on("close", () => timer.cancel());
       }
       super.close(code, reason);
@@ -158,7 +158,7 @@ function webSocketClassWithCloseTimeout(clock: Clock): typeof WebSocket {
   };
 }
 
-function serverOf(socketClass: typeof WebSocket, maxPayload: number): Server {
+function createWsServer(socketClass: typeof WebSocket, maxPayload: number): Server {
   return new Server({
     noServer: true,
     maxPayload,
@@ -169,9 +169,9 @@ function serverOf(socketClass: typeof WebSocket, maxPayload: number): Server {
 }
 
 /** The time limit for the other side to close a WebSocket, in milliseconds. */
-const CLOSE_MS_MAX = 1_000;
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /** The head of a client's ping or pong, with its mask (RFC 6455, section 5.2). */
-const CONTROL_HEAD_BYTES = 6;
+const CONTROL_FRAME_HEADER_BYTES = 6;
 
 const NO_BYTES = new Uint8Array();

@@ -3,7 +3,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";
 import type { HttpRequest } from "./message.ts";
-import { forbidden, Origins } from "../config/origins.ts";
+import { forbiddenOriginError, Origins } from "../config/origins.ts";
 import { SUBPROTOCOL, WEBSOCKET_PATH } from "./client_socket.ts";
 
 /** Returns the reason for which a request for a WebSocket is refused; null if it is accepted. */
@@ -20,7 +20,7 @@ export function upgradeFailure(
     case WEBSOCKET_PATH:
       return origin !== undefined &&
           origins.policyFor(origin, headers.get("host") ?? null) === "foreign"
-        ? forbidden(origin)
+        ? forbiddenOriginError(origin)
         : handshakeFailure(headers) ?? subprotocolFailure(headers.get("sec-websocket-protocol"));
     default:
       return new ApiError("route_not_found");

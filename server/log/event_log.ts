@@ -2,11 +2,11 @@
 
 import type { LogLevel } from "../config/config.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { isTentative, LEVELS } from "./levels.ts";
-import { type NodeReport, reportOf } from "./reports.ts";
+import { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
+import { eventToReport, type NodeReport } from "./reports.ts";
 import { describeReport } from "./sentences.ts";
 
-const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error"];
+const LEVELS_BY_SEVERITY: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
 /** One line of a node's log, with its level, text and event. */
 export interface LogLine {
@@ -27,7 +27,7 @@ export interface EventLogOptions {
   /** The id of the node; null if it is not known yet, and is to be taken from a later event. */
   readonly node: string | null;
   /**
-   * The level for failed attempts that also occur in a healthy start (see `isTentative`); `debug`
+   * The level for failed attempts that also occur in a healthy start (see `isTentativeFailure`); `debug`
    * by default.
    */
   readonly tentativeLevel?: LogLevel;
@@ -52,14 +52,14 @@ export class EventLog {
    */
   add(event: NodeEvent): void {
     if ("nodeId" in event) this.#node = event.nodeId ?? this.#node;
-    this.addReport(reportOf(event));
+    this.addReport(eventToReport(event));
   }
 
   /** Writes the line of a report if its level is high enough. */
   addReport(report: NodeReport): void {
     const { tentativeLevel = "debug" } = this.#options;
-    const level = isTentative(report) ? tentativeLevel : LEVELS[report.event];
-    if (ORDER.indexOf(level) < ORDER.indexOf(this.#options.level)) return;
+    const level = isTentativeFailure(report) ? tentativeLevel : LEVEL_BY_EVENT[report.event];
+    if (LEVELS_BY_SEVERITY.indexOf(level) < LEVELS_BY_SEVERITY.indexOf(this.#options.level)) return;
     // A reason may quote text from a file or another node, so remove control characters.
     const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");
     this.#options.write({ level, node: this.#node, message, report });

@@ -6,6 +6,6 @@
  */
 
 export { EventLog, type EventLogOptions, formatLine, type LogLine } from "./event_log.ts";
-export { isTentative, LEVELS } from "./levels.ts";
-export { type NodeReport, reportOf } from "./reports.ts";
+export { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
+export { eventToReport, type NodeReport } from "./reports.ts";
 export { describeReport, describeSkew, describeUnreachable } from "./sentences.ts";

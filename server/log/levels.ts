@@ -4,7 +4,7 @@ import type { LogLevel } from "../config/config.ts";
 import type { NodeReport } from "./reports.ts";
 
 /** The log level of each event. It does not apply to reports for which `isTentative` is true. */
-export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
+export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   request: "debug",
   applied: "debug",
   started: "info",
@@ -54,7 +54,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
  * Whether a report is about a failed attempt to connect or join that also occurs in a healthy
  * start. If the failure persists, the node emits a separate warning.
  */
-export function isTentative(report: NodeReport): boolean {
+export function isTentativeFailure(report: NodeReport): boolean {
   return report.event === "joining" ||
     (report.event === "peer_down" && report.isTentative === true);
 }

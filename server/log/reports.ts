@@ -63,7 +63,7 @@ type AsReport<Event> = Event extends { readonly kind: infer Kind }
   : never;
 
 /** Converts an event of a node to the JSON form that is logged. */
-export function reportOf(event: NodeEvent): NodeReport {
+export function eventToReport(event: NodeEvent): NodeReport {
   switch (event.kind) {
     case "started":
       return { event: "started", url: event.url, recovered: event.recovered, pid: Deno.pid };
@@ -76,7 +76,7 @@ export function reportOf(event: NodeEvent): NodeReport {
     }
     case "internal_error":
     case "failed":
-      return { event: event.kind, message: messageOf(event.error) };
+      return { event: event.kind, message: errorMessageOf(event.error) };
     default: {
       const { kind, ...fields } = event;
       return { event: kind, ...fields } as NodeReport;
@@ -84,6 +84,6 @@ export function reportOf(event: NodeEvent): NodeReport {
   }
 }
 
-function messageOf(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

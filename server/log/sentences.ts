@@ -6,7 +6,7 @@ import type { NodeReport } from "./reports.ts";
 
 const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
 
-const UNPROTECTED = {
+const MISSING_PROTECTION_WARNINGS = {
   tokens:
     "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable",
   tls: "data and tokens may cross the network unencrypted; TLS needs --tls-cert, --tls-key and " +
@@ -18,11 +18,11 @@ export function describeReport(report: NodeReport, node: string | null): string 
   switch (report.event) {
     case "started":
       return `started on ${report.url} as process ${report.pid}, ` +
-        `with ${counted(report.recovered, "log entry", "log entries")}`;
+        `with ${formatCount(report.recovered, "log entry", "log entries")}`;
     case "reading":
-      return describeReading(report);
+      return describeDataLoadProgress(report);
     case "damaged":
-      return describeDamage(report);
+      return describeCorruption(report);
     case "repaired":
       return "the damaged data is repaired";
     case "short_of_room":
@@ -54,12 +54,12 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "snapshot_installed":
     case "no_majority":
     case "has_majority":
-      return describeCluster(report, node);
+      return describeClusterEvent(report, node);
     case "stalled":
     case "stall_ended":
       return describeStall(report);
     case "unprotected":
-      return UNPROTECTED[report.lacks];
+      return MISSING_PROTECTION_WARNINGS[report.lacks];
     case "reloaded":
       return `uses the new ${report.what}`;
     case "not_reloaded":
@@ -127,7 +127,7 @@ type ClusterEvent =
     | "snapshot"}_${string}`
   | `${string}_majority`;
 
-function describeCluster(
+function describeClusterEvent(
   report: Extract<NodeReport, { event: ClusterEvent }>,
   node: string | null,
 ): string {
@@ -160,7 +160,7 @@ function describeCluster(
     case "cluster_version":
       return `the cluster version is ${report.version}`;
     case "snapshot_installed":
-      return `installed a snapshot of the leader: ${counted(report.sizeBytes, "byte")}, ` +
+      return `installed a snapshot of the leader: ${formatCount(report.sizeBytes, "byte")}, ` +
         `up to entry ${report.index.toLocaleString("en-US")}`;
   }
 }
@@ -175,7 +175,7 @@ function describeJoining(
     case "joined":
       return `joined cluster ${report.cluster} as ${report.node}, a learner`;
     case "catching_up":
-      return describeProgress(report);
+      return describeCatchUpProgress(report);
     case "awaits_promotion":
       return `stays a learner: ${report.problem}`;
     case "list_ignored":
@@ -194,12 +194,12 @@ type JoiningEvent =
   | "list_ignored"
   | "votes";
 
-function describeDamage(
+function describeCorruption(
   { isStateLost, lostEntries }: Extract<NodeReport, { event: "damaged" }>,
 ): string {
   return isStateLost
     ? "damaged snapshot: this node can still vote, and is waiting for the leader's snapshot"
-    : `${counted(lostEntries, "damaged log entry", "damaged log entries")}: ` +
+    : `${formatCount(lostEntries, "damaged log entry", "damaged log entries")}: ` +
       "this node can still vote, but cannot lead until other nodes have sent intact copies";
 }
 
@@ -208,14 +208,14 @@ function describeFields({ event, ...fields }: NodeReport): string {
   return [event, ...pairs].join(" ");
 }
 
-function describeReading(
+function describeDataLoadProgress(
   { bytesRead, bytesTotal }: { readonly bytesRead: number; readonly bytesTotal: number },
 ): string {
   const percent = Math.floor(100 * bytesRead / Math.max(1, bytesTotal));
   return `reading its data: ${percent}% of ${Math.ceil(bytesTotal / 1e6)} MB`;
 }
 
-function describeProgress(
+function describeCatchUpProgress(
   { appliedIndex, commitIndex }: Extract<NodeReport, { event: "catching_up" }>,
 ): string {
   const percent = commitIndex === 0 ? 0 : Math.floor(100 * appliedIndex / commitIndex);
@@ -223,6 +223,6 @@ function describeProgress(
   return `catching up: ${percent}% (entry ${have} of ${all})`;
 }
 
-function counted(count: number, singular: string, plural = `${singular}s`): string {
+function formatCount(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`;
 }

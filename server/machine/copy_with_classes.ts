@@ -41,11 +41,11 @@ function emptyLike(value: object): object | null {
   if (value instanceof Set) return new Set();
   if (value instanceof Date) return new Date(value);
   const isOrdinary = Object.prototype.toString.call(value) === "[object Object]";
-  return isOrdinary && !isConstant(value) ? {} : null;
+  return isOrdinary && !isFrozenWithOnlyPrimitives(value) ? {} : null;
 }
 
 /** Whether nothing in an object can change, as in a member of an enum class. */
-function isConstant(value: object): boolean {
+function isFrozenWithOnlyPrimitives(value: object): boolean {
   const isPrimitive = (name: PropertyKey) => {
     const field: unknown = Object.getOwnPropertyDescriptor(value, name)!.value;
     return typeof field !== "object" || field === null;

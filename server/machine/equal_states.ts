@@ -15,7 +15,7 @@ export function areStatesEqual(state: unknown, restored: unknown): boolean {
   const compared = new Map<object, Set<object>>();
   while (pairs.length > 0) {
     const [one, other] = pairs.pop()!;
-    if (!hasOnlyFields(one) || !hasOnlyFields(other)) {
+    if (!isArrayOrOrdinaryObject(one) || !isArrayOrOrdinaryObject(other)) {
       if (!isDeepStrictEqual(one, other)) return false;
       continue;
     }
@@ -30,6 +30,6 @@ export function areStatesEqual(state: unknown, restored: unknown): boolean {
 }
 
 /** Whether a value is an array, or an object without built-in content such as that of a Map or a Date. */
-function hasOnlyFields(value: unknown): value is Fields {
+function isArrayOrOrdinaryObject(value: unknown): value is Fields {
   return Array.isArray(value) || Object.prototype.toString.call(value) === "[object Object]";
 }

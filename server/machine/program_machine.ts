@@ -11,21 +11,21 @@
 import { invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
-  APPLIED_VERSION,
+  APPLIED_VERSION_SYMBOL,
   declaredVersionsOf,
   decodeMachineEntry,
   encodeMachineEntry,
   encodeMachineSnapshot,
+  formatStateHash,
   generateStoreId,
   INITIAL_MACHINE_HEAD,
-  type MachineHead,
   type MachineSnapshot,
+  type MachineSnapshotHeader,
   machineSnapshotReader,
   MachineVersionError,
-  type ReaderLimits,
+  type OldReaderRestrictions,
   readState,
-  type SetVersion,
-  stateHashOf,
+  type SetVersionEntry,
   UnsavableValueError,
   VERSIONS,
   writeState,
@@ -36,14 +36,14 @@ import type { ApplyContext, MachineResult, StateMachineDefinition } from "./defi
 import { areStatesEqual } from "./equal_states.ts";
 import { mayHavePrivateFields } from "./private_members.ts";
 import {
-  copyOf,
+  copyResultForCaller,
   decodeResult,
   encodeResult,
-  hashedBytesOf,
-  messageOf,
+  errorMessageOf,
   parseJson,
+  resultBytesForStateHash,
 } from "./results.ts";
-import { copyOfBytes, silenceIfPromise, stateLossOfApply } from "./state_loss.ts";
+import { copySnapshotBytes, describeStateLosingReturn, silenceIfPromise } from "./state_loss.ts";
 
 /** A `ProgramMachine` with any types of state, command, result and query. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
@@ -52,7 +52,7 @@ export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknow
  * The first cluster version in which a custom state machine's entries and snapshots carry a
  * version.
  */
-const MACHINE_VERSIONS_SINCE = VERSIONS.machineVersions.state;
+const VERSIONED_MACHINES_SINCE_VERSION = VERSIONS.machineVersions.state;
 
 /** The instance of a program's state machine on one node. */
 export class ProgramMachine<State, Command, Result, Query, Answer>
@@ -67,7 +67,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   /** Returns whether the node is the only member of its cluster. */
   isSoleMember: () => boolean = () => false;
   readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
-  #head: MachineHead = INITIAL_MACHINE_HEAD;
+  #head: MachineSnapshotHeader = INITIAL_MACHINE_HEAD;
   #state: State;
   #savedBytes = 0;
   #hasExecuted = false;
@@ -90,7 +90,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   get stateHash(): string {
-    return stateHashOf(this.#head);
+    return formatStateHash(this.#head);
   }
 
   /** The version of the machine under which commands are applied. */
@@ -103,7 +103,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.versions.at(-1)!;
   }
 
-  get [APPLIED_VERSION](): number {
+  get [APPLIED_VERSION_SYMBOL](): number {
     return this.#head.clusterVersion;
   }
 
@@ -136,7 +136,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   maintenance({ stateVersion = 0, machineVersion = 0, random }: LeaderTime): Uint8Array | null {
-    if (stateVersion < MACHINE_VERSIONS_SINCE || machineVersion === 0 || random === undefined) {
+    if (
+      stateVersion < VERSIONED_MACHINES_SINCE_VERSION || machineVersion === 0 ||
+      random === undefined
+    ) {
       return null;
     }
     const { clusterVersion, version, storeId } = this.#head;
@@ -174,12 +177,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     const result = entry.kind === "set_version"
       ? this.#setVersion(entry)
       : entry.version < version
-      ? SUPERSEDED
+      ? SUPERSEDED_VERSION_REFUSAL
       : this.#execute(entry.json, { index, timeMs, version });
-    const hashed = hashedBytesOf(result, { isForOlderReleases: this.#isUnversioned });
+    const hashed = resultBytesForStateHash(result, { isForOlderReleases: this.#isUnversioned });
     const hash = addToHash(addToHash(this.#head.hash, payload), hashed);
     this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
-    return copyOf(result, this.isSoleMember);
+    return copyResultForCaller(result, this.isSoleMember);
   }
 
   query(query: Query): Answer {
@@ -202,14 +205,14 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     const limits = {
       isJsonOnly: this.isReadByOlderReleases && this.#isUnversioned,
       isRecursive: this.isReadByOlderReleases &&
-        this.#head.clusterVersion <= MACHINE_VERSIONS_SINCE,
+        this.#head.clusterVersion <= VERSIONED_MACHINES_SINCE_VERSION,
     };
     try {
       return encodeMachineSnapshot(this.#save(limits), limits.isJsonOnly ? 1 : 2);
     } catch (error) {
       const mayBeOfLimit = error instanceof UnsavableValueError && limits.isRecursive;
       const reason = mayBeOfLimit
-        ? this.whyUnsavable() ?? explainLimit(error, limits)
+        ? this.whyUnsavable() ?? explainOlderReleaseLimit(error, limits)
         : this.#noteFailure(error);
       return {
         [Symbol.iterator]: () => {
@@ -227,7 +230,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    */
   backup(): readonly Uint8Array[] {
     try {
-      const snapshot = this.#save(NO_LIMITS);
+      const snapshot = this.#save(NO_READER_LIMITS);
       this.#restore(snapshot);
       return encodeMachineSnapshot(snapshot, 2);
     } catch (error) {
@@ -242,7 +245,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   whyUnsavable(): string | null {
     try {
       // The program's own `snapshot` function may not be prepared for the initial state.
-      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_LIMITS);
+      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_READER_LIMITS);
       return this.saveFailure;
     } catch (error) {
       return this.#noteFailure(error);
@@ -300,7 +303,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * Whether the cluster version still admits releases that do not support versioned state machines.
    */
   get #isUnversioned(): boolean {
-    return this.#head.clusterVersion < MACHINE_VERSIONS_SINCE;
+    return this.#head.clusterVersion < VERSIONED_MACHINES_SINCE_VERSION;
   }
 
   get #hasDefaultSnapshot(): boolean {
@@ -311,7 +314,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     if (!this.versions.includes(version)) throw new MachineVersionError(version, this.versions);
   }
 
-  #setVersion({ clusterVersion, storeId }: SetVersion): MachineResult<Result> {
+  #setVersion({ clusterVersion, storeId }: SetVersionEntry): MachineResult<Result> {
     const head = this.#head;
     this.#head = {
       ...head,
@@ -332,7 +335,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       mayHaveChanged = typeof this.#state === "object" && this.#state !== null;
       // Throws for a result that JSON cannot express, before it could stop every node.
       JSON.stringify({ kind: "applied", result });
-      const mistake = stateLossOfApply(returned, this.#state);
+      const mistake = describeStateLosingReturn(returned, this.#state);
       if (mistake !== null) {
         this.#noteLoss(`apply returned ${mistake} at log index ${context.index}`);
       }
@@ -341,7 +344,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       return { kind: "applied", result };
     } catch (error) {
       // Every node gets the same error from the same command, and must continue.
-      const refused = { kind: "refused", message: messageOf(error) } as const;
+      const refused = { kind: "refused", message: errorMessageOf(error) } as const;
       return mayHaveChanged ? { ...refused, mayHaveChanged } : refused;
     }
   }
@@ -356,7 +359,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.#lastFailure = this.#loss ?? explainSaveFailure(error);
   }
 
-  #save(limits: ReaderLimits): MachineSnapshot {
+  #save(limits: OldReaderRestrictions): MachineSnapshot {
     if (this.#loss !== null) throw new TypeError(this.#loss);
     const isDefault = this.#hasDefaultSnapshot;
     const state = isDefault
@@ -372,12 +375,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     const returned: unknown = snapshot?.(this.#state) ?? null;
     if (returned === null) return this.#jsonBytes();
     // The program may return bytes that `apply` changes while they are written.
-    const bytes = copyOfBytes(returned);
+    const bytes = copySnapshotBytes(returned);
     if (bytes === null) {
       const what = typeof returned === "string" ? "a string" : "another value";
       throw new TypeError(this.#noteLoss(`snapshot returned ${what} instead of bytes`));
     }
-    return restore === undefined ? this.#requireEqual(bytes, DEFINE_BOTH) : bytes;
+    return restore === undefined ? this.#requireEqual(bytes, SNAPSHOT_AND_RESTORE_ADVICE) : bytes;
   }
 
   /**
@@ -386,7 +389,9 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    */
   #jsonBytes(): Uint8Array {
     const bytes = encoder.encode(JSON.stringify(this.#state, refusePrivateFields));
-    if (this.#definition.snapshot === undefined) return this.#requireEqual(bytes, DEFINE_BOTH);
+    if (this.#definition.snapshot === undefined) {
+      return this.#requireEqual(bytes, SNAPSHOT_AND_RESTORE_ADVICE);
+    }
     const hasState = this.#state !== undefined && this.#state !== null;
     return hasState
       ? this.#requireEqual(bytes, "snapshot returned nothing instead of bytes")
@@ -424,15 +429,15 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-const SUPERSEDED: MachineResult<never> = {
+const SUPERSEDED_VERSION_REFUSAL: MachineResult<never> = {
   kind: "refused",
   message: "A later version of the state machine has begun",
   isSuperseded: true,
 };
 
-const DEFINE_BOTH = "Define both snapshot and restore";
+const SNAPSHOT_AND_RESTORE_ADVICE = "Define both snapshot and restore";
 
-const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
+const NO_READER_LIMITS: OldReaderRestrictions = { isJsonOnly: false };
 
 /**
  * The refusal for an `apply` that returned null or undefined. Older releases include the message in
@@ -450,7 +455,9 @@ function refusalOfNullishReturn(returned: null | undefined): MachineResult<never
  */
 function refusePrivateFields(_name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || !mayHavePrivateFields(part)) return part;
-  throw new TypeError(`JSON lacks the private fields of ${part.constructor.name}: ${DEFINE_BOTH}`);
+  throw new TypeError(
+    `JSON lacks the private fields of ${part.constructor.name}: ${SNAPSHOT_AND_RESTORE_ADVICE}`,
+  );
 }
 
 /** Says why a state cannot be saved, and what helps. */
@@ -463,9 +470,14 @@ function explainSaveFailure(error: unknown): string {
 }
 
 /** Says why a state cannot be saved while members may run an older release. */
-function explainLimit({ message }: UnsavableValueError, { isJsonOnly }: ReaderLimits): string {
+function explainOlderReleaseLimit(
+  { message }: UnsavableValueError,
+  { isJsonOnly }: OldReaderRestrictions,
+): string {
   const form = isJsonOnly ? "JSON" : "limited in depth";
-  const version = isJsonOnly ? MACHINE_VERSIONS_SINCE : MACHINE_VERSIONS_SINCE + 1;
+  const version = isJsonOnly
+    ? VERSIONED_MACHINES_SINCE_VERSION
+    : VERSIONED_MACHINES_SINCE_VERSION + 1;
   return `${message}, and snapshots are ${form} until every member has connected with a release ` +
     `of RaftKV that agrees to cluster version ${version}`;
 }

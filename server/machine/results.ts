@@ -32,12 +32,12 @@ const decoder = new TextDecoder();
  * network. A copy is needed because a result may be part of the state, which can change before the
  * caller reads it.
  */
-export function copyOf<Result>(
+export function copyResultForCaller<Result>(
   result: MachineResult<Result>,
   isSoleMember: () => boolean,
 ): MachineResult<Result> {
   if (result.kind !== "applied") return result;
-  const text = exactTextOf(result);
+  const text = taggedJsonIfNeeded(result);
   if (text !== null) return parseTaggedResult(text);
   try {
     if (isSoleMember()) return { kind: "applied", result: copyWithClasses(result.result) };
@@ -50,7 +50,7 @@ export function encodeResult(
   result: MachineResult<unknown>,
   readers: ReaderCompatibility,
 ): Uint8Array {
-  const exactText = exactTextOf(result);
+  const exactText = taggedJsonIfNeeded(result);
   if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
   if (exactText?.includes('{"$":')) {
     const bothForms = encoder.encode(JSON.stringify({ ...result, exactText }));
@@ -70,7 +70,7 @@ export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
  * Returns the bytes of a result that go into the state hash. The message of a refusal is left out,
  * since a program may reword it, except for compatibility with older releases, which include it.
  */
-export function hashedBytesOf(
+export function resultBytesForStateHash(
   result: MachineResult<unknown>,
   readers: ReaderCompatibility,
 ): Uint8Array {
@@ -83,8 +83,8 @@ export function hashedBytesOf(
  * Returns the tagged JSON of a result; null for a refusal, for a primitive that needs no tag, and
  * if tagged JSON cannot express it.
  */
-function exactTextOf(result: MachineResult<unknown>): string | null {
-  if (result.kind !== "applied" || !mayNeedTag(result.result)) return null;
+function taggedJsonIfNeeded(result: MachineResult<unknown>): string | null {
+  if (result.kind !== "applied" || !mayNeedTaggedJson(result.result)) return null;
   try {
     return writeState({ exact: result.result }, { isJsonOnly: false, isRecursive: true });
   } catch {
@@ -92,7 +92,7 @@ function exactTextOf(result: MachineResult<unknown>): string | null {
   }
 }
 
-function mayNeedTag(value: unknown): boolean {
+function mayNeedTaggedJson(value: unknown): boolean {
   if (typeof value === "number") return !Number.isFinite(value) || Object.is(value, -0);
   return typeof value === "object";
 }
@@ -102,7 +102,7 @@ function parseTaggedResult<Result>(text: string): MachineResult<Result> {
 }
 
 /** Returns the text of whatever `apply` has thrown, which may come from a command. */
-export function messageOf(thrown: unknown): string {
+export function errorMessageOf(thrown: unknown): string {
   try {
     return String(thrown instanceof Error ? thrown.message : thrown);
   } catch {

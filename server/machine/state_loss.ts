@@ -5,7 +5,7 @@
  * Checks the return value of a program's `apply`. If using it loses the state, describes what was
  * returned, as in "a promise"; otherwise returns null.
  */
-export function stateLossOfApply(returned: unknown, stateBefore: unknown): string | null {
+export function describeStateLosingReturn(returned: unknown, stateBefore: unknown): string | null {
   const fields = Object(returned);
   if (silenceIfPromise(fields)) return "a promise";
   if ("state" in fields) return silenceIfPromise(fields.state) ? "a promise as the state" : null;
@@ -21,7 +21,7 @@ export function stateLossOfApply(returned: unknown, stateBefore: unknown): strin
  * Copies what a program's `snapshot` function has returned into a `Uint8Array`. It accepts buffers
  * and lists of numbers, and returns null for anything else.
  */
-export function copyOfBytes(returned: unknown): Uint8Array | null {
+export function copySnapshotBytes(returned: unknown): Uint8Array | null {
   if (returned instanceof Uint8Array) return new Uint8Array(returned);
   if (returned instanceof ArrayBuffer || returned instanceof SharedArrayBuffer) {
     return new Uint8Array(returned).slice();

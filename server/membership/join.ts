@@ -19,24 +19,24 @@ import {
   type NodeId,
 } from "@raftkv/core/raft";
 import type { EmptyNode, Survey } from "@raftkv/core/replica";
-import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
+import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { ALSO_JOINING_PROBLEM, JoinReporter, OWN_URL_PROBLEM } from "./join_reporter.ts";
-import { checkListedUrl, isListedUrl } from "./listed_cluster.ts";
+import { checkOwnUrlMatchesList, isOwnUrlConsistentWithList } from "./listed_cluster.ts";
 import {
-  askMembers,
   type MembersClientOptions,
   type MembersResult,
   responderMemberList,
+  sendMembersRequest,
 } from "./members_client.ts";
 import {
   explainOtherCluster,
   JoinRefusedError,
-  RECOVER,
-  RECOVERY_RULE,
-  throwIfStopped,
+  MEMBER_TO_RECOVER_ADVICE,
+  RECOVER_COMMAND_LINE,
+  throwIfDecidedToStop,
 } from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
 
@@ -83,12 +83,12 @@ export interface JoinResult {
 export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
   const { replaces, url: own } = request;
   let hasProbed = false;
-  return await retry(request, async (url) => {
-    const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
+  return await retryAcrossUrls(request, async (url) => {
+    const result = await sendMembersRequest(url, { ...request, timeoutMs: REQUEST_TIMEOUT_MS });
     if (result.kind === "refused" && result.run !== undefined) {
       return result.run === request.run ? OWN_URL_PROBLEM : ALSO_JOINING_PROBLEM;
     }
-    if (result.kind !== "responded") return problemOf(result);
+    if (result.kind !== "responded") return retryableProblemOrThrow(result);
     const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
     if (hidden !== undefined) return undialableUrlProblem(hidden);
@@ -97,26 +97,30 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
     const isLost = response.members.some((member) =>
       member.url === own && member.incarnation !== undefined && member.id !== replaces
     );
-    if (isLost && request.heals === true) return await askToHeal(url, request);
+    if (isLost && request.heals === true) return await askToReplaceLostMember(url, request);
     const member = adoptableMember(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
       return response.committed
-        ? joinedAs(member, list)
+        ? toJoinResult(member, list)
         : "A membership change is not committed yet";
     }
     const body = replaces === null
       ? { add: [{ url: own }] }
       : { replace: [{ id: replaces, url: own }] };
-    const change = await askMembers(url, { ...request, timeoutMs: REQUEST_MS, body });
+    const change = await sendMembersRequest(url, {
+      ...request,
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      body,
+    });
     if (change.kind === "refused" && change.error.code === "member_not_found") {
       throw new JoinRefusedError(
         `There is no member ${replaces} to replace: correct --replaces, or leave it out to add this node`,
       );
     }
-    if (change.kind !== "responded") return problemOf(change);
+    if (change.kind !== "responded") return retryableProblemOrThrow(change);
     const added = adoptableMember(request, change.response);
-    return added === null ? REMOVED_AGAIN_PROBLEM : joinedAs(added, change.list);
+    return added === null ? REMOVED_AGAIN_PROBLEM : toJoinResult(added, change.list);
   });
 }
 
@@ -149,9 +153,9 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
     const results = new Map<Member, MembersResult>();
     const surveys = await Promise.all(
       others().map(async (member): Promise<Survey> => {
-        const result = await askMembers(member.url, {
+        const result = await sendMembersRequest(member.url, {
           ...request,
-          timeoutMs: SURVEY_TIMEOUT_MS,
+          timeoutMs: MEMBER_POLL_TIMEOUT_MS,
           isStale: true,
         });
         results.set(member, result);
@@ -164,14 +168,14 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
       surveys,
       leaders: leadersAmong(results),
     });
-    throwIfStopped(verdict, node.id);
+    throwIfDecidedToStop(verdict, node.id);
     if (verdict.action === "continue") {
-      checkListedUrl(request.config, node.id);
+      checkOwnUrlMatchesList(request.config, node.id);
       return null;
     }
     const step = verdict.reason;
     const outcome = step.kind === "wait"
-      ? awaitedMembers(step.member, results)
+      ? problemsBlockingBootstrap(step.member, results)
       : await rejoin(request, { round, witnesses: step.witnesses, results });
     if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
@@ -179,7 +183,7 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
       for (const { url, problem } of [outcome].flat()) reporter.onFailedAttempt(url, problem);
     }
     reporter.onFailedRound();
-    await pauseAfter(round, request);
+    await backOffAfterRound(round, request);
   }
 }
 
@@ -187,11 +191,11 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
  * Returns the problem of each member that keeps a new cluster from being bootstrapped: those that
  * did not respond, and `blocking`. `blocking` comes last, so that `/health` names it.
  */
-function awaitedMembers(blocking: Member, results: ReadonlyMap<Member, MembersResult>) {
+function problemsBlockingBootstrap(blocking: Member, results: ReadonlyMap<Member, MembersResult>) {
   const silent = [...results.keys()]
     .filter((member) => member !== blocking && results.get(member)!.kind === "silent");
   return [...silent, blocking]
-    .map((member) => ({ url: member.url, problem: whyWaiting(results.get(member)!) }));
+    .map((member) => ({ url: member.url, problem: explainBootstrapWait(results.get(member)!) }));
 }
 
 /**
@@ -218,13 +222,13 @@ async function rejoin(
   const isOwn = (each: MemberJson) => each.url === own && hasName(each.id, name);
   // The node's URL differs from that in its list. Unless the cluster confirms that the member has
   // moved, the node may be a clone with an address of its own.
-  if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
+  if (!members.some(isOwn) && !isOwnUrlConsistentWithList(request.config, name)) {
     // A follower may not have heard of the move yet.
-    const latest = await askMembers(url, { ...request, timeoutMs: SURVEY_TIMEOUT_MS });
+    const latest = await sendMembersRequest(url, { ...request, timeoutMs: MEMBER_POLL_TIMEOUT_MS });
     if (latest.kind !== "responded") return { url, problem: NO_QUORUM_ADVICE };
-    if (!latest.response.members.some(isOwn)) checkListedUrl(request.config, name);
+    if (!latest.response.members.some(isOwn)) checkOwnUrlMatchesList(request.config, name);
   }
-  const joined = await askToHeal(url, { ...request, name, url: own });
+  const joined = await askToReplaceLostMember(url, { ...request, name, url: own });
   return typeof joined === "string" ? { url, problem: joined } : joined;
 }
 
@@ -236,10 +240,10 @@ function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
   );
 }
 
-function whyWaiting(result: MembersResult): string {
+function explainBootstrapWait(result: MembersResult): string {
   if (result.kind === "responded") return explainOtherCluster(result.response);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
-  if (isDenied) return `That member refuses this node, which ${NEEDS_CREDENTIALS}`;
+  if (isDenied) return `That member refuses this node, which ${CREDENTIALS_ADVICE}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return "It may have the cluster's data, so no new cluster is bootstrapped until it responds: " +
     reason;
@@ -252,7 +256,7 @@ function whyWaiting(result: MembersResult): string {
  * @returns The problem, as a text, if the node should ask again
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
-async function askToHeal(
+async function askToReplaceLostMember(
   memberUrl: string,
   request: JoiningNode & { readonly url: string; readonly name?: string },
 ): Promise<JoinResult | string> {
@@ -260,11 +264,11 @@ async function askToHeal(
   const heal = name === undefined ? { url } : { url, name };
   // Allow extra time: the member resolves this node's host name, and checks that its URL leads to
   // this process.
-  const asking = { ...request, timeoutMs: REQUEST_MS + LOOKUP_MS_MAX };
-  let result = await askMembers(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
+  const asking = { ...request, timeoutMs: REQUEST_TIMEOUT_MS + DNS_LOOKUP_MS_MAX };
+  let result = await sendMembersRequest(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
   // An earlier release does not know the field `run`.
   if (result.kind === "refused" && result.error.code === "invalid_body") {
-    result = await askMembers(memberUrl, { ...asking, body: { heal } });
+    result = await sendMembersRequest(memberUrl, { ...asking, body: { heal } });
   }
   if (result.kind === "refused" && result.error.code === "invalid_body") {
     return `That member's release may be too old for --heal: ${result.error.message}`;
@@ -272,9 +276,9 @@ async function askToHeal(
   if (result.kind === "refused" && result.error.code === "voters_unreachable") {
     return result.error.message;
   }
-  if (result.kind !== "responded") return problemOf(result);
-  const added = unusedMemberAt(url, result.response);
-  return added === undefined ? REMOVED_AGAIN_PROBLEM : joinedAs(added, result.list);
+  if (result.kind !== "responded") return retryableProblemOrThrow(result);
+  const added = unusedLearnerAtUrl(url, result.response);
+  return added === undefined ? REMOVED_AGAIN_PROBLEM : toJoinResult(added, result.list);
 }
 
 /**
@@ -296,17 +300,17 @@ export async function findMembers(
   const results = await Promise.all(urls.map(async (url) => {
     return {
       url,
-      result: await askMembers(url, { ...request, timeoutMs: FIND_MEMBERS_TIMEOUT_MS }),
+      result: await sendMembersRequest(url, { ...request, timeoutMs: FIND_MEMBERS_TIMEOUT_MS }),
     };
   }));
   for (const { url, result } of results) {
     if (result.kind !== "responded") {
-      onEvent({ kind: "joining", url, problem: problemOf(result) });
+      onEvent({ kind: "joining", url, problem: retryableProblemOrThrow(result) });
       continue;
     }
     const { list } = result;
     const verdict = checkNodeIdentity({ kind: "member_list_at_start", own, list });
-    throwIfStopped(verdict, self.id as NodeId);
+    throwIfDecidedToStop(verdict, self.id as NodeId);
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
       const problem =
@@ -323,7 +327,7 @@ export async function findMembers(
  * Calls `attempt` with each URL in turn, round after round, until one succeeds. An attempt fails by
  * returning a string that describes the problem.
  */
-async function retry<T>(
+async function retryAcrossUrls<T>(
   request: JoinRequest,
   attempt: (url: string) => Promise<T | string>,
 ): Promise<T> {
@@ -335,12 +339,15 @@ async function retry<T>(
       reporter.onFailedAttempt(url, result);
     }
     reporter.onFailedRound();
-    await pauseAfter(round, request);
+    await backOffAfterRound(round, request);
   }
 }
 
 /** Waits longer after each round of attempts. Rejects with the reason of the signal. */
-async function pauseAfter(round: number, { host, signal }: MembersClientOptions): Promise<void> {
+async function backOffAfterRound(
+  round: number,
+  { host, signal }: MembersClientOptions,
+): Promise<void> {
   await sleep(host.clock, Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), signal);
 }
 
@@ -353,7 +360,7 @@ async function warnOfUnreachable({ members }: MemberList, request: JoinRequest):
     incarnation !== undefined && id !== request.replaces && url !== request.url
   );
   await Promise.all(others.map(async ({ id, url }) => {
-    const result = await askMembers(url, {
+    const result = await sendMembersRequest(url, {
       ...request,
       timeoutMs: FIND_MEMBERS_TIMEOUT_MS,
       isStale: true,
@@ -385,7 +392,7 @@ function adoptableMember(
   { url, replaces }: JoinRequest,
   response: MembersAnswer,
 ): MemberJson | null {
-  const unused = unusedMemberAt(url, response);
+  const unused = unusedLearnerAtUrl(url, response);
   if (unused !== undefined) return unused;
   const other = response.members.find((member) => member.url === url && member.id !== replaces);
   if (other === undefined) return null;
@@ -395,14 +402,14 @@ function adoptableMember(
   );
 }
 
-function unusedMemberAt(url: string, { members }: MembersAnswer): MemberJson | undefined {
+function unusedLearnerAtUrl(url: string, { members }: MembersAnswer): MemberJson | undefined {
   return members.find((member) =>
     member.url === url && member.incarnation === undefined &&
     (member.role === "learner" || member.role === "candidate")
   );
 }
 
-function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): JoinResult {
+function toJoinResult({ id }: MemberJson, { clusterId, members }: MemberList): JoinResult {
   return { clusterId, nodeId: id as NodeId, members };
 }
 
@@ -411,31 +418,31 @@ function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): JoinR
  *
  * @throws {JoinRefusedError} if a retry would fail too
  */
-function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): string {
+function retryableProblemOrThrow(result: Exclude<MembersResult, { kind: "responded" }>): string {
   if (result.kind !== "refused") return result.reason;
   const { code, message, retryable } = result.error;
   // An earlier attempt of this node may have been added: the next request shows that.
   if (retryable || code === "already_member" || code === "configuration_changed") return message;
   const isDenied = code === "unauthenticated" || code === "permission_denied";
-  throw new JoinRefusedError(isDenied ? `A joining node ${NEEDS_CREDENTIALS}` : message);
+  throw new JoinRefusedError(isDenied ? `A joining node ${CREDENTIALS_ADVICE}` : message);
 }
 
 /**
  * Shown instead of the member's own error message. That one speaks of a token, since a node sends
  * the cluster secret as a token.
  */
-const NEEDS_CREDENTIALS = "needs the cluster secret and, with TLS, a certificate from the " +
+const CREDENTIALS_ADVICE = "needs the cluster secret and, with TLS, a certificate from the " +
   "cluster's CA: Check that it has the same secret as the members (RAFTKV_SECRET or --secret-file)";
 
 const NO_QUORUM_ADVICE =
   "It has the cluster's data, but cannot reach a majority. Start the members that " +
-  `have their data. If a majority has lost its data, stop that node and run ${RECOVER} on its ` +
-  `directory; this node then joins automatically. ${RECOVERY_RULE}`;
+  `have their data. If a majority has lost its data, stop that node and run ${RECOVER_COMMAND_LINE} on its ` +
+  `directory; this node then joins automatically. ${MEMBER_TO_RECOVER_ADVICE}`;
 const REMOVED_AGAIN_PROBLEM =
   "The cluster added this node as a member, but has already removed it again";
 
-const REQUEST_MS = 5_000;
-const SURVEY_TIMEOUT_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 5_000;
+const MEMBER_POLL_TIMEOUT_MS = 2_000;
 const FIND_MEMBERS_TIMEOUT_MS = 500;
 const ROUNDS_BEFORE_REPORTING = 4;
 const PAUSE_MS_MIN = 100;

@@ -1,5 +1,5 @@
 // Reports why a node has not joined yet. Nodes that start together miss each other at first, and a list
-// may name nodes that do not run. So a problem becomes a warning only if, after `JOIN_GRACE_MS`, a whole
+// may name nodes that do not run. So a problem becomes a warning only if, after `JOIN_WARNING_DELAY_MS`, a whole
 // round of attempts fails.
 
 import type { Host } from "../host/host.ts";
@@ -9,13 +9,13 @@ import type { NodeEvent } from "../monitor/node_events.ts";
  * How long a join may fail without a warning. An empty initial member with `--heal on` listens for
  * former peers for four seconds, and may start a little later than this node.
  */
-const JOIN_GRACE_MS = 7_000;
+const JOIN_WARNING_DELAY_MS = 7_000;
 
 /**
  * Extra time for one more round after a new problem, such as another node having just been added
  * first.
  */
-const NEW_PROBLEM_GRACE_MS = 2_000;
+const NEW_PROBLEM_WARNING_DELAY_MS = 2_000;
 
 /**
  * Advice for when there may be no cluster to join. It asks for a new directory, because one that
@@ -71,8 +71,8 @@ export class JoinReporter {
   onFailedRound(): void {
     const { host: { clock }, onEvent } = this.#options;
     const failures = this.#failures.splice(0);
-    const graceMs = JOIN_GRACE_MS +
-      (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_GRACE_MS : 0);
+    const graceMs = JOIN_WARNING_DELAY_MS +
+      (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_WARNING_DELAY_MS : 0);
     if (clock.nowMs() - this.#startMs < graceMs) return;
     // All nodes may share one list, so the node's own URL is a mistake only if there is no other.
     const others = failures.filter(({ problem }) => problem !== OWN_URL_PROBLEM);

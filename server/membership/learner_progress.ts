@@ -36,7 +36,7 @@ export class LearnerProgressReporter {
   #percent = -1;
   /** The number of consecutive checks at which the node had no leader. */
   #leaderlessCount = 0;
-  #waitsFor: WaitReason | null = null;
+  #waitsFor: PromotionWaitReason | null = null;
 
   constructor(options: LearnerProgressOptions) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class LearnerProgressReporter {
     while (!this.#options.signal.aborted && this.#role !== "voter") {
       this.#reportWait();
       if (this.#isBehind) await this.#reportOnce();
-      await sleep(this.#options.clock, PAUSE_MS, this.#options.signal);
+      await sleep(this.#options.clock, PROGRESS_CHECK_INTERVAL_MS, this.#options.signal);
     }
     this.#isReporting = false;
   }
@@ -107,7 +107,7 @@ export class LearnerProgressReporter {
   }
 }
 
-const PAUSE_MS = 1_000;
+const PROGRESS_CHECK_INTERVAL_MS = 1_000;
 
 /**
  * How many checks without a leader pass before a warning. That is longer than a first connection or
@@ -115,7 +115,7 @@ const PAUSE_MS = 1_000;
  */
 const LEADERLESS_CHECKS_MAX = 3;
 
-type WaitReason = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
+type PromotionWaitReason = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 
 /**
  * A member's role. Here, a `candidate` is a learner whose promotion to a voter is pending or in

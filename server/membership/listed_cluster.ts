@@ -33,7 +33,7 @@ export function configuredUrlOf(
 }
 
 /** Whether the `--cluster` list agrees with the node's own URL, or does not include the node. */
-export function isListedUrl({ members, url }: NodeConfig, nodeId: NodeId): boolean {
+export function isOwnUrlConsistentWithList({ members, url }: NodeConfig, nodeId: NodeId): boolean {
   return members.every((member) => member.id !== nodeId || member.url === url);
 }
 
@@ -44,8 +44,8 @@ export function isListedUrl({ members, url }: NodeConfig, nodeId: NodeId): boole
  *
  * @throws {ConfigError} if it advertises another URL
  */
-export function checkListedUrl(config: NodeConfig, nodeId: NodeId): void {
-  if (isListedUrl(config, nodeId)) return;
+export function checkOwnUrlMatchesList(config: NodeConfig, nodeId: NodeId): void {
+  if (isOwnUrlConsistentWithList(config, nodeId)) return;
   const listed = config.members.find(({ id }) => id === nodeId)?.url;
   throw new ConfigError(
     "--advertise",

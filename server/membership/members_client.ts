@@ -5,17 +5,17 @@ import type { MemberList } from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
 import {
-  LOOKUP_MS_MAX,
+  type DialTimerOptions,
+  DNS_LOOKUP_MS_MAX,
   setDialTimer,
-  type TimedDial,
   UnansweredLookupError,
 } from "@raftkv/transport/internal";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
 import type { Credentials } from "../auth/credentials.ts";
-import { memberTokenOf } from "../auth/tokens.ts";
-import { meshTimersOn } from "../host/clock.ts";
+import { deriveMemberToken } from "../auth/tokens.ts";
+import { toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import type { ProcessProbeResult } from "../service/services.ts";
 
@@ -44,7 +44,7 @@ export type MembersResult =
   | { readonly kind: "keeps_data"; readonly clusterId: string; readonly reason: string };
 
 /** The response headers in which a node that is still starting describes itself. */
-export const STARTING_HEADERS = {
+export const STARTING_NODE_HEADERS = {
   /** The node has no data directory yet. */
   empty: "raftkv-empty",
   /** The random id of the node's process, while it is asking to join or to heal. */
@@ -65,12 +65,12 @@ export interface MembersClientOptions {
 interface MembersRequest extends MembersClientOptions {
   /** The timeout of the request. Time spent waiting for DNS does not count. */
   readonly timeoutMs: number;
-  /** The longest wait for DNS; `LOOKUP_MS_MAX` if not given. */
+  /** The longest wait for DNS; `DNS_LOOKUP_MS_MAX` if not given. */
   readonly lookupMsMax?: number;
   /**
    * A shorter timeout, which only notifies the caller. The request stays open for a late response.
    */
-  readonly softTimeout?: Pick<TimedDial, "limitMs" | "onTimeout">;
+  readonly softTimeout?: Pick<DialTimerOptions, "limitMs" | "onTimeout">;
   /** Whether the other node may respond from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
@@ -84,15 +84,18 @@ interface MembersRequest extends MembersClientOptions {
 export const WAIT_FOR_DNS = { lookupMsMax: Infinity } as const;
 
 /** Asks the node at a URL for the members, or for the change in `body`. */
-export async function askMembers(url: string, request: MembersRequest): Promise<MembersResult> {
-  const authorization = `Bearer ${memberTokenOf(request.credentials?.secrets[0])}`;
-  const response = await send(url, request, { authorization });
+export async function sendMembersRequest(
+  url: string,
+  request: MembersRequest,
+): Promise<MembersResult> {
+  const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
+  const response = await fetchMembersEndpoint(url, request, { authorization });
   if ("reason" in response) return { kind: "silent", reason: response.reason };
   const { headers, text } = response;
-  if (headers.has(STARTING_HEADERS.empty)) {
+  if (headers.has(STARTING_NODE_HEADERS.empty)) {
     return { kind: "empty", reason: "The node at this URL has no data directory yet" };
   }
-  const clusterId = headers.get(STARTING_HEADERS.keepsData);
+  const clusterId = headers.get(STARTING_NODE_HEADERS.keepsData);
   if (clusterId !== null) {
     return {
       kind: "keeps_data",
@@ -111,11 +114,11 @@ export async function askProcessId(
   url: string,
   request: MembersRequest,
 ): Promise<ProcessProbeResult> {
-  const response = await send(url, { ...request, isStale: true }, {});
-  return "reason" in response ? response : { run: response.headers.get(STARTING_HEADERS.run) };
+  const response = await fetchMembersEndpoint(url, { ...request, isStale: true }, {});
+  return "reason" in response ? response : { run: response.headers.get(STARTING_NODE_HEADERS.run) };
 }
 
-async function send(
+async function fetchMembersEndpoint(
   memberUrl: string,
   request: MembersRequest,
   headers: Readonly<Record<string, string>>,
@@ -126,9 +129,9 @@ async function send(
   const consistency = isStale ? "&consistency=stale" : "";
   const timeout = new AbortController();
   const ended = AbortSignal.any([signal, timeout.signal]);
-  const timers = meshTimersOn(host.clock);
+  const timers = toTransportTimers(host.clock);
   const lookup = {
-    lookupMsMax: request.lookupMsMax ?? LOOKUP_MS_MAX,
+    lookupMsMax: request.lookupMsMax ?? DNS_LOOKUP_MS_MAX,
     isLookingUp: () => host.network.isLookingUp(ended),
   };
   const limitMs = timeoutMs + RESPONSE_TRANSFER_MS;
@@ -168,7 +171,7 @@ export async function askMemberList(
   url: string,
   request: MembersRequest,
 ): Promise<RosterAnswer | null> {
-  return responderMemberList(await askMembers(url, { ...request, isStale: true }));
+  return responderMemberList(await sendMembersRequest(url, { ...request, isStale: true }));
 }
 
 /**
@@ -181,7 +184,7 @@ export function responderMemberList(result: MembersResult): RosterAnswer | null 
   return { clusterId, nodeId: result.from, index, members };
 }
 
-function listIn(response: MembersAnswer, headers: Headers): MemberList {
+function memberListOfResponse(response: MembersAnswer, headers: Headers): MemberList {
   const { clusterId, storeId = null, index, committed } = response;
   const revision = Number(headers.get("raftkv-revision")) || null;
   const members = response.members.map(({ id, url, incarnation }): Member => ({
@@ -201,14 +204,14 @@ function parseResult(text: string, headers: Headers): MembersResult {
   const parsed = MEMBERS_SCHEMA.safeParse(json);
   if (parsed.success) {
     const response = parsed.data as MembersAnswer;
-    return { kind: "responded", response, list: listIn(response, headers), from };
+    return { kind: "responded", response, list: memberListOfResponse(response, headers), from };
   }
   const failure = FAILURE_SCHEMA.safeParse(json);
   if (!failure.success) {
     return { kind: "silent", reason: "The server at this URL is not a RaftKV node" };
   }
   const error = failure.data.error as FailureBody["error"];
-  const run = headers.get(STARTING_HEADERS.run);
+  const run = headers.get(STARTING_NODE_HEADERS.run);
   return { kind: "refused", error, from, ...run !== null && { run } };
 }
 

@@ -69,7 +69,7 @@ export interface MembershipTaskOptions
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
   const { clusterId, replica, admin, isAdvertised, signal, onEvent } = options;
   const { clock } = options.host;
-  const timeoutMs = REQUEST_MS;
+  const timeoutMs = REQUEST_TIMEOUT_MS;
   const memberList = () => ({ clusterId, nodeId: replica.id, members: replica.members });
   const peers = new PeerConnections({
     ...options,
@@ -78,7 +78,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   });
   const tasks = [
     peers,
-    startRounds(options, peers),
+    startDiscoveryAndRemovalCheck(options, peers),
     new AdvertisedUrlUpdater({
       clock,
       replica,
@@ -96,7 +96,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       },
       onRefused: (error) => onEvent({ kind: "internal_error", error }),
     }),
-    learnerProgressOf(options),
+    createLearnerProgressReporter(options),
   ];
   const { snapshotIndex } = replica.status();
   const listed = { clusterId: options.listedClusterId, members: options.listed };
@@ -120,7 +120,10 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
 }
 
 /** Starts the periodic rounds of peer discovery and of the check for removal. */
-function startRounds(options: MembershipTaskOptions, connections: PeerConnections): RemovalCheck {
+function startDiscoveryAndRemovalCheck(
+  options: MembershipTaskOptions,
+  connections: PeerConnections,
+): RemovalCheck {
   const removal = new RemovalCheck({
     ...options,
     urls: [...options.urls, ...options.listed.map(({ url }) => url)],
@@ -141,7 +144,7 @@ function startRounds(options: MembershipTaskOptions, connections: PeerConnection
   return removal;
 }
 
-function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressReporter {
+function createLearnerProgressReporter(options: MembershipTaskOptions): LearnerProgressReporter {
   const { host: { clock }, replica, service, timing, knownMembers, url, signal, onEvent } = options;
   return new LearnerProgressReporter({
     clock,
@@ -159,4 +162,4 @@ function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressRepor
   });
 }
 
-const REQUEST_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;

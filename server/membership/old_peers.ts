@@ -7,14 +7,14 @@ import type { EmptyNode } from "@raftkv/core/replica";
 import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
 import { type AuthenticatedDiscoveryMessage, SocketMesh } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
-import { meshTimersOn, sleep } from "../host/clock.ts";
+import { sleep, toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { discoveryPauseMs } from "./peer_discovery.ts";
 import { askProcessId, WAIT_FOR_DNS } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
-export interface OldPeersOptions {
+export interface FormerPeerListenerOptions {
   readonly host: Host;
   readonly credentials: Credentials;
   readonly node: EmptyNode;
@@ -27,13 +27,13 @@ export interface OldPeersOptions {
  * the cluster secret, but opens no links.
  */
 export class FormerPeerListener implements AsyncDisposable {
-  readonly #options: OldPeersOptions;
+  readonly #options: FormerPeerListenerOptions;
   readonly #mesh: SocketMesh;
   readonly #heard = new AbortController();
   /** The former peers that have dialed so far, by URL. */
   readonly #members = new Map<string, Member>();
 
-  constructor(options: OldPeersOptions) {
+  constructor(options: FormerPeerListenerOptions) {
     const { host, credentials, node: { clusterId, id, url }, timing } = options;
     this.#options = options;
     this.#mesh = new SocketMesh({
@@ -41,7 +41,7 @@ export class FormerPeerListener implements AsyncDisposable {
       nodeId: id,
       random: seededRandom(host),
       randomBytes: host.randomBytes,
-      timers: meshTimersOn(host.clock),
+      timers: toTransportTimers(host.clock),
       secrets: () => credentials.secrets,
       dial: (url) => host.network.dialPeer(url, credentials.certificates),
       events: { onMessage: () => {}, onPeerUp: () => {}, onPeerDown: () => {} },

@@ -30,7 +30,7 @@ import { MESH_LIMITS } from "@raftkv/transport";
 import type {
   AuthenticatedDiscoveryMessage,
   DiscoveryMessage,
-  DiscoveryRounds,
+  DiscoveryRoundPlanner,
 } from "@raftkv/transport/internal";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import type { PeerConnections } from "./peer_connections.ts";
@@ -55,7 +55,7 @@ export interface PeerDiscoveryOptions {
  * A peer that this node links with because it has shown a newer configuration than this node's log
  * has.
  */
-interface AdmittedPeer {
+interface PeerWithNewerConfiguration {
   readonly member: Member;
   /**
    * The log position of the peer's configuration. Once this node's log is as up to date, its own
@@ -69,11 +69,11 @@ interface AdmittedPeer {
  * each peer that it has no link with. Without a leader, it contacts every URL that it knows or has
  * just heard of, so that two members that have both moved find each other through a third.
  */
-export class PeerDiscovery implements DiscoveryRounds {
+export class PeerDiscovery implements DiscoveryRoundPlanner {
   readonly pauseMs: number;
   readonly #options: PeerDiscoveryOptions;
   /** The peers that were admitted for their newer configuration, the most recently heard one last. */
-  readonly #admitted = new Map<NodeId, AdmittedPeer>();
+  readonly #admitted = new Map<NodeId, PeerWithNewerConfiguration>();
   /** The URLs that other nodes have sent since the last round. They are dialed, but not passed on. */
   #heardUrls = new Set<string>();
 
@@ -113,13 +113,13 @@ export class PeerDiscovery implements DiscoveryRounds {
       if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
     }
     if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
-    if (!isBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;
+    if (!isLogBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;
     const { url } = memberIn(peer, id)!;
     const member = { id, url, ...directory };
     this.#admitted.delete(id);
     this.#admitted.set(id, { member, position });
     const [oldest = id] = this.#admitted.keys();
-    if (this.#admitted.size > ADMITTED_MAX) this.#admitted.delete(oldest);
+    if (this.#admitted.size > ADMITTED_PEERS_MAX) this.#admitted.delete(oldest);
     this.#connect();
   }
 
@@ -148,7 +148,7 @@ export class PeerDiscovery implements DiscoveryRounds {
   #dropOutdatedAdmissions(): void {
     const { size } = this.#admitted;
     for (const [id, { position }] of this.#admitted) {
-      if (!isBehind(this.#options.replica, position)) this.#admitted.delete(id);
+      if (!isLogBehind(this.#options.replica, position)) this.#admitted.delete(id);
     }
     if (this.#admitted.size < size) this.#connect();
   }
@@ -176,7 +176,7 @@ function announcedConfigurationOf(
 ): Pick<DiscoveryMessage, "configuration" | "position"> {
   const { id, configuration, configurationIndex, isConfigurationCommitted, damage } = replica;
   if (memberIn(configuration, id) !== undefined) {
-    return { configuration, position: knownPositionOf(replica) };
+    return { configuration, position: lastPositionOfKnownConfiguration(replica) };
   }
   if (!isConfigurationCommitted && !damage.isStateLost) {
     const index = indexBefore(configurationIndex);
@@ -189,15 +189,15 @@ function announcedConfigurationOf(
 }
 
 /** Whether the log of a node is less up to date than one that ends at `position`. */
-function isBehind(replica: Replica<unknown>, position: LogPosition): boolean {
-  return !isUpToDate(knownPositionOf(replica), position);
+function isLogBehind(replica: Replica<unknown>, position: LogPosition): boolean {
+  return !isUpToDate(lastPositionOfKnownConfiguration(replica), position);
 }
 
 /**
  * Returns the last entry at which the node knows that its configuration applies. An entry or
  * snapshot that was lost to corruption may have held a later configuration.
  */
-function knownPositionOf(replica: Replica<unknown>): LogPosition {
+function lastPositionOfKnownConfiguration(replica: Replica<unknown>): LogPosition {
   const { configurationIndex, damage } = replica;
   if (damage.isStateLost && replica.termAt(configurationIndex) === null) return POSITION_ZERO;
   const lost = damage.lost.find(({ index }) => index > configurationIndex);
@@ -215,5 +215,5 @@ function isNodeUrl(text: string): boolean {
 }
 
 /** The most peers to admit. No cluster has that many members. */
-const ADMITTED_MAX = 64;
+const ADMITTED_PEERS_MAX = 64;
 const HEARD_URLS_MAX = 128;

@@ -13,7 +13,11 @@ import {
 import type { Member } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
-import { askMembers, type MembersClientOptions, type MembersResult } from "./members_client.ts";
+import {
+  type MembersClientOptions,
+  type MembersResult,
+  sendMembersRequest,
+} from "./members_client.ts";
 import { OTHER_STORE_REASON } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
@@ -163,10 +167,10 @@ export class RemovalCheck {
     const linked = this.#unconfirmedPeers.find((peer) =>
       peer.url === url && transport.isUp(peer.id)
     );
-    askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS }).then((result) => {
+    sendMembersRequest(url, { ...this.#options, timeoutMs: REQUEST_TIMEOUT_MS }).then((result) => {
       this.#asking.delete(url);
       if (signal.aborted) return;
-      if (isFinal(result)) {
+      if (isConclusiveResult(result)) {
         this.#unconfirmedPeers = this.#unconfirmedPeers.filter(({ id }) => id !== linked?.id);
       }
       if (result.kind === "responded") onList(result.list);
@@ -205,12 +209,12 @@ export class RemovalCheck {
     const { replica: { id }, url, isAdvertised } = this.#options;
     if (!isAdvertised || members.some((member) => member.id === id && member.url === url)) return;
     const body = { move: [{ id, url }] };
-    await askMembers(memberUrl, { ...this.#options, timeoutMs: REQUEST_MS, body });
+    await sendMembersRequest(memberUrl, { ...this.#options, timeoutMs: REQUEST_TIMEOUT_MS, body });
   }
 }
 
 /** Whether a result is conclusive, so that asking again would reveal nothing more. */
-function isFinal(result: MembersResult): boolean {
+function isConclusiveResult(result: MembersResult): boolean {
   if (result.kind === "responded") return result.response.committed;
   return result.kind === "refused" && !result.error.retryable;
 }
@@ -218,4 +222,4 @@ function isFinal(result: MembersResult): boolean {
 /** Swallows the rejection of a request for the members, which happens only when the node stops. */
 function ignoreAbort(): void {}
 
-const REQUEST_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 1_000;

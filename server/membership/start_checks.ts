@@ -1,16 +1,20 @@
 // The identity checks that a node makes at and shortly after its start. removal_check.ts has those
 // that run for its whole life, and core/identity/stop_decision.ts decides on the results.
 
-import { checkNodeIdentity, type IdentityDecision, type ListedNode } from "@raftkv/core/internal";
+import {
+  checkNodeIdentity,
+  type IdentityDecision,
+  type NodeWithClusterSetting,
+} from "@raftkv/core/internal";
 import { hasName, type Member, type RaftTiming } from "@raftkv/core/raft";
 import type { SecondStoreGuard } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
   askMemberList,
-  askMembers,
   type MembersClientOptions,
   responderMemberList,
+  sendMembersRequest,
   WAIT_FOR_DNS,
 } from "./members_client.ts";
 import { CLUSTER_FLAG_ADVICE } from "./stop_errors.ts";
@@ -28,14 +32,16 @@ interface StartCheckOptions extends MembersClientOptions {
  * the decision by 1.5 s, plus its DNS lookup.
  */
 export async function checkListedCluster(
-  own: ListedNode,
+  own: NodeWithClusterSetting,
   client: MembersClientOptions,
 ): Promise<IdentityDecision> {
   const others = own.listed.members.filter(({ id }) => !hasName(own.nodeId, id));
-  const surveys = await Promise.all((needsConfirmation(own) ? others : []).map(async (member) => {
-    const request = { ...client, ...WAIT_FOR_DNS, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
-    return { member, answer: await askMemberList(member.url, request) };
-  }));
+  const surveys = await Promise.all(
+    (mustAskListedMembers(own) ? others : []).map(async (member) => {
+      const request = { ...client, ...WAIT_FOR_DNS, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
+      return { member, answer: await askMemberList(member.url, request) };
+    }),
+  );
   return checkNodeIdentity({ kind: "listed_cluster", own, surveys });
 }
 
@@ -46,21 +52,21 @@ export async function checkListedCluster(
  * the node stops.
  */
 export async function watchListedCluster(
-  own: () => ListedNode,
+  own: () => NodeWithClusterSetting,
   node: StartCheckOptions,
 ): Promise<void> {
-  if (!needsConfirmation(own())) return;
+  if (!mustAskListedMembers(own())) return;
   const problem = `The node is the only member of its cluster. ${CLUSTER_FLAG_ADVICE}`;
   node.onEvent({ kind: "list_ignored", problem });
   const { clock } = node.host;
-  const untilMs = clock.nowMs() + WATCH_DURATION_MS;
+  const untilMs = clock.nowMs() + LISTED_CLUSTER_WATCH_MS;
   while (clock.nowMs() < untilMs) {
-    await sleep(clock, PAUSE_MS, node.signal);
+    await sleep(clock, LISTED_CLUSTER_RECHECK_MS, node.signal);
     node.onIdentityDecision(await checkListedCluster(own(), node));
   }
 }
 
-function needsConfirmation(own: ListedNode): boolean {
+function mustAskListedMembers(own: NodeWithClusterSetting): boolean {
   return checkNodeIdentity({ kind: "listed_cluster", own, surveys: [] }).reason ===
     "needs_confirmation";
 }
@@ -78,7 +84,7 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
     };
     while (guard.membersToAsk.length > 0) {
       // Every release serves a stale read, even without a leader.
-      const result = await askMembers(url, {
+      const result = await sendMembersRequest(url, {
         ...node,
         ...WAIT_FOR_DNS,
         timeoutMs: MEMBER_LIST_TIMEOUT_MS,
@@ -101,10 +107,10 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
 
 const LISTED_CLUSTER_TIMEOUT_MS = 500;
 const MEMBER_LIST_TIMEOUT_MS = 4_000;
-const PAUSE_MS = 1_000;
+const LISTED_CLUSTER_RECHECK_MS = 1_000;
 
 /**
  * How long `watchListedCluster` keeps checking. A node that appears at a listed address later has
  * nothing to do with this start.
  */
-const WATCH_DURATION_MS = 60_000;
+const LISTED_CLUSTER_WATCH_MS = 60_000;

@@ -67,7 +67,7 @@ export class JoinRefusedError extends Error {
 }
 
 /** Aborts a node's start by throwing the matching error, if the decision is to exit or to fence. */
-export function throwIfStopped(
+export function throwIfDecidedToStop(
   verdict: IdentityDecision,
   nodeId: NodeId,
 ): asserts verdict is Exclude<IdentityDecision, StopDecision> {
@@ -93,7 +93,7 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
       return new NotAMemberError(
         id,
         "The cluster knows it by another data directory. If that one is lost, replace the node by " +
-          `a new one with an empty directory: ${replaceCommand(self)}`,
+          `a new one with an empty directory: ${replaceMemberCommandLine(self)}`,
       );
     case "earlier_process":
       return new RunsTwiceError(id, `${reason.peer} is connected to`);
@@ -123,16 +123,16 @@ export function explainFence(
   self: Member,
 ): string {
   const { id } = self;
-  const replace = replaceCommand(self);
+  const replace = replaceMemberCommandLine(self);
   switch (reason.kind) {
     case "other_directory": {
       const { witness, stores } = reason;
       if (stores !== undefined) return explainTwoStores({ witness, ...stores }, self);
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
-        `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER} on the directory ` +
-        `of ${witness}, and add the others with --join. ${RECOVERY_RULE}. Keep this directory if ` +
-        `clients wrote to it (${MANUAL_LINK})`;
+        `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER_COMMAND_LINE} on the directory ` +
+        `of ${witness}, and add the others with --join. ${MEMBER_TO_RECOVER_ADVICE}. Keep this directory if ` +
+        `clients wrote to it (${TWO_STORES_DOCS_LINK})`;
     }
     case "restored":
       return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
@@ -148,11 +148,11 @@ export function explainFence(
     case "set_back":
       return "Its data directory was rolled back, and lacks entries that it has acknowledged. " +
         `Start ${id} on the newer directory if that exists. Otherwise replace the node, with an ` +
-        `empty directory: ${replace}. If no other member has its data, run ${RECOVER} on this one`;
+        `empty directory: ${replace}. If no other member has its data, run ${RECOVER_COMMAND_LINE} on this one`;
     case "outvoted":
       return "Its data differed from that of a majority of the voters. Keep this directory, which may " +
         "hold the last good copy, and test the host's memory. Then replace the node, with an " +
-        `empty directory: ${replace}. If the majority is wrong, stop it and run ${RECOVER} on ` +
+        `empty directory: ${replace}. If the majority is wrong, stop it and run ${RECOVER_COMMAND_LINE} on ` +
         "this directory";
     default:
       return unreachable(reason);
@@ -168,10 +168,10 @@ function explainTwoStores(
   return "There are two stores, and it cannot tell which one you want. This directory has " +
     `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
     `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
-    `run ${RECOVER} on this directory, and start ${id}. ${RECOVERY_RULE}. ` +
+    `run ${RECOVER_COMMAND_LINE} on this directory, and start ${id}. ${MEMBER_TO_RECOVER_ADVICE}. ` +
     `To keep the other store, move this directory aside, and start ${id} on its other ` +
-    `directory or on an empty one: ${replaceCommand(self)}. ` +
-    `Delete neither store before you are sure (${MANUAL_LINK})`;
+    `directory or on an empty one: ${replaceMemberCommandLine(self)}. ` +
+    `Delete neither store before you are sure (${TWO_STORES_DOCS_LINK})`;
 }
 
 function describeStore(
@@ -183,7 +183,7 @@ function describeStore(
   return `${name}${state} (members: ${members.map(({ id }) => id).join(", ")})`;
 }
 
-function replaceCommand({ id, url }: Member): string {
+function replaceMemberCommandLine({ id, url }: Member): string {
   return `raftkv serve --join URL --replaces ${id} --advertise ${url}`;
 }
 
@@ -204,12 +204,12 @@ const REMOVED_ADVICE =
   "directory; with --heal on, an empty directory is enough if --cluster names a member";
 
 /** The command that forces a new cluster from one surviving member, after a majority is lost. */
-export const RECOVER = "raftkv recover --force-new-cluster";
+export const RECOVER_COMMAND_LINE = "raftkv recover --force-new-cluster";
 /** Advice on which member to recover, so that the fewest acknowledged writes are lost. */
-export const RECOVERY_RULE =
+export const MEMBER_TO_RECOVER_ADVICE =
   "If several members have the data, recover the one whose last entry has " +
   "the highest term, and then the highest index, as raftkv wal verify shows";
-const MANUAL_LINK = "see docs/troubleshooting.md#two-stores";
+const TWO_STORES_DOCS_LINK = "see docs/troubleshooting.md#two-stores";
 
 /**
  * The reason that is logged when there is no link to a peer because a quorum of another store
@@ -217,4 +217,4 @@ const MANUAL_LINK = "see docs/troubleshooting.md#two-stores";
  */
 export const OTHER_STORE_REASON =
   "Its URL leads to another store. Keep this directory: it may hold the " +
-  `only copy of its data (${MANUAL_LINK})`;
+  `only copy of its data (${TWO_STORES_DOCS_LINK})`;

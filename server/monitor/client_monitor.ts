@@ -6,20 +6,20 @@
 
 import type { TypeOf } from "@raftkv/core/api";
 import { ANONYMOUS, type Caller, commonNameOf } from "@raftkv/core/kv";
-import { ownerOf } from "../flow/mod.ts";
+import { fairnessKeyOf } from "../flow/mod.ts";
 import type { Clock } from "../host/host.ts";
 
 /** The fields of a caller that identify its client: credential and address. */
-export type Sender = Pick<Caller, "credential" | "address">;
+export type ClientIdentity = Pick<Caller, "credential" | "address">;
 
 /** An open connection. It is attributed to the last credential that one of its requests presented. */
-export interface ClientConnection extends Sender {
+export interface ClientConnection extends ClientIdentity {
   credential: string;
 }
 
 /** A connection or stream that holds watches, for counting the watches of each client. */
 export interface WatchOwner {
-  readonly caller: Sender;
+  readonly caller: ClientIdentity;
   countWatches(): number;
 }
 
@@ -29,20 +29,22 @@ export interface ClientMonitorOptions {
   readonly tokenNameOf: (caller: Caller) => string | undefined;
 }
 
-type Row = { -readonly [Field in keyof TypeOf<"ClientLoad">]: TypeOf<"ClientLoad">[Field] };
+type ClientLoadRow = {
+  -readonly [Field in keyof TypeOf<"ClientLoad">]: TypeOf<"ClientLoad">[Field];
+};
 
 /**
  * Requests are counted in periods of this length. A reported rate covers the last complete period
  * and the current one.
  */
-const PERIOD_MS = 5_000;
+const COUNTING_PERIOD_MS = 5_000;
 /** The maximum number of clients whose requests are counted separately in one period. */
-export const COUNTERS_MAX = 2_048;
+export const COUNTED_CLIENTS_MAX = 2_048;
 /**
  * A report lists this many top clients for each figure: requests, connections and watches. Requests
  * alone would miss a client that leaks watches.
  */
-export const NAMED_BY_FIGURE_MAX = 50;
+export const TOP_CLIENTS_PER_METRIC = 50;
 const LOAD_FIELDS = ["requestsPerSecond", "connections", "watches"] as const;
 
 /**
@@ -50,14 +52,14 @@ const LOAD_FIELDS = ["requestsPerSecond", "connections", "watches"] as const;
  */
 export class ClientMonitor {
   readonly #options: ClientMonitorOptions;
-  readonly #connectionLists: (() => Iterable<Sender>)[] = [];
-  #previous: Period;
-  #present: Period;
+  readonly #connectionLists: (() => Iterable<ClientIdentity>)[] = [];
+  #previous: RequestCountPeriod;
+  #present: RequestCountPeriod;
 
   constructor(options: ClientMonitorOptions) {
     this.#options = options;
-    this.#previous = new Period(options.clock.nowMs());
-    this.#present = new Period(this.#previous.startMs);
+    this.#previous = new RequestCountPeriod(options.clock.nowMs());
+    this.#present = new RequestCountPeriod(this.#previous.startMs);
   }
 
   /** The number of counters in memory. */
@@ -66,7 +68,7 @@ export class ClientMonitor {
   }
 
   /** Registers a function that lists open connections, so that reports count them. */
-  addConnections(list: () => Iterable<Sender>): void {
+  addConnections(list: () => Iterable<ClientIdentity>): void {
     this.#connectionLists.push(list);
   }
 
@@ -74,21 +76,21 @@ export class ClientMonitor {
   onRequest(caller: Caller, connection?: ClientConnection): void {
     const { credential } = caller;
     if (connection !== undefined && credential !== "") connection.credential = credential;
-    const counter = this.#present.counters.get(ownerOf(caller)) ?? this.#counterOf(caller);
+    const counter = this.#present.counters.get(fairnessKeyOf(caller)) ?? this.#counterOf(caller);
     counter.requests++;
   }
 
   /** Begins a new period if that is due. The time is that of the monotonic clock. */
   onTime(nowMs: number): void {
-    if (nowMs - this.#present.startMs < PERIOD_MS) return;
+    if (nowMs - this.#present.startMs < COUNTING_PERIOD_MS) return;
     this.#previous = this.#present;
-    this.#present = new Period(nowMs);
+    this.#present = new RequestCountPeriod(nowMs);
   }
 
   /** Returns the busiest clients, sorted by their requests, and then the sum of any others. */
   report(watchOwners: Iterable<WatchOwner>): TypeOf<"ClientLoad">[] {
-    const rows = new Map<string, Row>();
-    const rowOf = (sender: Sender) => {
+    const rows = new Map<string, ClientLoadRow>();
+    const rowOf = (sender: ClientIdentity) => {
       const { kind, name } = this.#identify(sender);
       return rows.getOrInsertComputed(`${kind} ${name}`, () => emptyRow(kind, name));
     };
@@ -109,21 +111,21 @@ export class ClientMonitor {
       const count = owner.countWatches();
       if (count > 0) rowOf(owner.caller).watches += count;
     }
-    return busiestOf([...rows.values()], others);
+    return selectBusiestClients([...rows.values()], others);
   }
 
   /**
    * Finds or creates the counter of a caller. A caller with an invalid token is counted by its
    * address, since it could send a new token with each request.
    */
-  #counterOf(caller: Caller): Counter {
+  #counterOf(caller: Caller): ClientRequestCounter {
     const { credential, address } = caller;
     const isNamed = credential !== "" && this.#identify(caller).kind !== "address";
     if (isNamed) return this.#present.add({ credential, address });
     return this.#present.counters.get(address) ?? this.#present.add({ credential: "", address });
   }
 
-  #identify({ credential, address }: Sender): Pick<Row, "kind" | "name"> {
+  #identify({ credential, address }: ClientIdentity): Pick<ClientLoadRow, "kind" | "name"> {
     if (credential === "") return { kind: "address", name: address };
     const name = this.#options.tokenNameOf({ ...ANONYMOUS, credential });
     if (name !== undefined) return { kind: "token", name };
@@ -135,7 +137,7 @@ export class ClientMonitor {
 }
 
 /** The requests of one client in a period. */
-interface Counter extends Sender {
+interface ClientRequestCounter extends ClientIdentity {
   requests: number;
   /** An upper bound for the requests of this client that were in counters which have been dropped. */
   readonly missedMax: number;
@@ -146,10 +148,10 @@ interface Counter extends Sender {
  * is dropped. A new counter ranks above all dropped ones, as in the Space-Saving algorithm, so a
  * busy client that arrives late still displaces earlier ones.
  */
-class Period {
+class RequestCountPeriod {
   readonly startMs: number;
   /** The counters by credential, or by address for those without one. */
-  readonly counters = new Map<string, Counter>();
+  readonly counters = new Map<string, ClientRequestCounter>();
   /** The requests of the dropped counters. */
   otherRequests = 0;
   #droppedRankMax = 0;
@@ -158,37 +160,42 @@ class Period {
     this.startMs = startMs;
   }
 
-  add({ credential, address }: Sender): Counter {
-    if (this.counters.size === COUNTERS_MAX) this.#dropHalf();
+  add({ credential, address }: ClientIdentity): ClientRequestCounter {
+    if (this.counters.size === COUNTED_CLIENTS_MAX) this.#dropHalf();
     const counter = { credential, address, requests: 0, missedMax: this.#droppedRankMax };
-    this.counters.set(ownerOf(counter), counter);
+    this.counters.set(fairnessKeyOf(counter), counter);
     return counter;
   }
 
   #dropHalf(): void {
-    const ranked = [...this.counters.values()].sort((a, b) => rankOf(a) - rankOf(b));
-    for (const counter of ranked.slice(0, COUNTERS_MAX / 2)) {
-      this.counters.delete(ownerOf(counter));
+    const ranked = [...this.counters.values()].sort((a, b) =>
+      requestCountUpperBound(a) - requestCountUpperBound(b)
+    );
+    for (const counter of ranked.slice(0, COUNTED_CLIENTS_MAX / 2)) {
+      this.counters.delete(fairnessKeyOf(counter));
       this.otherRequests += counter.requests;
-      this.#droppedRankMax = rankOf(counter);
+      this.#droppedRankMax = requestCountUpperBound(counter);
     }
   }
 }
 
-function rankOf({ requests, missedMax }: Counter): number {
+function requestCountUpperBound({ requests, missedMax }: ClientRequestCounter): number {
   return requests + missedMax;
 }
 
-function emptyRow(kind: Row["kind"], name: string): Row {
+function emptyRow(kind: ClientLoadRow["kind"], name: string): ClientLoadRow {
   return { kind, name, requestsPerSecond: 0, connections: 0, watches: 0 };
 }
 
 /** Returns the rows that are among the first by any figure, and adds the rest to `others`. */
-function busiestOf(rows: readonly Row[], others: Row): Row[] {
+function selectBusiestClients(
+  rows: readonly ClientLoadRow[],
+  others: ClientLoadRow,
+): ClientLoadRow[] {
   const named = new Set(LOAD_FIELDS.flatMap((figure) =>
     rows.filter((row) => row[figure] > 0)
       .sort((a, b) => b[figure] - a[figure])
-      .slice(0, NAMED_BY_FIGURE_MAX)
+      .slice(0, TOP_CLIENTS_PER_METRIC)
   ));
   for (const row of rows) {
     if (named.has(row)) continue;

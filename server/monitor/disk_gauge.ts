@@ -54,7 +54,7 @@ export class DiskGauge {
     const { clock, disk } = this.#host;
     this.#dueMs = Infinity;
     try {
-      const usedBytes = await sizeBytesOf(disk, directory);
+      const usedBytes = await directorySizeBytes(disk, directory);
       const freeBytes = await disk.freeBytes(directory);
       this.#latest = freeBytes === null ? { usedBytes } : { usedBytes, freeBytes };
     } catch {
@@ -70,7 +70,7 @@ export class DiskGauge {
  *
  * @throws {Error} if it cannot be read
  */
-export async function sizeBytesOf(disk: Disk, directory: string | null): Promise<number> {
+export async function directorySizeBytes(disk: Disk, directory: string | null): Promise<number> {
   const names = directory === null ? [] : await disk.list(directory);
   if (names === null) throw new Error(`Cannot measure "${directory}": There is no such directory`);
   let sum = 0;

@@ -1,6 +1,6 @@
 // Reports the state of a node's peer connections. Nodes never start, or learn of a new member, at
 // the same instant, so some attempts to connect fail in every healthy cluster. One rule tells those
-// from a fault, whatever their reason: a failure is tentative until it has lasted for `GRACE_MS`.
+// from a fault, whatever their reason: a failure is tentative until it has lasted for `FAULT_REPORT_DELAY_MS`.
 
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "./node_events.ts";
@@ -10,13 +10,13 @@ import type { NodeEvent } from "./node_events.ts";
  * silent link is detected after at most 3.5 s, so a node that loses its majority says so within 10
  * s.
  */
-const GRACE_MS = 5_000;
+const FAULT_REPORT_DELAY_MS = 5_000;
 
 /**
  * The most time that counts between two calls of `review`, which are normally closer together. A
  * longer gap means that the process was paused.
  */
-const GAP_MS_MAX = 1_000;
+const COUNTED_TIME_STEP_MS_MAX = 1_000;
 
 export interface LinkObserverOptions {
   readonly replica: {
@@ -35,7 +35,7 @@ export interface LinkObserverOptions {
  * A failed connection attempt, by this node or by another that it refused, after which no link
  * between the two has opened.
  */
-interface Failure {
+interface ConnectFailure {
   readonly peer: NodeId;
   readonly reason: string;
   readonly atMs: number;
@@ -54,7 +54,7 @@ export class LinkObserver {
   readonly #options: LinkObserverOptions;
   /** The time at which each open link was opened. */
   readonly #links = new Map<NodeId, number>();
-  #failures: readonly Failure[] = [];
+  #failures: readonly ConnectFailure[] = [];
   /**
    * How long the node had been running at the last `review`, without pauses of the process. The
    * times of links, failures and the majority are on this scale.
@@ -97,11 +97,11 @@ export class LinkObserver {
 
   /**
    * Called periodically. Reports connection failures and a missing majority once they have lasted
-   * for `GRACE_MS`, and reports when the majority is back.
+   * for `FAULT_REPORT_DELAY_MS`, and reports when the majority is back.
    */
   review(nowMs: number): void {
     if (this.#isStopped) return;
-    this.#runMs += Math.min(nowMs - (this.#reviewedMs ?? nowMs), GAP_MS_MAX);
+    this.#runMs += Math.min(nowMs - (this.#reviewedMs ?? nowMs), COUNTED_TIME_STEP_MS_MAX);
     this.#reviewedMs = nowMs;
     // The transport does not report the end of a link to a former member.
     for (const peer of this.#links.keys()) {
@@ -117,7 +117,7 @@ export class LinkObserver {
   }
 
   #hasLasted(sinceMs: number): boolean {
-    return this.#runMs - sinceMs >= GRACE_MS;
+    return this.#runMs - sinceMs >= FAULT_REPORT_DELAY_MS;
   }
 
   #onFailedAttempt(peer: NodeId, reason: string): void {

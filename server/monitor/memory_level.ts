@@ -13,14 +13,14 @@ const LEVEL_DROP_DELAY_MS = 10_000;
  * If the last applied revision is older than this, the node may be replaying its log after a start
  * or an outage, so its memory use may not be current.
  */
-const REPLAY_AGE_MS_MIN = 10_000;
+const REPLAY_SUSPECTED_AFTER_MS = 10_000;
 /**
  * While the node may be replaying its log, its memory use must stay unchanged for this long before
  * a higher level is reported.
  */
-const SETTLE_MS = 1_000;
+const STABLE_USAGE_MS_MIN = 1_000;
 
-const RANKS = { ok: 0, high: 1, full: 2 } as const;
+const MEMORY_LEVEL_RANKS = { ok: 0, high: 1, full: 2 } as const;
 
 /**
  * Emits an event when the store's memory level changes between ok, high and full, without flapping.
@@ -38,12 +38,18 @@ export class MemoryObserver {
 
   /** Returns the event that the present memory causes, or null. */
   observe({ level, usedBytes, quotaBytes }: MemoryJson, nowMs: number): NodeEvent | null {
-    if (RANKS[level] < RANKS[this.#level] && nowMs < this.#seenMs + LEVEL_DROP_DELAY_MS) {
+    if (
+      MEMORY_LEVEL_RANKS[level] < MEMORY_LEVEL_RANKS[this.#level] &&
+      nowMs < this.#seenMs + LEVEL_DROP_DELAY_MS
+    ) {
       return null;
     }
-    if (RANKS[level] > RANKS[this.#level] && this.#revisionAgeMs() > REPLAY_AGE_MS_MIN) {
+    if (
+      MEMORY_LEVEL_RANKS[level] > MEMORY_LEVEL_RANKS[this.#level] &&
+      this.#revisionAgeMs() > REPLAY_SUSPECTED_AFTER_MS
+    ) {
       if (usedBytes !== this.#past.usedBytes) this.#past = { usedBytes, sinceMs: nowMs };
-      if (nowMs < this.#past.sinceMs + SETTLE_MS) return null;
+      if (nowMs < this.#past.sinceMs + STABLE_USAGE_MS_MIN) return null;
     }
     this.#seenMs = nowMs;
     if (level === this.#level) return null;

@@ -6,9 +6,9 @@ import type { NodeEvent } from "./node_events.ts";
 import { ProblemStartTimes } from "./problem_start_times.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
-import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
+import { type RequestLogHook, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
-import { Stalls } from "./stalls.ts";
+import { StallDetector } from "./stalls.ts";
 import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 
 interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
@@ -19,7 +19,7 @@ interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onReque
 }
 
 /** The metrics and other observations of one node, which `/metrics` and the status reports read. */
-export class Monitor implements RequestLog {
+export class Monitor implements RequestLogHook {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
   readonly clients: ClientMonitor;
@@ -27,7 +27,7 @@ export class Monitor implements RequestLog {
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
   readonly onsets: ProblemStartTimes;
-  readonly stalls: Stalls;
+  readonly stalls: StallDetector;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
@@ -35,7 +35,7 @@ export class Monitor implements RequestLog {
   leaderChanges = 0;
   failedProposals = 0;
   streamedWatches = 0;
-  readonly onRequest: RequestLog["onRequest"];
+  readonly onRequest: RequestLogHook["onRequest"];
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
   readonly #clock: Clock;
 
@@ -47,7 +47,7 @@ export class Monitor implements RequestLog {
     this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
     this.onsets = new ProblemStartTimes(host.clock);
-    this.stalls = new Stalls((event) => options.onEvent?.(event));
+    this.stalls = new StallDetector((event) => options.onEvent?.(event));
   }
 
   /** The routes that have had a request. */

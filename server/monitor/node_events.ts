@@ -180,15 +180,15 @@ export type NodeEvent =
  * Appends advice for the operator to the reason why a peer connection failed, if the reason is a
  * known one.
  */
-export function explainRefusal(reason: string): string {
+export function explainPeerConnectFailure(reason: string): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
   if (reason.includes("getaddrinfo")) return `${reason} (DNS gives no address for this name)`;
-  const help = REFUSAL_HELP.get(refusal) ?? explainTlsFailure(reason, "--tls-ca");
+  const help = ADVICE_BY_PEER_REFUSAL.get(refusal) ?? explainTlsFailure(reason, "--tls-ca");
   return help === null ? reason : `${reason} (${help})`;
 }
 
-const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
+const ADVICE_BY_PEER_REFUSAL: ReadonlyMap<string, string> = new Map([
   ["400", "it may require TLS: give this node a certificate, and use https URLs"],
   [
     "401",
@@ -224,7 +224,7 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The parts of a replica's state that `ReplicaObserver` watches for changes. */
-export type ObservedState = Pick<
+export type ObservedReplicaState = Pick<
   Replica<unknown>,
   | "id"
   | "leaderId"
@@ -254,7 +254,7 @@ export class ReplicaObserver {
   }
 
   /** Compares the state with that of the previous call, and emits an event for each change. */
-  review(state: ObservedState): void {
+  review(state: ObservedReplicaState): void {
     const { leaderId, term, damage, isShortOfRoom } = state;
     if (leaderId !== this.#leaderId || (leaderId !== null && term !== this.#term)) {
       const former = this.#leaderId;
@@ -283,7 +283,7 @@ export class ReplicaObserver {
     this.#compareContents(state);
   }
 
-  #compareClocks({ reports }: ObservedState): void {
+  #compareClocks({ reports }: ObservedReplicaState): void {
     for (const [peer, { skewMs }] of reports) {
       // The gap between the two thresholds keeps a clock near the limit from flooding the log.
       if (Math.abs(skewMs) < CLOCK_SKEW_MS_MAX / 2) {
@@ -295,7 +295,7 @@ export class ReplicaObserver {
     }
   }
 
-  #compareContents({ contents: { difference } }: ObservedState): void {
+  #compareContents({ contents: { difference } }: ObservedReplicaState): void {
     const sides = difference?.sides;
     const seen = sides?.join(" ");
     if (seen === this.#sides) return;

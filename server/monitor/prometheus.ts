@@ -7,11 +7,11 @@ export type Labels = Readonly<Record<string, string | number>>;
 export type Series = readonly [labels: Labels, value: number | Histogram];
 
 /** The upper bounds of the buckets in milliseconds: etcd's, which double, and three smaller ones. */
-const BOUNDS_MS = Array.from({ length: 17 }, (_, at) => 0.125 * 2 ** at);
-const BOUND_LABELS = [...BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
+const BUCKET_BOUNDS_MS = Array.from({ length: 17 }, (_, at) => 0.125 * 2 ** at);
+const BOUND_LABELS = [...BUCKET_BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
 
 /** The count and the sum of the durations that a histogram has recorded. */
-export interface Total {
+export interface HistogramTotals {
   readonly count: number;
   readonly sumMs: number;
 }
@@ -19,18 +19,18 @@ export interface Total {
 /** A Prometheus histogram of durations, with fixed buckets. */
 export class Histogram {
   /** The count of each bucket: one for each bound, and one for longer durations. */
-  readonly #counts = new Float64Array(BOUNDS_MS.length + 1);
+  readonly #counts = new Float64Array(BUCKET_BOUNDS_MS.length + 1);
   #sumMs = 0;
 
   /** All durations so far. */
-  get total(): Total {
+  get total(): HistogramTotals {
     return { count: this.#counts.reduce((sum, each) => sum + each), sumMs: this.#sumMs };
   }
 
   /** Adds a duration. */
   observe(durationMs: number): void {
     let at = 0;
-    while (at < BOUNDS_MS.length && durationMs > BOUNDS_MS[at]!) at++;
+    while (at < BUCKET_BOUNDS_MS.length && durationMs > BUCKET_BOUNDS_MS[at]!) at++;
     this.#counts[at]!++;
     this.#sumMs += durationMs;
   }
@@ -38,10 +38,10 @@ export class Histogram {
   /** Formats the histogram in the Prometheus text format, with durations in seconds. */
   text(name: string, labels: Labels): string {
     let count = 0;
-    const start = `${name}_bucket{${[...pairsOf(labels), "le="]}`;
+    const start = `${name}_bucket{${[...formatLabelPairs(labels), "le="]}`;
     const buckets = BOUND_LABELS.map((le, at) => `${start}${le}} ${count += this.#counts[at]!}\n`);
-    return buckets.join("") + line(`${name}_sum`, labels, this.#sumMs / 1_000) +
-      line(`${name}_count`, labels, count);
+    return buckets.join("") + formatSampleLine(`${name}_sum`, labels, this.#sumMs / 1_000) +
+      formatSampleLine(`${name}_count`, labels, count);
   }
 }
 
@@ -49,7 +49,7 @@ export class Histogram {
  * Formats a metric in the Prometheus text format. The suffix of its name decides its type: `_total`
  * is a counter, `_duration_seconds` a histogram, and anything else a gauge.
  */
-export function metric(
+export function formatMetric(
   name: string,
   help: string,
   values: number | boolean | Histogram | readonly Series[],
@@ -63,16 +63,16 @@ export function metric(
     ? values
     : [[{}, values instanceof Histogram ? values : Number(values)]];
   const lines = all.map(([labels, value]) =>
-    value instanceof Histogram ? value.text(name, labels) : line(name, labels, value)
+    value instanceof Histogram ? value.text(name, labels) : formatSampleLine(name, labels, value)
   );
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
 }
 
-function pairsOf(labels: Labels): string[] {
+function formatLabelPairs(labels: Labels): string[] {
   return Object.entries(labels).map(([label, text]) => `${label}=${JSON.stringify(`${text}`)}`);
 }
 
-function line(name: string, labels: Labels, value: number): string {
-  const pairs = pairsOf(labels);
+function formatSampleLine(name: string, labels: Labels, value: number): string {
+  const pairs = formatLabelPairs(labels);
   return `${name}${pairs.length === 0 ? "" : `{${pairs}}`} ${value}\n`;
 }

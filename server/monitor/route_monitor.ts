@@ -56,7 +56,7 @@ export interface EndedRequest {
 }
 
 /** Holds the callback that logs each finished request; that is null if requests are not logged. */
-export interface RequestLog {
+export interface RequestLogHook {
   readonly onRequest: ((request: EndedRequest) => void) | null;
 }
 
@@ -69,7 +69,7 @@ export class RouteMonitor {
   /** The number of responses, by HTTP status. */
   readonly counts = new Map<number, number>();
   readonly durations = new Histogram();
-  readonly #log: RequestLog;
+  readonly #log: RequestLogHook;
   readonly #clock: Clock;
   // With OTEL_DENO=true, the runtime registers its provider under this name.
   readonly #tracer = Symbol.for("opentelemetry.js.api.1") in globalThis
@@ -78,7 +78,7 @@ export class RouteMonitor {
 
   constructor(
     labels: RouteMonitor["labels"],
-    { log, clock }: { readonly log: RequestLog; readonly clock: Clock },
+    { log, clock }: { readonly log: RequestLogHook; readonly clock: Clock },
   ) {
     this.labels = labels;
     this.#log = log;

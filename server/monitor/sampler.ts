@@ -1,12 +1,12 @@
 // Rates and latencies of the last minutes, from the differences of a node's counters.
 
 import type { SampleJson } from "@raftkv/core/api";
-import type { Histogram, Total } from "./prometheus.ts";
+import type { Histogram, HistogramTotals } from "./prometheus.ts";
 import type { RouteMonitor } from "./route_monitor.ts";
 
 const INTERVAL_MS = 2_000;
-const KEPT_MS = 300_000;
-const SYNC_SAMPLES_MIN = 5;
+const SAMPLE_RETENTION_MS = 300_000;
+const FSYNC_MEDIAN_SAMPLES_MIN = 5;
 
 /**
  * Matches the routes that probes and dashboards poll. They are left out of the samples, so that an
@@ -24,8 +24,8 @@ export interface Counters {
 interface CounterReading {
   readonly atMs: number;
   readonly revision: number;
-  readonly requests: Total;
-  readonly fsyncs: Total;
+  readonly requests: HistogramTotals;
+  readonly fsyncs: HistogramTotals;
   /** The mean time of the syncs since the reading before. */
   readonly fsyncMs: number | null;
 }
@@ -56,19 +56,19 @@ export class Sampler {
     const fsyncs = this.#counters.fsync.total;
     const fsyncMs = meanMs(this.#readings.at(-1)?.fsyncs ?? fsyncs, fsyncs);
     this.#readings = [
-      ...this.#readings.filter(({ atMs }) => atMs >= nowMs - KEPT_MS),
+      ...this.#readings.filter(({ atMs }) => atMs >= nowMs - SAMPLE_RETENTION_MS),
       { atMs: nowMs, revision, requests, fsyncs, fsyncMs },
     ];
   }
 
   /**
    * The median of the samples' mean sync times, which a single slow sync does not move; null while
-   * there are fewer than `SYNC_SAMPLES_MIN` samples with syncs.
+   * there are fewer than `FSYNC_MEDIAN_SAMPLES_MIN` samples with syncs.
    */
   get medianSyncMs(): number | null {
     const times = this.#readings.slice(1).map(({ fsyncMs }) => fsyncMs).filter((ms) => ms !== null);
     times.sort((a, b) => a - b);
-    return times.length < SYNC_SAMPLES_MIN ? null : times[times.length >> 1]!;
+    return times.length < FSYNC_MEDIAN_SAMPLES_MIN ? null : times[times.length >> 1]!;
   }
 
   /** Returns a sample for each interval between two readings. */
@@ -78,8 +78,10 @@ export class Sampler {
       const seconds = (end.atMs - start.atMs) / 1_000;
       return {
         ageMs: Math.round(nowMs - end.atMs),
-        revisionsPerSecond: rounded((end.revision - start.revision) / seconds),
-        requestsPerSecond: rounded((end.requests.count - start.requests.count) / seconds),
+        revisionsPerSecond: roundToThreeDigits((end.revision - start.revision) / seconds),
+        requestsPerSecond: roundToThreeDigits(
+          (end.requests.count - start.requests.count) / seconds,
+        ),
         requestMs: meanMs(start.requests, end.requests),
         fsyncMs: end.fsyncMs,
       };
@@ -87,11 +89,11 @@ export class Sampler {
   }
 }
 
-function meanMs(start: Total, end: Total): number | null {
+function meanMs(start: HistogramTotals, end: HistogramTotals): number | null {
   const count = end.count - start.count;
-  return count === 0 ? null : rounded((end.sumMs - start.sumMs) / count);
+  return count === 0 ? null : roundToThreeDigits((end.sumMs - start.sumMs) / count);
 }
 
-function rounded(value: number): number {
+function roundToThreeDigits(value: number): number {
   return Number(value.toPrecision(3));
 }

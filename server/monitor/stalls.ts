@@ -10,13 +10,13 @@ import type { NodeEvent } from "./node_events.ts";
  * Work that has not advanced for this long counts as stalled. A request with the default timeout
  * has failed by then.
  */
-const STALL_MS = 5_000;
+const STALL_THRESHOLD_MS = 5_000;
 
 /**
  * The most time that counts between two calls of `review`, which are normally closer together. A
  * longer gap means that the process was paused.
  */
-const GAP_MS_MAX = 1_000;
+const COUNTED_TIME_STEP_MS_MAX = 1_000;
 
 /** The work for which a node waits. */
 export interface PendingWork {
@@ -34,7 +34,7 @@ export interface PendingWork {
 /**
  * Detects and reports stalls of a node: a disk sync, a commit or a follower that makes no progress.
  */
-export class Stalls {
+export class StallDetector {
   readonly sync: StallTimer;
   readonly commit: StallTimer;
   readonly #followers = new Map<NodeId, StallTimer>();
@@ -68,7 +68,7 @@ export class Stalls {
    * reports stalls.
    */
   review({ write, status, members, followers }: PendingWork, nowMs: number): void {
-    const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, GAP_MS_MAX) };
+    const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, COUNTED_TIME_STEP_MS_MAX) };
     this.#reviewedMs = nowMs;
     const isLeader = status.role === "leader";
     const { commitIndex, lastIndex } = status;
@@ -91,20 +91,20 @@ export class Stalls {
   }
 }
 
-type Report = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
+type ReportStall = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
 
 /**
  * Times the wait for one kind of work. A stall that persists or recurs is reported at growing
  * intervals.
  */
 class StallTimer {
-  readonly #report: Report;
+  readonly #report: ReportStall;
   readonly #reminder = new LogThrottle();
   #position: number | null = null;
   #ms = 0;
   #isReported = false;
 
-  constructor(report: Report) {
+  constructor(report: ReportStall) {
     this.#report = report;
   }
 
@@ -114,7 +114,7 @@ class StallTimer {
   }
 
   get isStalled(): boolean {
-    return this.#ms >= STALL_MS;
+    return this.#ms >= STALL_THRESHOLD_MS;
   }
 
   /** @param position A number that changes when the work advances; null if none is pending. */

@@ -5,18 +5,18 @@ import type { TypeOf } from "@raftkv/core/api";
 import { VERSIONS } from "@raftkv/core/internal";
 import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
-import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
+import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import { askProcessId, RESPONSE_TRANSFER_MS } from "../membership/members_client.ts";
 import {
-  checkMembersFit,
+  checkMembersFitInSnapshot,
   membershipFailureOf,
   transferFailureOf,
 } from "../service/requests/refusals.ts";
 import type {
   AdminService,
-  CaptureOptions,
-  ChangeRequest,
+  BackupCaptureOptions,
   Membership,
+  MembershipChangeRequest,
   NewLeader,
   ProcessProbeResult,
   StoreView,
@@ -26,7 +26,7 @@ import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 import type { ReplicatedStore } from "./store_service.ts";
 
 /** The time within which a process must respond at its URL, not counting the DNS lookup. */
-const REACH_MS_MAX = 1_000;
+const URL_PROBE_TIMEOUT_MS = 1_000;
 
 /** Administers a node with any state machine. */
 export class NodeAdmin<Result, Service extends NodeService<Result>> implements AdminService {
@@ -47,16 +47,19 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
   async runAt(url: string, limit: TimeLimit): Promise<ProcessProbeResult> {
     const { host, credentials } = this.#options;
     const { signal } = this.#closed;
-    const timeoutMs = Math.min(limit.timeoutMs, REACH_MS_MAX);
-    const lookupMsMax = Math.min(limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_MS, LOOKUP_MS_MAX);
+    const timeoutMs = Math.min(limit.timeoutMs, URL_PROBE_TIMEOUT_MS);
+    const lookupMsMax = Math.min(
+      limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_MS,
+      DNS_LOOKUP_MS_MAX,
+    );
     return await askProcessId(url, { host, credentials, timeoutMs, lookupMsMax, signal });
   }
 
   async changeMembership(
-    { change, expectedIndex }: ChangeRequest,
+    { change, expectedIndex }: MembershipChangeRequest,
     limit: TimeLimit,
   ): Promise<Membership> {
-    checkMembersFit(this.service.members(), [...change.add, ...change.move]);
+    checkMembersFitInSnapshot(this.service.members(), [...change.add, ...change.move]);
     const [first, ...others] = this.service.members();
     // After a restart, a node without a directory has forgotten its vote and could vote twice. A node
     // with a directory has an incarnation in its first entry.
@@ -91,7 +94,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     return reply;
   }
 
-  async capture(options: CaptureOptions): Promise<StoreView> {
+  async capture(options: BackupCaptureOptions): Promise<StoreView> {
     await this.service.readable(options);
     const { replica, machine } = this.#options;
     const captured = replica.capture(() => this.service.backupSlices());

@@ -66,7 +66,7 @@ export class AuthTasks {
     this.#isWaiting = true;
     this.#dueMs = nowMs + this.#options.config.timing.heartbeatMs;
     // Only the latest state says whether authentication is enabled.
-    this.#service.readThen({ consistency: "linearizable" }, LIMIT, {
+    this.#service.readThen({ consistency: "linearizable" }, REQUEST_TIME_LIMIT, {
       resolve: () => this.#onCaughtUp(),
       reject: this.#onEnd,
     });
@@ -89,7 +89,10 @@ export class AuthTasks {
     // that revision would get no timestamp, and nobody could tell that the store was empty before
     // it. So wait for the upgrade, unless it takes too long.
     const enable = () => this.#enable();
-    this.#version.await(STATE_VERSIONS.deadlines, LIMIT, { resolve: enable, reject: enable });
+    this.#version.await(STATE_VERSIONS.deadlines, REQUEST_TIME_LIMIT, {
+      resolve: enable,
+      reject: enable,
+    });
   }
 
   #enable(): void {
@@ -97,7 +100,7 @@ export class AuthTasks {
     // The command also makes members without a root token require tokens.
     this.#service.proposeThen(
       { kind: "auth", change: { kind: "settings", enabled: true, audit: null } },
-      { ...LIMIT, caller: { ...ANONYMOUS, credential: VOUCHED.root } },
+      { ...REQUEST_TIME_LIMIT, caller: { ...ANONYMOUS, credential: VOUCHED.root } },
       { resolve: this.#onEnd, reject: this.#onEnd },
     );
   }
@@ -107,4 +110,4 @@ export class AuthTasks {
   };
 }
 
-const LIMIT = { timeoutMs: 5_000 };
+const REQUEST_TIME_LIMIT = { timeoutMs: 5_000 };

@@ -9,7 +9,7 @@ type HashTask = Extract<StorageTask, { kind: "hash_contents" }>;
 // All members hash at the same time, so a write may be delayed by a slice on each node that it
 // passes. The slices are therefore shorter than the scheduler allows, and a sleep follows each.
 const SLICE_MS = 1;
-const SLEEP_MS = 2;
+const SLEEP_BETWEEN_SLICES_MS = 2;
 
 /**
  * Hashes the store's contents in the background, one task at a time. Of the tasks that arrive
@@ -60,7 +60,7 @@ export class ContentHasher {
     const hash = this.#advance(task, startMs + SLICE_MS);
     this.#workMs += clock.nowMs() - startMs;
     if (hash === null) {
-      this.#sleep = clock.setTimer(SLEEP_MS, () => scheduler.defer(this.#runSlice));
+      this.#sleep = clock.setTimer(SLEEP_BETWEEN_SLICES_MS, () => scheduler.defer(this.#runSlice));
       return;
     }
     this.#onHashed({ round: task.round, hash, workMs: this.#workMs });

@@ -1,26 +1,26 @@
 // Connects the schedule of backups to the state and the data directory of a node.
 
-import { ACCEPT_ALL_VERIFIER, type BackedUpMachine } from "../backups/directory.ts";
-import type { DataNeeds } from "../backups/disk_space.ts";
+import { ACCEPT_ALL_VERIFIER, type BackedUpStateMachine } from "../backups/directory.ts";
+import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
-import { diskBoundBytesOf } from "../service/reports/host_status.ts";
+import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
 import type { ReportedService } from "../service/reports/sources.ts";
 import type { Services } from "../service/services.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** Creates the schedule; null if the node writes no backups. */
-export function createBackups<Result>(
+export function createScheduledBackups<Result>(
   { service, admin }: Omit<Services<NodeService<Result> & ReportedService>, "reports">,
   { host, config, machine, replica, onEvent }: NodeServiceOptions<Result>,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
-  const dataNeeds = (): DataNeeds | null =>
+  const dataNeeds = (): DataDirectorySpaceNeeds | null =>
     config.dataDirectory === null ? null : {
       directory: config.dataDirectory,
-      boundBytes: diskBoundBytesOf(config, service.stateBytes),
+      boundBytes: worstCaseDiskBytes(config, service.stateBytes),
       isFull: replica.isShortOfRoom,
     };
-  const backedUp: BackedUpMachine = {
+  const backedUp: BackedUpStateMachine = {
     get revision() {
       return machine.revision;
     },

@@ -12,7 +12,7 @@ import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
 
 /** The parts of a node that its replica needs. */
-export interface ReplicaSources<Result> {
+export interface ReplicaDependencies<Result> {
   readonly now: () => Instant;
   readonly config: NodeConfig;
   readonly nodeId: NodeId;
@@ -33,7 +33,7 @@ export interface ReplicaSources<Result> {
 }
 
 /** Creates a replica from the state that `parts.store` has recovered. */
-export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
+export function createReplica<Result>(parts: ReplicaDependencies<Result>): Replica<Result> {
   const { config, incarnation, machine, store, reported, protocolVersionWith } = parts;
   const isOfProgram = machine instanceof ProgramMachine;
   const isUnderstoodBy = (peer: NodeId) =>

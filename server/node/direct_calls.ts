@@ -8,9 +8,9 @@
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
-import { requestIdOf } from "../auth/tokens.ts";
+import { loggableRequestId } from "../auth/tokens.ts";
 import { SMALL_REQUEST_BYTES, YieldTimer } from "../flow/mod.ts";
-import { fieldsOf, JsonInput } from "../json/json_input.ts";
+import { IncrementalJsonParser, requireJsonObject } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
 import { execute, type ReadCall, type ServiceCall } from "../service/calls/service_call.ts";
@@ -22,14 +22,14 @@ import { finishSteps, runSteps } from "../steps.ts";
  * loop. It may have been built in a scheduler slice, and the scheduler would count the program's
  * work on it as part of that slice, and then sleep for as long.
  */
-export const SHORT_RESPONSE_LENGTH_MAX = 4_096;
+export const SAME_TURN_RESPONSE_LENGTH_MAX = 4_096;
 
 /**
  * The size limit for the body or Deno KV message of a direct write that is first in its handle's
  * queue. A handle has only one such write at a time, so it needs no byte budget. Other direct calls
  * are limited to `SMALL_REQUEST_BYTES`, or to `MESSAGE_BYTES_MAX` for a Deno KV message.
  */
-export const ORDERED_BYTES_MAX = 65_536;
+export const ORDERED_WRITE_BYTES_MAX = 65_536;
 
 /** A request that an embedding program makes to its own node, without HTTP. */
 export interface DirectRequest {
@@ -92,7 +92,7 @@ export class DirectCalls {
       if (call === null) return null;
       const response = { content: await this.#execute(call, request), from: this.#source };
       const isLong = typeof response.content === "string" &&
-        response.content.length > SHORT_RESPONSE_LENGTH_MAX;
+        response.content.length > SAME_TURN_RESPONSE_LENGTH_MAX;
       // The call still counts during this turn. Otherwise a loop of such calls would take no break.
       if (isLong) await this.#yieldTimer.nextTurn();
       return response;
@@ -124,13 +124,16 @@ export class DirectCalls {
   #parse({ op, fields, body, store }: DirectRequest): ServiceCall | null {
     const operation = this.#options.operations.get(op);
     if (operation === undefined || isOtherStore(this.#source, store)) return null;
-    if (fields.requestId !== undefined && requestIdOf(fields.requestId) === "") return null;
+    if (fields.requestId !== undefined && loggableRequestId(fields.requestId) === "") return null;
     try {
       if (body === undefined) return operation.parseCall(fields, this.#services);
-      const input = new JsonInput(body);
+      const input = new IncrementalJsonParser(body);
       if (!input.readSlice()) return null;
       input.checkComplete(input.result, operation.failures);
-      return operation.parseCall(Object.assign(fieldsOf(input.result), fields), this.#services);
+      return operation.parseCall(
+        Object.assign(requireJsonObject(input.result), fields),
+        this.#services,
+      );
     } catch {
       return null;
     }
@@ -142,7 +145,7 @@ export class DirectCalls {
   ): Promise<DirectResponse["content"]> {
     const { service } = this.#services;
     const { guard, monitor, host: { scheduler } } = service;
-    const requestId = requestIdOf(fields.requestId ?? fields.idempotencyKey);
+    const requestId = loggableRequestId(fields.requestId ?? fields.idempotencyKey);
     const caller = { credential: guard.credentialOf(token), address: "", requestId };
     const route = monitor.route(specOf(op).method, specOf(op).path);
     const observation = route.begin(caller, "in_process");
@@ -167,7 +170,7 @@ export class DirectCalls {
 function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boolean): boolean {
   const isMessage = message instanceof Uint8Array;
   const bytesMax = isOrdered
-    ? ORDERED_BYTES_MAX
+    ? ORDERED_WRITE_BYTES_MAX
     : isMessage
     ? MESSAGE_BYTES_MAX
     : SMALL_REQUEST_BYTES;

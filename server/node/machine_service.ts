@@ -4,13 +4,13 @@
 
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import { MachineGuard } from "../auth/machine_guard.ts";
-import { createMachineApp } from "../http/machine_app.ts";
+import { createCustomStateMachineApp } from "../http/machine_app.ts";
 import { GrpcError, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/services.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { NodeReports } from "../service/reports/node_reports.ts";
 import { NodeAdmin } from "./admin_service.ts";
-import { createBackups } from "./create_backups.ts";
+import { createScheduledBackups } from "./create_backups.ts";
 import type { NodeApi } from "./node_options.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 
@@ -18,7 +18,7 @@ import { NodeService, type NodeServiceOptions } from "./node_service.ts";
  * The maximum size of a command on a node without peers. Such a node sends no messages, so a
  * command need only fit in a log record.
  */
-const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
+const SINGLE_NODE_COMMAND_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 
 /** Serves any state machine through one replica. */
 export class MachineService<Result> extends NodeService<Result> {
@@ -46,7 +46,9 @@ export class MachineService<Result> extends NodeService<Result> {
    * @throws {ApiError} if the command is too large, or has no result in time
    */
   async propose(payload: Uint8Array, limit: TimeLimit): Promise<Result> {
-    const bytesMax = this.members().length === 1 ? LONE_PAYLOAD_BYTES_MAX : LIMITS.payloadBytesMax;
+    const bytesMax = this.members().length === 1
+      ? SINGLE_NODE_COMMAND_BYTES_MAX
+      : LIMITS.payloadBytesMax;
     if (payload.length > bytesMax) {
       throw new ApiError("body_too_large", `The command is larger than ${bytesMax} bytes.`);
     }
@@ -95,7 +97,7 @@ export function createMachineApi<Result>(
 ): NodeApi<MachineService<Result>> {
   const { replica, nodeGauges: node } = options;
   const admin = new NodeAdmin(service, options);
-  const backups = createBackups({ service, admin }, options);
+  const backups = createScheduledBackups({ service, admin }, options);
   const services = {
     service,
     admin,
@@ -104,7 +106,7 @@ export function createMachineApi<Result>(
   return {
     ...services,
     backups,
-    app: createMachineApp(services, options),
+    app: createCustomStateMachineApp(services, options),
     acceptClient: (socket) => socket.close(1008, "This node has no WebSocket interface"),
     serveGrpc: (stream) =>
       refuseCall(stream, new GrpcError(STATUS.unimplemented, "This node has no gRPC API")),

@@ -12,13 +12,13 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
-import type { WhenProposed } from "../service/requests/proposal_listeners.ts";
+import type { AddProposalListener } from "../service/requests/proposal_listeners.ts";
 import type { DirectCalls } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** The checks that a state machine applies to the recovered log when its node starts. */
-export interface LogChecks {
+export interface RecoveredLogChecks {
   /** Whether a command in the log was certainly written by a different kind of state machine. */
   readonly isForeign?: (command: Entry) => boolean;
   /**
@@ -46,7 +46,7 @@ export interface NodeApi<Service> extends Services<Service> {
    * Tells the embedding program when the replica has taken a write, so that it can keep its writes
    * in order.
    */
-  readonly whenProposed?: WhenProposed;
+  readonly whenProposed?: AddProposalListener;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;
@@ -58,7 +58,8 @@ export interface NodeApi<Service> extends Services<Service> {
 }
 
 /** The state machine that a node replicates, and its API. */
-export interface ReplicatedMachine<Result, Service extends NodeService<Result>> extends LogChecks {
+export interface ReplicatedMachine<Result, Service extends NodeService<Result>>
+  extends RecoveredLogChecks {
   /** The state machine in its initial state; the node restores a snapshot into it. */
   readonly machine: StateMachine<Result>;
   /**
@@ -71,7 +72,7 @@ export interface ReplicatedMachine<Result, Service extends NodeService<Result>> 
 }
 
 /** The parts that the event loop of a node drives. */
-export interface LoopParts {
+export interface ReplicaLoopParts {
   readonly replica: Replica<unknown>;
   readonly machine: StateMachine<unknown>;
   readonly store: Storage;

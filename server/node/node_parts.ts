@@ -13,7 +13,7 @@ export interface NodePart {
   readonly onCycle?: (nowMs: number) => void;
   /**
    * The periodic check. It is called every 250 to 750 ms, in every role and also without a leader,
-   * and after each cycle that has changed a fact in `KeyFactsTracker`, such as the leader or
+   * and after each cycle that has changed a fact in `NodeStateChangeDetector`, such as the leader or
    * the members.
    */
   readonly review?: (nowMs: number) => void;
@@ -31,10 +31,10 @@ export interface NodePart {
 }
 
 /** A cycle of the replica that has ended. */
-export interface Cycle {
+export interface FinishedReplicaCycle {
   readonly nowMs: number;
   readonly hasApplied: boolean;
-  /** Whether the cycle has changed a fact in `KeyFactsTracker`, such as the leader or the members. */
+  /** Whether the cycle has changed a fact in `NodeStateChangeDetector`, such as the leader or the members. */
   readonly isChanged: boolean;
 }
 
@@ -42,7 +42,7 @@ export interface Cycle {
  * The minimum time between two periodic calls of `NodePart.review`. On an idle node, up to the
  * loop's `IDLE_MS_MAX` is added.
  */
-const REVIEW_MS = 250;
+const PERIODIC_REVIEW_INTERVAL_MS = 250;
 
 /** Calls the lifecycle hooks of a node's components in order. */
 export class NodeParts {
@@ -67,10 +67,10 @@ export class NodeParts {
   }
 
   /** Calls the parts after a cycle. */
-  onCycle({ nowMs, hasApplied, isChanged }: Cycle): void {
+  onCycle({ nowMs, hasApplied, isChanged }: FinishedReplicaCycle): void {
     const { always, applied, all } = this.#calls;
     const isDue = isChanged || nowMs >= this.#reviewAtMs;
-    if (isDue) this.#reviewAtMs = nowMs + REVIEW_MS;
+    if (isDue) this.#reviewAtMs = nowMs + PERIODIC_REVIEW_INTERVAL_MS;
     for (const call of isDue ? all : hasApplied ? applied : always) call(nowMs);
   }
 
@@ -103,7 +103,7 @@ export class NodeParts {
  * Detects changes of the facts that a node's components must learn at once: leader, term, members,
  * corruption, disk space, differing contents, cluster version and store id.
  */
-export class KeyFactsTracker {
+export class NodeStateChangeDetector {
   #facts: readonly unknown[] = [];
 
   /** Reads the facts, and returns whether any differs from the last call. */

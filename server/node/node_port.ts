@@ -5,7 +5,7 @@ import { ETCD_ERRORS } from "../etcd/protocol/status.ts";
 import { listenerHandler } from "../http/adapter.ts";
 import { createStartupApp } from "../http/app.ts";
 import { ROOT_PATH_BINDINGS } from "../http/context.ts";
-import { startingEtcdRoutes } from "../http/etcd_routes.ts";
+import { etcdRoutesDuringStartup } from "../http/etcd_routes.ts";
 import { refuseCall } from "../listener/grpc.ts";
 import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
@@ -39,10 +39,13 @@ export class NodePort {
   /**
    * Opens the port unless it is already open, and returns its listener.
    *
-   * @param headers The `STARTING_HEADERS` with which the starting node describes itself to other
+   * @param headers The `STARTING_NODE_HEADERS` with which the starting node describes itself to other
    *   members.
    */
-  open(headers: Record<string, string>, origins = originsOf(this.#resources.config)): NodeListener {
+  open(
+    headers: Record<string, string>,
+    origins = createOriginCheck(this.#resources.config),
+  ): NodeListener {
     this.#listener ??= this.#opened.adopt(this.#listen(headers, origins), (port) => port.close());
     return this.#listener;
   }
@@ -51,7 +54,7 @@ export class NodePort {
     const { host, config, budget, credentials, onEvent } = this.#resources;
     const { id, limits, dataDirectory } = config;
     const starting = createStartupApp({ origins, headers });
-    starting.route("/", startingEtcdRoutes());
+    starting.route("/", etcdRoutesDuringStartup());
     const health = { status: "unavailable", nodeId: id ?? "", role: "learner", leaderId: null };
     starting.get(
       "/health",
@@ -89,7 +92,10 @@ export class NodePort {
  *
  * @param loggedUrl The node's URL in the log, if it is there.
  */
-export function originsOf({ corsOrigins, host, url }: NodeConfig, loggedUrl?: string): Origins {
+export function createOriginCheck(
+  { corsOrigins, host, url }: NodeConfig,
+  loggedUrl?: string,
+): Origins {
   const urls = [url, loggedUrl].filter((each) => typeof each === "string");
   return new Origins(corsOrigins, [host, ...urls.map((each) => new URL(each).host)]);
 }

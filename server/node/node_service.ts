@@ -16,7 +16,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
-import { type ByteBudget, type Pin, viewPin } from "../flow/mod.ts";
+import { type ByteBudget, type PinnedMemory, pinStoreView } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -24,9 +24,9 @@ import type { NodeGauges, ReportedService } from "../service/reports/sources.ts"
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type {
+  BackupCaptureOptions,
   Callbacks,
   CallOptions,
-  CaptureOptions,
   Membership,
   ReadConsistency,
   TimeLimit,
@@ -172,8 +172,8 @@ export abstract class NodeService<Result> implements ReportedService {
     }
   }
 
-  pinView(): Pin {
-    return viewPin(this);
+  pinView(): PinnedMemory {
+    return pinStoreView(this);
   }
 
   status(): NodeStatus {
@@ -197,7 +197,7 @@ export abstract class NodeService<Result> implements ReportedService {
    * Resolves when the node's state may be read with the given consistency; `linearizable` by
    * default.
    */
-  readable({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<unknown> {
+  readable({ consistency = "linearizable", timeoutMs }: BackupCaptureOptions): Promise<unknown> {
     return new Promise((resolve, reject) =>
       this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
     );

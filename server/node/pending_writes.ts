@@ -1,14 +1,14 @@
 // Tracks the disk writes that a replica is waiting for, so that the monitor can detect a hung disk.
 
 /** A batch of the log, a received chunk of a snapshot, or the installation of a snapshot. */
-export type WriteKind = "batch" | "chunk" | "install";
+export type DiskWriteKind = "batch" | "chunk" | "install";
 
 /**
  * Tracks the pending disk writes, at most one of each kind. Each step of progress gets a new
  * number, so an unchanged `oldest` means that a write is stuck.
  */
-export class PendingWrites {
-  readonly #steps: Record<WriteKind, number> = {
+export class PendingDiskWrites {
+  readonly #steps: Record<DiskWriteKind, number> = {
     batch: Infinity,
     chunk: Infinity,
     install: Infinity,
@@ -22,17 +22,17 @@ export class PendingWrites {
   }
 
   /** Whether a write of this kind is pending. */
-  has(kind: WriteKind): boolean {
+  has(kind: DiskWriteKind): boolean {
     return this.#steps[kind] !== Infinity;
   }
 
   /** Records that a write has begun, or has advanced. */
-  onStep(kind: WriteKind): void {
+  onStep(kind: DiskWriteKind): void {
     this.#steps[kind] = ++this.#lastStep;
   }
 
   /** Records that a write has ended. */
-  onEnd(kind: WriteKind): void {
+  onEnd(kind: DiskWriteKind): void {
     this.#steps[kind] = Infinity;
   }
 }

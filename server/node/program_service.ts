@@ -15,9 +15,9 @@ import { MachineService } from "./machine_service.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type Result = MachineResult<unknown>;
+type AnyMachineResult = MachineResult<unknown>;
 
-export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
+export interface ProgramServiceOptions extends NodeServiceOptions<AnyMachineResult> {
   readonly machine: AnyProgramMachine;
 }
 
@@ -28,21 +28,21 @@ export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
 const VERSION_POLL_MS = 10;
 
 /** After a dry run of a snapshot, the node waits this many times its duration before the next one. */
-const DRY_RUN_PAUSE_FACTOR = 100;
+const SNAPSHOT_DRY_RUN_PAUSE_FACTOR = 100;
 
 /**
  * No dry runs of snapshots are made for a state larger than this, since a dry run blocks the node.
  */
-const DRY_RUN_BYTES_MAX = 1_048_576;
+const SNAPSHOT_DRY_RUN_BYTES_MAX = 1_048_576;
 
 /**
  * The maximum length of the reported reason why a state cannot be saved. The reason may quote the
  * program's data, and every status report to a peer carries it.
  */
-const REASON_LENGTH_MAX = 500;
+const SAVE_FAILURE_REASON_LENGTH_MAX = 500;
 
 /** Serves a {@linkcode ProgramMachine} through one replica. */
-export class ProgramService extends MachineService<Result> {
+export class ProgramService extends MachineService<AnyMachineResult> {
   readonly #options: ProgramServiceOptions;
   readonly #machine: AnyProgramMachine;
   /** The revision of the snapshot from which the node has started. */
@@ -75,14 +75,14 @@ export class ProgramService extends MachineService<Result> {
   get unsavedState(): HostJson["unsavedState"] {
     const { saveFailure, loss } = this.#machine;
     if (saveFailure === null) return undefined;
-    return { reason: saveFailure.slice(0, REASON_LENGTH_MAX), isLost: loss !== null };
+    return { reason: saveFailure.slice(0, SAVE_FAILURE_REASON_LENGTH_MAX), isLost: loss !== null };
   }
 
   /**
    * Proposes a command, given as JSON, under the current machine version. If the cluster switches
    * to a later version before the command is committed, proposes it again under that version.
    */
-  override async propose(json: Uint8Array, { timeoutMs }: TimeLimit): Promise<Result> {
+  override async propose(json: Uint8Array, { timeoutMs }: TimeLimit): Promise<AnyMachineResult> {
     const { clock } = this.host;
     const endMs = clock.nowMs() + timeoutMs;
     for (;;) {
@@ -191,14 +191,14 @@ export class ProgramService extends MachineService<Result> {
     if (this.#machine.revision === this.#dryRun.revision) return;
     const { clock } = this.host;
     const startMs = clock.nowMs();
-    if (startMs < this.#dryRun.nextMs || this.stateBytes > DRY_RUN_BYTES_MAX) return;
+    if (startMs < this.#dryRun.nextMs || this.stateBytes > SNAPSHOT_DRY_RUN_BYTES_MAX) return;
     const reason = this.#machine.whyUnsavable();
     const tookMs = clock.nowMs() - startMs;
     const isFirstFailure = !this.#dryRun.hasFailed && this.#machine.loss === null;
     if (reason !== null && isFirstFailure) this.#reportUnsaved(reason);
     this.#dryRun = {
       revision: this.#machine.revision,
-      nextMs: startMs + DRY_RUN_PAUSE_FACTOR * tookMs,
+      nextMs: startMs + SNAPSHOT_DRY_RUN_PAUSE_FACTOR * tookMs,
       hasFailed: reason !== null,
     };
   }

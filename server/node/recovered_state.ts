@@ -11,7 +11,7 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
-import type { LogChecks } from "./node_options.ts";
+import type { RecoveredLogChecks } from "./node_options.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
 export function recoveredMembers(recovered: DurableState): readonly Member[] | null {
@@ -36,7 +36,7 @@ function isConfiguration(entry: StoredEntry): entry is Entry {
  * @param hasJoined Whether the node has joined a cluster, whose members its settings do not list.
  * @throws {CorruptLogError} if entries or the state are lost and there is no other member
  */
-export function checkRepairable(
+export function checkCorruptionIsRepairable(
   recovered: DurableState,
   { directory, members, hasJoined = false }: {
     readonly directory: string;
@@ -64,9 +64,9 @@ export function checkRepairable(
  * @throws {DirectoryUnusableError} if the log is of another kind of machine
  * @throws the error of `checkLog`
  */
-export function checkApplicable(
+export function checkMachineCanApplyLog(
   recovered: DurableState,
-  { directory, isForeign, checkLog }: LogChecks & { readonly directory: string | null },
+  { directory, isForeign, checkLog }: RecoveredLogChecks & { readonly directory: string | null },
 ): void {
   const { snapshot, base } = recovered;
   const first = recoveredEntries(recovered).find((entry): entry is Entry =>

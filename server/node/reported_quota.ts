@@ -4,7 +4,7 @@
 // It does so only up to the quota that the cluster has recorded for it, if there is one. So no
 // restart raises the quota this way, and a store that has filled its default quota stays full.
 
-import { quotaForExistingStore, quotasIn, recoveredEntries } from "@raftkv/core/internal";
+import { decodeIfSetQuotas, quotaForExistingStore, recoveredEntries } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
@@ -38,7 +38,8 @@ export class ReportedQuota {
     // Until it has replayed its log or installed a snapshot, the node does not know the store's size.
     this.#bytes = heapQuotaBytes === undefined ? quotaBytes : Math.max(
       quotaBytes,
-      recordedBytes(service, options) ?? (wasVoter(service) ? heapQuotaBytes : 0),
+      lastRecordedQuotaBytes(service, options) ??
+        (wasVoterBeforeStart(service) ? heapQuotaBytes : 0),
     );
     this.#phase = this.#bytes > quotaBytes ? "behind" : "settled";
   }
@@ -65,7 +66,7 @@ export class ReportedQuota {
     const service = this.#service;
     if (service.isStopping || service.status().leaderId === null) return;
     this.#phase = "reading";
-    service.readThen({ consistency: "linearizable" }, LIMIT, {
+    service.readThen({ consistency: "linearizable" }, READ_TIME_LIMIT, {
       resolve: () => {
         this.#phase = "settled";
         this.#bytes = Math.min(
@@ -78,13 +79,13 @@ export class ReportedQuota {
   }
 }
 
-const LIMIT = { timeoutMs: 5_000 };
+const READ_TIME_LIMIT = { timeoutMs: 5_000 };
 
 /**
  * Returns the quota that the log or the snapshot last recorded for this node; undefined if there is
  * none.
  */
-function recordedBytes(
+function lastRecordedQuotaBytes(
   service: QuotaService,
   { machine, store }: ReportedQuotaOptions,
 ): number | undefined {
@@ -92,7 +93,7 @@ function recordedBytes(
   let { quotas } = machine;
   for (const entry of recoveredEntries(store.recovered, appliedIndex)) {
     if (entry.kind !== "command") continue;
-    quotas = quotasIn(entry.payload) ?? quotas;
+    quotas = decodeIfSetQuotas(entry.payload) ?? quotas;
   }
   return quotas.find(({ id }) => id === service.nodeId)?.bytes;
 }
@@ -102,7 +103,7 @@ function recordedBytes(
  * upgrade from an early release, a restore, or the loss of its snapshot. A learner without one is
  * new, or is waiting for more memory.
  */
-function wasVoter(service: QuotaService): boolean {
+function wasVoterBeforeStart(service: QuotaService): boolean {
   const { learners, members } = service.membership().configuration;
   const isVoter = members.some(({ id }) => id === service.nodeId && !learners.includes(id));
   return isVoter && service.status().lastIndex > 0;

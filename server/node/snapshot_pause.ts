@@ -8,7 +8,7 @@ import type { Host } from "../host/host.ts";
  * A snapshot sleeps only after this much accumulated work, since waking up costs a good part of a
  * shorter slice.
  */
-const WORK_MS_MIN = 1.5;
+const WORK_BEFORE_SLEEP_MS_MIN = 1.5;
 
 /**
  * Returns the function that pauses between two slices of a snapshot, for one store. A snapshot that
@@ -20,7 +20,7 @@ export function createSnapshotPause(
   let workedSinceSleepMs = 0;
   return async (workedMs) => {
     workedSinceSleepMs += workedMs;
-    if (workedSinceSleepMs >= WORK_MS_MIN) {
+    if (workedSinceSleepMs >= WORK_BEFORE_SLEEP_MS_MIN) {
       const restMs = sleepMsAfterWork(workedSinceSleepMs);
       workedSinceSleepMs = 0;
       await sleep(clock, restMs);

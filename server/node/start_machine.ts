@@ -1,6 +1,6 @@
 // Starts a node that replicates a state machine of the program that runs it.
 
-import { isProgramMachineEntry } from "@raftkv/core/internal";
+import { isCustomMachineEntry } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import type { Host } from "../host/host.ts";
@@ -13,8 +13,8 @@ import { ProgramService } from "./program_service.ts";
 import type { RunningNode } from "./running_node.ts";
 import {
   type HostedStartOptions,
+  startNodeWithMachine,
   type StartOptions,
-  startReplicated,
   type StoreNode,
 } from "./start_node.ts";
 
@@ -71,7 +71,7 @@ export async function startMachine<Result>(
   config: NodeConfig,
   options: StartOptions = {},
 ): Promise<MachineNode<Result>> {
-  return await startMachineOn(machine, config, { ...options, host: systemHost });
+  return await startMachineOnHost(machine, config, { ...options, host: systemHost });
 }
 
 /**
@@ -80,19 +80,19 @@ export async function startMachine<Result>(
  * @throws as {@linkcode startNode}
  * @throws {MachineVersionError} if the data has a version of the machine that the program does not declare
  */
-export async function startMachineOn<Result>(
+export async function startMachineOnHost<Result>(
   machine: StateMachine<Result>,
   config: NodeConfig,
   options: HostedStartOptions & { readonly host: Host },
 ): Promise<MachineNode<Result> & { readonly node: StoreNode }> {
   const replicated: ReplicatedMachine<Result, MachineService<Result>> =
     machine instanceof ProgramMachine
-      ? replicatedProgram(machine) as ReplicatedMachine<
+      ? toReplicatedMachine(machine) as ReplicatedMachine<
         unknown,
         MachineService<unknown>
       > as typeof replicated
       : { machine, createApi: (given) => createMachineApi(new MachineService(given), given) };
-  const node = await startReplicated(replicated, config, options);
+  const node = await startNodeWithMachine(replicated, config, options);
   const { service } = node;
   return {
     node,
@@ -104,13 +104,13 @@ export async function startMachineOn<Result>(
   };
 }
 
-function replicatedProgram(
+function toReplicatedMachine(
   machine: AnyProgramMachine,
 ): ReplicatedMachine<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
   machine.isReadByOlderReleases = true;
   return {
     machine,
-    isForeign: (command) => command.payload.length > 0 && !isProgramMachineEntry(command),
+    isForeign: (command) => command.payload.length > 0 && !isCustomMachineEntry(command),
     checkLog: (entries) => machine.checkVersionsOf(entries),
     createApi: (given) => createMachineApi(new ProgramService({ ...given, machine }), given),
   };

@@ -19,11 +19,11 @@ import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { NodeReports } from "../service/reports/node_reports.ts";
 import type { StoreGauges } from "../service/reports/sources.ts";
 import type { Services, StoreService } from "../service/services.ts";
-import { LARGE_READS_MAX } from "../steps.ts";
+import { CONCURRENT_LARGE_READS_MAX } from "../steps.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { StoreAdmin } from "./admin_service.ts";
 import { AuthTasks } from "./auth_tasks.ts";
-import { createBackups } from "./create_backups.ts";
+import { createScheduledBackups } from "./create_backups.ts";
 import { DirectCalls } from "./direct_calls.ts";
 import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
@@ -39,7 +39,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
   const admin = new StoreAdmin(service, options);
-  const backups = createBackups({ service, admin }, options);
+  const backups = createScheduledBackups({ service, admin }, options);
   const store = (): StoreGauges => ({
     keys: machine.size,
     revision: machine.revision,
@@ -50,12 +50,12 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   });
   const reports = new NodeReports({ service, replica, node, store, quota, tokens, backups });
   const services = { service, admin, reports };
-  const { app, sockets, direct, atomicWrites, etcd } = createInterfaces(services, options);
+  const { app, sockets, direct, atomicWrites, etcd } = createProtocolHandlers(services, options);
   const drainWrites = () => {
     renewals.stopHolding();
     return writeQueue.drain();
   };
-  if (config.logLevel === "debug") logApplied(options);
+  if (config.logLevel === "debug") reportAppliedCommands(options);
 
   return {
     ...services,
@@ -87,7 +87,10 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   };
 }
 
-function createInterfaces(services: Services<ReplicatedStore>, options: ReplicatedStoreOptions) {
+function createProtocolHandlers(
+  services: Services<ReplicatedStore>,
+  options: ReplicatedStoreOptions,
+) {
   const { service } = services;
   const { config, machine, origins, onInternalError } = options;
   const node = {
@@ -95,7 +98,7 @@ function createInterfaces(services: Services<ReplicatedStore>, options: Replicat
     machine,
     outdatedFailure: service.version.outdatedFailure,
     isUpgrading: service.version.isUpgrading,
-    largeReads: new Semaphore(LARGE_READS_MAX),
+    largeReads: new Semaphore(CONCURRENT_LARGE_READS_MAX),
     onInternalError,
   };
   const denoKv = createDatabases(node);
@@ -147,15 +150,15 @@ function memoryReporter(
  * Reports each command of a client that the node applies as the leader, so that an operator can
  * follow a request.
  */
-function logApplied({ machine, replica, onEvent }: ReplicatedStoreOptions): void {
+function reportAppliedCommands({ machine, replica, onEvent }: ReplicatedStoreOptions): void {
   machine.onApplied = ({ index, command, author, result }) => {
     if (isLeaderCommand(command) || replica.status().role !== "leader") return;
-    const requestId = author.requestId || textOf(requestKeyOf(command));
+    const requestId = author.requestId || formatRequestKey(requestKeyOf(command));
     onEvent({ kind: "applied", requestId, index, revision: result.revision ?? 0 });
   };
 }
 
-function textOf(key: RequestKey | undefined): string {
+function formatRequestKey(key: RequestKey | undefined): string {
   if (key === undefined) return "";
   return "idempotencyKey" in key ? key.idempotencyKey : `${key.session}/${key.sequence}`;
 }

@@ -1,6 +1,6 @@
 // The service of a node that replicates the key-value store: its writes, reads and revisions.
 
-import { lacksMemory } from "@raftkv/core/internal";
+import { isLearnerQuotaTooSmall } from "@raftkv/core/internal";
 import {
   type Command,
   type CommandResult,
@@ -12,16 +12,16 @@ import type { NodeId } from "@raftkv/core/raft";
 import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../service/services.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
-import type { WhenProposed } from "../service/requests/proposal_listeners.ts";
+import type { AddProposalListener } from "../service/requests/proposal_listeners.ts";
 import { Proposer } from "../service/requests/proposer.ts";
-import { type LeaseLifetime, Renewals } from "../service/requests/renewals.ts";
+import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
+import { type PinnedMemory, pinStoreView, Semaphore, WriteQueue } from "../flow/mod.ts";
 
 export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
   /** The state machine that the replica applies entries to. */
@@ -35,7 +35,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   readonly auditLog: AuditLog | null;
   readonly version: ClusterVersion;
   readonly writeQueue: WriteQueue;
-  readonly renewals: Renewals;
+  readonly renewals: LeaseRenewalBatcher;
   readonly #options: ReplicatedStoreOptions;
   readonly #reads: ConsistentReads;
   readonly #proposer: Proposer;
@@ -46,7 +46,9 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     const { requests } = this;
     this.#options = options;
     this.version = new ClusterVersion(options);
-    this.events = new RevisionFeed(machine, host, { largeReads: new Semaphore(LARGE_BUILDS_MAX) });
+    this.events = new RevisionFeed(machine, host, {
+      largeReads: new Semaphore(LARGE_WATCH_MESSAGE_BUILDS_MAX),
+    });
     this.#reads = new ConsistentReads({
       reader: machine,
       events: this.events,
@@ -62,7 +64,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       copies: machine.copies,
       budgetBytes: options.budget.sizeBytes,
     });
-    this.renewals = new Renewals({
+    this.renewals = new LeaseRenewalBatcher({
       clock: host.clock,
       heartbeatMs: config.timing.heartbeatMs,
       queue: this.writeQueue,
@@ -94,17 +96,17 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
 
   override lacksMemory(member: NodeId): boolean {
     const { machine, replica: { configuration, reports } } = this.#options;
-    return lacksMemory(member, { machine, configuration, reports });
+    return isLearnerQuotaTooSmall(member, { machine, configuration, reports });
   }
 
   get stateBytes(): number {
     return this.#options.machine.sizeBytes;
   }
 
-  override pinView(): Pin {
+  override pinView(): PinnedMemory {
     const { machine } = this.#options;
     const { sizeBytes: stateBytes, freedBytes } = machine;
-    return viewPin({ stateBytes, freedBytes, trackRecords: () => machine.trackRecords() });
+    return pinStoreView({ stateBytes, freedBytes, trackRecords: () => machine.trackRecords() });
   }
 
   get storeId(): string | null {
@@ -119,7 +121,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
    * Tells the embedding program when the replica has taken a write, so that it can keep its writes
    * in order.
    */
-  get whenProposed(): WhenProposed {
+  get whenProposed(): AddProposalListener {
     return this.#proposer.listeners.add;
   }
 
@@ -144,4 +146,4 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
 }
 
 /** How many large revisions a node turns into watch messages at a time. */
-const LARGE_BUILDS_MAX = 2;
+const LARGE_WATCH_MESSAGE_BUILDS_MAX = 2;

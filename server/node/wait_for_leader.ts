@@ -3,7 +3,7 @@
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 
-export interface LeaderWait {
+export interface LeaderWaitOptions {
   /** Asks the members whether any still follows this node. */
   readonly isStillFollowed: (timeoutMs: number) => Promise<boolean>;
   readonly clock: Clock;
@@ -16,7 +16,7 @@ export interface LeaderWait {
  * `pauseMs`.
  */
 export async function waitForNewLeader(
-  { isStillFollowed, clock }: LeaderWait,
+  { isStillFollowed, clock }: LeaderWaitOptions,
   { untilMs, pauseMs }: { readonly untilMs: number; readonly pauseMs: number },
 ): Promise<void> {
   for (;;) {

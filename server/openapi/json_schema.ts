@@ -45,7 +45,7 @@ export function schemaOfShape(
         properties: Object.fromEntries(
           parsed.fields.map(({ name, shape: value }) => [
             name,
-            { ...convert(value), description: descriptionOf(name, { shape, path }) },
+            { ...convert(value), description: fieldDescriptionOf(name, { shape, path }) },
           ]),
         ),
         required: parsed.fields.filter(({ isOptional }) => !isOptional).map(({ name }) => name),
@@ -58,13 +58,15 @@ export function schemaOfShape(
  * Returns the description of a field of the shape at `path` in the table. A field that the shape
  * includes with `"..."` has the description of the included shape, unless the shape overrides it.
  */
-export function descriptionOf(
+export function fieldDescriptionOf(
   field: string,
   { shape, path }: { readonly shape: Shape; readonly path: string },
 ): string | undefined {
   const included = typeof shape === "string" ? shape : shape["..."];
   return FIELD_DESCRIPTIONS[`${path}.${field}`] ?? included?.split(" & ")
-    .map((name) => descriptionOf(field, { shape: SHAPES[name as keyof typeof SHAPES], path: name }))
+    .map((name) =>
+      fieldDescriptionOf(field, { shape: SHAPES[name as keyof typeof SHAPES], path: name })
+    )
     .find((text) => text !== undefined);
 }
 

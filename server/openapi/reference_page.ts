@@ -38,7 +38,7 @@ export function referencePage(document: OpenApiDocument): string {
 <main>
 ${sections.join("\n")}
 <h2 id="types">Types</h2>
-${Object.entries(components.schemas).map(typeHtml).join("\n")}
+${Object.entries(components.schemas).map(namedSchemaHtml).join("\n")}
 <h2 id="failures">Failures</h2>
 ${failuresHtml(document)}
 </main>
@@ -58,7 +58,7 @@ function operationHtml({ path, method, operation }: OperationAtPath): string {
   const rows = parameters.map(({ name, in: place, required, description = "", schema }) => [
     `<code>${escape(name)}</code>${required ? "" : "?"}`,
     escape(place),
-    code(schema),
+    schemaCodeHtml(schema),
     proseHtml(description),
   ]);
   const body = requestBody === undefined ? "" : contentHtml("Body", requestBody.content);
@@ -90,7 +90,7 @@ function contentHtml(
     const isJson = type === "application/json";
     const head = isJson ? "" : `<code>${escape(type)}</code> `;
     return isJson
-      ? `<pre>${typeText(schema)}</pre>`
+      ? `<pre>${typeNotationHtml(schema)}</pre>`
       : `<p>${head}${proseHtml(String(schema.description ?? ""))}</p>`;
   });
   return `<section><h4>${escape(title)}</h4>${
@@ -98,10 +98,10 @@ function contentHtml(
   }${forms.join("")}</section>`;
 }
 
-function typeHtml([name, schema]: readonly [string, Schema]): string {
+function namedSchemaHtml([name, schema]: readonly [string, Schema]): string {
   const description = typeof schema.description === "string" ? proseHtml(schema.description) : "";
   return `<article id="${name}"><h3><code>${escape(name)}</code></h3><p>${description}</p>` +
-    `<pre>${typeText(schema)}</pre></article>`;
+    `<pre>${typeNotationHtml(schema)}</pre></article>`;
 }
 
 function failuresHtml({ "x-failures": failures }: OpenApiDocument): string {
@@ -123,8 +123,8 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
   return `<table><thead><tr>${head}</tr></thead><tbody>${body.join("")}</tbody></table>`;
 }
 
-function code(schema: Schema): string {
-  return `<code>${typeText(schema)}</code>`;
+function schemaCodeHtml(schema: Schema): string {
+  return `<code>${typeNotationHtml(schema)}</code>`;
 }
 
 function linkTo(name: string): string {
@@ -180,37 +180,37 @@ td:first-child, td:nth-child(2) { white-space: nowrap; }
 }`;
 
 /** Renders a JSON schema as HTML in a TypeScript-like notation, with links to named schemas. */
-function typeText(schema: Schema, depth = 0): string {
-  const text = (inner: unknown) => typeText(inner as Schema, depth);
+function typeNotationHtml(schema: Schema, depth = 0): string {
+  const text = (inner: unknown) => typeNotationHtml(inner as Schema, depth);
   const { $ref, const: only, enum: names, anyOf, oneOf, allOf, type, items, pattern } = schema;
   if (typeof $ref === "string") return linkTo($ref.slice($ref.lastIndexOf("/") + 1));
-  if (only !== undefined) return quote(only);
-  if (Array.isArray(names)) return names.map(quote).join(" | ");
+  if (only !== undefined) return jsonLiteralHtml(only);
+  if (Array.isArray(names)) return names.map(jsonLiteralHtml).join(" | ");
   const union = anyOf ?? oneOf;
   if (Array.isArray(union)) return union.map(text).join(" | ");
   if (Array.isArray(allOf)) return allOf.map(text).join(" &amp; ");
   if (type === "array") return `${text(items)}[]`;
-  if (type === "object") return objectText(schema, depth);
+  if (type === "object") return objectNotationHtml(schema, depth);
   if (Array.isArray(type)) return type.join(" | ");
-  if (type === "integer") return integerText(schema);
+  if (type === "integer") return describeIntegerRange(schema);
   // A longer pattern is explained in the description.
   if (typeof pattern === "string" && pattern.length < 20) return `string /${escape(pattern)}/`;
   return typeof type === "string" ? type : "any JSON";
 }
 
-function objectText(schema: Schema, depth: number): string {
+function objectNotationHtml(schema: Schema, depth: number): string {
   const properties = Object.entries((schema.properties ?? {}) as Record<string, Schema>);
   const required = new Set((schema.required ?? []) as string[]);
   if (properties.length === 0) return "{}";
   const indent = "  ".repeat(depth + 1);
   const lines = properties.map(([name, property]) => {
     const mark = required.has(name) ? "" : "?";
-    return `${indent}${escape(name)}${mark}: ${typeText(property, depth + 1)}`;
+    return `${indent}${escape(name)}${mark}: ${typeNotationHtml(property, depth + 1)}`;
   });
   return `{\n${lines.join("\n")}\n${"  ".repeat(depth)}}`;
 }
 
-function integerText({ minimum, maximum }: Schema): string {
+function describeIntegerRange({ minimum, maximum }: Schema): string {
   const isBounded = typeof maximum === "number" && maximum < Number.MAX_SAFE_INTEGER;
   const least = typeof minimum === "number" && minimum > Number.MIN_SAFE_INTEGER ? minimum : null;
   if (least === null) return isBounded ? `integer up to ${maximum}` : "integer";
@@ -218,7 +218,7 @@ function integerText({ minimum, maximum }: Schema): string {
   return least === 0 ? "integer" : `integer from ${least}`;
 }
 
-function quote(value: unknown): string {
+function jsonLiteralHtml(value: unknown): string {
   return escape(JSON.stringify(value));
 }
 

@@ -9,37 +9,37 @@ import {
   ROOT_ROLE,
 } from "@raftkv/core/kv";
 import * as z from "zod";
-import { hashOf, newToken } from "../auth/tokens.ts";
+import { hashToken, newToken } from "../auth/tokens.ts";
 import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import {
-  bound,
+  addZodIssue,
+  booleanSchema,
   type CallFields,
   callOptionsOf,
-  choice,
-  errorMessage,
-  flag,
-  integer,
+  enumSchema,
+  integerSchema,
   key,
-  refuse,
-  text,
+  rangeBoundSchema,
+  textSchema,
   timeout,
+  zodErrorOption,
 } from "./fields.ts";
-import { messageSchema, operation, requestSchema } from "./operation.ts";
+import { messageSchema, requestSchema, storeOperation } from "./operation.ts";
 import { readCall } from "./read.ts";
 import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
-import { joinWithCommas, startText, type TextSteps } from "../json/chunked_text.ts";
+import { joinWithCommas, runFirstTextStep, type TextSteps } from "../json/chunked_text.ts";
 
 const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
 
 /** The permission to read the audit. */
 export const AUDIT_PERMISSION: Permission = { kind: "right", right: "audit" };
 
-const PREFIXES_MAX = 64;
-const ROLES_MAX = 16;
+const PREFIXES_PER_ROLE_MAX = 64;
+const ROLES_PER_TOKEN_MAX = 16;
 const TEN_YEARS_SECONDS = 315_360_000;
 
-const name = text.transform((given, context) =>
-  /^\w[\w.@-]{0,63}$/.test(given) ? given : refuse(
+const name = textSchema.transform((given, context) =>
+  /^\w[\w.@-]{0,63}$/.test(given) ? given : addZodIssue(
     context,
     "must have 1 to 64 letters, digits or _ . @ -, and begin with a letter or digit",
     {
@@ -48,30 +48,30 @@ const name = text.transform((given, context) =>
   )
 );
 
-function listOf<T>(item: z.ZodType<T>, max: number) {
-  const list = errorMessage(`must be a list of at most ${max} items`);
+function uniqueListSchema<T>(item: z.ZodType<T>, max: number) {
+  const list = zodErrorOption(`must be a list of at most ${max} items`);
   return z.array(item, list).max(max, list).transform((items) => [...new Set(items)]);
 }
 
 /** Returns whether authentication and auditing are on, and describes the caller's token. */
-export const auth = operation("auth", {
+export const auth = storeOperation("auth", {
   fields: { timeout },
   call: (request) => readCall(request, { kind: "token" }, (_, context) => authResponse(context)),
 });
 
 /** The WebSocket message that sets the token for the socket's further requests. */
-export const authenticate = messageSchema("authenticate", { token: text });
+export const authenticate = messageSchema("authenticate", { token: textSchema });
 
 /** Turns authentication by tokens, or auditing, on or off. */
-export const configureAuth = operation("configureAuth", {
+export const configureAuth = storeOperation("configureAuth", {
   fields: {
     timeout,
-    enabled: flag.optional().meta({ description: "Whether requests need a token." }),
-    audit: flag.optional().meta({ description: "Whether nodes record who changes what." }),
+    enabled: booleanSchema.optional().meta({ description: "Whether requests need a token." }),
+    audit: booleanSchema.optional().meta({ description: "Whether nodes record who changes what." }),
   },
   failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
-    ...changeCall({ kind: "settings", enabled, audit }, request),
+    ...authChangeCall({ kind: "settings", enabled, audit }, request),
     confirmMs: callOptionsOf(request).timeoutMs,
     precheck: ({ service, caller }) => {
       const { guard } = service;
@@ -95,58 +95,60 @@ export const configureAuth = operation("configureAuth", {
 });
 
 /** Lists the roles. */
-export const roles = operation("roles", {
+export const roles = storeOperation("roles", {
   fields: { timeout },
   call: (request) =>
     readCall(
       request,
       TOKENS_PERMISSION,
       (_, { service }) => ({
-        json: startText(listJson("roles", [ROOT_ROLE, ...service.guard.auth.roles()], roleJson)),
+        json: runFirstTextStep(
+          listJson("roles", [ROOT_ROLE, ...service.guard.auth.roles()], roleJson),
+        ),
       }),
     ),
 });
 
 /** Creates or replaces a role. */
-export const putRole = operation("putRole", {
+export const putRole = storeOperation("putRole", {
   fields: {
     name,
     timeout,
-    read: listOf(bound, PREFIXES_MAX).optional().meta({
+    read: uniqueListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may read.",
     }),
-    write: listOf(bound, PREFIXES_MAX).optional().meta({
+    write: uniqueListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may write.",
     }),
-    rights: listOf(choice(RIGHTS), PREFIXES_MAX).optional().meta({
+    rights: uniqueListSchema(enumSchema(RIGHTS), PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Rights to operate the cluster.",
     }),
   },
   failures: ["members_outdated", "auth_full"],
   call: ({ name, read = [], write = [], rights = [], ...request }) =>
-    changeCall(
+    authChangeCall(
       { kind: "put_role", role: { name: requireMutableRole(name), read, write, rights } },
       request,
     ),
 });
 
 /** Deletes a role. */
-export const deleteRole = operation("deleteRole", {
+export const deleteRole = storeOperation("deleteRole", {
   fields: { name, timeout },
   failures: ["role_not_found", "members_outdated"],
   call: (request) =>
-    changeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
+    authChangeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
 });
 
 /** Lists the tokens. */
-export const tokens = operation("tokens", {
+export const tokens = storeOperation("tokens", {
   fields: { timeout },
   call: (request) =>
     readCall(
       request,
       TOKENS_PERMISSION,
       (_, { service }) => ({
-        json: startText(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
+        json: runFirstTextStep(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
       }),
     ),
 });
@@ -154,8 +156,10 @@ export const tokens = operation("tokens", {
 const NEW_TOKEN_FIELDS = {
   timeout,
   name: name.meta({ description: "The name of the token, which is not secret." }),
-  roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
-  ttl: integer(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
+  roles: uniqueListSchema(name, ROLES_PER_TOKEN_MAX).meta({
+    description: "The names of its roles.",
+  }),
+  ttl: integerSchema(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
     description: "Seconds until it expires; by default it does not.",
   }),
 };
@@ -168,12 +172,12 @@ const NEW_TOKEN_FAILURES = [
 ] as const;
 
 /** Creates a token. */
-export const createToken = operation("createToken", {
+export const createToken = storeOperation("createToken", {
   fields: NEW_TOKEN_FIELDS,
   failures: NEW_TOKEN_FAILURES,
   call: (request, { service: { host } }) => {
     const secret = newToken(host);
-    return newTokenCall({ ...request, hash: hashOf(secret) }, { token: secret });
+    return newTokenCall({ ...request, hash: hashToken(secret) }, { token: secret });
   },
 });
 
@@ -181,10 +185,10 @@ export const createToken = operation("createToken", {
  * Creates a token for the clients whose TLS certificate has a given common name. Such a token has
  * no secret.
  */
-export const bindCertificate = operation("bindCertificate", {
+export const bindCertificate = storeOperation("bindCertificate", {
   fields: {
     ...NEW_TOKEN_FIELDS,
-    commonName: text.optional().meta({
+    commonName: textSchema.optional().meta({
       description: "The common name (CN) of the certificates; by default the name of the token.",
     }),
   },
@@ -198,17 +202,17 @@ export const bindCertificate = operation("bindCertificate", {
 });
 
 /** Revokes a token. */
-export const revokeToken = operation("revokeToken", {
+export const revokeToken = storeOperation("revokeToken", {
   fields: { name, timeout },
   failures: ["token_not_found", "members_outdated"],
-  call: (request) => changeCall({ kind: "revoke_token", name: request.name }, request),
+  call: (request) => authChangeCall({ kind: "revoke_token", name: request.name }, request),
 });
 
 /** Streams the audit log. */
 export const auditLog = requestSchema("auditLog", { fields: { timeout } });
 
 /** Returns the revision of a key's last change, and who made it if the audit has recorded that. */
-export const lastChange = operation("lastChange", {
+export const lastChange = storeOperation("lastChange", {
   fields: { key, timeout },
   failures: ["key_not_found"],
   call: (request) =>
@@ -233,7 +237,7 @@ function newTokenCall(
 ): ProposeCall {
   const until = (expiresMs: number) => {
     const token = { name, roles, expiresMs, hash };
-    return changeCall({ kind: "create_token", token }, request, {
+    return authChangeCall({ kind: "create_token", token }, request, {
       ...tokenJson(token),
       ...response,
     });
@@ -242,7 +246,11 @@ function newTokenCall(
   return ttl === undefined ? call : { ...call, atDate: (dateMs) => until(dateMs + ttl * 1_000) };
 }
 
-function changeCall(change: AuthChange, fields: CallFields, response: object = {}): ProposeCall {
+function authChangeCall(
+  change: AuthChange,
+  fields: CallFields,
+  response: object = {},
+): ProposeCall {
   return {
     kind: "propose",
     command: { kind: "auth", change },

@@ -4,7 +4,7 @@ import type { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
-import type { CaptureOptions, Services, ServingNode } from "../service/services.ts";
+import type { BackupCaptureOptions, Services, ServingNode } from "../service/services.ts";
 import { execute } from "../service/calls/service_call.ts";
 
 /** A captured state whose backup file is encoded as it is read. */
@@ -29,7 +29,7 @@ const BACKUP_PERMISSION = { kind: "right", right: "snapshots" } as const;
 export async function beginBackup(
   { service, admin }: Pick<Services<ServingNode>, "service" | "admin">,
   caller: Caller,
-  options: CaptureOptions,
+  options: BackupCaptureOptions,
 ): Promise<OnlineBackup> {
   const isStale = options.consistency === "stale";
   const { result: { point: { last, configuration }, revision, slices } } = await execute(service, {

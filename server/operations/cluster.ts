@@ -2,7 +2,7 @@
 
 import { ApiError, type LeaderAnswer, type TakenSnapshotAnswer } from "@raftkv/core/api";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
-import { choice, timeout } from "./fields.ts";
+import { enumSchema, timeout } from "./fields.ts";
 import { clusterOperation, requestSchema } from "./operation.ts";
 
 /**
@@ -69,7 +69,7 @@ export const metrics = requestSchema("metrics", { fields: {} });
 export const snapshot = requestSchema("snapshot", {
   fields: {
     timeout,
-    consistency: choice(["linearizable", "stale"]).optional().meta({
+    consistency: enumSchema(["linearizable", "stale"]).optional().meta({
       description:
         "With `stale`, the node needs no majority, and marks the backup as possibly stale.",
     }),

@@ -20,7 +20,7 @@ const TTL_SECONDS_MAX: number = LIMITS.leaseTtlMsMax / 1_000;
  * Returns the zod option that sets a schema's error message: `text`, or "is missing" if the field
  * is absent.
  */
-export function errorMessage(
+export function zodErrorOption(
   text: string,
 ): { readonly error: (issue: { input?: unknown }) => string } {
   return { error: ({ input }) => input === undefined ? "is missing" : text };
@@ -30,7 +30,7 @@ export function errorMessage(
  * Reports a validation error from inside a zod transform. Without `code`, the failure code depends
  * on where in the request the field is.
  */
-export function refuse(
+export function addZodIssue(
   context: z.core.$RefinementCtx,
   text: string,
   options: { readonly code?: FailureCode; readonly path?: PropertyKey[] } = {},
@@ -42,40 +42,42 @@ export function refuse(
 }
 
 /** Well-formed Unicode text. */
-export const text: z.ZodType<string, string> = z.string(errorMessage("must be a string")).refine(
-  (value) => value.isWellFormed(),
-  errorMessage("must be a string"),
-);
+export const textSchema: z.ZodType<string, string> = z.string(zodErrorOption("must be a string"))
+  .refine(
+    (value) => value.isWellFormed(),
+    zodErrorOption("must be a string"),
+  );
 
 /** A key: from 1 to 2,048 bytes of UTF-8. */
-export const key: z.ZodType<Key, string> = z.string(errorMessage("must be a string")).transform((
+export const key: z.ZodType<Key, string> = z.string(zodErrorOption("must be a string")).transform((
   value,
   context,
 ) => {
   const made = value.isWellFormed() ? keyFromText(value) : null;
-  return made ?? refuse(context, "must have 1 to 2,048 bytes of UTF-8", { code: "invalid_key" });
+  return made ??
+    addZodIssue(context, "must have 1 to 2,048 bytes of UTF-8", { code: "invalid_key" });
 }).meta({
   description: "A key: from 1 to 2,048 bytes of UTF-8.",
   override: { minLength: 1, maxLength: LIMITS.keyBytesMax },
 });
 
 /** A bound of a range or a prefix: a key, or empty. */
-export const bound: z.ZodType<Key, string> = text.transform((value, context) => {
+export const rangeBoundSchema: z.ZodType<Key, string> = textSchema.transform((value, context) => {
   const bytes = encoder.encode(value);
   return bytes.length <= LIMITS.keyBytesMax
     ? keyFromBytes(bytes)
-    : refuse(context, "must not exceed the maximum key length");
+    : addZodIssue(context, "must not exceed the maximum key length");
 });
 
 /** Creates the schema of an integer within bounds, as a number or a string. */
-export function integer(
+export function integerSchema(
   min: number,
   max = Number.MAX_SAFE_INTEGER,
   { unit }: { readonly unit?: string } = {},
 ): z.ZodType<number> {
   // Every alternative gets the same message, since a union reports the error of the closest
   // alternative.
-  const whole = errorMessage(
+  const whole = zodErrorOption(
     `must be an integer from ${min} to ${max}${unit ? `, in ${unit}` : ""}`,
   );
   const isWithin = (value: number) => Number.isSafeInteger(value) && value >= min && value <= max;
@@ -86,7 +88,7 @@ export function integer(
 
 /** A 64-bit integer, as a number or a string. */
 export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) => {
-  if (given === undefined) return refuse(context, "is missing");
+  if (given === undefined) return addZodIssue(context, "is missing");
   const source = given instanceof ExactNumber ? given.source : given;
   const isWhole = typeof source === "string"
     ? /^-?\d{1,19}$/.test(source)
@@ -94,28 +96,31 @@ export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) =
   const value = isWhole ? BigInt(String(source)) : null;
   return value !== null && value >= INT64_MIN && value <= INT64_MAX
     ? value
-    : refuse(context, "must be a 64-bit integer, as a number or a string");
+    : addZodIssue(context, "must be a 64-bit integer, as a number or a string");
 }).meta({ override: { type: ["integer", "string"], format: "int64", pattern: "^-?\\d{1,19}$" } });
 
 /** The schema of a boolean field. */
-export const flag: z.ZodType<boolean, boolean> = z.boolean(
-  errorMessage("must be true or false, in lower case and without quotes"),
+export const booleanSchema: z.ZodType<boolean, boolean> = z.boolean(
+  zodErrorOption("must be true or false, in lower case and without quotes"),
 );
 
 /** Creates the schema of one of several names. */
-export function choice<const Name extends string>(names: readonly Name[]): z.ZodType<Name> {
-  return z.enum(names, errorMessage(`must be one of ${names.join(", ")}`)) as unknown as z.ZodType<
+export function enumSchema<const Name extends string>(names: readonly Name[]): z.ZodType<Name> {
+  return z.enum(
+    names,
+    zodErrorOption(`must be one of ${names.join(", ")}`),
+  ) as unknown as z.ZodType<
     Name
   >;
 }
 
-const DURATION = errorMessage("must be from 1ms to 60s, as in 500ms or 2s");
+const DURATION_ERROR = zodErrorOption("must be from 1ms to 60s, as in 500ms or 2s");
 
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
 export const duration: z.ZodType<number> = z.union([
-  z.number(DURATION),
-  z.string(DURATION).transform((text) => parseDuration(text, UNIT_MS.millisecond) ?? 0),
-], DURATION).refine((ms) => ms >= 1 && ms <= TIMEOUT_MS_MAX, DURATION);
+  z.number(DURATION_ERROR),
+  z.string(DURATION_ERROR).transform((text) => parseDuration(text, UNIT_MS.millisecond) ?? 0),
+], DURATION_ERROR).refine((ms) => ms >= 1 && ms <= TIMEOUT_MS_MAX, DURATION_ERROR);
 
 /** The timeout of a request, in milliseconds. */
 export const timeout: z.ZodType<number | undefined> = duration.optional().meta({
@@ -124,7 +129,7 @@ export const timeout: z.ZodType<number | undefined> = duration.optional().meta({
 });
 
 /** The consistency of a read. */
-export const consistency: z.ZodType<Consistency | undefined> = choice([
+export const consistency: z.ZodType<Consistency | undefined> = enumSchema([
   "linearizable",
   "lease",
   "stale",
@@ -139,7 +144,7 @@ export const maxStaleness: z.ZodType<number | undefined> = duration.optional().m
 });
 
 /** The lowest revision that a read may show. */
-export const minRevision: z.ZodType<number | undefined> = integer(1).optional().meta({
+export const minRevision: z.ZodType<number | undefined> = integerSchema(1).optional().meta({
   description: "The lowest revision to read. The node waits for it.",
 });
 
@@ -148,7 +153,7 @@ const explain: z.ZodType<boolean | undefined> = z.union([
   z.boolean(),
   z.literal(1).transform(() => true),
   z.literal("1").transform(() => true),
-], errorMessage("must be 1, true or false")).optional().meta({
+], zodErrorOption("must be 1, true or false")).optional().meta({
   description: "Whether the response includes timings.",
   override: { type: "boolean" },
 });
@@ -170,14 +175,14 @@ export function callOptionsOf(
 }
 
 /** The revision to read. */
-export const revision: z.ZodType<number | undefined> = integer(1).optional().meta({
+export const revision: z.ZodType<number | undefined> = integerSchema(1).optional().meta({
   description: "The revision to read; by default the current one.",
 });
 
 /** The id of a lease: an integer from 1 on, as a number or a string. */
-export const leaseId: z.ZodType<number> = integer(1);
+export const leaseId: z.ZodType<number> = integerSchema(1);
 
 /** A time to live in seconds. */
-export const ttlSeconds: z.ZodType<number> = integer(1, TTL_SECONDS_MAX, { unit: "seconds" });
+export const ttlSeconds: z.ZodType<number> = integerSchema(1, TTL_SECONDS_MAX, { unit: "seconds" });
 
 const encoder = new TextEncoder();

@@ -11,7 +11,7 @@ import {
 import * as z from "zod";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
-import { refuse } from "./fields.ts";
+import { addZodIssue } from "./fields.ts";
 
 /**
  * The schema of an idempotency key: `<session>/<sequence>`, or a name that the client chose. A key
@@ -24,12 +24,12 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
     const quoted = /^"((?:[^"\\]|\\["\\])*)"$/.exec(given)?.[1];
     const name = quoted?.replace(/\\(.)/g, "$1") ?? given;
     if (quoted === undefined && SESSION_REF_PREFIX.test(name)) {
-      return sessionRefOf(name) ??
-        refuse(context, "must have the form session/sequence", { code: "invalid_session" });
+      return parseSessionRef(name) ??
+        addZodIssue(context, "must have the form session/sequence", { code: "invalid_session" });
     }
     if (isIdempotencyKey(name)) return { idempotencyKey: name };
     const max = LIMITS.idempotencyKeyBytesMax;
-    return refuse(context, `must have 1 to ${max} visible ASCII characters`);
+    return addZodIssue(context, `must have 1 to ${max} visible ASCII characters`);
   },
 ).optional().meta({
   description: "Makes it safe to repeat the write: a repetition with the same key returns the " +
@@ -43,7 +43,7 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
 export function requestKeyOf(
   { idempotencyKey }: { readonly idempotencyKey?: RequestKey | undefined },
 ): { readonly once?: RequestKey } {
-  return idempotencyKey === undefined ? NONE : { once: idempotencyKey };
+  return idempotencyKey === undefined ? NO_REQUEST_KEY_FIELD : { once: idempotencyKey };
 }
 
 /** Creates the response to a write. */
@@ -54,11 +54,11 @@ export function writeResponse(
   return replayed === true ? { json, revision, replayed } : { json, revision };
 }
 
-function sessionRefOf(name: string): SessionRef | null {
+function parseSessionRef(name: string): SessionRef | null {
   const [, session, sequence] = /^([1-9]\d{0,15})\/([1-9]\d{0,15})$/.exec(name) ?? [];
   const ref = { session: Number(session), sequence: Number(sequence) };
   return Number.isSafeInteger(ref.session) && Number.isSafeInteger(ref.sequence) ? ref : null;
 }
 
-const NONE = {};
+const NO_REQUEST_KEY_FIELD = {};
 const SESSION_REF_PREFIX = /^-?\d*\//;

@@ -21,33 +21,41 @@ import * as z from "zod";
 import { keyJson } from "../json/kv_json.ts";
 import { ReplayedFailure } from "../service/calls/error_response.ts";
 import {
-  type Accepted,
+  type AcceptedResult,
   type ProposeCall,
   type ServiceResponse,
   throwUnexpectedResult,
 } from "../service/calls/service_call.ts";
-import { bound, type CallFields, callOptionsOf, errorMessage, refuse } from "./fields.ts";
+import {
+  addZodIssue,
+  type CallFields,
+  callOptionsOf,
+  rangeBoundSchema,
+  zodErrorOption,
+} from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
-import type { Parsed } from "./operation.ts";
+import type { ParsedFields } from "./operation.ts";
 
 /** The fields of a range. */
 export const RANGE_FIELDS = {
-  prefix: bound.optional().meta({ description: "The prefix of the keys, compared by bytes." }),
-  start: bound.optional().meta({ description: "The first key of the range." }),
-  end: bound.optional().meta({
+  prefix: rangeBoundSchema.optional().meta({
+    description: "The prefix of the keys, compared by bytes.",
+  }),
+  start: rangeBoundSchema.optional().meta({ description: "The first key of the range." }),
+  end: rangeBoundSchema.optional().meta({
     description: "The end of the range, which does not include this key.",
   }),
 };
 
 /** The parsed values of `prefix`, `start` and `end`. */
-export type RangeFields = Parsed<typeof RANGE_FIELDS>;
+export type RangeFields = ParsedFields<typeof RANGE_FIELDS>;
 
 /**
  * Returns the range of a `prefix`, or of `start` and `end`: all keys if none is given.
  *
  * @throws {ApiError} `invalid_argument`
  */
-export function rangeOf({ prefix, start, end }: RangeFields): KeyRange {
+export function parseKeyRange({ prefix, start, end }: RangeFields): KeyRange {
   if (prefix === undefined) return { start: start ?? KEY_FIRST, end: end ?? null };
   if (start === undefined && end === undefined) return { start: prefix, end: prefixEnd(prefix) };
   throw new ApiError("invalid_argument", "Specify either prefix, or start and end, not both.");
@@ -57,10 +65,12 @@ export function rangeOf({ prefix, start, end }: RangeFields): KeyRange {
  * The revisions in an `If-Match` or `If-None-Match` condition; `*` stands for any revision of an
  * existing key.
  */
-type Revisions = "*" | readonly number[];
+type EntityTagRevisions = "*" | readonly number[];
 
-const TAGS_MAX = 64;
-const ENTITY_TAGS_ERROR = errorMessage(`must be * or revisions in quotes, ${TAGS_MAX} at most`);
+const ENTITY_TAGS_MAX = 64;
+const ENTITY_TAGS_ERROR = zodErrorOption(
+  `must be * or revisions in quotes, ${ENTITY_TAGS_MAX} at most`,
+);
 
 /**
  * Creates the schema of a condition: `*` or revisions, over HTTP as entity tags (RFC 9110, §8.8.3).
@@ -68,20 +78,21 @@ const ENTITY_TAGS_ERROR = errorMessage(`must be * or revisions in quotes, ${TAGS
  *
  * @param takesWeak Whether a weak tag, which a cache or proxy has made, matches.
  */
-function entityTags({ takesWeak }: { readonly takesWeak: boolean }) {
+function entityTagsSchema({ takesWeak }: { readonly takesWeak: boolean }) {
   return z.union([
     z.literal("*", ENTITY_TAGS_ERROR),
     z.int(ENTITY_TAGS_ERROR).min(1, ENTITY_TAGS_ERROR).transform((
       revision,
-    ): Revisions => [revision]),
-    z.string(ENTITY_TAGS_ERROR).transform((text, context): Revisions =>
-      revisionsIn(text, takesWeak) ?? refuse(context, ENTITY_TAGS_ERROR.error({ input: text }))
+    ): EntityTagRevisions => [revision]),
+    z.string(ENTITY_TAGS_ERROR).transform((text, context): EntityTagRevisions =>
+      parseEntityTagRevisions(text, takesWeak) ??
+        addZodIssue(context, ENTITY_TAGS_ERROR.error({ input: text }))
     ),
   ], ENTITY_TAGS_ERROR).optional();
 }
 
 /** Parses a list of entity tags; null if it is malformed or too long. */
-function revisionsIn(text: string, takesWeak: boolean): readonly number[] | null {
+function parseEntityTagRevisions(text: string, takesWeak: boolean): readonly number[] | null {
   const item = /[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*")[\t ]*)?(?:,|$)/y;
   const revisions: number[] = [];
   let tags = 0;
@@ -96,25 +107,25 @@ function revisionsIn(text: string, takesWeak: boolean): readonly number[] | null
       revisions.push(revision);
     }
   }
-  return tags > 0 && tags <= TAGS_MAX ? revisions : null;
+  return tags > 0 && tags <= ENTITY_TAGS_MAX ? revisions : null;
 }
 
 /** The schemas of `ifMatch` and `ifNoneMatch`, which make a write conditional. */
-export const CONDITIONS = {
-  ifMatch: entityTags({ takesWeak: false }).meta({
+export const CONDITION_FIELDS = {
+  ifMatch: entityTagsSchema({ takesWeak: false }).meta({
     description:
       "Write only if the key's `modRevision` is one of these; with `*`, if the key exists.",
   }),
-  ifNoneMatch: entityTags({ takesWeak: true }).meta({
+  ifNoneMatch: entityTagsSchema({ takesWeak: true }).meta({
     description:
       "Write only if the key's `modRevision` is none of these; with `*`, if the key does not exist.",
   }),
 };
 
 /** The options of a write of one key. */
-export interface KeyWrite extends CallFields {
-  readonly ifMatch?: Revisions | undefined;
-  readonly ifNoneMatch?: Revisions | undefined;
+export interface KeyWriteOptions extends CallFields {
+  readonly ifMatch?: EntityTagRevisions | undefined;
+  readonly ifNoneMatch?: EntityTagRevisions | undefined;
   readonly idempotencyKey?: RequestKey | undefined;
 }
 
@@ -122,9 +133,9 @@ export interface KeyWrite extends CallFields {
  * Creates the call for a write of one key, as a transaction with one operation. If the write's
  * condition fails, the transaction reads the key instead.
  */
-export function writeCall(
+export function keyWriteCall(
   operation: Operation & { readonly key: Key },
-  write: KeyWrite,
+  write: KeyWriteOptions,
   respond: (committed: TxnResponse) => ServiceResponse,
 ): ProposeCall {
   const { ifMatch, ifNoneMatch } = write;
@@ -137,7 +148,7 @@ export function writeCall(
   const { key } = operation;
   // The failure message names the present revision of the key.
   const reading: Operation[] = [{ kind: "get", key }];
-  const { compares, isNegated } = conditionOf(key, { ifMatch, ifNoneMatch });
+  const { compares, isNegated } = txnConditionOfEntityTags(key, { ifMatch, ifNoneMatch });
   const branches = isNegated
     ? { operations: reading, otherwise: operations }
     : { operations, otherwise: reading };
@@ -156,12 +167,12 @@ export function txnCall(
   respond: (committed: TxnResponse) => ServiceResponse,
 ): ProposeCall {
   const fault = validateTxn(command);
-  if (fault === "duplicate_key") throw duplicateFailure(command);
+  if (fault === "duplicate_key") throw duplicateKeyFailure(command);
   if (fault !== null) throw new ApiError("too_many_operations");
   return proposeCall(command, call, respond);
 }
 
-function duplicateFailure(command: TxnCommand): ApiError {
+function duplicateKeyFailure(command: TxnCommand): ApiError {
   const key = duplicateKey(command);
   // A duplicate that is the empty prefix has no key to name.
   const text = key === null || key === "" ? "a key" : `the key ${keyJson(key)}`;
@@ -173,7 +184,7 @@ function duplicateFailure(command: TxnCommand): ApiError {
  *
  * @throws {ApiError} `precondition_failed` if its condition did not hold
  */
-export function onlyResult<Kind extends OperationResult["kind"]>(
+export function soleOperationResult<Kind extends OperationResult["kind"]>(
   committed: TxnResponse,
   kind: Kind,
 ): Extract<OperationResult, { readonly kind: Kind }> {
@@ -186,7 +197,9 @@ export function onlyResult<Kind extends OperationResult["kind"]>(
     const failure = new ApiError("precondition_failed", found);
     throw committed.replayed === true ? new ReplayedFailure(failure) : failure;
   }
-  return result !== undefined && isOf(result, kind) ? result : throwUnexpectedResult(committed);
+  return result !== undefined && isResultOfKind(result, kind)
+    ? result
+    : throwUnexpectedResult(committed);
 }
 
 function proposeCall(
@@ -195,7 +208,7 @@ function proposeCall(
   respond: (committed: TxnResponse) => ServiceResponse,
 ): ProposeCall {
   const { timeoutMs, explain } = callOptionsOf(fields);
-  const onAccepted = (accepted: Accepted) =>
+  const onAccepted = (accepted: AcceptedResult) =>
     accepted.kind === "committed" ? respond(accepted) : throwUnexpectedResult(accepted);
   return { kind: "propose", command, timeoutMs, explain, respond: onAccepted };
 }
@@ -206,9 +219,9 @@ interface Condition {
   readonly isNegated?: true;
 }
 
-function conditionOf(
+function txnConditionOfEntityTags(
   key: Key,
-  { ifMatch, ifNoneMatch }: Pick<KeyWrite, "ifMatch" | "ifNoneMatch">,
+  { ifMatch, ifNoneMatch }: Pick<KeyWriteOptions, "ifMatch" | "ifNoneMatch">,
 ): Condition {
   const range = { start: key, end: keyAfter(key) };
   // A missing key has version 0.
@@ -231,7 +244,7 @@ function conditionOf(
   return { compares: left.map(isNot), isNegated: true };
 }
 
-function isOf<Kind extends OperationResult["kind"]>(
+function isResultOfKind<Kind extends OperationResult["kind"]>(
   result: OperationResult,
   kind: Kind,
 ): result is Extract<OperationResult, { readonly kind: Kind }> {

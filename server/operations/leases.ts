@@ -6,37 +6,37 @@ import type { LeaseCommand, LeaseTime } from "@raftkv/core/kv";
 import * as z from "zod";
 import { keyJson } from "../json/kv_json.ts";
 import {
-  type Accepted,
+  type AcceptedResult,
   type ProposeCall,
   type ServiceResponse,
   throwUnexpectedResult,
 } from "../service/calls/service_call.ts";
 import {
+  addZodIssue,
   CALL_FIELDS,
   type CallFields,
   callOptionsOf,
-  integer,
+  integerSchema,
   leaseId,
-  refuse,
   ttlSeconds,
 } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
-import { operation } from "./operation.ts";
+import { storeOperation } from "./operation.ts";
 import { rangeReadPermission, READ_FIELDS, readCall } from "./read.ts";
-import { rangeOf } from "./keys.ts";
+import { parseKeyRange } from "./keys.ts";
 
 /** The schema of the id of an existing lease. A malformed id fails with `lease_not_found`. */
 const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
-  if (given === undefined) return refuse(context, "is missing");
+  if (given === undefined) return addZodIssue(context, "is missing");
   const text = typeof given === "string" || typeof given === "number" ? `${given}` : "";
   const id = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(id)
     ? id
-    : refuse(context, "must be an integer from 1 to 2^53 - 1", { code: "lease_not_found" });
+    : addZodIssue(context, "must be an integer from 1 to 2^53 - 1", { code: "lease_not_found" });
 }).meta({ override: { type: ["string", "integer"], pattern: "^[1-9]\\d{0,15}$" } });
 
 /** Grants a lease. */
-export const leaseGrant = operation("leaseGrant", {
+export const leaseGrant = storeOperation("leaseGrant", {
   fields: {
     ...CALL_FIELDS,
     idempotencyKey,
@@ -59,7 +59,7 @@ export const leaseGrant = operation("leaseGrant", {
 });
 
 /** Renews a lease for its whole time to live. */
-export const leaseKeepAlive = operation("leaseKeepAlive", {
+export const leaseKeepAlive = storeOperation("leaseKeepAlive", {
   fields: { lease, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
@@ -69,7 +69,7 @@ export const leaseKeepAlive = operation("leaseKeepAlive", {
 });
 
 /** Revokes a lease and deletes its keys. */
-export const leaseRevoke = operation("leaseRevoke", {
+export const leaseRevoke = storeOperation("leaseRevoke", {
   fields: { lease, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
@@ -79,7 +79,7 @@ export const leaseRevoke = operation("leaseRevoke", {
 });
 
 /** Returns the remaining time of a lease, and its keys. */
-export const leaseTimeToLive = operation("leaseTimeToLive", {
+export const leaseTimeToLive = storeOperation("leaseTimeToLive", {
   fields: { lease, ...READ_FIELDS },
   failures: ["lease_not_found"],
   call: (request) =>
@@ -101,17 +101,17 @@ export const leaseTimeToLive = operation("leaseTimeToLive", {
 });
 
 /** Lists leases. */
-export const leases = operation("leases", {
+export const leases = storeOperation("leases", {
   fields: {
-    after: integer(0).optional().meta({ description: "Only ids greater than this." }),
-    limit: integer(1, LIMITS.listItemsMax).optional().meta({
+    after: integerSchema(0).optional().meta({ description: "Only ids greater than this." }),
+    limit: integerSchema(1, LIMITS.listItemsMax).optional().meta({
       description: "The maximum number of ids, from 1 to 1,000; by default 100.",
     }),
     ...READ_FIELDS,
   },
   call: (request) => {
     const { after = 0, limit = LIMITS.listItemsDefault } = request;
-    return readCall(request, rangeReadPermission(rangeOf({})), (reader) => {
+    return readCall(request, rangeReadPermission(parseKeyRange({})), (reader) => {
       const ids = reader.leaseIds(after, limit + 1);
       const { revision } = reader;
       const response = {
@@ -128,7 +128,7 @@ function leaseCall(command: LeaseCommand, call: CallFields): ProposeCall {
   return { kind: "propose", command, ...callOptionsOf(call), respond: leaseResponse };
 }
 
-function leaseResponse(accepted: Accepted): ServiceResponse {
+function leaseResponse(accepted: AcceptedResult): ServiceResponse {
   switch (accepted.kind) {
     case "lease_granted":
     case "lease_renewed": {

@@ -11,7 +11,7 @@ import {
   type NodeId,
   successorId,
 } from "@raftkv/core/raft";
-import { memberNamed, replacementChange } from "@raftkv/core/internal";
+import { memberNamed, memberReplacementChange } from "@raftkv/core/internal";
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
@@ -22,50 +22,67 @@ import {
   type ServingNode,
   TIMEOUT_MS_DEFAULT,
 } from "../service/services.ts";
-import { consistency, errorMessage, flag, integer, refuse, text, timeout } from "./fields.ts";
-import { clusterOperation, type Parsed } from "./operation.ts";
+import {
+  addZodIssue,
+  booleanSchema,
+  consistency,
+  integerSchema,
+  textSchema,
+  timeout,
+  zodErrorOption,
+} from "./fields.ts";
+import { clusterOperation, type ParsedFields } from "./operation.ts";
 import type { ClusterCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 
 /** The maximum length of each list in a membership change, since the whole change is one log entry. */
-const LIST_MAX = 64;
+const CHANGE_LIST_LENGTH_MAX = 64;
 const URL_CHARACTERS_MAX = 512;
 
-const member: z.ZodType<NodeId, string> = text.transform((value, context) =>
-  parseNodeId(value) ?? refuse(context, "must be the id of a member")
+const member: z.ZodType<NodeId, string> = textSchema.transform((value, context) =>
+  parseNodeId(value) ?? addZodIssue(context, "must be the id of a member")
 ).meta({ description: "The id of a member.", override: { type: "string" } });
 
 const name = member.refine(
   ({ length }) => length <= NAME_LENGTH_MAX,
-  errorMessage(`must have at most ${NAME_LENGTH_MAX} characters`),
+  zodErrorOption(`must have at most ${NAME_LENGTH_MAX} characters`),
 ).meta({ description: "The name of a member.", override: { type: "string" } });
 
-const url: z.ZodType<string, string> = text.transform((value, context) => {
+const url: z.ZodType<string, string> = textSchema.transform((value, context) => {
   const parsed = value.length > URL_CHARACTERS_MAX ? null : parseNodeUrl(value);
   return parsed ??
-    refuse(context, "must be a URL that other members can reach, with only scheme, host and port");
+    addZodIssue(
+      context,
+      "must be a URL that other members can reach, with only scheme, host and port",
+    );
 }).meta({
   description: "A URL that other members can reach, with only scheme, host and port.",
   override: { type: "string" },
 });
 
-const run = text
-  .refine((value) => /^[\da-f]{32}$/.test(value), errorMessage("must be 32 hex digits"))
+const run = textSchema
+  .refine((value) => /^[\da-f]{32}$/.test(value), zodErrorOption("must be 32 hex digits"))
   .meta({
     description: "The id of the node's process, which must answer at the URL.",
     override: { type: "string" },
   });
 
-function listOf<T extends z.ZodType>(item: T, description: string) {
-  const expected = `must be a list of at most ${LIST_MAX}`;
-  return z.array(item, errorMessage(expected)).max(LIST_MAX, errorMessage(expected)).optional()
+function optionalListSchema<T extends z.ZodType>(item: T, description: string) {
+  const expected = `must be a list of at most ${CHANGE_LIST_LENGTH_MAX}`;
+  return z.array(item, zodErrorOption(expected)).max(
+    CHANGE_LIST_LENGTH_MAX,
+    zodErrorOption(expected),
+  ).optional()
     .meta({
       description,
     });
 }
 
-const memberUrl = z.strictObject({ id: member, url }, errorMessage("must be an object"));
+const memberIdAndUrlSchema = z.strictObject(
+  { id: member, url },
+  zodErrorOption("must be an object"),
+);
 
 /** Lists the members. */
 export const members = clusterOperation("members", {
@@ -84,30 +101,30 @@ export const members = clusterOperation("members", {
 
 const CHANGE_FIELDS = {
   timeout,
-  add: listOf(
+  add: optionalListSchema(
     z.strictObject({
       url,
-      voter: flag.optional().meta({
+      voter: booleanSchema.optional().meta({
         description: "Whether the node becomes a voter once it has caught up; by default true.",
       }),
-    }, errorMessage("must be an object")),
+    }, zodErrorOption("must be an object")),
     "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
   ),
-  replace: listOf(
-    memberUrl,
+  replace: optionalListSchema(
+    memberIdAndUrlSchema,
     "Members whose roles go to new nodes at `url`. A voter leaves when its successor votes, and a learner at once.",
   ),
-  remove: listOf(member, "Members to remove."),
-  promote: listOf(member, "Learners that become voters."),
-  move: listOf(memberUrl, "Members with a new URL."),
+  remove: optionalListSchema(member, "Members to remove."),
+  promote: optionalListSchema(member, "Learners that become voters."),
+  move: optionalListSchema(memberIdAndUrlSchema, "Members with a new URL."),
   heal: z
     .strictObject(
       { url, name: name.optional(), run: run.optional() },
-      errorMessage("must be an object"),
+      zodErrorOption("must be an object"),
     )
     .optional()
     .meta({ description: "A node that lost its data directory, and replaces its former self." }),
-  expectedIndex: integer(0).optional().meta({
+  expectedIndex: integerSchema(0).optional().meta({
     description: "The `index` of the member list that the caller has read.",
   }),
 };
@@ -127,7 +144,7 @@ export const changeMembers = clusterOperation("changeMembers", {
     "no_voter_left",
     "voters_unreachable",
   ],
-  call: changeCall,
+  call: membershipChangeCall,
 });
 
 /**
@@ -135,8 +152,8 @@ export const changeMembers = clusterOperation("changeMembers", {
  *
  * @throws {ApiError} if the fields contradict each other
  */
-function changeCall(
-  request: Parsed<typeof CHANGE_FIELDS>,
+function membershipChangeCall(
+  request: ParsedFields<typeof CHANGE_FIELDS>,
   services: Services<ServingNode>,
 ): ClusterCall {
   const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
@@ -168,13 +185,13 @@ function changeCall(
     confirmMs: timeoutMs,
     audited: { action: "change_members", ...heal === undefined ? change : { heal } },
     respond: async (service) => {
-      const request = withLearnersReplaced(resolveMemberNames(change, service), {
+      const request = removeReplacedLearnersAtOnce(resolveMemberNames(change, service), {
         service,
         expectedIndex,
       });
       const membership = heal === undefined
         ? await services.admin.changeMembership(request, { timeoutMs })
-        : await healMember(services, { ...heal, timeoutMs });
+        : await replaceLostMember(services, { ...heal, timeoutMs });
       return { json: JSON.stringify(membersResponse(services, membership)) };
     },
   };
@@ -195,7 +212,7 @@ export const moveLeader = clusterOperation("moveLeader", {
     confirmMs: timeoutMs,
     audited: { action: "move_leader", member },
     respond: async (service) => {
-      const target = member === null ? null : idOf(member, service);
+      const target = member === null ? null : resolveMemberName(member, service);
       const { leaderId, term } = await admin.transferLeadership(target, { timeoutMs });
       if (target !== null && leaderId !== target) {
         const message = `${leaderId} won the election in term ${term}, and leads.`;
@@ -212,7 +229,7 @@ export const moveLeader = clusterOperation("moveLeader", {
  * Adds a new member in place of one that lost its data directory. It fails if the membership
  * changes meanwhile.
  */
-async function healMember(
+async function replaceLostMember(
   { service, admin }: Services<ServingNode>,
   { url, name: given, run, timeoutMs }: {
     readonly url: string;
@@ -267,7 +284,7 @@ function resolveMemberNames(
   { add, remove, promote, move }: MembershipChange,
   service: ServingNode,
 ): MembershipChange {
-  const id = (name: NodeId) => idOf(name, service);
+  const id = (name: NodeId) => resolveMemberName(name, service);
   return {
     add: add.map((node) => ({ ...node, replaces: node.replaces && id(node.replaces) })),
     remove: remove.map(id),
@@ -280,7 +297,7 @@ function resolveMemberNames(
  * Rewrites a change so that a learner that is replaced is removed at once, as in healing. The result is
  * tied to the current configuration by `expectedIndex`, since the learner may be promoted meanwhile.
  */
-function withLearnersReplaced(
+function removeReplacedLearnersAtOnce(
   change: MembershipChange,
   { service, expectedIndex }: {
     readonly service: ServingNode;
@@ -290,7 +307,7 @@ function withLearnersReplaced(
   const { configuration, index } = service.membership();
   const parts = change.add.map((successor) =>
     successor.replaces !== null && configuration.learners.includes(successor.replaces)
-      ? replacementChange(configuration, { former: [successor.replaces], successor })
+      ? memberReplacementChange(configuration, { former: [successor.replaces], successor })
       : { add: [successor], remove: [] }
   );
   const learners = parts.flatMap(({ remove }) => remove);
@@ -303,7 +320,7 @@ function withLearnersReplaced(
 }
 
 /** Returns the id of the only member with a name, or else the name itself. */
-function idOf(name: NodeId, service: ServingNode): NodeId {
+function resolveMemberName(name: NodeId, service: ServingNode): NodeId {
   return memberNamed(name, service.members())?.id ?? name;
 }
 

@@ -3,8 +3,8 @@
 // memory, and other requests are served between two slices.
 
 import type { Key, KvReader, KvRecord, RangePage, RangeRequest } from "@raftkv/core/kv";
-import { itemParts } from "../json/kv_json.ts";
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { itemJsonParts } from "../json/kv_json.ts";
+import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /** A range at a revision, to be read in slices. */
 export interface RangeView {
@@ -17,12 +17,12 @@ export interface RangeView {
  * Yields a JSON line for each record, and then one with the count and the revision. An empty string
  * follows each batch of records, so that the sender can pause there.
  */
-export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
+export function* rangeToNdjson({ view, range }: RangeView): Generator<string> {
   let count = 0;
   let more = false;
-  for (const { records, next } of slicesOf({ view, range })) {
+  for (const { records, next } of readRangePages({ view, range })) {
     for (const record of records) {
-      const item = itemParts(record, range);
+      const item = itemJsonParts(record, range);
       if (typeof item === "string") yield `${item}\n`;
       else {
         yield* item;
@@ -37,11 +37,11 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
 }
 
 /** Reads the records of a range in batches of limited size. A batch may be empty. */
-export function* recordsOf(range: RangeView): Generator<readonly KvRecord[]> {
-  for (const { records } of slicesOf(range)) yield records;
+export function* readRecordBatches(range: RangeView): Generator<readonly KvRecord[]> {
+  for (const { records } of readRangePages(range)) yield records;
 }
 
-function* slicesOf({ view, range }: RangeView): Generator<RangePage> {
+function* readRangePages({ view, range }: RangeView): Generator<RangePage> {
   let after: Key | null | undefined = range.after;
   let count = 0;
   while (after !== null && count < range.limit) {
@@ -62,9 +62,9 @@ function* slicesOf({ view, range }: RangeView): Generator<RangePage> {
 export function* countAtRevision({ view, range }: RangeView): Steps<number> {
   let count = 0;
   const keys = { ...range, keysOnly: true, limit: Infinity };
-  for (const records of recordsOf({ view, range: keys })) {
+  for (const records of readRecordBatches({ view, range: keys })) {
     count += records.length;
-    yield STEP_WORK;
+    yield WORK_UNITS_PER_STEP;
   }
   return count;
 }

@@ -1,15 +1,15 @@
 // Operations about the node that responds. They need no leader.
 
 import { type NodeAnswer, type ResponseOf, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
-import { isOverLimit } from "@raftkv/core/internal";
+import { isHistoryOverLimit } from "@raftkv/core/internal";
 import type { Caller } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
 import { roleJson } from "../json/auth_json.ts";
 import type { ReportService, StoreService } from "../service/services.ts";
-import { operation } from "./operation.ts";
+import { storeOperation } from "./operation.ts";
 
 /** Describes the node. */
-export const node = operation("node", {
+export const node = storeOperation("node", {
   fields: {},
   call: (_, { reports }) => ({
     kind: "node",
@@ -25,26 +25,33 @@ export const node = operation("node", {
         permissions: permissionsOf(guard, caller),
         ...token && { tokenName: token.name },
         events: monitor.recentEvents.all,
-        ...historyOf(service, reports),
+        ...historyRetentionField(service, reports),
       };
       return { json: JSON.stringify(response) };
     },
   }),
 });
 
-function historyOf(service: StoreService, reports: ReportService): Pick<NodeAnswer, "history"> {
+function historyRetentionField(
+  service: StoreService,
+  reports: ReportService,
+): Pick<NodeAnswer, "history"> {
   const { leaderId } = service.status();
   const retention = leaderId === null ? undefined : reports.hostStatus(leaderId)?.retention;
   if (retention === undefined) return {};
   const { memory, events: { revision, compactRevision } } = service;
   const revisions = revision - compactRevision;
   return {
-    history: { retention, memory, isOverLimit: isOverLimit({ retention, memory, revisions }) },
+    history: {
+      retention,
+      memory,
+      isOverLimit: isHistoryOverLimit({ retention, memory, revisions }),
+    },
   };
 }
 
 /** Returns the node's recent samples of request rates and latencies. */
-export const samples = operation("samples", {
+export const samples = storeOperation("samples", {
   fields: {},
   call: () => ({
     kind: "node",
@@ -63,7 +70,7 @@ export const samples = operation("samples", {
 /**
  * Returns the load that each client causes. The response names tokens, so it needs the right `tokens`.
  */
-export const clients = operation("clients", {
+export const clients = storeOperation("clients", {
   fields: {},
   call: () => ({
     kind: "node",

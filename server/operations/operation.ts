@@ -15,10 +15,10 @@ import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts"
 import type { Services, ServingNode } from "../service/services.ts";
 
 /** The zod schemas of a request's fields, by name. */
-export type Fields = Readonly<Record<string, z.ZodType>>;
+export type FieldSchemas = Readonly<Record<string, z.ZodType>>;
 
 /** The fields of a request, by their location over HTTP. */
-export type FieldGroups = Readonly<Record<FieldLocation, Fields>>;
+export type FieldGroups = Readonly<Record<FieldLocation, FieldSchemas>>;
 
 /** The fields of a request, and the rules to read them. */
 export interface RequestSchema<Request = unknown> {
@@ -55,7 +55,7 @@ export interface RequestSchema<Request = unknown> {
  * The schema of an operation that has a single response, together with the function that turns its
  * request into a call.
  */
-export interface Implementation<Request = unknown, Call = ServiceCall>
+export interface OperationImplementation<Request = unknown, Call = ServiceCall>
   extends RequestSchema<Request> {
   /**
    * Returns the call for a valid request.
@@ -74,7 +74,7 @@ export interface Implementation<Request = unknown, Call = ServiceCall>
 
 /** An operation whose fields all come in one message, and which has one JSON response. */
 export interface MessageOperation extends Pick<RequestSchema, "name" | "failures"> {
-  /** Works as {@linkcode Implementation.parseCall}. The writes of one `connection` share a queue. */
+  /** Works as {@linkcode OperationImplementation.parseCall}. The writes of one `connection` share a queue. */
   parseCall(
     fields: unknown,
     services: Services<ServingNode> & { readonly connection?: object },
@@ -82,13 +82,15 @@ export interface MessageOperation extends Pick<RequestSchema, "name" | "failures
 }
 
 /** The values of fields after validation. */
-export type Parsed<Own extends Fields> = z.output<z.ZodObject<Own, z.core.$strict>>;
+export type ParsedFields<Own extends FieldSchemas> = z.output<z.ZodObject<Own, z.core.$strict>>;
 
 /** Requires a zod schema for each field that the table of operations declares for an operation. */
-type FieldsFor<Name extends OperationName> = Fields & Record<keyof RequestOf<Name>, z.ZodType>;
+type FieldSchemasOfOperation<Name extends OperationName> =
+  & FieldSchemas
+  & Record<keyof RequestOf<Name>, z.ZodType>;
 
 /** How the node validates the fields of an operation, which the table of operations only declares. */
-interface RequestRules<Own extends Fields>
+interface RequestRules<Own extends FieldSchemas>
   extends Partial<Pick<RequestSchema, "takesBytes" | "condition" | "failures">> {
   /** The schemas of the fields. A client's error names only the first field that is invalid. */
   readonly fields: Own;
@@ -99,10 +101,13 @@ interface RequestRules<Own extends Fields>
  *
  * @throws {TypeError} if the table lacks one of the fields
  */
-export function requestSchema<Name extends OperationName, Own extends FieldsFor<Name>>(
+export function requestSchema<
+  Name extends OperationName,
+  Own extends FieldSchemasOfOperation<Name>,
+>(
   name: Name,
   rules: RequestRules<Own>,
-): RequestSchema<Parsed<Own>> {
+): RequestSchema<ParsedFields<Own>> {
   const declared = requestFieldsOf(name);
   const groups = { path: {}, query: {}, header: {}, body: {} };
   for (const [field, schema] of Object.entries(rules.fields)) {
@@ -117,7 +122,7 @@ export function requestSchema<Name extends OperationName, Own extends FieldsFor<
     ...location === "body" ? BODY_FAILURES : [],
   ]);
   const failures = [...new Set([...implied, ...rules.failures ?? []])];
-  return schemaOf(name, groups, { ...rules, failures });
+  return buildRequestSchema(name, groups, { ...rules, failures });
 }
 
 /** The failures of every operation that has a field of this name. */
@@ -131,30 +136,36 @@ const FIELD_FAILURES: Readonly<Record<string, readonly FailureCode[]>> = {
 const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "body_too_large"];
 
 /** The rules of an operation, and the call that its request becomes. */
-interface OperationRules<Own extends Fields, Call> extends RequestRules<Own> {
-  readonly call: (request: Parsed<Own>, services: Services<ServingNode>) => Call;
+interface OperationRules<Own extends FieldSchemas, Call> extends RequestRules<Own> {
+  readonly call: (request: ParsedFields<Own>, services: Services<ServingNode>) => Call;
 }
 
 /** Implements an entry of the table of operations that needs the key-value store. */
-export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
+export function storeOperation<
+  Name extends OperationName,
+  Own extends FieldSchemasOfOperation<Name>,
+>(
   name: Name,
   rules: OperationRules<Own, ServiceCall>,
-): Implementation<Parsed<Own>> {
-  return withCall(requestSchema(name, rules), rules.call);
+): OperationImplementation<ParsedFields<Own>> {
+  return toImplementation(requestSchema(name, rules), rules.call);
 }
 
 /** Implements an entry of the table of operations that works with any state machine. */
-export function clusterOperation<Name extends OperationName, Own extends FieldsFor<Name>>(
+export function clusterOperation<
+  Name extends OperationName,
+  Own extends FieldSchemasOfOperation<Name>,
+>(
   name: Name,
   rules: OperationRules<Own, ClusterCall>,
-): Implementation<Parsed<Own>, ClusterCall> {
-  return withCall(requestSchema(name, rules), rules.call);
+): OperationImplementation<ParsedFields<Own>, ClusterCall> {
+  return toImplementation(requestSchema(name, rules), rules.call);
 }
 
-function withCall<Request, Call>(
+function toImplementation<Request, Call>(
   schema: RequestSchema<Request>,
   call: (request: Request, services: Services<ServingNode>) => Call,
-): Implementation<Request, Call> {
+): OperationImplementation<Request, Call> {
   return { ...schema, call, parseCall: (fields, services) => call(schema.parse(fields), services) };
 }
 
@@ -162,21 +173,21 @@ function withCall<Request, Call>(
  * Creates the schema of a WebSocket or in-process message whose fields are not in the table of
  * operations.
  */
-export function messageSchema<Own extends Fields>(
+export function messageSchema<Own extends FieldSchemas>(
   name: string,
   fields: Own,
-): RequestSchema<Parsed<Own>> {
-  return schemaOf(name, { path: {}, query: {}, header: {}, body: fields }, { fields });
+): RequestSchema<ParsedFields<Own>> {
+  return buildRequestSchema(name, { path: {}, query: {}, header: {}, body: fields }, { fields });
 }
 
 /** The schema of a request without fields. */
-export const NO_FIELDS: RequestSchema = messageSchema("none", {});
+export const EMPTY_REQUEST_SCHEMA: RequestSchema = messageSchema("none", {});
 
-function schemaOf<Own extends Fields>(
+function buildRequestSchema<Own extends FieldSchemas>(
   name: string,
   groups: FieldGroups,
   rules: RequestRules<Own>,
-): RequestSchema<Parsed<Own>> {
+): RequestSchema<ParsedFields<Own>> {
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
   const derived = fieldLookupsOf(groups);
@@ -189,10 +200,10 @@ function schemaOf<Own extends Fields>(
   const schema = z.strictObject({ ...own, ...rules.fields });
   // Compiled at the first request, since most nodes never see most operations.
   let compiled: typeof schema | undefined;
-  const parse = (fields: unknown): Parsed<Own> => {
+  const parse = (fields: unknown): ParsedFields<Own> => {
     const parsed = (compiled ??= z.compile(schema)).safeParse(fields);
     if (!parsed.success) throw failureOfIssue(parsed.error.issues[0], derived.locations);
-    return parsed.data as unknown as Parsed<Own>;
+    return parsed.data as unknown as ParsedFields<Own>;
   };
   return { name, ...derived, takesBytes, condition, failures, parse };
 }
@@ -212,12 +223,12 @@ function fieldLookupsOf(groups: FieldGroups) {
     headers: Object.keys(groups.header).map((name) =>
       [name, headerName(name).toLowerCase()] as const
     ),
-    flags: new Set(Object.keys(groups.query).filter((name) => isFlag(groups.query[name]))),
+    flags: new Set(Object.keys(groups.query).filter((name) => isBooleanSchema(groups.query[name]))),
     hasBody: Object.keys(groups.body).length > 0,
   };
 }
 
-function isFlag(schema: z.ZodType | undefined): boolean {
+function isBooleanSchema(schema: z.ZodType | undefined): boolean {
   return schema?.safeParse(true).success === true && !schema.safeParse("true").success;
 }
 
@@ -238,30 +249,32 @@ function failureOfIssue(
   const [top] = issue.path;
   const location = locations.get(String(top)) ?? "body";
   if (issue.code === "unrecognized_keys") {
-    const whole = issue.path.length === 0 ? "The request" : `The field ${pathText(issue.path)}`;
-    const unknown = quote(String(issue.keys[0]));
+    const whole = issue.path.length === 0
+      ? "The request"
+      : `The field ${formatFieldPath(issue.path)}`;
+    const unknown = quoteTruncated(String(issue.keys[0]));
     return new ApiError("invalid_body", `${whole} has an unknown field: ${unknown}.`);
   }
-  const code = codeOf(issue) ?? FAILURE_CODE_BY_LOCATION[location];
+  const code = failureCodeOfIssue(issue) ?? FAILURE_CODE_BY_LOCATION[location];
   const what = issue.path.length === 0 ? "The request" : `The ${FIELD_NOUN_BY_LOCATION[location]} `;
   const isMissing = issue.code === "invalid_type" && issue.expected === "nonoptional";
   const text = isMissing ? "is missing" : issue.message;
-  const where = location === "header" ? headerName(String(top)) : pathText(issue.path);
+  const where = location === "header" ? headerName(String(top)) : formatFieldPath(issue.path);
   return new ApiError(code, `${what}${where} ${text}.`);
 }
 
 /** Returns the failure code that a schema has attached to its issue with `refuse`, if any. */
-function codeOf(issue: z.core.$ZodIssue): FailureCode | undefined {
+function failureCodeOfIssue(issue: z.core.$ZodIssue): FailureCode | undefined {
   return issue.code === "custom" ? issue.params?.code as FailureCode | undefined : undefined;
 }
 
-function pathText(path: readonly PropertyKey[]): string {
+function formatFieldPath(path: readonly PropertyKey[]): string {
   return path.map((step) => typeof step === "number" ? `[${step}]` : `.${String(step)}`).join("")
     .slice(1);
 }
 
 /** Quotes a client's text for an error message, and truncates it to 40 characters. */
-export function quote(text: string): string {
+export function quoteTruncated(text: string): string {
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 

@@ -42,7 +42,7 @@ export function encodePageCursor(position: PagePosition & { readonly revision: n
   writer.flag(end !== null);
   if (end !== null) writer.byteString(end);
   writer.byteString(last);
-  return toText(writer.finish());
+  return toBase64Url(writer.finish());
 }
 
 /**
@@ -72,13 +72,13 @@ export function decodePageCursor(
 function parsePageCursor(text: string): PagePosition | null {
   try {
     const bytes = Uint8Array.fromBase64(text, { alphabet: "base64url" });
-    if (toText(bytes) !== text) return null;
+    if (toBase64Url(bytes) !== text) return null;
     const reader = new ByteReader(bytes);
     const version = reader.u8();
     return version === VERSION
       ? readPosition(reader)
       : version === 1
-      ? readPrefixPosition(bytes)
+      ? readVersion1Position(bytes)
       : null;
   } catch (error) {
     if (error instanceof DecodeError || error instanceof SyntaxError) return null;
@@ -96,7 +96,7 @@ function readPosition(reader: ByteReader): PagePosition {
   return { descending, revision, start, end, last };
 }
 
-function readPrefixPosition(bytes: Uint8Array): PagePosition | null {
+function readVersion1Position(bytes: Uint8Array): PagePosition | null {
   const [, high = 0, low = 0] = bytes;
   const last = parseKey(bytes.subarray(3));
   const prefixBytes = high << 8 | low;
@@ -105,7 +105,7 @@ function readPrefixPosition(bytes: Uint8Array): PagePosition | null {
   return { descending: false, revision: undefined, start, end: prefixEnd(start), last };
 }
 
-function toText(bytes: Uint8Array): string {
+function toBase64Url(bytes: Uint8Array): string {
   return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 

@@ -12,32 +12,32 @@ import {
   type Permission,
   type RangeRequest,
 } from "@raftkv/core/kv";
-import { getResponseJson, listJson, listParts } from "../json/kv_json.ts";
+import { keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/services.ts";
-import { countAtRevision, type RangeView, recordsOf } from "./ndjson.ts";
+import { countAtRevision, type RangeView, readRecordBatches } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
-import { startText } from "../json/chunked_text.ts";
+import { runFirstTextStep } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "../service/calls/service_call.ts";
 import {
+  booleanSchema,
   CALL_FIELDS,
   callOptionsOf,
-  choice,
   consistency,
-  flag,
-  integer,
+  enumSchema,
+  integerSchema,
   key,
   maxStaleness,
   minRevision,
   revision,
-  text,
+  textSchema,
 } from "./fields.ts";
-import { RANGE_FIELDS, rangeOf } from "./keys.ts";
-import { operation, type Parsed } from "./operation.ts";
+import { parseKeyRange, RANGE_FIELDS } from "./keys.ts";
+import { type ParsedFields, storeOperation } from "./operation.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { runSteps } from "../steps.ts";
 
 /** The consistency and timeout of a read. */
-export type ReadFields = Partial<Parsed<typeof READ_FIELDS>>;
+export type ReadFields = Partial<ParsedFields<typeof READ_FIELDS>>;
 
 /** The fields that the reads of keys and leases share. */
 export const READ_FIELDS = { consistency, maxStaleness, minRevision, ...CALL_FIELDS };
@@ -53,7 +53,14 @@ export function readCall<Result>(
   respond: ReadCall<Result>["respond"],
 ): ReadCall<Result> {
   const { timeoutMs, explain } = callOptionsOf(fields);
-  return { kind: "read", needs, freshness: freshnessOf(fields), timeoutMs, explain, respond };
+  return {
+    kind: "read",
+    needs,
+    freshness: parseReadConsistency(fields),
+    timeoutMs,
+    explain,
+    respond,
+  };
 }
 
 /** Returns the permission to read a range. */
@@ -61,7 +68,7 @@ export function rangeReadPermission(range: KeyRange): Permission {
   return { kind: "range", mode: "read", range };
 }
 
-function freshnessOf(fields: ReadFields): ReadConsistency {
+function parseReadConsistency(fields: ReadFields): ReadConsistency {
   const { consistency = "linearizable", maxStaleness: maxStalenessMs, minRevision } = fields;
   if (maxStalenessMs !== undefined && consistency !== "stale") {
     throw new ApiError("invalid_argument", "maxStaleness requires consistency=stale.");
@@ -87,7 +94,7 @@ export interface FoundKey {
 }
 
 /** Reads a key. */
-export const get = operation("get", {
+export const get = storeOperation("get", {
   fields: { key, revision, ...READ_FIELDS },
   failures: ["key_not_found", "compacted", "future_revision"],
   call: (request) => keyReadCall(request, keyResponse),
@@ -109,7 +116,7 @@ export function keyReadCall<Result>(
 export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   const { modRevision } = record;
   return {
-    json: getResponseJson(record, revision),
+    json: keyResponseJson(record, revision),
     valueBytes: record.value.length,
     revision,
     modRevision,
@@ -117,7 +124,10 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
 }
 
 /** Reads a key again, so that its value points into the store's memory instead of being a copy. */
-export function viewOfKey({ record: { key }, revision }: FoundKey, reader: KvReader): FoundKey {
+export function rereadKeyWithoutCopy(
+  { record: { key }, revision }: FoundKey,
+  reader: KvReader,
+): FoundKey {
   const range = { start: key, end: keyAfter(key), revision, limit: 1, bytesMax: Infinity };
   return { record: reader.view().range({ ...range, asViews: true }).records[0]!, revision };
 }
@@ -135,27 +145,29 @@ function findKey(reader: KvReader, request: GetRequest): FoundKey {
 const LIST_FIELDS = {
   ...RANGE_FIELDS,
   revision,
-  order: choice(["asc", "desc"]).optional().meta({
+  order: enumSchema(["asc", "desc"]).optional().meta({
     description: "The order of the keys, by their bytes.",
   }),
-  keysOnly: flag.optional().meta({ description: "Whether to omit the values." }),
-  countOnly: flag.optional().meta({ description: "Whether to return only the number of keys." }),
-  cursor: text.optional().meta({
+  keysOnly: booleanSchema.optional().meta({ description: "Whether to omit the values." }),
+  countOnly: booleanSchema.optional().meta({
+    description: "Whether to return only the number of keys.",
+  }),
+  cursor: textSchema.optional().meta({
     description: "The `cursor` of the previous page of the same range.",
   }),
   ...READ_FIELDS,
 };
 
 /** The range to list, and the form of the list. */
-export type ListRequest = Parsed<typeof LIST_FIELDS & { limit: typeof limit }>;
+export type ListRequest = ParsedFields<typeof LIST_FIELDS & { limit: typeof limit }>;
 
 /** The size of a page. */
-export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
+export const limit = integerSchema(1, LIMITS.listItemsMax).optional().meta({
   description: "The maximum number of items in the page, from 1 to 1,000; by default 100.",
 });
 
 /** Reads a page of a range. */
-export const range = operation("range", {
+export const range = storeOperation("range", {
   fields: { ...LIST_FIELDS, limit },
   failures: ["invalid_cursor", "compacted", "future_revision"],
   call: (request, { service: { host: { scheduler } } }) => {
@@ -163,14 +175,14 @@ export const range = operation("range", {
     return readCall(
       request,
       rangeReadPermission(listed.range),
-      (reader) => pageOf(reader, listed, scheduler),
+      (reader) => listPageResponse(reader, listed, scheduler),
     );
   },
 });
 
 /** Reads a range of any size, for responses that are streamed. */
-export const wholeRange = operation("range", {
-  fields: { ...LIST_FIELDS, limit: integer(1).optional() },
+export const wholeRange = storeOperation("range", {
+  fields: { ...LIST_FIELDS, limit: integerSchema(1).optional() },
   call: (request, services) => range.call(request, services),
 });
 
@@ -198,7 +210,7 @@ interface ParsedListRequest {
 }
 
 function parseList(request: ListRequest, limitDefault: number): ParsedListRequest {
-  const { start, end } = rangeOf(request);
+  const { start, end } = parseKeyRange(request);
   const { revision, cursor, limit = limitDefault } = request;
   const descending = request.order === "desc";
   const position = cursor === undefined
@@ -223,24 +235,27 @@ function parseList(request: ListRequest, limitDefault: number): ParsedListReques
   };
 }
 
-function pageOf(
+function listPageResponse(
   reader: KvReader,
   { requested, range, countOnly }: ParsedListRequest,
   scheduler: Scheduler,
 ) {
   const revision = readableRevision(reader, requested);
   const request = { ...range, revision };
-  if (countOnly) return countOf(reader, request, scheduler);
+  if (countOnly) return countResponse(reader, request, scheduler);
   const { records, next } = reader.range(request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
   const page = { cursor, revision, keysOnly: range.keysOnly };
-  const json = startText(listJson(records, page));
+  const json = runFirstTextStep(listJson(records, page));
   if (typeof json === "string") return { json, revision };
-  const slices = recordsOf({ view: reader.view(), range: { ...request, limit: records.length } });
-  return { json, parts: listParts(slices, page), revision };
+  const slices = readRecordBatches({
+    view: reader.view(),
+    range: { ...request, limit: records.length },
+  });
+  return { json, parts: listJsonParts(slices, page), revision };
 }
 
-async function countOf(
+async function countResponse(
   reader: KvReader,
   range: RangeRequest & { readonly revision: number },
   scheduler: Scheduler,

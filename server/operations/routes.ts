@@ -16,7 +16,11 @@ import * as cluster from "./cluster.ts";
 import * as leases from "./leases.ts";
 import * as members from "./members.ts";
 import * as node from "./node.ts";
-import { type Implementation, type RequestSchema, withPathFieldsInQuery } from "./operation.ts";
+import {
+  type OperationImplementation,
+  type RequestSchema,
+  withPathFieldsInQuery,
+} from "./operation.ts";
 import * as read from "./read.ts";
 import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
 import * as store from "./store.ts";
@@ -34,7 +38,7 @@ export interface Route<Call = ServiceCall>
    * The implementation of the operation, or only its request schema if it has no call with a single
    * JSON response. It then needs an HTTP handler of its own.
    */
-  readonly schema: RequestSchema | Implementation<unknown, Call>;
+  readonly schema: RequestSchema | OperationImplementation<unknown, Call>;
 }
 
 type NativeOperationName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
@@ -97,7 +101,7 @@ export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = TABLE_ROUTES.flatMa
 });
 
 /** The operations of a WebSocket by the `op` of a message. */
-export const SOCKET_OPERATIONS: ReadonlyMap<string, Implementation> = new Map(
+export const SOCKET_OPERATIONS: ReadonlyMap<string, OperationImplementation> = new Map(
   TABLE_ROUTES.flatMap(({ name, schema }) =>
     isSocketOperation(name) && "parseCall" in schema ? [[name, schema]] : []
   ),

@@ -2,18 +2,18 @@
 
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
-import { type Accepted, throwUnexpectedResult } from "../service/calls/service_call.ts";
-import { CALL_FIELDS, callOptionsOf, integer, timeout } from "./fields.ts";
+import { type AcceptedResult, throwUnexpectedResult } from "../service/calls/service_call.ts";
+import { CALL_FIELDS, callOptionsOf, integerSchema, timeout } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
-import { operation } from "./operation.ts";
+import { storeOperation } from "./operation.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 
 /** Compacts the history before a revision. */
-export const compact = operation("compact", {
+export const compact = storeOperation("compact", {
   fields: {
     ...CALL_FIELDS,
     idempotencyKey,
-    revision: integer(1).meta({ description: "The first revision that can still be read." }),
+    revision: integerSchema(1).meta({ description: "The first revision that can still be read." }),
   },
   failures: ["compacted", "future_revision"],
   call: (request) => ({
@@ -28,10 +28,12 @@ export const compact = operation("compact", {
  * Raises the store's revision to at least a given one, so that it can continue above the revisions
  * of another store. Repeating the request changes nothing.
  */
-export const raiseRevision = operation("raiseRevision", {
+export const raiseRevision = storeOperation("raiseRevision", {
   fields: {
     ...CALL_FIELDS,
-    revision: integer(1, RAISED_REVISION_MAX).meta({ description: "The lowest revision to have." }),
+    revision: integerSchema(1, RAISED_REVISION_MAX).meta({
+      description: "The lowest revision to have.",
+    }),
   },
   failures: ["range_too_large"],
   call: (request) => ({
@@ -42,14 +44,14 @@ export const raiseRevision = operation("raiseRevision", {
   }),
 });
 
-function compactedResponse(accepted: Accepted) {
+function compactedResponse(accepted: AcceptedResult) {
   if (accepted.kind !== "compacted") return throwUnexpectedResult(accepted);
   const { compactRevision, revision } = accepted;
   return writeResponse(accepted, JSON.stringify({ compactRevision, revision }));
 }
 
 /** Opens a session, within which a repeated write takes effect once. */
-export const openSession = operation("openSession", {
+export const openSession = storeOperation("openSession", {
   fields: { timeout },
   call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "propose",

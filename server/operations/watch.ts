@@ -4,9 +4,9 @@ import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { keyAfter, type KeyRange } from "@raftkv/core/kv";
 import { type StoreService, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Watch } from "./watch_message.ts";
-import { choice, duration, flag, integer, key, timeout } from "./fields.ts";
+import { booleanSchema, duration, enumSchema, integerSchema, key, timeout } from "./fields.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
-import { RANGE_FIELDS, rangeOf } from "./keys.ts";
+import { parseKeyRange, RANGE_FIELDS } from "./keys.ts";
 import { messageSchema, requestSchema } from "./operation.ts";
 import { rangeReadPermission } from "./read.ts";
 
@@ -15,11 +15,13 @@ export const watch = requestSchema("watch", {
   fields: {
     key: key.optional().meta({ description: "The key to watch, instead of a range." }),
     ...RANGE_FIELDS,
-    revision: integer(1).optional().meta({
+    revision: integerSchema(1).optional().meta({
       description: "The first revision to send; by default the next one.",
     }),
-    prevKv: flag.optional().meta({ description: "Whether events include the previous value." }),
-    only: choice(["put", "delete"]).optional().meta({
+    prevKv: booleanSchema.optional().meta({
+      description: "Whether events include the previous value.",
+    }),
+    only: enumSchema(["put", "delete"]).optional().meta({
       description: "Send only events of this kind.",
     }),
     bookmark: duration.optional().meta({
@@ -32,7 +34,7 @@ export const watch = requestSchema("watch", {
 
 /** Cancels a watch. */
 export const cancel = messageSchema("cancel", {
-  watch: integer(0).meta({ description: "The id of the message that started it." }),
+  watch: integerSchema(0).meta({ description: "The id of the message that started it." }),
 });
 
 /** A valid watch request. */
@@ -70,7 +72,7 @@ export function watchCall(service: StoreService, request: WatchRequest): Service
 
 function watchedRange(request: WatchRequest): KeyRange {
   const { key, prefix, start, end } = request;
-  if (key === undefined) return rangeOf(request);
+  if (key === undefined) return parseKeyRange(request);
   if (prefix === undefined && start === undefined && end === undefined) {
     return { start: key, end: keyAfter(key) };
   }

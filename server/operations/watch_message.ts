@@ -7,7 +7,7 @@ import { prevKvField } from "../json/txn_json.ts";
 import type { RangeWatch, RevisionFeed } from "../service/watches/revision_feed.ts";
 import type { ApiError } from "@raftkv/core/api";
 import { failureBody } from "../service/calls/error_response.ts";
-import { type Steps, workOfBytes } from "../steps.ts";
+import { type Steps, workUnitsForBytes } from "../steps.ts";
 
 /** The options of a watch. `next` is the first revision to send, which may be in the future. */
 export interface Watch extends Omit<RangeWatch, "id" | "session" | "isCurrent"> {
@@ -28,20 +28,20 @@ export function* eventsMessage(
   for (const event of events) {
     json += json === "" ? "{" : ",{";
     json += event.kind === "put"
-      ? `"type":"put","kv":${yield* finishText(itemJson(event.record, { keysOnly: false }))}`
+      ? `"type":"put","kv":${yield* finishChunkedText(itemJson(event.record, { keysOnly: false }))}`
       : `"type":"delete","key":${keyJson(event.key)}`;
     if (previous !== "none" && event.isBeforeCut !== true) {
-      json += yield* finishText(prevKvField(event.before));
+      json += yield* finishChunkedText(prevKvField(event.before));
     }
     json += "}";
-    yield EVENT_WORK + workOfBytes(keyOf(event).length);
+    yield EVENT_WORK_UNITS + workUnitsForBytes(keyOfEvent(event).length);
   }
   return `{"type":"events","revision":${revision},"events":[${json}]}`;
 }
 
-function* finishText(text: ChunkedText): Steps<string> {
+function* finishChunkedText(text: ChunkedText): Steps<string> {
   const json = typeof text === "string" ? text : yield* text;
-  yield workOfBytes(json.length);
+  yield workUnitsForBytes(json.length);
   return json;
 }
 
@@ -68,9 +68,9 @@ export function watchEndJson(
 }
 
 /** Returns the key of an event. */
-export function keyOf(event: KvEvent): Key {
+export function keyOfEvent(event: KvEvent): Key {
   return event.kind === "put" ? event.record.key : event.key;
 }
 
 /** The work units that the scheduler counts for writing an event, besides those for its bytes. */
-const EVENT_WORK = 4;
+const EVENT_WORK_UNITS = 4;

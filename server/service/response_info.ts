@@ -34,7 +34,7 @@ export interface TimingSpan {
 }
 
 /** Returns the timings of a write. Times are those of the node's monotonic clock. */
-export function writeSpans(
+export function timingSpansOfWrite(
   { arrivedAtMs, forwarded, times }: WriteTrace,
   { startMs, endMs }: { readonly startMs: number; readonly endMs: number },
 ): TimingSpan[] {
@@ -64,7 +64,7 @@ export function writeSpans(
 }
 
 /** Returns the timings of a read that asked the leader. */
-export function readSpans(
+export function timingSpansOfRead(
   { askedAtMs, grantedAtMs }: ReadTimings,
   { startMs, endMs }: { readonly startMs: number; readonly endMs: number },
 ): TimingSpan[] {
@@ -80,14 +80,14 @@ export function readSpans(
  * Returns the JSON member `served` with a leading comma. It is empty for writes and linearizable
  * reads without timings.
  */
-export function servedField(served: ResponseInfo | undefined): string {
+export function servedJsonField(served: ResponseInfo | undefined): string {
   const { consistency, spans } = served ?? {};
   const isUsual = consistency === undefined || consistency === "linearizable";
   return isUsual && spans === undefined ? "" : `,"served":${JSON.stringify(served)}`;
 }
 
 /** Returns the timings as the value of a `Server-Timing` header (W3C Server Timing, section 4). */
-export function serverTiming(spans: readonly TimingSpan[]): string {
+export function formatServerTimingHeader(spans: readonly TimingSpan[]): string {
   return spans.map(({ name, ms, node }) => {
     // A quoted string in a header must be ASCII.
     const whose = node === undefined ? "" : `;desc="${encodeURIComponent(node)}"`;

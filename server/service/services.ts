@@ -41,7 +41,7 @@ import type {
   MemoryJson,
   TypeOf,
 } from "@raftkv/core/api";
-import type { ByteBudget, Pin, Pipeline } from "../flow/mod.ts";
+import type { ByteBudget, PinnedMemory, PipelinedConnection } from "../flow/mod.ts";
 import type { RevisionFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
@@ -80,7 +80,7 @@ export interface CallOptions extends TimeLimit {
    * The pipelined connection of a client that sends many calls at a time, such as a WebSocket. Its
    * calls keep their order.
    */
-  readonly client?: Pipeline | undefined;
+  readonly client?: PipelinedConnection | undefined;
   /**
    * Identifies the connection if `client` is not set. The write queue treats the writes of one
    * connection as one flow.
@@ -104,13 +104,13 @@ export interface StoreView extends StateSnapshot {
 }
 
 /** Options for capturing the state for a backup. */
-export interface CaptureOptions extends TimeLimit {
+export interface BackupCaptureOptions extends TimeLimit {
   /** The consistency of the read that captures the state; linearizable by default. */
   readonly consistency?: "linearizable" | "stale";
 }
 
 /** A change of the members. */
-export interface ChangeRequest {
+export interface MembershipChangeRequest {
   /** Takes effect as a whole or not at all. */
   readonly change: MembershipChange;
   /** The log index of the configuration that the change is based on; null for any. */
@@ -179,10 +179,10 @@ export interface ServingNode {
   readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
 
   /**
-   * Returns a `Pin`, which accounts for the memory that a view of the current state keeps alive
+   * Returns a `PinnedMemory`, which accounts for the memory that a view of the current state keeps alive
    * while a response is sent from it.
    */
-  pinView(): Pin;
+  pinView(): PinnedMemory;
 
   /** Returns the node's own status, such as its role, term, leader and log indexes. */
   status(): NodeStatus;
@@ -229,7 +229,7 @@ export interface AdminService {
    *
    * @throws {ApiError} if the read fails
    */
-  capture(options: CaptureOptions): Promise<StoreView>;
+  capture(options: BackupCaptureOptions): Promise<StoreView>;
 
   /**
    * Writes a snapshot of the present state to the node's disk and removes log entries that an earlier one
@@ -254,7 +254,7 @@ export interface AdminService {
    *
    * @throws {ApiError} if the leader refuses it, or it takes too long
    */
-  changeMembership(request: ChangeRequest, limit: TimeLimit): Promise<Membership>;
+  changeMembership(request: MembershipChangeRequest, limit: TimeLimit): Promise<Membership>;
 
   /**
    * Asks the leader to transfer the leadership to `target`, or to the nearest up-to-date voter if null, and

@@ -5,25 +5,25 @@
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
 import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
-import { fieldsOf, type JsonFields } from "../json/json_input.ts";
+import { type JsonFields, requireJsonObject } from "../json/json_input.ts";
 import type { Services } from "../service/services.ts";
-import { type ResponseInfo, servedField } from "../service/response_info.ts";
+import { type ResponseInfo, servedJsonField } from "../service/response_info.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import {
+  authorizeAndRunCall,
   type ReadCall,
   requireTokenThen,
   type ServiceResponse,
-  start,
 } from "../service/calls/service_call.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { budgetBytesOf, type Frame, IncomingFrames } from "./incoming.ts";
+import { bytesChargedToBudget, type Frame, IncomingFrames } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { DelayedReads, slowReaderFailure } from "./delayed_reads.ts";
 import { OutgoingMessages } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
-import { requestIdOf } from "../auth/tokens.ts";
+import { loggableRequestId } from "../auth/tokens.ts";
 import { auth, authenticate } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
 import { cancel, watch, watchCall } from "../operations/watch.ts";
@@ -147,7 +147,7 @@ export class Connection {
     const { guard } = this.#options.service;
     if (!guard.isEnforced || guard.tokenOf(this.#caller) !== undefined) {
       this.#lastAuthenticatedMs = nowMs;
-    } else if (nowMs - this.#lastAuthenticatedMs > WITHOUT_TOKEN_MS_MAX) {
+    } else if (nowMs - this.#lastAuthenticatedMs > UNAUTHENTICATED_MS_MAX) {
       this.close(1008, "The socket has no valid token");
     }
   }
@@ -155,14 +155,15 @@ export class Connection {
   #onFrame(text: string | null): void {
     if (this.#isEnded) return;
     if (text === null) return this.close(1003, "Frames must be text");
-    if (isLarger(text, this.#options.limits.messageBytesMax)) {
+    if (exceedsUtf8Bytes(text, this.#options.limits.messageBytesMax)) {
       return this.close(1009, "The message is too large");
     }
     this.#incoming.push(text);
     if (this.#incoming.waitingUnits > READ_AHEAD_CHARACTERS) this.#pause();
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (
-      this.#incoming.waitingUnits > WAITING_FRAMES_FACTOR * this.#options.limits.requestBytesMax
+      this.#incoming.waitingUnits >
+        FRAME_BACKLOG_LIMIT_FACTOR * this.#options.limits.requestBytesMax
     ) {
       this.close(1008, "The client sends frames faster than the node can process them");
     }
@@ -171,7 +172,7 @@ export class Connection {
   #onMessage(message: unknown, frame: Frame): void {
     let id: number | null = null;
     try {
-      const fields = fieldsOf(message);
+      const fields = requireJsonObject(message);
       id = this.#idOf(fields);
       const { op } = fields;
       const operation = typeof op === "string" ? this.#options.operations.get(op) : undefined;
@@ -216,18 +217,22 @@ export class Connection {
     const sizeBytes = frame.messageBytes;
     this.#admit(id, sizeBytes);
     const { service } = this.#options;
-    const requestId = requestIdOf(fields.requestId ?? fields.idempotencyKey);
+    const requestId = loggableRequestId(fields.requestId ?? fields.idempotencyKey);
     const caller = requestId === "" ? this.#caller : { ...this.#caller, requestId };
     const route = service.monitor.route("WebSocket", operation.name);
     const request = new PendingRequest(this, route, { id, sizeBytes, caller });
     this.#pending.add(id);
     this.#pendingBytes += sizeBytes;
-    service.budget.take(budgetBytesOf(sizeBytes));
+    service.budget.take(bytesChargedToBudget(sizeBytes));
     const reject = (thrown: unknown) => request.reject(thrown);
     const resolve = () => {
       try {
         const call = operation.parseCall(fields, this.#options);
-        start(service, call.kind === "read" ? this.#withBackpressure(call) : call, request);
+        authorizeAndRunCall(
+          service,
+          call.kind === "read" ? this.#withBackpressure(call) : call,
+          request,
+        );
       } catch (thrown) {
         reject(thrown);
       }
@@ -280,7 +285,7 @@ export class Connection {
   ): void {
     this.#removePending(id, sizeBytes);
     const mark = response.replayed === true ? ',"replayed":true' : "";
-    this.#outgoing.send(`{"id":${id},"result":${json}${mark}${servedField(served)}}`);
+    this.#outgoing.send(`{"id":${id},"result":${json}${mark}${servedJsonField(served)}}`);
   }
 
   /** Sends the failure of a request. */
@@ -292,7 +297,7 @@ export class Connection {
   #removePending(id: number, sizeBytes: number): void {
     this.#pending.delete(id);
     this.#pendingBytes -= sizeBytes;
-    this.#options.service.budget.release(budgetBytesOf(sizeBytes));
+    this.#options.service.budget.release(bytesChargedToBudget(sizeBytes));
     this.#resume();
   }
 
@@ -332,7 +337,7 @@ export class Connection {
     this.#watches.expect(id);
     this.#pending.add(id);
     const caller = this.#caller;
-    start(service, call, {
+    authorizeAndRunCall(service, call, {
       caller,
       resolve: (asked) => {
         this.#removePending(id, 0);
@@ -414,7 +419,7 @@ export class Connection {
 const READ_AHEAD_CHARACTERS = 65_536;
 
 /** The socket is closed if its unprocessed frames exceed this multiple of `requestBytesMax`. */
-const WAITING_FRAMES_FACTOR = 4;
+const FRAME_BACKLOG_LIMIT_FACTOR = 4;
 
 /**
  * The maximum number of large responses per connection whose JSON is written incrementally at the
@@ -422,9 +427,9 @@ const WAITING_FRAMES_FACTOR = 4;
  */
 const INCREMENTAL_RESPONSES_MAX = 4;
 
-const WITHOUT_TOKEN_MS_MAX = 10_000;
+const UNAUTHENTICATED_MS_MAX = 10_000;
 
-function isLarger(text: string, bytesMax: number): boolean {
+function exceedsUtf8Bytes(text: string, bytesMax: number): boolean {
   // UTF-8 takes at most three bytes for a UTF-16 unit.
   return text.length * 3 > bytesMax && Buffer.byteLength(text) > bytesMax;
 }

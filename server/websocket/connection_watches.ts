@@ -11,13 +11,13 @@ import {
   watchEndJson,
 } from "../operations/watch_message.ts";
 import {
-  type WatchedNode,
+  type WatchDependencies,
   type WatchFormat,
   type WatchNotice,
   WatchSession,
 } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
-import { STEP_WORK, workOfBytes } from "../steps.ts";
+import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "../steps.ts";
 import type { OutgoingMessages } from "./outgoing.ts";
 
 /** The part of a connection's `OutgoingMessages` that its watches use to send messages. */
@@ -25,7 +25,7 @@ export type WatchSink = Pick<OutgoingMessages, "isCongested" | "drained" | "send
 
 interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   readonly id: number;
-  group: Group;
+  group: SameRangeWatchGroup;
   /**
    * The revision that the watch had already received when it joined its group. It gets only later ones.
    */
@@ -34,7 +34,7 @@ interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   sentAtMs: number;
 }
 
-interface Group extends RangeWatch {
+interface SameRangeWatchGroup extends RangeWatch {
   /**
    * A string that encodes the group's key range and event options. Groups with the same string can
    * be merged.
@@ -45,25 +45,25 @@ interface Group extends RangeWatch {
 
 /** The watches of one connection. */
 export class ConnectionWatches {
-  readonly #service: WatchedNode;
+  readonly #service: WatchDependencies;
   readonly #outgoing: WatchSink;
-  readonly #session: WatchSession<string, Group>;
+  readonly #session: WatchSession<string, SameRangeWatchGroup>;
   readonly #watches = new Map<number, SocketWatch>();
   /** For each scope, the group that other watches may join. */
-  readonly #open = new Map<string, Group>();
+  readonly #open = new Map<string, SameRangeWatchGroup>();
   #groupIdNext = 0;
   /** The group whose current message has not been sent to all of its watches yet. */
-  #sending: Group | null = null;
+  #sending: SameRangeWatchGroup | null = null;
   /** The work units spent on sending since the last pause. */
   #work = 0;
   /** The ids of watches whose first revision the node does not know yet. */
   readonly #starting = new Set<number>();
   #bookmarks: { readonly timer: Timer; readonly atMs: number } | null = null;
 
-  constructor(service: WatchedNode, caller: Caller, outgoing: WatchSink) {
+  constructor(service: WatchDependencies, caller: Caller, outgoing: WatchSink) {
     this.#service = service;
     this.#outgoing = outgoing;
-    this.#session = new WatchSession(service, caller, FORMAT);
+    this.#session = new WatchSession(service, caller, JSON_WATCH_FORMAT);
     this.#session.countWatches = () => this.size;
   }
 
@@ -87,7 +87,7 @@ export class ConnectionWatches {
   /** Starts an expected watch, unless the client has cancelled it since. */
   start(id: number, { bookmarkMs, ...asked }: Watch): void {
     if (!this.#starting.delete(id)) return;
-    const group: Group = {
+    const group: SameRangeWatchGroup = {
       id: this.#groupIdNext++,
       session: this.#session,
       scope: JSON.stringify([asked.start, asked.end, asked.kinds, asked.previous]),
@@ -150,18 +150,20 @@ export class ConnectionWatches {
   }
 
   async #sendEvents(
-    { watch: group, messages, revision }: WatchNotice<string, Group> & { kind: "events" },
+    { watch: group, messages, revision }: WatchNotice<string, SameRangeWatchGroup> & {
+      kind: "events";
+    },
   ): Promise<void> {
     const { clock, scheduler } = this.#service.host;
     const nowMs = clock.nowMs();
     const fields = withoutOpeningBrace(messages[0]!);
-    const work = MESSAGE_WORK + workOfBytes(fields.length);
+    const work = MESSAGE_WORK_UNITS + workUnitsForBytes(fields.length);
     this.#sending = group;
     for (const watch of group.watches) {
       if (watch.joinRevision >= revision) continue;
       watch.sentAtMs = nowMs;
       this.#send(watch, fields);
-      if ((this.#work += work) < STEP_WORK) continue;
+      if ((this.#work += work) < WORK_UNITS_PER_STEP) continue;
       this.#work = 0;
       if (this.#outgoing.isCongested && !this.#session.isEnded) await this.#outgoing.drained();
       if (scheduler.isSpent) await scheduler.pause();
@@ -179,7 +181,7 @@ export class ConnectionWatches {
    * Merges an up-to-date group into another that has the same scope and is at the same revision, if
    * there is one.
    */
-  #merge(group: Group): void {
+  #merge(group: SameRangeWatchGroup): void {
     const open = this.#open.get(group.scope);
     if (open === group || !group.isCurrent || group.watches.size === 0) return;
     const revision = this.#session.revisionOf(group);
@@ -236,14 +238,14 @@ function withoutOpeningBrace(json: string): string {
   return json.slice(1);
 }
 
-const FORMAT: WatchFormat<string> = {
+const JSON_WATCH_FORMAT: WatchFormat<string> = {
   nameOf: () => "json",
   isBatched: false,
   build: eventsMessage,
 };
 
 /** The work units that the scheduler counts for sending a message, besides those for its bytes. */
-const MESSAGE_WORK = 2;
+const MESSAGE_WORK_UNITS = 2;
 
 /** The shortest time between two rounds of bookmarks. */
 const BOOKMARK_EVERY_MS = 100;

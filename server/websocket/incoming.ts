@@ -2,13 +2,13 @@
 // a large one, or one whose messages take long, goes on in slices of the scheduler.
 
 import { ApiError } from "@raftkv/core/api";
-import { JsonInput } from "../json/json_input.ts";
+import { IncrementalJsonParser } from "../json/json_input.ts";
 import { type ByteBudget, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 
 /** A frame that was parsed. */
 export interface Frame {
-  readonly input: JsonInput;
+  readonly input: IncrementalJsonParser;
   /** The average size of a message in this frame, which is what each of them is counted as. */
   readonly messageBytes: number;
   readonly isLarge: boolean;
@@ -31,7 +31,7 @@ export interface IncomingFramesOptions {
 /** The overhead that each waiting frame counts for, in addition to its length in characters. */
 const FRAME_OVERHEAD_CHARACTERS = 128;
 /** The messages of a small frame that start in one step. */
-const STEP_MESSAGES = 32;
+const MESSAGES_STARTED_PER_STEP = 32;
 /**
  * A client's frames may be processed immediately, outside the scheduler, for this long in each
  * `IMMEDIATE_WORK_PERIOD_MS`.
@@ -68,7 +68,7 @@ export class IncomingFrames {
   /** Adds a frame. While the node has no memory for it, it waits, and so do all later ones. */
   push(text: string): void {
     const { budget, onOverloaded } = this.#options;
-    const budgetBytes = budgetBytesOf(text.length);
+    const budgetBytes = bytesChargedToBudget(text.length);
     this.#waitingUnits += text.length + FRAME_OVERHEAD_CHARACTERS;
     if (this.#admission === null && budget.maybeTake(budgetBytes)) {
       this.#budgetBytes += budgetBytes;
@@ -101,7 +101,7 @@ export class IncomingFrames {
     this.#waiting.push(text);
     if (this.#steps !== null) return;
     this.#steps = this.#readAll();
-    if (budgetBytesOf(text.length) === 0) this.#workAtOnce();
+    if (bytesChargedToBudget(text.length) === 0) this.#workAtOnce();
     if (this.#steps !== null) this.#options.host.scheduler.defer(this.#slice);
   }
 
@@ -142,15 +142,15 @@ export class IncomingFrames {
       // A message of this frame has ended the connection.
       if (this.#steps === null) return;
       this.#waitingUnits -= text.length + FRAME_OVERHEAD_CHARACTERS;
-      this.#budgetBytes -= budgetBytesOf(text.length);
-      this.#options.budget.release(budgetBytesOf(text.length));
+      this.#budgetBytes -= bytesChargedToBudget(text.length);
+      this.#options.budget.release(bytesChargedToBudget(text.length));
       if (this.#waiting.length > 0) yield;
     }
   }
 
   *#read(text: string): Generator<void> {
     const { frameMessagesMax, onMessage } = this.#options;
-    const input = new JsonInput(text);
+    const input = new IncrementalJsonParser(text);
     while (!input.readSlice()) yield;
     const messages: unknown[] = Array.isArray(input.result) ? input.result : [input.result];
     // Each message gets a response: those to a frame of many empty messages would be hundreds of times
@@ -161,13 +161,13 @@ export class IncomingFrames {
     const messageBytes = Math.ceil(text.length / messages.length);
     const frame = { input, messageBytes, isLarge: text.length > SMALL_REQUEST_BYTES };
     for (let at = 0; at < messages.length; at++) {
-      if (frame.isLarge || (at + 1) % STEP_MESSAGES === 0) yield;
+      if (frame.isLarge || (at + 1) % MESSAGES_STARTED_PER_STEP === 0) yield;
       onMessage(messages[at], frame);
     }
   }
 }
 
 /** Returns the bytes that a frame or message of this size takes from the budget. */
-export function budgetBytesOf(sizeBytes: number): number {
+export function bytesChargedToBudget(sizeBytes: number): number {
   return sizeBytes > SMALL_REQUEST_BYTES ? sizeBytes : 0;
 }

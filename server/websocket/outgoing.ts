@@ -131,7 +131,7 @@ export class OutgoingMessages {
     else this.#messages.unshift(message);
     this.#collectedBytes += message.length;
     // Flush before the end of the turn, since one turn can complete a thousand requests.
-    if (this.#collectedBytes > FRAME_BYTES) this.flush();
+    if (this.#collectedBytes > FRAME_FLUSH_THRESHOLD_BYTES) this.flush();
   }
 
   #beginToWait(): void {
@@ -172,6 +172,6 @@ export class OutgoingMessages {
 /** A client with more unread bytes than this is congested, and its watches pause. */
 const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
-const FRAME_BYTES = 262_144;
+const FRAME_FLUSH_THRESHOLD_BYTES = 262_144;
 /** The pause between two checks of whether a client has read. */
 export const DRAIN_POLL_MS = 20;

@@ -6,10 +6,10 @@ import { apiErrorOf } from "../service/calls/error_response.ts";
 import type { RequestInProgress, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../service/calls/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
-import type { Pipeline } from "../flow/mod.ts";
+import type { PipelinedConnection } from "../flow/mod.ts";
 
 /** The connection that sends the response. */
-export interface Responder extends Pipeline {
+export interface Responder extends PipelinedConnection {
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void;
   onFailure(request: PendingRequest, thrown: unknown): void;
 }

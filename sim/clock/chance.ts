@@ -12,7 +12,7 @@ export function randomExponentialMs(random: Random, meanMs: number): number {
 }
 
 /** Returns a number between two bounds. Each order of magnitude is equally likely. */
-export function logUniform(
+export function randomLogUniform(
   random: Random,
   { least, most }: { readonly least: number; readonly most: number },
 ): number {
@@ -44,7 +44,7 @@ export function exponentialOf(value: number): number {
 const LN_2 = 0.6931471805599453;
 
 /** Returns a random incarnation, the id of a data directory: 16 bytes as 32 hex digits. */
-export function incarnationFrom(random: Random): string {
+export function randomIncarnation(random: Random): string {
   const word = () => Math.floor(random() * 0x1_0000_0000).toString(16).padStart(8, "0");
   return word() + word() + word() + word();
 }

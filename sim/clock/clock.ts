@@ -11,7 +11,7 @@ import type { Instant } from "@raftkv/core/raft";
 import type { EventQueue } from "./event_queue.ts";
 
 /** The date that the nodes' wall clocks show when a simulation begins, in milliseconds since 1970. */
-export const WALL_AT_START_MS: number = 1_700_000_000_000;
+export const SIMULATION_START_DATE_MS: number = 1_700_000_000_000;
 
 /** The monotonic, system and wall clocks of one node, each of which can deviate from true time. */
 export class NodeClock {
@@ -51,7 +51,7 @@ export class NodeClock {
 
   /** Returns the current readings of the node's monotonic, wall and system clocks. */
   now(): Instant {
-    const dateMs = WALL_AT_START_MS + this.#queue.nowMs;
+    const dateMs = SIMULATION_START_DATE_MS + this.#queue.nowMs;
     return {
       monotonicMs: this.monotonicMs,
       wallMs: Math.floor(dateMs + this.#wallAheadMs),
@@ -89,7 +89,7 @@ export class NodeClock {
     return this.#systemOffsets.reduce((latestMs, { sinceMs, aheadMs }, at) => {
       const untilMs = Math.min(toMs, this.#systemOffsets[at + 1]?.sinceMs ?? Infinity);
       const overlaps = untilMs >= Math.max(fromMs, sinceMs);
-      return overlaps ? Math.max(latestMs, WALL_AT_START_MS + untilMs + aheadMs) : latestMs;
+      return overlaps ? Math.max(latestMs, SIMULATION_START_DATE_MS + untilMs + aheadMs) : latestMs;
     }, -Infinity);
   }
 

@@ -19,7 +19,7 @@ import {
 } from "@raftkv/core/raft";
 import type { Input, ReadMode, Reply, RequestId, StateMachine } from "@raftkv/core/replica";
 import type { SimulatedDisk } from "../storage/disk.ts";
-import { incarnationFrom } from "../clock/chance.ts";
+import { randomIncarnation } from "../clock/chance.ts";
 import { EventQueue } from "../clock/event_queue.ts";
 import { CALM_NETWORK, Network } from "./network.ts";
 import type { BaseClusterOptions, ClusterParts } from "./options.ts";
@@ -337,7 +337,7 @@ export class BaseCluster<Result> {
   ): NodeStorage {
     return this.#parts.createStorage(id, {
       ledger,
-      incarnation: incarnationFrom(this.random),
+      incarnation: randomIncarnation(this.random),
       queue: this.queue,
       random: this.random,
       syncMs: () => this.random() * this.syncMsMax,

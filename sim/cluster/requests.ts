@@ -9,7 +9,7 @@
 // 3. The follower still has not replied after a further second of running time.
 //
 // Exceptions:
-// - A node may be late by `LATE_MS_MAX`, because it checks deadlines only periodically, and may be
+// - A node may be late by `DEADLINE_OVERRUN_MS_MAX`, because it checks deadlines only periodically, and may be
 //   busy.
 // - The time in which a node is paused does not count.
 
@@ -66,7 +66,7 @@ interface Pending<Result> extends OpenRequest {
  * How long after its deadline a request may still be open. A node checks deadlines only twice in a
  * heartbeat interval, and a busy node must also wait for its CPU.
  */
-const LATE_MS_MAX = 1_000;
+const DEADLINE_OVERRUN_MS_MAX = 1_000;
 
 /** Tracks the client requests of a simulation, and checks that each ends once and by its deadline. */
 export class Requests<Result> {
@@ -125,7 +125,7 @@ export class Requests<Result> {
       if (open.node !== node || open.deadlineMs > nowMs) continue;
       open.overdueSinceMs ??= runningMs;
       invariant(
-        runningMs - open.overdueSinceMs <= LATE_MS_MAX,
+        runningMs - open.overdueSinceMs <= DEADLINE_OVERRUN_MS_MAX,
         "I39 every request ends by its deadline",
         () => ({ ...open, nowMs, runningMs }),
       );
@@ -138,7 +138,7 @@ export class Requests<Result> {
     const open = this.#open.get(requestId);
     invariant(open !== undefined, "each request ends once", () => reply);
     this.#open.delete(requestId);
-    this.#trace.note(`request ${requestId} at ${open.node} ends: ${describe(reply)}`);
+    this.#trace.note(`request ${requestId} at ${open.node} ends: ${describeReply(reply)}`);
     this.replies.set(requestId, reply);
     open.onEnd?.(reply);
   }
@@ -153,7 +153,7 @@ export class Requests<Result> {
   }
 }
 
-function describe(reply: Reply<unknown>): string {
+function describeReply(reply: Reply<unknown>): string {
   switch (reply.kind) {
     case "failed":
     case "membership_refused":

@@ -3,7 +3,7 @@
 
 import type { NodeId } from "@raftkv/core/raft";
 
-/** The options of {@linkcode canonical}. */
+/** The options of {@linkcode toCanonicalText}. */
 export interface CanonicalOptions {
   /** The name that each node gets in the text. */
   readonly rename: ReadonlyMap<string, NodeId>;
@@ -68,7 +68,7 @@ const UNORDERED_FIELDS: ReadonlySet<string> = new Set([
 
 /**
  * Matches the names of fields that hold a point in time. The canonical text has only the distance
- * of such a time from now, in election timeouts and at most `TIMEOUTS_MAX`.
+ * of such a time from now, in election timeouts and at most `TIME_DISTANCE_TIMEOUTS_MAX`.
  */
 const TIME_FIELD_NAME =
   /^(?:heartbeatDue|leaderContact|electionDeadline|deadline|lastContact|\w*[sS]ince|sentAt)Ms$/;
@@ -79,14 +79,14 @@ const TIME_FIELD_NAME =
  */
 export const ELECTION_TIMEOUT_MS = 1_000;
 
-const TIMEOUTS_MAX = 3;
+const TIME_DISTANCE_TIMEOUTS_MAX = 3;
 
 /** Returns the canonical text of a value. */
-export function canonical(value: unknown, writing: CanonicalOptions): string {
-  return write(value, "", writing);
+export function toCanonicalText(value: unknown, writing: CanonicalOptions): string {
+  return serializeValue(value, "", writing);
 }
 
-function write(value: unknown, key: string, writing: CanonicalOptions): string {
+function serializeValue(value: unknown, key: string, writing: CanonicalOptions): string {
   switch (typeof value) {
     case "string":
       return `"${writing.rename.get(value) ?? value}"`;
@@ -95,33 +95,38 @@ function write(value: unknown, key: string, writing: CanonicalOptions): string {
         ? String(roundToTimeouts(value - writing.nowMs))
         : String(value);
     case "object":
-      return value === null ? "null" : writeObject(value, key, writing);
+      return value === null ? "null" : serializeObject(value, key, writing);
     default:
       return String(value);
   }
 }
 
 function roundToTimeouts(ms: number): number {
-  return Math.max(-TIMEOUTS_MAX, Math.min(TIMEOUTS_MAX, Math.round(ms / ELECTION_TIMEOUT_MS)));
+  return Math.max(
+    -TIME_DISTANCE_TIMEOUTS_MAX,
+    Math.min(TIME_DISTANCE_TIMEOUTS_MAX, Math.round(ms / ELECTION_TIMEOUT_MS)),
+  );
 }
 
-function writeObject(value: object, key: string, writing: CanonicalOptions): string {
+function serializeObject(value: object, key: string, writing: CanonicalOptions): string {
   if (value instanceof Uint8Array) return `<${value.join()}>`;
   if (Array.isArray(value)) {
-    const items = value.map((item) => write(item, key, writing));
+    const items = value.map((item) => serializeValue(item, key, writing));
     return `[${(UNORDERED_FIELDS.has(key) ? items.sort() : items).join()}]`;
   }
   if (value instanceof Map) {
     return `{${
-      [...value].map(([name, item]) => `${write(name, "", writing)}=${write(item, "", writing)}`)
+      [...value].map(([name, item]) =>
+        `${serializeValue(name, "", writing)}=${serializeValue(item, "", writing)}`
+      )
         .sort().join()
     }}`;
   }
   const { toJSON } = value as { toJSON?: () => unknown };
-  if (toJSON !== undefined) return write(toJSON.call(value), key, writing);
+  if (toJSON !== undefined) return serializeValue(toJSON.call(value), key, writing);
   let text = "{";
   for (const [name, item] of Object.entries(value)) {
-    if (!IGNORED_FIELDS.has(name)) text += `${name}:${write(item, name, writing)},`;
+    if (!IGNORED_FIELDS.has(name)) text += `${name}:${serializeValue(item, name, writing)},`;
   }
   return text + "}";
 }

@@ -5,11 +5,11 @@
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";
 import { FINGERPRINT_WORDS, Interner, NODES } from "./fingerprint.ts";
-import { type History, NO_HISTORY, withCommit, withLeader, withVote } from "./history.ts";
-import { type Mark, type NodeState, NodeStates, type Step } from "./node_states.ts";
-import { Messages } from "./messages.ts";
-import { withEvent } from "./rule_broken.ts";
-import { checkPair } from "./rules.ts";
+import { NO_HISTORY, type SafetyHistory, withCommit, withLeader, withVote } from "./history.ts";
+import { type Mark, type NodeState, NodeStateCache, type NodeTransition } from "./node_states.ts";
+import { MessageInterner } from "./messages.ts";
+import { attributeViolationToEvent } from "./rule_broken.ts";
+import { checkNodePair } from "./rules.ts";
 
 /** Limits on what may happen along one path of the search. They keep the number of states finite. */
 export interface Bounds {
@@ -40,7 +40,7 @@ const COUNTER_OF_EVENT: Readonly<Partial<Record<EventKind, keyof EventCounts>>> 
 export interface State {
   /** The ids of the three nodes' states. */
   readonly locals: readonly number[];
-  /** The id of the `History`: the leaders, votes and committed entries so far. */
+  /** The id of the `SafetyHistory`: the leaders, votes and committed entries so far. */
   readonly history: number;
   /** The id of the `EventCounts`: the proposals, crashes and reads so far. */
   readonly used: number;
@@ -49,7 +49,7 @@ export interface State {
 }
 
 /** The difference that one event makes to a state. */
-export interface Change extends Omit<State, "locals" | "messages"> {
+export interface StateTransition extends Omit<State, "locals" | "messages"> {
   /** The event, packed into a number by `packEvent`. */
   readonly event: number;
   /** The node at which the event happens: 0, 1 or 2. */
@@ -65,9 +65,9 @@ export interface Change extends Omit<State, "locals" | "messages"> {
 /** Interns the parts of states, and computes the successors of a state. */
 export class ClusterModel {
   readonly bounds: Bounds;
-  readonly messages: Messages = new Messages();
-  readonly locals: NodeStates;
-  readonly #histories = new Interner<History>();
+  readonly messages: MessageInterner = new MessageInterner();
+  readonly locals: NodeStateCache;
+  readonly #histories = new Interner<SafetyHistory>();
   readonly #used = new Interner<EventCounts>();
   readonly #usedAfterEach = new Map<string, number>();
   #termMax: Term;
@@ -76,7 +76,7 @@ export class ClusterModel {
   constructor(bounds: Bounds) {
     this.bounds = bounds;
     this.#termMax = Number.MAX_SAFE_INTEGER as Term;
-    this.locals = new NodeStates(this.messages, () => this.#termMax);
+    this.locals = new NodeStateCache(this.messages, () => this.#termMax);
   }
 
   /**
@@ -106,7 +106,7 @@ export class ClusterModel {
    * @param visit Called with each change, which is valid only during the call.
    * @throws {RuleBroken} if an event violates an invariant
    */
-  changes(state: State, visit: (change: Change) => void): void {
+  changes(state: State, visit: (change: StateTransition) => void): void {
     const used = this.#used.kept[state.used] as EventCounts;
     for (const [node, id] of state.locals.entries()) {
       const local = this.locals.at(id);
@@ -129,7 +129,7 @@ export class ClusterModel {
     }
   }
   /** Returns the state after a change. */
-  apply(state: State, { added, history, local, node, used }: Change): State {
+  apply(state: State, { added, history, local, node, used }: StateTransition): State {
     return {
       locals: state.locals.with(node, local),
       history,
@@ -141,8 +141,8 @@ export class ClusterModel {
   }
 
   /** Returns the leaders, votes and committed entries on the path that led to `state`. */
-  historyOf(state: State): History {
-    return this.#histories.kept[state.history] as History;
+  historyOf(state: State): SafetyHistory {
+    return this.#histories.kept[state.history] as SafetyHistory;
   }
 
   /** Returns the state of one node. */
@@ -153,10 +153,10 @@ export class ClusterModel {
   /** Returns the sum of the fingerprints of all parts of a state. */
   sumOf(state: State): Uint32Array {
     const sum = new Uint32Array(FINGERPRINT_WORDS);
-    for (const id of state.locals) add(sum, this.locals.lanes, id);
-    for (const id of state.messages) add(sum, this.messages.lanes, id);
-    add(sum, this.#histories.lanes, state.history);
-    add(sum, this.#used.lanes, state.used);
+    for (const id of state.locals) addFingerprint(sum, this.locals.lanes, id);
+    for (const id of state.messages) addFingerprint(sum, this.messages.lanes, id);
+    addFingerprint(sum, this.#histories.lanes, state.history);
+    addFingerprint(sum, this.#used.lanes, state.used);
     return sum;
   }
 
@@ -164,17 +164,17 @@ export class ClusterModel {
    * Updates `sum` in place, from the fingerprint sum of `state` to that of the state after
    * `change`.
    */
-  move(sum: Uint32Array, state: State, change: Change): void {
-    subtract(sum, this.locals.lanes, state.locals[change.node] as number);
-    add(sum, this.locals.lanes, change.local);
-    for (const id of change.added) add(sum, this.messages.lanes, id);
+  move(sum: Uint32Array, state: State, change: StateTransition): void {
+    subtractFingerprint(sum, this.locals.lanes, state.locals[change.node] as number);
+    addFingerprint(sum, this.locals.lanes, change.local);
+    for (const id of change.added) addFingerprint(sum, this.messages.lanes, id);
     if (change.history !== state.history) {
-      subtract(sum, this.#histories.lanes, state.history);
-      add(sum, this.#histories.lanes, change.history);
+      subtractFingerprint(sum, this.#histories.lanes, state.history);
+      addFingerprint(sum, this.#histories.lanes, change.history);
     }
     if (change.used !== state.used) {
-      subtract(sum, this.#used.lanes, state.used);
-      add(sum, this.#used.lanes, change.used);
+      subtractFingerprint(sum, this.#used.lanes, state.used);
+      addFingerprint(sum, this.#used.lanes, change.used);
     }
   }
 
@@ -183,15 +183,15 @@ export class ClusterModel {
    *
    * @throws {RuleBroken} if the event violates an invariant
    */
-  changeBy(state: State, event: Event): Change | null {
+  changeBy(state: State, event: Event): StateTransition | null {
     const packed = packEvent(event);
     return this.#outcomes(state, event).find((change) => change.event === packed) ?? null;
   }
 
-  #outcomes(state: State, event: Omit<Event, "keepsUp">): Change[] {
+  #outcomes(state: State, event: Omit<Event, "keepsUp">): StateTransition[] {
     const { node } = event;
     const steps = this.locals.outcomes(state.locals[node] as number, event);
-    const changes: Change[] = [];
+    const changes: StateTransition[] = [];
     for (const step of steps) {
       const added = step.added.filter((id) => !state.messages.includes(id));
       if (step.to === state.locals[node] && added.length === 0) continue;
@@ -203,7 +203,7 @@ export class ClusterModel {
     return changes;
   }
 
-  #historyAfter(state: State, { node, step }: { node: number; step: Step }): number {
+  #historyAfter(state: State, { node, step }: { node: number; step: NodeTransition }): number {
     if (step.votes.length === 0 && !step.isElected && !step.changesReplication) {
       return state.history;
     }
@@ -211,18 +211,18 @@ export class ClusterModel {
     const own = this.locals.at(step.to).view;
     const all = state.locals.map((id, at) => at === node ? own : this.locals.at(id).view);
     let history = before;
-    withEvent(step.event, () => {
+    attributeViolationToEvent(step.event, () => {
       for (const vote of step.votes) history = withVote(history, vote);
       if (step.isElected) history = withLeader(history, own);
       if (!step.changesReplication) return;
       history = withCommit(history, own, all);
-      for (const other of all) if (other !== own) checkPair(own, other);
+      for (const other of all) if (other !== own) checkNodePair(own, other);
     });
     if (history === before) return state.history;
     return this.#histories.idOf({ value: history, nowMs: 0 }, () => history);
   }
 
-  #marksOf(step: Step, history: { before: number; after: number }): readonly Mark[] {
+  #marksOf(step: NodeTransition, history: { before: number; after: number }): readonly Mark[] {
     if (history.before === history.after) return step.marks;
     const before = this.#histories.kept[history.before];
     const after = this.#histories.kept[history.after];
@@ -247,14 +247,14 @@ export class ClusterModel {
   }
 }
 
-function add(sum: Uint32Array, lanes: Uint32Array, id: number): void {
+function addFingerprint(sum: Uint32Array, lanes: Uint32Array, id: number): void {
   const first = id * FINGERPRINT_WORDS;
   for (let at = 0; at < FINGERPRINT_WORDS; at++) {
     sum[at] = (sum[at] as number) + (lanes[first + at] as number);
   }
 }
 
-function subtract(sum: Uint32Array, lanes: Uint32Array, id: number): void {
+function subtractFingerprint(sum: Uint32Array, lanes: Uint32Array, id: number): void {
   const first = id * FINGERPRINT_WORDS;
   for (let at = 0; at < FINGERPRINT_WORDS; at++) {
     sum[at] = (sum[at] as number) - (lanes[first + at] as number);

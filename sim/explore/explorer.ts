@@ -6,7 +6,7 @@ import { FINGERPRINT_WORDS } from "./fingerprint.ts";
 import type { Mark } from "./node_states.ts";
 import { formatTrace } from "./format_trace.ts";
 import { buildInitialState, type StartName } from "./initial_states.ts";
-import { type Bounds, type Change, ClusterModel, type State } from "./cluster_model.ts";
+import { type Bounds, ClusterModel, type State, type StateTransition } from "./cluster_model.ts";
 
 /** Options of a search. */
 export interface ExploreOptions extends Bounds {
@@ -71,7 +71,7 @@ export class Explorer {
   readonly #world: ClusterModel;
   readonly #start: State;
   readonly #options: ExploreOptions;
-  readonly #visited = new Visited();
+  readonly #visited = new VisitedStateSet();
   /**
    * For each visited state, the number of its predecessor. `#events` has the event that led from
    * there.
@@ -95,11 +95,11 @@ export class Explorer {
    */
   run(): ExploreReport {
     const { depth, onDepth } = this.#options;
-    let layer: Layer = [{ state: this.#start, number: this.#add(-1, -1) }];
+    let layer: SearchFrontier = [{ state: this.#start, number: this.#add(-1, -1) }];
     this.#isNew(this.#world.sumOf(this.#start));
     let reached = 0;
     while (reached < depth && layer.length > 0) {
-      const next: Layer = [];
+      const next: SearchFrontier = [];
       const violation = this.#expand(layer, next);
       const isCut = violation !== null || this.#isFull;
       if (!isCut) reached++;
@@ -123,7 +123,7 @@ export class Explorer {
     return this.#visited.size >= this.#options.states;
   }
 
-  #expand(layer: Layer, next: Layer): Violation | null {
+  #expand(layer: SearchFrontier, next: SearchFrontier): Violation | null {
     for (const { number, state } of layer) {
       if (this.#isFull) return null;
       const sum = this.#world.sumOf(state);
@@ -145,7 +145,7 @@ export class Explorer {
     return null;
   }
 
-  #isNewAfter(before: Uint32Array, state: State, change: Change): boolean {
+  #isNewAfter(before: Uint32Array, state: State, change: StateTransition): boolean {
     this.#sum.set(before);
     this.#world.move(this.#sum, state, change);
     return this.#isNew(this.#sum);
@@ -199,10 +199,10 @@ export class Explorer {
   }
 }
 
-type Layer = { readonly state: State; readonly number: number }[];
+type SearchFrontier = { readonly state: State; readonly number: number }[];
 
 /** The states that were reached: a set of 64-bit fingerprints in 8 bytes each. */
-class Visited {
+class VisitedStateSet {
   #keys = new Uint32Array(2 << 16);
   #size = 0;
 
@@ -213,7 +213,7 @@ class Visited {
   /** Adds a fingerprint, and returns whether it was new. */
   add(high: number, low: number): boolean {
     // Zero marks an empty slot, so the fingerprint 0 is stored as 1.
-    if (!insert(this.#keys, high, high === 0 && low === 0 ? 1 : low)) return false;
+    if (!maybeInsertFingerprint(this.#keys, high, high === 0 && low === 0 ? 1 : low)) return false;
     if (++this.#size * 3 > this.#keys.length) this.#grow();
     return true;
   }
@@ -223,13 +223,13 @@ class Visited {
     for (let at = 0; at < this.#keys.length; at += 2) {
       const high = this.#keys[at] as number;
       const low = this.#keys[at + 1] as number;
-      if (high !== 0 || low !== 0) insert(larger, high, low);
+      if (high !== 0 || low !== 0) maybeInsertFingerprint(larger, high, low);
     }
     this.#keys = larger;
   }
 }
 
-function insert(keys: Uint32Array, high: number, low: number): boolean {
+function maybeInsertFingerprint(keys: Uint32Array, high: number, low: number): boolean {
   const mask = keys.length / 2 - 1;
   for (let place = (high ^ Math.imul(low, 2654435761)) & mask;; place = (place + 1) & mask) {
     const at = 2 * place;

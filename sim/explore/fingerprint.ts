@@ -8,13 +8,13 @@
 // arrives.
 
 import type { NodeId } from "@raftkv/core/raft";
-import { canonical } from "./canonical.ts";
+import { toCanonicalText } from "./canonical.ts";
 
 /** The ids of the three nodes of the explored cluster. */
 export const NODES: readonly NodeId[] = ["n1", "n2", "n3"] as NodeId[];
 
 /** The six permutations of the three node ids, each as a map from old to new id. */
-const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
+const NODE_ID_PERMUTATIONS: readonly ReadonlyMap<string, NodeId>[] = [
   [0, 1, 2],
   [0, 2, 1],
   [1, 0, 2],
@@ -26,10 +26,13 @@ const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
 );
 
 /** The renaming that changes nothing. */
-const IDENTITY_RENAMING: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
+const IDENTITY_RENAMING: ReadonlyMap<string, NodeId> = NODE_ID_PERMUTATIONS[0] as ReadonlyMap<
+  string,
+  NodeId
+>;
 
 /** The number of 32-bit words in a fingerprint: two for each renaming. */
-export const FINGERPRINT_WORDS: number = 2 * RENAMINGS.length;
+export const FINGERPRINT_WORDS: number = 2 * NODE_ID_PERMUTATIONS.length;
 
 /** Writes two 32-bit hashes of a text into `lanes`. */
 function hashInto(lanes: Uint32Array, at: number, text: string): void {
@@ -47,7 +50,7 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
 }
 
 /** A value to intern, with the current time of the clock to which the times in the value refer. */
-export interface Content {
+export interface ValueToIntern {
   readonly value: unknown;
   /** The current time of the value's clock, or 0 if the value holds no times. */
   readonly nowMs: number;
@@ -69,8 +72,11 @@ export class Interner<Value> {
    * Returns the id of `content`. If no equal content was interned before, it stores the result of
    * `keep`.
    */
-  idOf(content: Content, keep: () => Value): number {
-    const text = canonical(content.value, { rename: IDENTITY_RENAMING, nowMs: content.nowMs });
+  idOf(content: ValueToIntern, keep: () => Value): number {
+    const text = toCanonicalText(content.value, {
+      rename: IDENTITY_RENAMING,
+      nowMs: content.nowMs,
+    });
     const known = this.#ids.get(text);
     if (known !== undefined) return known;
     const id = this.kept.length;
@@ -80,14 +86,18 @@ export class Interner<Value> {
     return id;
   }
 
-  #fingerprint(id: number, { value, nowMs }: Content): void {
+  #fingerprint(id: number, { value, nowMs }: ValueToIntern): void {
     while (this.#lanes.length < (id + 1) * FINGERPRINT_WORDS) {
       const larger = new Uint32Array(2 * this.#lanes.length);
       larger.set(this.#lanes);
       this.#lanes = larger;
     }
-    for (const [at, rename] of RENAMINGS.entries()) {
-      hashInto(this.#lanes, id * FINGERPRINT_WORDS + 2 * at, canonical(value, { rename, nowMs }));
+    for (const [at, rename] of NODE_ID_PERMUTATIONS.entries()) {
+      hashInto(
+        this.#lanes,
+        id * FINGERPRINT_WORDS + 2 * at,
+        toCanonicalText(value, { rename, nowMs }),
+      );
     }
   }
 }

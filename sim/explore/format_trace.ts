@@ -17,7 +17,11 @@ export function formatTrace(
   let state = start;
   for (const [at, packed] of path.entries()) {
     const event = unpackEvent(packed);
-    lines.push(`${String(at + 1).padStart(3)}  ${NODES[event.node]}: ${describe(world, event)}`);
+    lines.push(
+      `${String(at + 1).padStart(3)}  ${NODES[event.node]}: ${
+        describeEventWithDiskLag(world, event)
+      }`,
+    );
     try {
       const change = world.changeBy(state, event);
       if (change === null) continue;
@@ -31,7 +35,7 @@ export function formatTrace(
   return [...lines, "at the end:", ...describeNodes(world, state)];
 }
 
-function describe(world: ClusterModel, event: Event): string {
+function describeEventWithDiskLag(world: ClusterModel, event: Event): string {
   const disk = event.keepsUp ? "" : " (its disk lags)";
   return `${describeEvent(world, event)}${disk}`;
 }
@@ -61,10 +65,10 @@ function messageLine(world: ClusterModel, id: number, end: "from" | "to"): strin
 }
 
 function describeNodes(world: ClusterModel, state: State): string[] {
-  return NODES.map((_, node) => `     ${viewLine(world.localOf(state, node).view)}`);
+  return NODES.map((_, node) => `     ${describeNodeView(world.localOf(state, node).view)}`);
 }
 
-function viewLine({ commitIndex, durable, hardState, id, log, role, term }: View): string {
+function describeNodeView({ commitIndex, durable, hardState, id, log, role, term }: View): string {
   const terms = (entries: View["log"]) => entries.map((entry) => entry.term).join(",");
   const disk = `term ${hardState.term} vote ${hardState.votedFor ?? "none"} [${terms(durable)}]`;
   return `${id} ${role} term ${term} [${terms(log)}] commit ${commitIndex}; disk: ${disk}`;

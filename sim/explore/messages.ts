@@ -1,7 +1,7 @@
 // Interns every message that a node has sent in any explored state.
 
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
-import type { Sent } from "./model_node.ts";
+import type { SentMessageWithDisk } from "./model_node.ts";
 import { Interner, NODES } from "./fingerprint.ts";
 
 /** A message with its sender and its receiver. */
@@ -13,7 +13,7 @@ export interface Message {
 }
 
 /** Gives each distinct message of the search an id, and looks messages up by id. */
-export class Messages {
+export class MessageInterner {
   readonly #known = new Interner<Message>();
 
   get count(): number {
@@ -36,7 +36,7 @@ export class Messages {
    */
   addAll(
     from: NodeId,
-    { sent, termMax }: { readonly sent: readonly Sent[]; readonly termMax: Term },
+    { sent, termMax }: { readonly sent: readonly SentMessageWithDisk[]; readonly termMax: Term },
   ): number[] {
     const ids = sent.filter(({ message }) => message.term <= termMax).map(({ message, to }) =>
       this.#known.idOf(

@@ -54,7 +54,7 @@ export type Input =
  * A message that a node has sent, with the durable state that the node had when it sent the
  * message.
  */
-export interface Sent extends Envelope<RaftMessage> {
+export interface SentMessageWithDisk extends Envelope<RaftMessage> {
   readonly disk: Disk;
 }
 
@@ -81,7 +81,7 @@ export class ModelNode {
   #batch: PersistBatch | null = null;
   #after: readonly Envelope<RaftMessage>[] = [];
   #nowMs = 0;
-  #sent: Sent[] = [];
+  #sent: SentMessageWithDisk[] = [];
   #grants: ReadState<number>[] = [];
 
   /** Starts a node from the durable state in `disk`. */
@@ -117,7 +117,7 @@ export class ModelNode {
     return this.#nowMs;
   }
 
-  /** Returns the parts of the node that `canonical` serializes to tell its states apart. */
+  /** Returns the parts of the node that `toCanonicalText` serializes to tell its states apart. */
   toJSON(): Record<string, unknown> {
     const { batch, disk, id, node } = this;
     return { id, node, disk, batch, after: this.#after };
@@ -138,7 +138,10 @@ export class ModelNode {
   }
 
   /** Returns the messages that were sent and the reads that were granted since the last call. */
-  takeOutput(): { readonly sent: readonly Sent[]; readonly grants: readonly ReadState<number>[] } {
+  takeOutput(): {
+    readonly sent: readonly SentMessageWithDisk[];
+    readonly grants: readonly ReadState<number>[];
+  } {
     const output = { sent: this.#sent, grants: this.#grants };
     this.#sent = [];
     this.#grants = [];

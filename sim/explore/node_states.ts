@@ -6,16 +6,16 @@ import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
 import { type Event, EVENT_KINDS, packEvent, unpackEvent } from "./event.ts";
 import { Interner, NODES } from "./fingerprint.ts";
-import type { Messages } from "./messages.ts";
-import { withEvent } from "./rule_broken.ts";
-import { checkReadIndex, checkSent, checkStep, voteIn } from "./rules.ts";
+import type { MessageInterner } from "./messages.ts";
+import { attributeViolationToEvent } from "./rule_broken.ts";
+import { candidateVotedFor, checkDurableBeforeSent, checkReadIndex, checkStep } from "./rules.ts";
 import { type View, viewOf } from "./view.ts";
 
 /**
  * How the search first reached a node's state: by an event in another state, or by a start from a
  * disk.
  */
-type Origin =
+type NodeStateOrigin =
   | { readonly kind: "started"; readonly disk: Disk }
   | { readonly kind: "stepped"; readonly from: number; readonly event: number };
 
@@ -25,9 +25,9 @@ export interface NodeState {
   readonly view: View;
   /** Whether a batch is being written. */
   readonly isWriting: boolean;
-  readonly origin: Origin;
+  readonly origin: NodeStateOrigin;
   /** A cache of the outcomes of the events that were tried in this state, by kind and argument. */
-  readonly outcomes: Map<number, readonly Step[]>;
+  readonly outcomes: Map<number, readonly NodeTransition[]>;
 }
 
 /** A vote that a node has sent. */
@@ -48,7 +48,7 @@ export type Mark =
   | "an entry is committed";
 
 /** Outcome of an event for a node. */
-export interface Step {
+export interface NodeTransition {
   /** The event, packed into a number by `packEvent`. */
   readonly event: number;
   /** The id of the node's state after the event. */
@@ -69,18 +69,18 @@ export interface Step {
 }
 
 /** The outcomes of an event that changes nothing. */
-const NO_STEPS: readonly Step[] = [];
+const NO_TRANSITIONS: readonly NodeTransition[] = [];
 
 /** Interns the states of single nodes, and caches the outcome of each event in each state. */
-export class NodeStates {
+export class NodeStateCache {
   readonly #states = new Interner<NodeState>();
-  readonly #messages: Messages;
+  readonly #messages: MessageInterner;
   readonly #termMax: () => Term;
   /** The number of inputs whose outcome was not cached. */
   coreSteps = 0;
 
   /** @param termMax Returns the highest term of the search. Messages of a later term are dropped. */
-  constructor(messages: Messages, termMax: () => Term) {
+  constructor(messages: MessageInterner, termMax: () => Term) {
     this.#messages = messages;
     this.#termMax = termMax;
   }
@@ -116,22 +116,23 @@ export class NodeStates {
    *
    * @throws {RuleBroken} if the event violates an invariant
    */
-  outcomes(id: number, event: Omit<Event, "keepsUp">): readonly Step[] {
+  outcomes(id: number, event: Omit<Event, "keepsUp">): readonly NodeTransition[] {
     const local = this.at(id);
     const key = event.argument * 8 + EVENT_KINDS.indexOf(event.kind);
     const known = local.outcomes.get(key);
     if (known !== undefined) return known;
-    const take = (each: Event) => withEvent(packEvent(each), () => this.#take(id, each));
+    const take = (each: Event) =>
+      attributeViolationToEvent(packEvent(each), () => this.#take(id, each));
     const fast = take({ ...event, keepsUp: true });
     const slow = event.kind === "crash" ? fast : take({ ...event, keepsUp: false });
     const steps = (slow.to === fast.to ? [fast] : [fast, slow])
       .filter(({ added, to }) => to !== id || added.length > 0)
       .filter(({ to }) => this.at(to).view.term <= this.#termMax());
-    local.outcomes.set(key, steps.length === 0 ? NO_STEPS : steps);
+    local.outcomes.set(key, steps.length === 0 ? NO_TRANSITIONS : steps);
     return steps;
   }
 
-  #take(id: number, event: Event): Step {
+  #take(id: number, event: Event): NodeTransition {
     this.coreSteps++;
     const actor = this.#replay(id);
     const before = this.at(id).view;
@@ -141,11 +142,11 @@ export class NodeStates {
     const packed = packEvent(event);
     const to = this.#add(actor, { kind: "stepped", from: id, event: packed });
     const after = this.at(to).view;
-    for (const each of sent) checkSent(after, each);
+    for (const each of sent) checkDurableBeforeSent(after, each);
     for (const grant of grants) checkReadIndex(grant);
     checkStep(before, after);
     const votes = sent.flatMap((each) => {
-      const candidate = voteIn(after, each);
+      const candidate = candidateVotedFor(after, each);
       return candidate === null ? [] : [{ voter: after.id, term: each.message.term, candidate }];
     });
     const isElected = after.role === "leader" &&
@@ -165,7 +166,7 @@ export class NodeStates {
     };
   }
 
-  #crash(actor: ModelNode, event: Event): Step {
+  #crash(actor: ModelNode, event: Event): NodeTransition {
     const { batch, disk, id } = actor;
     const left = event.argument === 1 && batch !== null ? diskAfter(disk, batch) : disk;
     const to = this.#started(id, left);
@@ -200,7 +201,7 @@ export class NodeStates {
     return this.#add(new ModelNode(id, disk), { kind: "started", disk });
   }
 
-  #add(actor: ModelNode, origin: Origin): number {
+  #add(actor: ModelNode, origin: NodeStateOrigin): number {
     return this.#states.idOf({ value: actor, nowMs: actor.nowMs }, () => ({
       view: viewOf(actor),
       isWriting: actor.batch !== null,

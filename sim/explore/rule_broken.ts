@@ -18,7 +18,7 @@ export class RuleBroken extends Error {
 }
 
 /** Runs the work of an event, and turns a violated invariant into a {@linkcode RuleBroken}. */
-export function withEvent<T>(event: number, work: () => T): T {
+export function attributeViolationToEvent<T>(event: number, work: () => T): T {
   try {
     return work();
   } catch (error) {

@@ -21,13 +21,13 @@
 
 import { invariant } from "@raftkv/core";
 import type { Entry, RaftMessage, ReadState } from "@raftkv/core/raft";
-import type { Sent } from "./model_node.ts";
+import type { SentMessageWithDisk } from "./model_node.ts";
 import { isSameEntry, type View } from "./view.ts";
 
 /**
  * Checks that the term, vote or entries that a message announces are durable on its sender's disk.
  */
-export function checkSent(from: View, sent: Sent): void {
+export function checkDurableBeforeSent(from: View, sent: SentMessageWithDisk): void {
   const { disk: { hardState, entries }, message, to } = sent;
   const detail = () => ({ from: from.id, to, message, hardState, durable: entries.length });
   invariant(
@@ -35,7 +35,7 @@ export function checkSent(from: View, sent: Sent): void {
     "I3 durable term: no message shows a term that its sender's disk does not hold",
     detail,
   );
-  const vote = voteIn(from, sent);
+  const vote = candidateVotedFor(from, sent);
   invariant(
     vote === null || hardState.term > message.term || hardState.votedFor === vote,
     "I2 one durable vote: a vote is durable before it is given",
@@ -49,7 +49,10 @@ export function checkSent(from: View, sent: Sent): void {
 }
 
 /** Returns the candidate that the message votes for; null if it is no vote. */
-export function voteIn(from: View, { message, to }: Sent): Sent["to"] | null {
+export function candidateVotedFor(
+  from: View,
+  { message, to }: SentMessageWithDisk,
+): SentMessageWithDisk["to"] | null {
   if (message.type === "vote_request") return from.id;
   return message.type === "vote_response" && message.granted ? to : null;
 }
@@ -82,7 +85,7 @@ export function checkStep(before: View, after: View): void {
   );
   if (before.role !== "leader" || after.role !== "leader" || before.term !== after.term) return;
   invariant(
-    before.log.every((entry, at) => isSameAt(after.log, at, entry)),
+    before.log.every((entry, at) => hasSameEntryAt(after.log, at, entry)),
     "I4 leader append-only: a leader never cuts its own log",
     detail,
   );
@@ -98,7 +101,7 @@ export function checkReadIndex({ token, index }: Pick<ReadState<number>, "token"
 }
 
 /** Checks the logs and the match indexes of two nodes in one state. */
-export function checkPair(a: View, b: View): void {
+export function checkNodePair(a: View, b: View): void {
   checkLogsMatch(a, b);
   checkMatchIndex(a, b);
   checkMatchIndex(b, a);
@@ -126,14 +129,14 @@ function checkMatchIndex(leader: View, follower: View): void {
   for (let at = 0; at < match; at++) {
     const entry = leader.log[at];
     invariant(
-      entry !== undefined && isSameAt(follower.durable, at, entry),
+      entry !== undefined && hasSameEntryAt(follower.durable, at, entry),
       "I15 match is durable: what a leader counts of a follower is on that follower's disk",
       () => ({ leader: leader.id, follower: follower.id, match }),
     );
   }
 }
 
-function isSameAt(log: readonly Entry[], at: number, entry: Entry): boolean {
+function hasSameEntryAt(log: readonly Entry[], at: number, entry: Entry): boolean {
   const other = log[at];
   return other !== undefined && isSameEntry(entry, other);
 }

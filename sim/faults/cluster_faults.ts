@@ -7,11 +7,11 @@ import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayLeave, mayLoseDisk } from "./fault_budget.ts";
 import {
   findLeaderConfiguration,
-  join,
   MEMBERS_MAX,
   NODES_MAX,
   requestMembershipChange,
   shutDownRemoved,
+  startAndAddNode,
 } from "./operator.ts";
 
 /** Requests a random change of the membership. */
@@ -25,7 +25,7 @@ function changeMembershipAtRandom(phase: FaultPhase): void {
   if (dice < 0.5 && members.members.length < MEMBERS_MAX && world.nodes.length < NODES_MAX) {
     const votes = phase.random() < 0.8;
     const replaces = votes && phase.random() < 0.5 && members.voters.includes(some) ? some : null;
-    join(phase, { votes, replaces });
+    startAndAddNode(phase, { votes, replaces });
     return;
   }
   const promote = dice < 0.8 ? [] : members.learners.slice(0, 1);
@@ -39,7 +39,7 @@ function changeMembershipAtRandom(phase: FaultPhase): void {
  * `timeout_now` message. Runs with lease reads skip this fault: a real leader gives up its lease
  * when it sends that message, but here the leader would go on serving reads.
  */
-function campaign(phase: FaultPhase): void {
+function forceElection(phase: FaultPhase): void {
   const { world, marks } = phase;
   const node = phase.anyUp();
   const status = node?.status() ?? null;
@@ -65,7 +65,7 @@ function campaign(phase: FaultPhase): void {
  * Makes a node take a snapshot now, even if none is due, and compact its log. Does nothing if the
  * node is down, paused or already saving, or has applied nothing since its last snapshot.
  */
-function compact(phase: FaultPhase, node: SimulatedNode<unknown>): void {
+function forceSnapshot(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   const capture = node.isPaused || !node.saves.isEmpty ? null : node.capture();
   const status = node.status();
   if (capture === null || status === null) return;
@@ -108,7 +108,7 @@ export const CLUSTER_FAULTS: readonly FaultClass[] = [
     name: "campaign",
     what: "a node is made to campaign, at any time, while its leader lives",
     begin(phase) {
-      phase.every(phase.between(500, 20_000), () => campaign(phase));
+      phase.every(phase.between(500, 20_000), () => forceElection(phase));
     },
   },
   {
@@ -118,7 +118,7 @@ export const CLUSTER_FAULTS: readonly FaultClass[] = [
       phase.every(phase.between(50, 10_000), () => {
         const { nodes } = phase.world;
         const some = phase.random() < 0.3 ? nodes : [phase.anyNode()];
-        for (const node of some) compact(phase, node);
+        for (const node of some) forceSnapshot(phase, node);
       });
     },
   },
@@ -131,7 +131,7 @@ export const CLUSTER_FAULTS: readonly FaultClass[] = [
         if (phase.world.nodes.length >= NODES_MAX || !mayLoseDisk(phase, id)) return;
         phase.note(`wipe: ${id}`);
         phase.world.lose(id);
-        join(phase, { votes: true, replaces: id });
+        startAndAddNode(phase, { votes: true, replaces: id });
       });
     },
   },

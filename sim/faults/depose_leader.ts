@@ -10,7 +10,7 @@
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";
-import { isolated, pathsBetween } from "./network_faults.ts";
+import { pathsBetween, pathsIsolatingNode } from "./network_faults.ts";
 
 function deposeLeader(phase: FaultPhase): void {
   const { world, marks } = phase;
@@ -28,7 +28,7 @@ function deposeLeader(phase: FaultPhase): void {
   phase.after(waitMs, () => {
     phase.note(`coup: ${id} is cut off`);
     const isLeading = world.leaders().some((each) => each.id === id && each.term === term);
-    world.queue.after(lastsMs, world.network.cutAll(isolated(id, ids())));
+    world.queue.after(lastsMs, world.network.cutAll(pathsIsolatingNode(id, ids())));
     for (const other of ids()) if (other !== id) disturbFollower(phase, { leader: id, id: other });
     phase.after(lastsMs, () => {
       // A leader that was deposed before it was cut off does not count for this fault.
@@ -53,7 +53,7 @@ function disturbFollower(phase: FaultPhase, { leader, id }: { leader: NodeId; id
  * The fault `coup`, which tests lease reads. At random times, it isolates the leader and tries to
  * get another node elected before the old leader's lease ends.
  */
-export const DEPOSE_LEADER: FaultClass = {
+export const DEPOSE_LEADER_FAULT: FaultClass = {
   name: "coup",
   what: "the leader is cut off while another asks for votes, and the others forget about it",
   begin(phase) {

@@ -8,8 +8,8 @@
 import type { HardState, LogIndex } from "@raftkv/core/raft";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { FileStorage } from "../storage/file_storage.ts";
-import { join, NODES_MAX } from "./operator.ts";
-import { runTwice } from "./second_run.ts";
+import { NODES_MAX, startAndAddNode } from "./operator.ts";
+import { checkDuplicateProcessExits } from "./second_run.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayRollBackDisk } from "./fault_budget.ts";
 
@@ -23,7 +23,7 @@ interface DirectoryCopy {
   readonly restore: () => void;
 }
 
-function copyOf({ disk, storage }: SimulatedNode<unknown>): DirectoryCopy {
+function copyDataDirectory({ disk, storage }: SimulatedNode<unknown>): DirectoryCopy {
   const { hardState, lastIndex } = disk;
   const restore = storage instanceof FileStorage ? storage.copy() : disk.copy();
   return { hardState, lastIndex, restore };
@@ -34,7 +34,7 @@ function copyOf({ disk, storage }: SimulatedNode<unknown>): DirectoryCopy {
  * those back, because no node could detect the loss. The node could then vote twice in a term, or
  * former members could elect a leader of their own.
  */
-function isCurrent(copy: DirectoryCopy, node: SimulatedNode<unknown>): boolean {
+function hasCurrentVoteAndConfig(copy: DirectoryCopy, node: SimulatedNode<unknown>): boolean {
   const { term, votedFor } = node.disk.hardState;
   return term === copy.hardState.term && votedFor === copy.hardState.votedFor &&
     (node.configurationIndex ?? 0) <= copy.lastIndex;
@@ -53,13 +53,13 @@ function rollBackDirectory(
   const { disk, id } = node;
   const { state, world } = phase;
   const isDue = () => disk.lastIndex > copy.lastIndex && mayRollBackDisk(phase, id);
-  if (!isCurrent(copy, node) || world.nodes.length >= NODES_MAX) return;
+  if (!hasCurrentVoteAndConfig(copy, node) || world.nodes.length >= NODES_MAX) return;
   if (!node.isUp || !isDue()) {
     return phase.after(phase.between(100, 5_000), () => rollBackDirectory(phase, node, copy));
   }
   world.crash(id);
   // Check again, because a write in progress may have reached the disk during the crash.
-  if (isCurrent(copy, node) && isDue()) {
+  if (hasCurrentVoteAndConfig(copy, node) && isDue()) {
     phase.note(`set_back: ${id} from ${disk.lastIndex} to ${copy.lastIndex}`);
     copy.restore();
     state.doubtful.add(id);
@@ -75,13 +75,13 @@ function rollBackDirectory(
  */
 function replaceOnceHalted(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   phase.after(500, () => {
-    if (phase.world.lost.has(node.id)) join(phase, { votes: true, replaces: node.id });
+    if (phase.world.lost.has(node.id)) startAndAddNode(phase, { votes: true, replaces: node.id });
     else if (node.disk.isSetBack) replaceOnceHalted(phase, node);
   });
 }
 
 /** Picks a member and a peer, and lets two processes of the member connect to that peer. */
-function startTwice(phase: FaultPhase): void {
+function startDuplicateProcess(phase: FaultPhase): void {
   const nodes = phase.world.nodes.filter(({ id }) => phase.world.hasStarted(id));
   if (nodes.length < 2) return;
   const one = phase.oneOf(nodes);
@@ -89,28 +89,28 @@ function startTwice(phase: FaultPhase): void {
   // Of two nodes, the one with the smaller id opens the connection.
   const [member, peer] = one.id < other.id ? [one, other] : [other, one];
   phase.note(`run_twice: ${member.id}, at ${peer.id}`);
-  runTwice(phase, { member, peer });
+  checkDuplicateProcessExits(phase, { member, peer });
 }
 
 /** Restarts a member on an older copy of its data directory. */
-export const SET_BACK: FaultClass = {
+export const DIRECTORY_ROLLBACK_FAULT: FaultClass = {
   name: "set_back",
   what: "a member comes back with an older directory: it ends and is replaced",
   begin(phase) {
     phase.every(phase.between(2_000, 20_000), () => {
       const node = phase.anyUp();
       if (node === null) return;
-      const copy = copyOf(node);
+      const copy = copyDataDirectory(node);
       phase.after(phase.between(200, 10_000), () => rollBackDirectory(phase, node, copy));
     });
   },
 };
 
 /** Runs a second process on a copy of a member's data directory. */
-export const RUN_TWICE: FaultClass = {
+export const DUPLICATE_PROCESS_FAULT: FaultClass = {
   name: "run_twice",
   what: "a copy of a member is started beside it: the copy ends",
   begin(phase) {
-    phase.every(phase.between(2_000, 30_000), () => startTwice(phase));
+    phase.every(phase.between(2_000, 30_000), () => startDuplicateProcess(phase));
   },
 };

@@ -9,7 +9,7 @@ import { FileStorage } from "../storage/file_storage.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 import { mayLoseDisk } from "./fault_budget.ts";
-import { join, NODES_MAX } from "./operator.ts";
+import { NODES_MAX, startAndAddNode } from "./operator.ts";
 
 interface FileStorageNode {
   readonly id: NodeId;
@@ -39,11 +39,11 @@ function repeatOnFileStorageNode(
 }
 
 /** Checks a node every `pauseMs`, and restarts it once it is down, as a process supervisor does. */
-function supervise(phase: FaultPhase, id: NodeId, pauseMs: number): void {
+function restartOnceDown(phase: FaultPhase, id: NodeId, pauseMs: number): void {
   phase.after(pauseMs, () => {
     const { isUp, isStarting } = phase.world.node(id);
     if (!isUp && !isStarting) phase.world.start(id);
-    else supervise(phase, id, pauseMs);
+    else restartOnceDown(phase, id, pauseMs);
   });
 }
 
@@ -51,7 +51,7 @@ function supervise(phase: FaultPhase, id: NodeId, pauseMs: number): void {
  * Calls `happen` once, right before a random one of the node's next disk operations. With `isSync`,
  * only syncs count. If `happen` throws, the operation fails.
  */
-function atSomeOperation(
+function beforeRandomDiskOperation(
   phase: FaultPhase,
   { storage, isSync = false }: { readonly storage: FileStorage; readonly isSync?: boolean },
   happen: () => void,
@@ -65,14 +65,14 @@ function atSomeOperation(
   };
 }
 
-/** The fault classes of storage, except for `FAILED_SYNC`. */
+/** The fault classes of storage, except for `FAILED_SYNC_FAULT`. */
 export const DISK_FAULTS: readonly FaultClass[] = [
   {
     name: "crash_writing",
     what: "a node ends right before one of its disk operations (on files)",
     begin(phase) {
       repeatOnFileStorageNode(phase, phase.between(1_000, 20_000), ({ id, storage }) => {
-        atSomeOperation(phase, { storage }, () => {
+        beforeRandomDiskOperation(phase, { storage }, () => {
           phase.note(`crash_writing: ${id}`);
           phase.world.crash(id);
           phase.after(phase.between(1, 5_000), () => phase.world.start(id));
@@ -86,9 +86,9 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     begin(phase) {
       repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
         phase.state.harmed.add(id);
-        atSomeOperation(phase, { storage }, () => {
+        beforeRandomDiskOperation(phase, { storage }, () => {
           phase.note(`io_error: ${id}`);
-          supervise(phase, id, phase.between(10, 3_000));
+          restartOnceDown(phase, id, phase.between(10, 3_000));
           throw new Error("Input/output error");
         });
       });
@@ -128,7 +128,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
           phase.note(`bit_flip: ${id}, ${place}`);
         }
         world.start(id);
-        replaceOnceLost(phase, id);
+        replaceNodeOnceDiskLost(phase, id);
       });
     },
   },
@@ -153,16 +153,16 @@ export const DISK_FAULTS: readonly FaultClass[] = [
  * Makes a sync fail. A plan chooses this class with a separate random generator, so that the choice
  * does not affect the rest of the plan.
  */
-export const FAILED_SYNC: FaultClass = {
+export const FAILED_SYNC_FAULT: FaultClass = {
   name: "failed_sync",
   what: "a sync fails, and what was written is there until the power is cut (on files)",
   begin(phase) {
     repeatOnFileStorageNode(phase, phase.between(2_000, 30_000), ({ id, storage }) => {
       phase.state.harmed.add(id);
-      atSomeOperation(phase, { storage, isSync: true }, () => {
+      beforeRandomDiskOperation(phase, { storage, isSync: true }, () => {
         phase.note(`failed_sync: ${id}`);
         phase.marks.hit("a sync failed");
-        supervise(phase, id, phase.between(10, 1_000));
+        restartOnceDown(phase, id, phase.between(10, 1_000));
         throw new Error("Input/output error");
       });
     });
@@ -191,9 +191,9 @@ function corruptDisk(
  * Replaces a restarting node with a new one if its data directory is too corrupt for it to start.
  * Stops watching once the node is up.
  */
-function replaceOnceLost(phase: FaultPhase, id: NodeId): void {
+function replaceNodeOnceDiskLost(phase: FaultPhase, id: NodeId): void {
   phase.after(500, () => {
-    if (phase.world.lost.has(id)) join(phase, { votes: true, replaces: id });
-    else if (!phase.world.node(id).isUp) replaceOnceLost(phase, id);
+    if (phase.world.lost.has(id)) startAndAddNode(phase, { votes: true, replaces: id });
+    else if (!phase.world.node(id).isUp) replaceNodeOnceDiskLost(phase, id);
   });
 }

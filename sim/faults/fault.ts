@@ -5,7 +5,7 @@
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
-import { logUniform, randomExponentialMs } from "../clock/chance.ts";
+import { randomExponentialMs, randomLogUniform } from "../clock/chance.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
@@ -79,7 +79,7 @@ export class FaultPhase {
 
   /** Returns a random number between two bounds. Each order of magnitude is equally likely. */
   between(least: number, most: number): number {
-    return logUniform(this.random, { least, most });
+    return randomLogUniform(this.random, { least, most });
   }
 
   /** Returns a random one of the choices. */

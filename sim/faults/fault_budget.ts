@@ -14,7 +14,8 @@ export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
   if (world.lost.has(id)) return false;
   const lost = new Set([...world.lost, ...state.doubtful, id]);
   return configurationsInUse(world).every((each) => {
-    return hasMajority(each, lost) && hasMajority(without(each, state.leaving), lost);
+    return hasIntactMajority(each, lost) &&
+      hasIntactMajority(withoutVoters(each, state.leaving), lost);
   });
 }
 
@@ -35,7 +36,7 @@ export function mayRollBackDisk(phase: FaultPhase, id: NodeId): boolean {
       state.doubtful.has(other.id);
   });
   const ids = new Set(lacking.map((each) => each.id));
-  return configurationsInUse(world).every((each) => hasMajority(each, ids));
+  return configurationsInUse(world).every((each) => hasIntactMajority(each, ids));
 }
 
 /**
@@ -47,9 +48,9 @@ export function mayLeave(
   id: NodeId,
   configuration: Configuration,
 ): boolean {
-  const left = without(configuration, new Set([...state.leaving, id]));
+  const left = withoutVoters(configuration, new Set([...state.leaving, id]));
   return left.voters.length > 0 &&
-    hasMajority(left, new Set([...world.lost, ...state.doubtful]));
+    hasIntactMajority(left, new Set([...world.lost, ...state.doubtful]));
 }
 
 /**
@@ -63,11 +64,11 @@ function configurationsInUse(world: World): readonly Voters[] {
 
 type Voters = Pick<Configuration, "voters" | "votersOutgoing">;
 
-function without({ voters, votersOutgoing }: Voters, gone: ReadonlySet<NodeId>): Voters {
+function withoutVoters({ voters, votersOutgoing }: Voters, gone: ReadonlySet<NodeId>): Voters {
   return { voters: voters.filter((id) => !gone.has(id)), votersOutgoing };
 }
 
-function hasMajority({ voters, votersOutgoing }: Voters, lost: ReadonlySet<NodeId>): boolean {
+function hasIntactMajority({ voters, votersOutgoing }: Voters, lost: ReadonlySet<NodeId>): boolean {
   return [voters, votersOutgoing].every((half) => {
     const count = half.filter((id) => lost.has(id)).length;
     return half.length === 0 || 2 * (half.length - count) > half.length;

@@ -3,27 +3,27 @@
 // expose.
 
 import { CLUSTER_FAULTS } from "./cluster_faults.ts";
-import { DEPOSE_LEADER } from "./depose_leader.ts";
+import { DEPOSE_LEADER_FAULT } from "./depose_leader.ts";
 import type { FaultClass } from "./fault.ts";
-import { RUN_TWICE, SET_BACK } from "./directory_faults.ts";
-import { DISK_FAULTS, FAILED_SYNC } from "./disk_faults.ts";
+import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "./directory_faults.ts";
+import { DISK_FAULTS, FAILED_SYNC_FAULT } from "./disk_faults.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
-import { UPGRADE } from "./upgrade.ts";
-import { WRONG_CLOCK } from "./wrong_clock.ts";
+import { ROLLING_UPGRADE_FAULT } from "./upgrade.ts";
+import { WRONG_CLOCK_FAULT } from "./wrong_clock.ts";
 
 /**
  * The fault classes that `planOf` chooses separately from the others, each with a fixed probability
- * (`FAILED_SYNC` only in runs on the production store). These choices do not affect a seed's
+ * (`FAILED_SYNC_FAULT` only in runs on the production store). These choices do not affect a seed's
  * cluster, timing or other faults.
  */
 export const SEPARATELY_CHOSEN_FAULTS: ReadonlySet<FaultClass> = new Set([
-  FAILED_SYNC,
-  SET_BACK,
-  RUN_TWICE,
-  WRONG_CLOCK,
-  UPGRADE,
+  FAILED_SYNC_FAULT,
+  DIRECTORY_ROLLBACK_FAULT,
+  DUPLICATE_PROCESS_FAULT,
+  WRONG_CLOCK_FAULT,
+  ROLLING_UPGRADE_FAULT,
 ]);
 
 /** All fault classes. */
@@ -33,6 +33,6 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   ...DISK_FAULTS,
   ...CLUSTER_FAULTS,
   ...IMPOSTOR_FAULTS,
-  DEPOSE_LEADER,
+  DEPOSE_LEADER_FAULT,
   ...SEPARATELY_CHOSEN_FAULTS,
 ];

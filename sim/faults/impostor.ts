@@ -76,7 +76,7 @@ export const CLUSTER_ID = "sim";
  * The authenticator of an impostor that lacks the cluster's secret. It sends wrong proofs, and
  * accepts any proof from the node.
  */
-const WRONG_PROOFS: PeerAuthenticator = {
+const WRONG_PROOF_AUTHENTICATOR: PeerAuthenticator = {
   prove: () => Promise.resolve(new Uint8Array(32).fill(1)),
   verify: () => Promise.resolve(true),
 };
@@ -88,13 +88,13 @@ const WRONG_PROOFS: PeerAuthenticator = {
 export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void {
   const { identity, target } = attempt;
   const socket = new ImpostorSocket();
-  const mesh = meshOf(attempt, () => new ImpostorSocket());
+  const mesh = openTargetMesh(attempt, () => new ImpostorSocket());
   mesh.setPeers(target.peers);
   mesh.acceptPeer(socket);
   const changes = { clusterId: identity.clusterId, to: receiver };
   runHandshake(attempt, { socket, changes }, (io) => {
     return dialHandshake(
-      identityOf(identity, identity.id),
+      buildHandshakeIdentity(identity, identity.id),
       { id: target.id, incarnation: null },
       io,
     );
@@ -108,13 +108,13 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
   const { identity, target } = attempt;
   const socket = new ImpostorSocket();
   const address = target.peers.find(({ id }) => id === peer)?.url;
-  const mesh = meshOf(attempt, (url) => {
+  const mesh = openTargetMesh(attempt, (url) => {
     return address !== undefined && url.startsWith(address) ? socket : new ImpostorSocket();
   });
   mesh.setPeers(target.peers.filter(({ id }) => id === peer));
   const changes = { clusterId: identity.clusterId, from: identity.id };
   runHandshake(attempt, { socket, changes }, (io) => {
-    return acceptHandshake(identityOf(identity, peer), () => null, io);
+    return acceptHandshake(buildHandshakeIdentity(identity, peer), () => null, io);
   });
   socket.open();
 }
@@ -144,14 +144,17 @@ function runHandshake(
   socket.onFrame = (bytes) => handshake.onFrame(bytes);
 }
 
-function identityOf({ incarnation, knowsSecret }: ClaimedIdentity, nodeId: NodeId): Identity {
-  const prover = knowsSecret ? peerAuthenticatorOf(undefined) : WRONG_PROOFS;
+function buildHandshakeIdentity(
+  { incarnation, knowsSecret }: ClaimedIdentity,
+  nodeId: NodeId,
+): Identity {
+  const prover = knowsSecret ? peerAuthenticatorOf(undefined) : WRONG_PROOF_AUTHENTICATOR;
   const run = "5e".repeat(16);
   return { clusterId: CLUSTER_ID, nodeId, incarnation, run, versions: PROTOCOL_VERSIONS, prover };
 }
 
 /** Opens a production transport with the target node's identity, for one attempt. */
-function meshOf({ target, onAccepted }: ImpostorAttempt, dial: DialPeer): Mesh {
+function openTargetMesh({ target, onAccepted }: ImpostorAttempt, dial: DialPeer): Mesh {
   return openMeshOver({
     clusterId: CLUSTER_ID,
     nodeId: target.id,

@@ -25,7 +25,7 @@ function networkOptionsFault(
 /**
  * Returns a fault class that repeatedly cuts the paths that `pathsOf` picks, each time for a while.
  */
-function partition(
+function partitionFault(
   name: string,
   what: string,
   pathsOf: (phase: FaultPhase, ids: readonly NodeId[]) => readonly Path[],
@@ -62,32 +62,40 @@ function shuffled(phase: FaultPhase, ids: readonly NodeId[]): NodeId[] {
 }
 
 /** Returns the paths between a node and all others, both ways. */
-export function isolated(id: NodeId, ids: readonly NodeId[]): Path[] {
+export function pathsIsolatingNode(id: NodeId, ids: readonly NodeId[]): Path[] {
   return pathsBetween([id], ids.filter((other) => other !== id));
 }
 
-const PARTITIONS: readonly FaultClass[] = [
-  partition("isolate", "one node is cut off", (phase, ids) => isolated(phase.oneOf(ids), ids)),
-  partition("leader_only", "the leader is cut off", (phase, ids) => {
+const PARTITION_FAULTS: readonly FaultClass[] = [
+  partitionFault(
+    "isolate",
+    "one node is cut off",
+    (phase, ids) => pathsIsolatingNode(phase.oneOf(ids), ids),
+  ),
+  partitionFault("leader_only", "the leader is cut off", (phase, ids) => {
     const leader = phase.world.leaders()[0];
-    return leader === undefined ? [] : isolated(leader.id, ids);
+    return leader === undefined ? [] : pathsIsolatingNode(leader.id, ids);
   }),
-  partition("split", "two groups that hear nothing of each other", (phase, ids) => {
+  partitionFault("split", "two groups that hear nothing of each other", (phase, ids) => {
     const left = ids.filter(() => phase.random() < 0.5);
     return pathsBetween(left, ids.filter((id) => !left.includes(id)));
   }),
-  partition("one_way", "nodes that are heard and hear nothing, or the reverse", (phase, ids) => {
-    const [one, ...others] = shuffled(phase, ids);
-    const some = others.filter(() => phase.random() < 0.7);
-    const hears = phase.random() < 0.5;
-    return some.map((other) => hears ? { from: one!, to: other } : { from: other, to: one! });
-  }),
-  partition("bridge", "two groups that only one node can reach", (phase, ids) => {
+  partitionFault(
+    "one_way",
+    "nodes that are heard and hear nothing, or the reverse",
+    (phase, ids) => {
+      const [one, ...others] = shuffled(phase, ids);
+      const some = others.filter(() => phase.random() < 0.7);
+      const hears = phase.random() < 0.5;
+      return some.map((other) => hears ? { from: one!, to: other } : { from: other, to: one! });
+    },
+  ),
+  partitionFault("bridge", "two groups that only one node can reach", (phase, ids) => {
     const [, ...others] = shuffled(phase, ids);
     const left = others.filter((_, at) => at % 2 === 0);
     return pathsBetween(left, others.filter((id) => !left.includes(id)));
   }),
-  partition("ring", "each node reaches its two neighbours alone", (phase, ids) => {
+  partitionFault("ring", "each node reaches its two neighbours alone", (phase, ids) => {
     const order = shuffled(phase, ids);
     return order.flatMap((from, at) =>
       order.flatMap((to, other) => {
@@ -174,5 +182,5 @@ export const NETWORK_FAULTS: readonly FaultClass[] = [
       });
     },
   },
-  ...PARTITIONS,
+  ...PARTITION_FAULTS,
 ];

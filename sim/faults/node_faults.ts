@@ -5,7 +5,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
 /** Crashes a node that is running or starting, and restarts it after `downMs`. */
-function crash(phase: FaultPhase, id: NodeId, downMs: number): void {
+function crashAndRestart(phase: FaultPhase, id: NodeId, downMs: number): void {
   const { isUp, isStarting } = phase.world.node(id);
   if (!isUp && !isStarting) return;
   phase.world.crash(id);
@@ -21,7 +21,7 @@ export const NODE_FAULTS: readonly FaultClass[] = [
       const downMs = phase.between(5, 20_000);
       phase.every(phase.between(1_000, 60_000), () => {
         const id = phase.anyNode().id;
-        crash(phase, id, phase.random() * 2 * downMs);
+        crashAndRestart(phase, id, phase.random() * 2 * downMs);
       });
     },
   },
@@ -56,7 +56,7 @@ export const NODE_FAULTS: readonly FaultClass[] = [
     begin(phase) {
       phase.every(phase.between(10_000, 120_000), () => {
         phase.note("power_cut");
-        for (const { id } of phase.world.nodes) crash(phase, id, phase.between(1, 5_000));
+        for (const { id } of phase.world.nodes) crashAndRestart(phase, id, phase.between(1, 5_000));
       });
     },
   },

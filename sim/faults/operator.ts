@@ -88,7 +88,7 @@ export function shutDownRemoved(phase: FaultPhase): void {
  * Starts a new node, and asks the leader every two seconds to add it, until it is a member or the
  * fault phase is over.
  */
-export function join(
+export function startAndAddNode(
   phase: FaultPhase,
   role: { readonly votes: boolean; readonly replaces: NodeId | null },
 ): void {

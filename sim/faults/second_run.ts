@@ -8,7 +8,7 @@
 // A violation:
 // 1. A member is connected to a peer.
 // 2. A copy of the member starts, and connects to the same peer.
-// 3. After `LIMIT_MS`, the copy still runs, the original has exited, or the peer has no link to the
+// 3. After `DUPLICATE_EXIT_MS_MAX`, the copy still runs, the original has exited, or the peer has no link to the
 //    member.
 
 import { invariant } from "@raftkv/core";
@@ -16,7 +16,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { type Mesh, openMeshOver } from "@raftkv/transport/links";
 import type { FaultPhase } from "./fault.ts";
 import { CLUSTER_ID } from "./impostor.ts";
-import { dialMesh, later, type Link } from "./virtual_socket.ts";
+import { dialMesh, type LinkTiming, scheduleCancellable } from "./virtual_socket.ts";
 
 /** The ids by which peers recognize a node. */
 interface NodeIdentity {
@@ -29,21 +29,21 @@ interface NodeIdentity {
  * The time within which the second process of a member must exit. It allows for a few attempts to
  * connect.
  */
-const LIMIT_MS = 10_000;
+const DUPLICATE_EXIT_MS_MAX = 10_000;
 
 /** The longest delay of a frame on the simulated connections. */
-const FRAME_MS_MAX = 50;
+const FRAME_DELAY_MS_MAX = 50;
 
 /**
  * Connects a member to a peer, starts a copy of the member later, and checks that the copy exits.
  * The member's id must be smaller than the peer's, so that the member dials.
  */
-export function runTwice(
+export function checkDuplicateProcessExits(
   phase: FaultPhase,
   { member, peer }: { readonly member: NodeIdentity; readonly peer: NodeIdentity },
 ): void {
   const { marks, random, world: { queue } } = phase;
-  const link: Link = { queue, frameMs: () => random() * FRAME_MS_MAX };
+  const link: LinkTiming = { queue, frameMs: () => random() * FRAME_DELAY_MS_MAX };
   const host = openProcess(peer, { link, random });
   const start = () => openProcess(member, { link, random, host: host.mesh });
   host.mesh.setPeers([{ id: member.id, url: urlOf(member) }]);
@@ -54,7 +54,7 @@ export function runTwice(
     const copy = start();
     copy.mesh.setPeers(peers);
     queue.owesTurn = true;
-    queue.after(LIMIT_MS, () => {
+    queue.after(DUPLICATE_EXIT_MS_MAX, () => {
       invariant(
         copy.hasEnded && !original.hasEnded && host.mesh.isUp(member.id),
         "I36 identities: of two processes that are one member the later one ends",
@@ -73,7 +73,7 @@ export function runTwice(
 }
 
 /** A process, of which only the transport is simulated. */
-interface LinkedProcess {
+interface TransportOnlyProcess {
   readonly mesh: Mesh;
   /** Whether the process has exited because it learned of an older process of the same member. */
   readonly hasEnded: boolean;
@@ -82,12 +82,12 @@ interface LinkedProcess {
 function openProcess(
   { id, incarnation }: NodeIdentity,
   { host, link, random }: {
-    readonly link: Link;
+    readonly link: LinkTiming;
     readonly random: () => number;
     /** The transport that this process dials. Without it, the process only listens. */
     readonly host?: Mesh;
   },
-): LinkedProcess {
+): TransportOnlyProcess {
   const started = { hasEnded: false };
   const mesh = openMeshOver({
     clusterId: CLUSTER_ID,
@@ -104,7 +104,7 @@ function openProcess(
     },
     dial: () => dialMesh(link, () => host),
     random,
-    timers: { setTimer: (delayMs, ring) => later(link.queue, delayMs, ring) },
+    timers: { setTimer: (delayMs, ring) => scheduleCancellable(link.queue, delayMs, ring) },
   });
   return Object.assign(started, { mesh });
 }

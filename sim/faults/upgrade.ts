@@ -11,7 +11,7 @@ import type { FaultClass, FaultPhase } from "./fault.ts";
  * Upgrades the nodes one by one. An old node either sends no reports, as an earlier release does,
  * or reports a lower version, as if its operator had postponed the new one.
  */
-export const UPGRADE: FaultClass = {
+export const ROLLING_UPGRADE_FAULT: FaultClass = {
   name: "upgrade",
   what: "nodes begin at the old version of the state, and restart with the new one",
   begin(phase) {
@@ -20,13 +20,17 @@ export const UPGRADE: FaultClass = {
       const { report } = node;
       if (report === null) continue;
       const postponed = { ...report, stateVersion: report.stateVersion - phase.oneOf([1, 2, 3]) };
-      restart(phase, node, phase.oneOf([null, postponed]));
-      phase.after(phase.random() * lastMs, () => restart(phase, node, report));
+      restartWithVersionReport(phase, node, phase.oneOf([null, postponed]));
+      phase.after(phase.random() * lastMs, () => restartWithVersionReport(phase, node, report));
     }
   },
 };
 
-function restart(phase: FaultPhase, node: SimulatedNode<unknown>, report: NodeReport | null): void {
+function restartWithVersionReport(
+  phase: FaultPhase,
+  node: SimulatedNode<unknown>,
+  report: NodeReport | null,
+): void {
   phase.note(`upgrade: ${node.id} reports version ${report?.stateVersion ?? "none"}`);
   node.report = report;
   if (!node.isUp) return;

@@ -10,7 +10,7 @@ import {
 import type { EventQueue } from "../clock/event_queue.ts";
 
 /** The timing of a connection: the event queue, and a function that draws each frame's delay. */
-export interface Link {
+export interface LinkTiming {
   readonly queue: EventQueue;
   readonly frameMs: () => number;
 }
@@ -19,7 +19,7 @@ export interface Link {
  * Opens a socket to the mesh that `listener` returns when the connection request arrives. The
  * socket closes if there is no such mesh.
  */
-export function dialMesh(link: Link, listener: () => Mesh | undefined): PeerSocket {
+export function dialMesh(link: LinkTiming, listener: () => Mesh | undefined): PeerSocket {
   const [near, far] = LinkEnd.pair(link);
   near.later(() => {
     const mesh = listener();
@@ -33,17 +33,17 @@ export function dialMesh(link: Link, listener: () => Mesh | undefined): PeerSock
 /** One end of a connection; what it sends arrives in order. */
 class LinkEnd implements PeerSocket {
   readonly bufferedBytes = 0;
-  readonly #link: Link;
+  readonly #link: LinkTiming;
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
   #other: LinkEnd | null = null;
   #isClosed = false;
   #arrivesMs = 0;
 
-  constructor(link: Link) {
+  constructor(link: LinkTiming) {
     this.#link = link;
   }
 
-  static pair(link: Link): [LinkEnd, LinkEnd] {
+  static pair(link: LinkTiming): [LinkEnd, LinkEnd] {
     const near = new LinkEnd(link);
     const far = new LinkEnd(link);
     near.#other = far;
@@ -82,7 +82,7 @@ class LinkEnd implements PeerSocket {
   later(work: () => void): void {
     const { frameMs, queue } = this.#link;
     this.#arrivesMs = Math.max(this.#arrivesMs, queue.nowMs + frameMs());
-    later(queue, this.#arrivesMs - queue.nowMs, work);
+    scheduleCancellable(queue, this.#arrivesMs - queue.nowMs, work);
   }
 
   end(): void {
@@ -96,7 +96,11 @@ class LinkEnd implements PeerSocket {
  * Runs `work` in `delayMs` of virtual time, and sets `queue.owesTurn` so that promise callbacks run
  * before the next event. Returns a function that cancels the work.
  */
-export function later(queue: EventQueue, delayMs: number, work: () => void): () => void {
+export function scheduleCancellable(
+  queue: EventQueue,
+  delayMs: number,
+  work: () => void,
+): () => void {
   let isWanted = true;
   queue.after(delayMs, () => {
     if (!isWanted) return;

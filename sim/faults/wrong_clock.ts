@@ -6,7 +6,7 @@ import type { FaultClass } from "./fault.ts";
 const HOUR_MS = 3_600_000;
 
 /** Sets the system clock of the leader, of any node, or of all nodes. */
-export const WRONG_CLOCK: FaultClass = {
+export const WRONG_CLOCK_FAULT: FaultClass = {
   name: "wrong_clock",
   what: "system clocks are up to 12 hours wrong until they are corrected",
   begin(phase) {

@@ -46,46 +46,55 @@ export function checkCausality(
   places: readonly EntryRevisions[],
   watches: readonly WatchRecord[],
 ): Finding[] {
-  const bounds = boundsOf(history, places);
+  const bounds = computeCausalBounds(history, places);
   const byIndex = new Map(bounds.map((bound) => [bound.entry.index, bound]));
   const placeSeenBy = (operation: KvOperation): CausalBound | undefined => {
     const applied = appliedOf(operation);
     if (applied !== null) return byIndex.get(applied.index);
     const { outcome } = operation;
     if (outcome.kind !== "answered" || outcome.answer.kind !== "read") return undefined;
-    return firstAt(bounds, "revision", outcome.answer.revision);
+    return firstEntryReachingRevision(bounds, "revision", outcome.answer.revision);
   };
   return [
     ...history.flatMap((operation) => {
       const seen = placeSeenBy(operation);
-      if (!isEarly(operation.ended, seen)) return [];
+      if (!isSeenBeforeRequest(operation.ended, seen)) return [];
       return [{
         rule: HISTORY_RULES.phantom,
-        evidence: `An answer ${seenTooEarly(seen)}:\n  answered: ${describeOperation(operation)}`,
+        evidence: `An answer ${describeSeenTooEarly(seen)}:\n  answered: ${
+          describeOperation(operation)
+        }`,
         operations: [operation.id],
       }];
     }),
-    ...watches.flatMap((watch) => checkMessages(watch, bounds)),
+    ...watches.flatMap((watch) => checkWatchCausality(watch, bounds)),
   ];
 }
 
-function checkMessages({ messages, name }: WatchRecord, bounds: readonly CausalBound[]): Finding[] {
+function checkWatchCausality(
+  { messages, name }: WatchRecord,
+  bounds: readonly CausalBound[],
+): Finding[] {
   return messages.flatMap((message) => {
     const seen = entryRevealedBy(message, bounds);
-    if (!isEarly(message.at, seen)) return [];
+    if (!isSeenBeforeRequest(message.at, seen)) return [];
     return [{
       rule: HISTORY_RULES.watch,
-      evidence: `Watch ${name}, ${message.kind} ${message.revision}, ${seenTooEarly(seen)}`,
+      evidence: `Watch ${name}, ${message.kind} ${message.revision}, ${describeSeenTooEarly(seen)}`,
       operations: [],
     }];
   });
 }
 
 function entryRevealedBy({ kind, revision }: WatchedMessage, bounds: readonly CausalBound[]) {
-  return firstAt(bounds, kind === "compacted" ? "compactRevision" : "revision", revision);
+  return firstEntryReachingRevision(
+    bounds,
+    kind === "compacted" ? "compactRevision" : "revision",
+    revision,
+  );
 }
 
-function boundsOf(
+function computeCausalBounds(
   history: readonly KvOperation[],
   places: readonly EntryRevisions[],
 ): CausalBound[] {
@@ -108,7 +117,7 @@ const INITIAL_REVISIONS = { revision: 1, compactRevision: 0 } as const;
  * undefined if a new store already has that revision, or if no entry reaches it. Both revisions
  * only grow, so the search is binary.
  */
-function firstAt(
+function firstEntryReachingRevision(
   bounds: readonly CausalBound[],
   which: "revision" | "compactRevision",
   least: number,
@@ -123,12 +132,15 @@ function firstAt(
   return bounds[from];
 }
 
-function isEarly(seenAt: Moment | null, place: CausalBound | undefined): place is CausalBound {
+function isSeenBeforeRequest(
+  seenAt: Moment | null,
+  place: CausalBound | undefined,
+): place is CausalBound {
   if (seenAt === null || place === undefined || place.request === null) return false;
   return seenAt.order < place.request.invoked.order;
 }
 
-function seenTooEarly({ entry, request }: CausalBound): string {
+function describeSeenTooEarly({ entry, request }: CausalBound): string {
   const { index, command } = entry;
   const later = request === null || request.id === entry.operation
     ? "it was asked for"

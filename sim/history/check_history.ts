@@ -21,7 +21,7 @@
 //   that gives up.
 
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
-import { checkAttribution } from "./exactly_once.ts";
+import { checkResponsesAgainstLog } from "./exactly_once.ts";
 import { checkCausality } from "./causality.ts";
 import { checkDeadlines, type SystemClocks } from "./deadlines.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
@@ -30,7 +30,7 @@ import { type JournalEntry, journalOf } from "./journal.ts";
 import { KEY_MODEL, type KeyRequest, type KeyResponse, type KeyState } from "./key_model.ts";
 import { partitionByKey } from "./partition_by_key.ts";
 import { commandOf, isSame, type KvOperation } from "./kv_operation.ts";
-import { checkLeaseTimes, checkRenewals, type TrueTime } from "./leases.ts";
+import { checkLeaseTimes, checkNoRenewalAfterRevoke, type TrueTime } from "./leases.ts";
 import {
   type Counterexample,
   DEFAULT_LIMITS,
@@ -43,7 +43,7 @@ import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 import { checkReads, replay } from "./replay.ts";
 import { checkBalance, type ConservedTotal } from "./bank.ts";
-import { checkWatch, observationsOf, type WatchRecord } from "./watch.ts";
+import { checkWatch, observedRevisions, type WatchRecord } from "./watch.ts";
 import { describeOperation } from "./describe.ts";
 
 /** Everything that was recorded about a run: the input of the checks. */
@@ -127,14 +127,14 @@ export function checkHistory(
   limits: HistoryLimits = DEFAULT_LIMITS,
 ): HistoryReport {
   const { history, watches = [], holdings = [], fencedWrites = [], totals = [] } = account;
-  const vacuous = checkMinimum(history, limits.minimum ?? { commands: 1, reads: 1 });
+  const vacuous = checkMinimumActivity(history, limits.minimum ?? { commands: 1, reads: 1 });
   const { journal } = account;
   const told = journal === undefined ? history : resolveUnknownOutcomes(history, journal);
-  const parts = checkEachKey(told, limits);
-  const log = checkLog(account);
+  const parts = checkEachKeyLinearizable(told, limits);
+  const log = replayAndCheckLog(account);
   const findings = [
     ...vacuous,
-    ...checkRealTime(history, watches.flatMap(observationsOf)),
+    ...checkRealTime(history, watches.flatMap(observedRevisions)),
     ...log.findings,
     ...parts.findings,
     ...checkLocks(holdings, fencedWrites),
@@ -153,20 +153,22 @@ interface PartialReport {
 }
 
 /** Replays the log on the model store, and runs the checks that need the log or that store. */
-function checkLog(
+function replayAndCheckLog(
   account: HistoryAccount,
 ): PartialReport & { readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed"> } {
   const { history, watches = [], trueTime, systemClocks: clocks } = account;
   const journal = account.journal ?? journalOf(history);
   const { store, places, findings: differences } = replay(journal);
-  const attribution = account.journal === undefined ? [] : checkAttribution(history, journal);
-  const named = [...attribution, ...checkRenewals(journal)];
+  const attribution = account.journal === undefined
+    ? []
+    : checkResponsesAgainstLog(history, journal);
+  const named = [...attribution, ...checkNoRenewalAfterRevoke(journal)];
   const found = differences.length > 0 ? differences : [
     ...checkReads(history, store),
     // A log rebuilt from responses only guesses the positions of commands, so skip this check.
     ...account.journal === undefined ? [] : checkCausality(history, places, watches),
     ...watches.flatMap((watch) => checkWatch(watch, store)),
-    ...checkFinal(store, account.finalRecords),
+    ...checkFinalRecords(store, account.finalRecords),
     ...account.finalAuth === undefined ? [] : checkFinalAuth(account.finalAuth, store),
     ...trueTime === undefined ? [] : checkLeaseTimes(journal, store, trueTime),
     ...trueTime && clocks ? checkDeadlines(journal, store, { time: trueTime, clocks }) : [],
@@ -189,7 +191,7 @@ function checkLog(
 }
 
 /** Searches for a linearization of the operations on each key. */
-function checkEachKey(
+function checkEachKeyLinearizable(
   history: readonly KvOperation[],
   limits: SearchLimits,
 ): PartialReport & { readonly keysSearched: number } {
@@ -222,7 +224,7 @@ function revisionOf({ outcome }: KvOperation): number {
   return answer.result.kind === "refused" ? 0 : answer.result.revision;
 }
 
-function checkMinimum(history: readonly KvOperation[], minimum: HistoryMinimum): Finding[] {
+function checkMinimumActivity(history: readonly KvOperation[], minimum: HistoryMinimum): Finding[] {
   const answered = history.filter(({ outcome }) => outcome.kind === "answered");
   const reads = answered.filter((operation) => commandOf(operation) === null).length;
   const commands = answered.length - reads;
@@ -236,7 +238,7 @@ function checkMinimum(history: readonly KvOperation[], minimum: HistoryMinimum):
 }
 
 /** Checks that acknowledged writes are still there at the end (I20). */
-function checkFinal(
+function checkFinalRecords(
   store: ModelStore,
   finalRecords: readonly KvRecord[] | undefined,
 ): Finding[] {

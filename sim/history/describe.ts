@@ -21,8 +21,8 @@ import { isRepeated, type KvAnswer, type KvOperation, type KvRequest } from "./k
 /** Describes an operation in one line: its client, start and end times, request and result. */
 export function describeOperation(operation: KvOperation): string {
   const { id, client, invoked, ended, request } = operation;
-  const end = ended === null ? "…" : `${round(ended.timeMs)}`;
-  const time = `[${round(invoked.timeMs)}..${end} ms]`;
+  const end = ended === null ? "…" : `${roundToTenth(ended.timeMs)}`;
+  const time = `[${roundToTenth(invoked.timeMs)}..${end} ms]`;
   return `#${id} ${client} ${time} ${describeRequest(request)} -> ${describeOutcome(operation)}`;
 }
 
@@ -106,7 +106,7 @@ function describeCommand(command: Command): string {
     case "raise_revision":
       return `raise the revision to ${command.revision}`;
     case "atomic_write":
-      return command.mutations.map(({ kind, key }) => `${kind} ${show(key)}`).join(", ");
+      return command.mutations.map(({ kind, key }) => `${kind} ${describeKey(key)}`).join(", ");
     case "open_session":
       return "open session";
     case "compact":
@@ -151,13 +151,13 @@ function describeStep(step: Step | EtcdOperation): string {
     case "put": {
       const lease = !step.lease ? "" : ` with lease ${step.lease}`;
       const ttl = "ttlMs" in step ? ` for ${step.ttlMs} ms` : "";
-      return `put ${show(step.key)} = ${describeValue(step.value)}${lease}${ttl}`;
+      return `put ${describeKey(step.key)} = ${describeValue(step.value)}${lease}${ttl}`;
     }
     case "delete":
     case "get":
-      return `${step.kind} ${show(step.key)}`;
+      return `${step.kind} ${describeKey(step.key)}`;
     case "increment":
-      return `add ${step.delta} to ${show(step.key)}`;
+      return `add ${step.delta} to ${describeKey(step.key)}`;
     case "delete_range":
     case "range":
       return `${step.kind === "range" ? "range" : "delete"} ${describeRange(step)}`;
@@ -186,29 +186,31 @@ function describeStepResult(result: OperationResult): string {
 }
 
 function describeRecord({ key, value, modRevision, version }: KvRecord): string {
-  return `${show(key)} = ${describeValue(value)} (revision ${modRevision}, version ${version})`;
+  return `${describeKey(key)} = ${
+    describeValue(value)
+  } (revision ${modRevision}, version ${version})`;
 }
 
 function describeRange({ start, end }: KeyRange): string {
-  if (end === keyAfter(start)) return show(start);
-  return `[${show(start)}, ${end === null ? "end" : show(end)})`;
+  if (end === keyAfter(start)) return describeKey(start);
+  return `[${describeKey(start)}, ${end === null ? "end" : describeKey(end)})`;
 }
 
 /** Formats a value. A long value is cut short, and followed by its length. */
 function describeValue(value: Uint8Array): string {
-  const shown = String.fromCharCode(...value.subarray(0, SHOWN_BYTES_MAX));
-  const rest = value.length > SHOWN_BYTES_MAX ? `… (${value.length} bytes)` : "";
-  return `${show(shown as Key)}${rest}`;
+  const shown = String.fromCharCode(...value.subarray(0, SHOWN_VALUE_BYTES_MAX));
+  const rest = value.length > SHOWN_VALUE_BYTES_MAX ? `… (${value.length} bytes)` : "";
+  return `${describeKey(shown as Key)}${rest}`;
 }
 
-function show(key: Key): string {
+function describeKey(key: Key): string {
   const rest = key.length > SHOWN_KEY_BYTES_MAX ? `… (${key.length} bytes)` : "";
   return `${JSON.stringify(key.slice(0, SHOWN_KEY_BYTES_MAX))}${rest}`;
 }
 
-function round(timeMs: number): number {
+function roundToTenth(timeMs: number): number {
   return Math.round(timeMs * 10) / 10;
 }
 
-const SHOWN_BYTES_MAX = 24;
+const SHOWN_VALUE_BYTES_MAX = 24;
 const SHOWN_KEY_BYTES_MAX = 64;

@@ -23,7 +23,7 @@ import type { JournalEntry } from "./journal.ts";
 import { appliedOf, commandOf, isRepeated, isSame, type KvOperation } from "./kv_operation.ts";
 
 /** Checks I20, I21 and I22 by matching each command in the history with its entries in the log. */
-export function checkAttribution(
+export function checkResponsesAgainstLog(
   history: readonly KvOperation[],
   journal: readonly JournalEntry[],
 ): Finding[] {
@@ -38,8 +38,8 @@ export function checkAttribution(
       const entries = byOperation.get(operation.id) ?? [];
       return [
         ...checkAcknowledged(operation, byIndex),
-        ...checkFailed(operation, entries),
-        ...checkOnce(operation, entries),
+        ...checkFailedHadNoEffect(operation, entries),
+        ...checkAppliedAtMostOnce(operation, entries),
       ];
     }),
   ];
@@ -81,7 +81,10 @@ function checkAcknowledged(
   }];
 }
 
-function checkFailed(operation: KvOperation, entries: readonly JournalEntry[]): Finding[] {
+function checkFailedHadNoEffect(
+  operation: KvOperation,
+  entries: readonly JournalEntry[],
+): Finding[] {
   const [entry] = entries.filter(isEffective);
   if (operation.outcome.kind !== "failed" || entry === undefined) return [];
   return [{
@@ -93,7 +96,10 @@ function checkFailed(operation: KvOperation, entries: readonly JournalEntry[]): 
 }
 
 /** Checks that a command takes effect once, although its retries may put it in the log again. */
-function checkOnce(operation: KvOperation, entries: readonly JournalEntry[]): Finding[] {
+function checkAppliedAtMostOnce(
+  operation: KvOperation,
+  entries: readonly JournalEntry[],
+): Finding[] {
   const effects = entries.filter(isEffective);
   if (effects.length <= 1) return [];
   return [{

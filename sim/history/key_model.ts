@@ -81,29 +81,29 @@ export const KEY_MODEL: Model<KeyState, KeyRequest, KeyResponse> = {
 /** Converts a value to a string with one character for each byte, as `KeyState` stores it. */
 export function textOf(value: Uint8Array): string {
   if (value.length < 256) return keyFromBytes(value);
-  const text = TEXTS.get(value) ?? keyFromBytes(value);
-  TEXTS.set(value, text);
+  const text = VALUE_TEXT_CACHE.get(value) ?? keyFromBytes(value);
+  VALUE_TEXT_CACHE.set(value, text);
   return text;
 }
 
 /** Caches the strings of long values, because a search converts each of them many times. */
-const TEXTS = new WeakMap<Uint8Array, string>();
+const VALUE_TEXT_CACHE = new WeakMap<Uint8Array, string>();
 
 function statesAfter(
   state: KeyState,
   request: KeyRequest,
   answer: KeyResponse | null,
 ): readonly KeyState[] {
-  const holds = request.compares.every((compare) => isTrue(state, compare));
+  const holds = request.compares.every((compare) => isCompareTrue(state, compare));
   const canSucceed = holds && answer?.succeeded !== false;
   const canFail = (!holds || request.dependsOnOthers) && answer?.succeeded !== true;
   return [
-    ...(canSucceed ? statesAfterAll(state, request.operations) : []),
-    ...(canFail ? statesAfterAll(state, request.otherwise) : []),
+    ...(canSucceed ? statesAfterSteps(state, request.operations) : []),
+    ...(canFail ? statesAfterSteps(state, request.otherwise) : []),
   ];
 }
 
-function statesAfterAll(state: KeyState, steps: readonly KeyStep[]): readonly KeyState[] {
+function statesAfterSteps(state: KeyState, steps: readonly KeyStep[]): readonly KeyState[] {
   let states: readonly KeyState[] = [state];
   for (const step of steps) {
     states = states.flatMap((before) =>
@@ -125,22 +125,22 @@ function stateAfter(
 ): readonly [KeyState] | null {
   switch (step.kind) {
     case "get":
-      return result?.kind === "get" && !isRecordOf(state, result.record) ? null : [state];
+      return result?.kind === "get" && !isRecordEqualToState(state, result.record) ? null : [state];
     case "delete": {
       if (result?.kind !== "delete") return [null];
       const [shown = null] = result.prevKvs ?? [];
       const isRight = result.deleted === (state === null ? 0 : 1) &&
-        (result.prevKvs === undefined || isRecordOf(state, shown));
+        (result.prevKvs === undefined || isRecordEqualToState(state, shown));
       return isRight ? [null] : null;
     }
     case "put": {
       const version = (state?.version ?? 0) + 1;
       const isWrong = result?.kind === "put" && (result.version !== version ||
-        (result.prevKv !== undefined && !isRecordOf(state, result.prevKv)));
+        (result.prevKv !== undefined && !isRecordEqualToState(state, result.prevKv)));
       return isWrong ? null : [{ value: textOf(step.value), version }];
     }
     case "increment": {
-      const before = state === null ? 0n : integerIn(state.value);
+      const before = state === null ? 0n : parseInteger(state.value);
       if (before === null) return null;
       const value = before + step.delta;
       if (value < (step.min ?? INT64_MIN) || value > (step.max ?? INT64_MAX)) return null;
@@ -153,24 +153,24 @@ function stateAfter(
 }
 
 /** Whether a record in a response has the value and version of `state`, or both are null. */
-function isRecordOf(state: KeyState, record: KvRecord | null): boolean {
+function isRecordEqualToState(state: KeyState, record: KvRecord | null): boolean {
   if (state === null || record === null) return state === record;
   return state.version === record.version && state.value === textOf(record.value);
 }
 
-function integerIn(value: string): bigint | null {
+function parseInteger(value: string): bigint | null {
   return /^-?\d{1,19}$/.test(value) ? BigInt(value) : null;
 }
 
-function isTrue(state: KeyState, compare: Compare): boolean {
+function isCompareTrue(state: KeyState, compare: Compare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value":
-      return state !== null && isRelated(state.value, relation, textOf(compare.operand));
+      return state !== null && isRelationTrue(state.value, relation, textOf(compare.operand));
     case "version":
-      return isRelated(state?.version ?? 0, relation, compare.operand);
+      return isRelationTrue(state?.version ?? 0, relation, compare.operand);
     case "count":
-      return isRelated(state === null ? 0 : 1, relation, compare.operand);
+      return isRelationTrue(state === null ? 0 : 1, relation, compare.operand);
     case "create":
     case "mod":
     case "lease":
@@ -179,7 +179,7 @@ function isTrue(state: KeyState, compare: Compare): boolean {
 }
 
 /** Whether the comparison `left relation right` is true. */
-export function isRelated<T>(left: T, relation: Compare["relation"], right: T): boolean {
+export function isRelationTrue<T>(left: T, relation: Compare["relation"], right: T): boolean {
   switch (relation) {
     case "=":
       return left === right;

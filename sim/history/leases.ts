@@ -46,7 +46,7 @@ export interface TrueTime {
 export const LEASE_LATE_MS_MAX: number = 5_000;
 
 /** Finds leases that were renewed after their revocation. It uses only the results in the log. */
-export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
+export function checkNoRenewalAfterRevoke(journal: readonly JournalEntry[]): Finding[] {
   const findings: Finding[] = [];
   const revoked = new Map<number, number>();
   for (const { index, command, result, operation } of journal) {
@@ -54,7 +54,7 @@ export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
     if (result.kind === "lease_granted") revoked.delete(result.lease);
     // A put with a time to live creates a lease for its key, which may reuse a revoked id.
     if (result.kind === "committed") {
-      for (const id of leasesIn(result.results)) revoked.delete(id);
+      for (const id of leaseIdsOfPuts(result.results)) revoked.delete(id);
     }
     // An atomic write may reuse any revoked id, and its result does not say which.
     if (command.kind === "atomic_write") revoked.clear();
@@ -71,9 +71,9 @@ export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
   return findings;
 }
 
-function leasesIn(results: readonly OperationResult[]): number[] {
+function leaseIdsOfPuts(results: readonly OperationResult[]): number[] {
   return results.flatMap((result) => {
-    if (result.kind === "commit") return leasesIn(result.results);
+    if (result.kind === "commit") return leaseIdsOfPuts(result.results);
     return result.kind === "put" && result.lease !== undefined ? [result.lease] : [];
   });
 }
@@ -91,16 +91,16 @@ export function checkLeaseTimes(
   return [
     ...store.expiries.flatMap((expiry) => {
       const livedMs = trueMs.get(expiry.index)! - trueMs.get(expiry.sinceIndex)!;
-      return checkEarly(expiry, livedMs, time);
+      return checkNoEarlyExpiry(expiry, livedMs, time);
     }),
     ...[...store.leases.values()].flatMap((lease) => {
       if (lease.deadlineRevision !== undefined) return [];
-      return checkLate(lease, trueMs.get(lease.sinceIndex)!, time);
+      return checkNoLateExpiry(lease, trueMs.get(lease.sinceIndex)!, time);
     }),
   ];
 }
 
-function checkEarly(
+function checkNoEarlyExpiry(
   { index, lease, ttlMs }: ReferenceExpiry,
   livedMs: number,
   { clocksAreRight }: TrueTime,
@@ -114,7 +114,7 @@ function checkEarly(
   }];
 }
 
-function checkLate(
+function checkNoLateExpiry(
   { id, ttlMs }: ReferenceLease,
   renewedMs: number,
   { calmSinceMs, endMs }: TrueTime,

@@ -123,7 +123,7 @@ function callOrderOf({ invoked }: Operation<unknown, unknown>): number {
 /**
  * One level of the depth-first search: the operation just added to the order, and the next choices.
  */
-interface Frame<State> {
+interface SearchFrame<State> {
   readonly state: State;
   /**
    * The position in `#operations` of the operation just added to the order; -1 in the first frame.
@@ -140,7 +140,7 @@ class Search<State, Request, Answer> {
   readonly #model: Model<State, Request, Answer>;
   readonly #calls: CallList;
   readonly #seen = new Set<string>();
-  readonly #frames: Frame<State>[] = [];
+  readonly #frames: SearchFrame<State>[] = [];
   /** The number of operations that got a response and are not in the order yet. */
   #left: number;
   #fewestLeft = Infinity;
@@ -183,7 +183,7 @@ class Search<State, Request, Answer> {
    * operations with the same state. Returns whether it added the operation.
    */
   #maybeTake(
-    frame: Frame<State>,
+    frame: SearchFrame<State>,
     { operation, state }: { readonly operation: number; readonly state: State },
   ): boolean {
     const highest = Math.max(frame.highest, operation);
@@ -199,7 +199,7 @@ class Search<State, Request, Answer> {
     return true;
   }
 
-  #enter(at: Pick<Frame<State>, "state" | "operation" | "highest">): void {
+  #enter(at: Pick<SearchFrame<State>, "state" | "operation" | "highest">): void {
     const { pending, due } = this.#calls.pending();
     const choices = this.#choicesOf(at.state, pending);
     this.#frames.push({ ...at, choices, next: 0 });
@@ -220,7 +220,7 @@ class Search<State, Request, Answer> {
     if (this.#isAnswered(this.#operations[operation]!)) this.#left++;
   }
 
-  #choicesOf(state: State, pending: readonly number[]): Frame<State>["choices"] {
+  #choicesOf(state: State, pending: readonly number[]): SearchFrame<State>["choices"] {
     const answered: { operation: number; state: State }[] = [];
     const unknown: { operation: number; state: State }[] = [];
     for (const operation of pending) {

@@ -52,12 +52,12 @@ export function checkLocks(
 ): Finding[] {
   const locks = new Set([...holdings, ...writes].map(({ lock }) => lock));
   return [...locks].flatMap((lock) => [
-    ...checkTokens(holdings.filter((each) => each.lock === lock)),
-    ...checkFences(writes.filter((each) => each.lock === lock)),
+    ...checkTokensIncrease(holdings.filter((each) => each.lock === lock)),
+    ...checkFencedWrites(writes.filter((each) => each.lock === lock)),
   ]);
 }
 
-function checkTokens(holdings: readonly LockHolding[]): Finding[] {
+function checkTokensIncrease(holdings: readonly LockHolding[]): Finding[] {
   const findings: Finding[] = [];
   const began = holdings.toSorted((a, b) => a.invoked.order - b.invoked.order);
   const ended = holdings.toSorted((a, b) => a.ended.order - b.ended.order);
@@ -74,12 +74,12 @@ function checkTokens(holdings: readonly LockHolding[]): Finding[] {
     holders.set(holding.token, holding);
     const rival: LockHolding | null = same ??
       (highest !== null && highest.token >= holding.token ? highest : null);
-    if (rival !== null) findings.push(findingOf(rival, holding));
+    if (rival !== null) findings.push(tokenOrderFinding(rival, holding));
   }
   return findings;
 }
 
-function checkFences(writes: readonly FencedWrite[]): Finding[] {
+function checkFencedWrites(writes: readonly FencedWrite[]): Finding[] {
   const findings: Finding[] = [];
   let highest: FencedWrite | null = null;
   for (const write of writes.toSorted((a, b) => a.revision - b.revision)) {
@@ -96,7 +96,7 @@ function checkFences(writes: readonly FencedWrite[]): Finding[] {
   return findings;
 }
 
-function findingOf(before: LockHolding, after: LockHolding): Finding {
+function tokenOrderFinding(before: LockHolding, after: LockHolding): Finding {
   return {
     rule: HISTORY_RULES.fencing,
     evidence: `${after.client} took lock ${JSON.stringify(after.lock)} with token ` +

@@ -1,5 +1,5 @@
 // Computes what the mutations of a Deno KV atomic write do to their keys. `model_store.ts`, the
-// simple second implementation that the real store is compared with, calls `effectOf` once the
+// simple second implementation that the real store is compared with, calls `computeMutationEffects` once the
 // write's checks have passed, and commits the result.
 //
 // Only the limits and the encoding of numbers are shared with the real store.
@@ -15,7 +15,7 @@ import {
   type Numeric,
   type RefusalReason,
 } from "@raftkv/core/kv";
-import { keyBytesOf, type ModelSnapshot } from "./model_draft.ts";
+import { type StateBeforeTransaction, totalKeyBytes } from "./model_draft.ts";
 
 /** The value that a key has after an atomic write. */
 export interface WrittenValue extends EncodedValue {
@@ -27,9 +27,9 @@ export interface WrittenValue extends EncodedValue {
  * Returns the final value of each key that the mutations change, with null for a deleted key.
  * Returns the reason instead if the write must be refused. The store itself is not changed.
  */
-export function effectOf(
+export function computeMutationEffects(
   mutations: readonly KeyMutation[],
-  { records, revision }: ModelSnapshot,
+  { records, revision }: StateBeforeTransaction,
 ): ReadonlyMap<Key, WrittenValue | null> | RefusalReason {
   const effect = new Map<Key, WrittenValue | null>();
   // A versionstamp has ten bytes: the revision of the write in eight, and then two zeros.
@@ -52,7 +52,7 @@ export function effectOf(
         const stored = [...records.keys()].filter((each) => each.startsWith(key)).sort();
         swept.push(...stored);
         if (swept.length > LIMITS.commitRangeKeysMax) return "range_too_large";
-        if (keyBytesOf(swept) > LIMITS.commitRangeKeyBytesMax) return "range_too_large";
+        if (totalKeyBytes(swept) > LIMITS.commitRangeKeyBytesMax) return "range_too_large";
         // A key that only this write has set was never stored, so it needs no deletion.
         for (const [each, value] of effect) {
           if (value !== null && each.startsWith(key)) effect.delete(each);
@@ -61,7 +61,10 @@ export function effectOf(
         break;
       }
       default: {
-        const result = calculate(mutation, (effect.has(key) ? effect : records).get(key) ?? null);
+        const result = computeArithmeticMutation(
+          mutation,
+          (effect.has(key) ? effect : records).get(key) ?? null,
+        );
         if (typeof result === "string") return result;
         effect.set(key, { ...encodeNumeric(result), expireAtMs: 0 });
       }
@@ -80,7 +83,7 @@ const U64_END = 1n << 64n;
  * - A number or a bigint allows only `sum`, with an operand and bounds of its own type.
  * - A bigint may also be added to a `KvU64`, if it fits one and has neither bounds nor clamping.
  */
-function calculate(
+function computeArithmeticMutation(
   mutation: ArithmeticMutation,
   stored: EncodedValue | null,
 ): Numeric | RefusalReason {
@@ -101,16 +104,19 @@ function calculate(
     return { type: "KvU64", value: { sum: (a + b) % U64_END, min, max }[kind] };
   }
   if (before?.type === "Number" && operand.type === "Number") {
-    return bounded({ type: "Number", value: before.value + operand.value }, mutation);
+    return clampOrRefuseSum({ type: "Number", value: before.value + operand.value }, mutation);
   }
   if (before?.type === "BigInt" && operand.type === "BigInt") {
-    return bounded({ type: "BigInt", value: before.value + operand.value }, mutation);
+    return clampOrRefuseSum({ type: "BigInt", value: before.value + operand.value }, mutation);
   }
   return "not_an_integer";
 }
 
 /** Applies a mutation's bounds to a sum. A sum outside them is either clamped or refused. */
-function bounded(sum: Numeric, { min, max, clamps }: ArithmeticMutation): Numeric | RefusalReason {
+function clampOrRefuseSum(
+  sum: Numeric,
+  { min, max, clamps }: ArithmeticMutation,
+): Numeric | RefusalReason {
   const [least, most] = [min && decodeNumeric(min), max && decodeNumeric(max)];
   let result = sum;
   if (least !== null && result.value < least.value) result = least;

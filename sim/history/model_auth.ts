@@ -28,7 +28,7 @@ const ROOT_TOKEN: AuthToken = {
 };
 
 /** Returns the keys that are attached to a lease. */
-type LeaseKeys = (lease: number) => readonly Key[];
+type LeaseKeysLookup = (lease: number) => readonly Key[];
 
 /** The access settings, roles and tokens of the model store. */
 export class ModelAuth {
@@ -47,7 +47,7 @@ export class ModelAuth {
   }
 
   /** Returns the combined permissions of a token's roles. */
-  grantsOf({ roles: names }: AuthToken, keysOf: LeaseKeys): Grants {
+  grantsOf({ roles: names }: AuthToken, keysOf: LeaseKeysLookup): Grants {
     return new Grants(
       [ROOT_ROLE, ...this.roles].filter(({ name }) => names.includes(name)),
       keysOf,
@@ -98,14 +98,14 @@ export class Grants {
   readonly #read: readonly Key[];
   readonly #write: readonly Key[];
   readonly #rights: AuthRole["rights"];
-  readonly #keysOf: LeaseKeys;
+  readonly #keysOf: LeaseKeysLookup;
   readonly #leases = new Map<number, boolean>();
 
   /**
    * Combines the roles. Use an instance for one command only, because it caches whether the roles
    * may use each lease.
    */
-  constructor(roles: readonly AuthRole[], keysOf: LeaseKeys) {
+  constructor(roles: readonly AuthRole[], keysOf: LeaseKeysLookup) {
     this.#read = roles.flatMap(({ read }) => read);
     this.#write = roles.flatMap(({ write }) => write);
     this.#rights = roles.flatMap(({ rights }) => rights);
@@ -134,12 +134,12 @@ export class Grants {
       case "etcd_txn":
         // A transaction that names no key requires permission to write at least one prefix.
         return this.#allowOperation({ ...command, kind: "commit" }) &&
-          (namesKey(command) || this.#write.length > 0);
+          (hasAnyKeyAccess(command) || this.#write.length > 0);
       case "atomic_write": {
         const { checks, mutations } = command;
         const read = [...checks, ...mutations.filter((mutation) => "operand" in mutation)];
-        return read.every((each) => covers(this.#read, each)) &&
-          mutations.every((each) => covers(this.#write, each));
+        return read.every((each) => isCoveredByPrefixes(this.#read, each)) &&
+          mutations.every((each) => isCoveredByPrefixes(this.#write, each));
       }
     }
   }
@@ -147,14 +147,14 @@ export class Grants {
   #allowOperation(operation: Operation | EtcdOperation): boolean {
     if (operation.kind === "commit") {
       const { compares = [], operations, otherwise = [] } = operation;
-      return compares.every((compare) => covers(this.#read, compare)) &&
+      return compares.every((compare) => isCoveredByPrefixes(this.#read, compare)) &&
         [...operations, ...otherwise].every((each) => this.#allowOperation(each));
     }
-    const mayRead = covers(this.#read, operation);
+    const mayRead = isCoveredByPrefixes(this.#read, operation);
     if (operation.kind === "get" || operation.kind === "range") return mayRead;
     const reveals = operation.kind === "increment" || operation.prevKv === true;
     const lease = operation.kind === "put" ? operation.lease ?? 0 : 0;
-    return covers(this.#write, operation) && (mayRead || !reveals) &&
+    return isCoveredByPrefixes(this.#write, operation) && (mayRead || !reveals) &&
       (lease === 0 || this.#allowLease(lease));
   }
 
@@ -163,23 +163,27 @@ export class Grants {
    */
   #allowLease(lease: number): boolean {
     const isAllowed = this.#leases.get(lease) ??
-      (this.#write.length > 0 && this.#keysOf(lease).every((key) => covers(this.#write, { key })));
+      (this.#write.length > 0 &&
+        this.#keysOf(lease).every((key) => isCoveredByPrefixes(this.#write, { key })));
     this.#leases.set(lease, isAllowed);
     return isAllowed;
   }
 }
 
-function namesKey({ compares, operations, otherwise }: EtcdTxn): boolean {
+function hasAnyKeyAccess({ compares, operations, otherwise }: EtcdTxn): boolean {
   return compares.length > 0 ||
-    [...operations, ...otherwise].some((each) => each.kind !== "commit" || namesKey(each));
+    [...operations, ...otherwise].some((each) => each.kind !== "commit" || hasAnyKeyAccess(each));
 }
 
 /** Whether the key, or every possible key in the range, begins with one of the prefixes. */
-function covers(prefixes: readonly Key[], target: { readonly key: Key } | KeyRange): boolean {
+function isCoveredByPrefixes(
+  prefixes: readonly Key[],
+  target: { readonly key: Key } | KeyRange,
+): boolean {
   if ("key" in target) return prefixes.some((prefix) => target.key.startsWith(prefix));
   // An uncovered part of the range can begin only at the start of the range or where a prefix ends,
   // so it is enough to test those keys.
   const ends = prefixes.map(prefixEnd).filter((end) => end !== null);
   return [target.start, ...ends.filter((end) => isWithin(target, end))]
-    .every((key) => covers(prefixes, { key }));
+    .every((key) => isCoveredByPrefixes(prefixes, { key }));
 }

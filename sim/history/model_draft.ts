@@ -28,7 +28,7 @@ import {
   type TxnRequest,
   type ValueEncoding,
 } from "@raftkv/core/kv";
-import { isRelated, textOf } from "./key_model.ts";
+import { isRelationTrue, textOf } from "./key_model.ts";
 import { isOneKey, isWithin } from "./kv_operation.ts";
 
 /** A lease that has not ended. The model store represents a key's deadline as a lease too. */
@@ -56,7 +56,7 @@ export interface ReferenceLease {
 
 /** Returns the fields `lease` and `leaseAlias` for a record. Lease 0 means that it has no lease. */
 export function leaseFieldsOf(
-  { leases }: ModelSnapshot,
+  { leases }: StateBeforeTransaction,
   lease: number = 0,
 ): Pick<KvRecord, "lease" | "leaseAlias"> {
   const leaseAlias = leases.get(lease)?.alias;
@@ -64,7 +64,7 @@ export function leaseFieldsOf(
 }
 
 /** The state of the model store before a transaction. */
-export interface ModelSnapshot {
+export interface StateBeforeTransaction {
   /** The store's revision before the transaction. */
   readonly revision: number;
   /** The log index of the transaction. */
@@ -82,14 +82,14 @@ export interface ModelSnapshot {
 }
 
 /** The changes of one transaction, which the store has not adopted yet. */
-export class ReferenceDraft {
+export class ModelTransactionDraft {
   /** The new record of each changed key; null for a deleted key. */
   readonly written: Map<Key, KvRecord | null> = new Map();
   /** The leases that the transaction has created for puts with a time to live. */
   readonly granted: ReferenceLease[] = [];
   /** The highest lease id that the store has assigned, including the ids in `granted`. */
   leaseLast: number;
-  readonly #store: ModelSnapshot;
+  readonly #store: StateBeforeTransaction;
   /** The amounts that count against the limits of a transaction. */
   readonly #used = {
     answerBytes: 0,
@@ -106,7 +106,7 @@ export class ReferenceDraft {
   readonly #attached = new Map<number, { keys: number; bytes: number }>();
 
   /** Creates an empty draft on top of `store`. */
-  constructor(store: ModelSnapshot) {
+  constructor(store: StateBeforeTransaction) {
     this.#store = store;
     this.leaseLast = store.leaseLast;
   }
@@ -171,7 +171,7 @@ export class ReferenceDraft {
       case "delete_range": {
         const keys = this.#range(operation).map(({ key }) => key);
         this.#used.deletedKeys += keys.length;
-        this.#used.deletedKeyBytes += keyBytesOf(keys);
+        this.#used.deletedKeyBytes += totalKeyBytes(keys);
         return this.#delete(operation, operation);
       }
       case "commit":
@@ -213,7 +213,7 @@ export class ReferenceDraft {
     const size = this.#attached.get(lease) ?? { keys: 0, bytes: 0 };
     this.#attached.set(lease, size);
     size.keys += added.length;
-    size.bytes += keyBytesOf(added);
+    size.bytes += totalKeyBytes(added);
     // The limit on bytes applies only if this many keys, at the greatest length that a transaction
     // allows, could exceed it.
     const isShort = size.keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax;
@@ -224,7 +224,7 @@ export class ReferenceDraft {
     | OperationResult
     | RefusalReason {
     const before = this.#get(key);
-    const counted = before === null ? 0n : integerIn(before);
+    const counted = before === null ? 0n : parseInt64Value(before);
     if (counted === null) return "not_an_integer";
     const value = counted + delta;
     if (value < min || value > max) return "out_of_range";
@@ -290,40 +290,40 @@ export class ReferenceDraft {
   #isTrue(compare: Compare): boolean {
     const found = this.#range(compare);
     if (compare.target === "count") {
-      return isRelated(found.length, compare.relation, compare.operand);
+      return isRelationTrue(found.length, compare.relation, compare.operand);
     }
     return found.length === 0
-      ? isTrueOf(null, compare)
-      : found.every((record) => isTrueOf(record, compare));
+      ? isCompareTrue(null, compare)
+      : found.every((record) => isCompareTrue(record, compare));
   }
 }
 
-function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
+function isCompareTrue(record: KvRecord | null, compare: Compare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value": {
       if (record === null) return false;
-      return isRelated(textOf(record.value), relation, textOf(compare.operand));
+      return isRelationTrue(textOf(record.value), relation, textOf(compare.operand));
     }
     case "version":
-      return isRelated(record?.version ?? 0, relation, compare.operand);
+      return isRelationTrue(record?.version ?? 0, relation, compare.operand);
     case "create":
-      return isRelated(record?.createRevision ?? 0, relation, compare.operand);
+      return isRelationTrue(record?.createRevision ?? 0, relation, compare.operand);
     case "mod":
-      return isRelated(record?.modRevision ?? 0, relation, compare.operand);
+      return isRelationTrue(record?.modRevision ?? 0, relation, compare.operand);
     case "lease":
-      return isRelated(record?.lease ?? 0, relation, compare.operand);
+      return isRelationTrue(record?.lease ?? 0, relation, compare.operand);
     case "count":
       throw new TypeError("Cannot compare the count of one record: It is one of a range");
   }
 }
 
 /** Returns the total size of the keys, in bytes. */
-export function keyBytesOf(keys: readonly Key[]): number {
+export function totalKeyBytes(keys: readonly Key[]): number {
   return keys.reduce((sum, key) => sum + key.length, 0);
 }
 
-function integerIn({ value, encoding }: KvRecord): bigint | null {
+function parseInt64Value({ value, encoding }: KvRecord): bigint | null {
   const text = keyFromBytes(value);
   if (encoding !== "json" || !/^(?:0|-?[1-9]\d{0,18})$/.test(text)) return null;
   const integer = BigInt(text);

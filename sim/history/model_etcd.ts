@@ -22,12 +22,12 @@ import {
   type OperationResult,
   type RefusalReason,
 } from "@raftkv/core/kv";
-import { isRelated, textOf } from "./key_model.ts";
+import { isRelationTrue, textOf } from "./key_model.ts";
 import { isWithin } from "./kv_operation.ts";
-import { leaseFieldsOf, type ModelSnapshot } from "./model_draft.ts";
+import { leaseFieldsOf, type StateBeforeTransaction } from "./model_draft.ts";
 
 /** The state of the model store before an etcd transaction. */
-export interface EtcdSnapshot extends ModelSnapshot {
+export interface StateBeforeEtcdTransaction extends StateBeforeTransaction {
   /** The first revision that etcd's clients may read. */
   readonly etcdCompactRevision: number;
   /** Returns the records of a range at `revision`. Default: the revision before the transaction. */
@@ -38,11 +38,11 @@ export interface EtcdSnapshot extends ModelSnapshot {
 export class EtcdDraft {
   /** The new record of each changed key; null for a deleted key. */
   readonly written: Map<Key, KvRecord | null> = new Map();
-  readonly #store: EtcdSnapshot;
+  readonly #store: StateBeforeEtcdTransaction;
   #responseBytes = 0;
 
   /** Creates an empty draft on top of `store`. */
-  constructor(store: EtcdSnapshot) {
+  constructor(store: StateBeforeEtcdTransaction) {
     this.#store = store;
   }
 
@@ -64,7 +64,9 @@ export class EtcdDraft {
   #holds({ compares }: EtcdTxn): boolean {
     return compares.every((compare) => {
       const found = this.#store.range(compare);
-      return (found.length === 0 ? [null] : found).every((record) => isTrueOf(record, compare));
+      return (found.length === 0 ? [null] : found).every((record) =>
+        isEtcdCompareTrue(record, compare)
+      );
     });
   }
 
@@ -136,7 +138,7 @@ export class EtcdDraft {
         create <= filter.createMax
       );
     const records = passed.toSorted((a, b) => {
-      const [left, right] = [propertyOf(a, sortTarget), propertyOf(b, sortTarget)];
+      const [left, right] = [sortOrCompareField(a, sortTarget), sortOrCompareField(b, sortTarget)];
       return (left < right ? -1 : left > right ? 1 : 0) * (sortOrder === "descend" ? -1 : 1);
     }).slice(0, limit).map((each) => keysOnly ? { ...each, value: new Uint8Array(0) } : each);
     return { ...result, records: this.#countInResponse(records), more: passed.length > limit };
@@ -159,7 +161,7 @@ export class EtcdDraft {
   }
 }
 
-function propertyOf(
+function sortOrCompareField(
   record: KvRecord,
   target: EtcdRange["sortTarget"] | EtcdCompare["target"],
 ): string | bigint {
@@ -169,11 +171,11 @@ function propertyOf(
   return BigInt({ version, create, mod, lease: leaseAlias ?? lease }[target]);
 }
 
-function isTrueOf(record: KvRecord | null, compare: EtcdCompare): boolean {
+function isEtcdCompareTrue(record: KvRecord | null, compare: EtcdCompare): boolean {
   const { target, relation, operand } = compare;
   if (record === null && target === "value") return false;
-  const property = record === null ? 0n : propertyOf(record, target);
-  return isRelated(
+  const property = record === null ? 0n : sortOrCompareField(record, target);
+  return isRelationTrue(
     property,
     relation,
     typeof operand === "object" ? textOf(operand) : BigInt(operand),

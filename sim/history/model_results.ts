@@ -31,7 +31,7 @@ export interface ReferenceExpiry {
 }
 
 /** Returns the result of a command that the store refuses. */
-export function refusedFor(reason: RefusalReason): CommandResult {
+export function refusalResult(reason: RefusalReason): CommandResult {
   return { kind: "refused", reason };
 }
 
@@ -39,7 +39,7 @@ export function refusedFor(reason: RefusalReason): CommandResult {
  * Returns the result of a compaction to `target`. The store can read the revisions from `first` to
  * `last`, and refuses a target that is at most `first` or greater than `last`.
  */
-export function compactionOf(
+export function compactionResult(
   target: number,
   [first, revision]: readonly [first: number, last: number],
 ): CommandResult {

@@ -37,22 +37,22 @@ import {
 } from "@raftkv/core/kv";
 import type { AuditRecord, JournalEntry } from "./journal.ts";
 import { isWithin } from "./kv_operation.ts";
-import { effectOf } from "./model_atomic_write.ts";
+import { computeMutationEffects } from "./model_atomic_write.ts";
 import { ModelAuth } from "./model_auth.ts";
 import { ModelClock } from "./model_clock.ts";
-import { ReferenceDraft, type ReferenceLease } from "./model_draft.ts";
+import { ModelTransactionDraft, type ReferenceLease } from "./model_draft.ts";
 import { EtcdDraft } from "./model_etcd.ts";
 import {
-  compactionOf,
+  compactionResult,
   type ReferenceChange,
   type ReferenceExpiry,
-  refusedFor,
+  refusalResult,
 } from "./model_results.ts";
 import { ModelResponseCache } from "./reference_memory.ts";
-import { isRelated } from "./key_model.ts";
+import { isRelationTrue } from "./key_model.ts";
 
 /** Once an entry has expired this many leases and keys, it leaves the rest to later entries. */
-const EXPIRED_MAX = 1_024;
+const EXPIRIES_PER_ENTRY_MAX = 1_024;
 
 /**
  * An entry for the model to apply. `result` is the real store's result, if known. The model uses it
@@ -179,7 +179,7 @@ export class ModelStore {
       .sort((a, b) => a.expiresMs - b.expiresMs || a.id - b.id);
     let count = 0;
     for (const { id, expiresMs, sinceIndex, ttlMs } of due) {
-      if (count >= EXPIRED_MAX) return;
+      if (count >= EXPIRIES_PER_ENTRY_MAX) return;
       this.expiries.push({ lease: id, index, leftMs: expiresMs - this.nowMs, sinceIndex, ttlMs });
       count += 1 + this.#endLeases([id]);
     }
@@ -199,7 +199,7 @@ export class ModelStore {
     for (
       const group of Map.groupBy(due, (each) => `${each.sinceIndex} ${each.expiresMs}`).values()
     ) {
-      if (count >= EXPIRED_MAX) return;
+      if (count >= EXPIRIES_PER_ENTRY_MAX) return;
       this.passedDeadlines.push({ ...group[0]!, index: this.index });
       count += group.length + this.#endLeases(group.map(({ id }) => id));
     }
@@ -207,9 +207,9 @@ export class ModelStore {
 
   #denialOf(command: Command, token: AuthToken | undefined): CommandResult | null {
     if (!this.auth.isEnabled || isLeaderCommand(command)) return null;
-    if (token === undefined) return refusedFor("unauthenticated");
+    if (token === undefined) return refusalResult("unauthenticated");
     const grants = this.auth.grantsOf(token, (lease) => this.keysOf(lease));
-    return grants.allow(command) ? null : refusedFor("permission_denied");
+    return grants.allow(command) ? null : refusalResult("permission_denied");
   }
 
   /**
@@ -264,7 +264,7 @@ export class ModelStore {
         return this.#compact(command.revision);
       case "auth": {
         const refusal = this.auth.apply(command.change, this.#tokenDateMs);
-        return refusal === null ? this.#commit({ operations: [] }) : refusedFor(refusal);
+        return refusal === null ? this.#commit({ operations: [] }) : refusalResult(refusal);
       }
       case "atomic_write":
         return this.#write(command);
@@ -272,7 +272,9 @@ export class ModelStore {
       case "etcd_lease_grant":
       case "etcd_compact":
       case "raise_revision":
-        return this.#version < STATE_VERSIONS.etcd ? refusedFor("malformed") : this.#etcd(command);
+        return this.#version < STATE_VERSIONS.etcd
+          ? refusalResult("malformed")
+          : this.#etcd(command);
       default:
         return this.#carryOutLease(command);
     }
@@ -298,7 +300,7 @@ export class ModelStore {
   }
 
   #commit(command: TxnRequest): CommandResult {
-    const draft = new ReferenceDraft(this);
+    const draft = new ModelTransactionDraft(this);
     const outcome = draft.carryOut(command);
     if (typeof outcome === "string") return { kind: "refused", reason: outcome };
     this.leaseLast = draft.leaseLast;
@@ -313,7 +315,7 @@ export class ModelStore {
     if (command.kind === "etcd_txn") {
       const draft = new EtcdDraft(this);
       const outcome = draft.execute(command);
-      if (typeof outcome === "string") return refusedFor(outcome);
+      if (typeof outcome === "string") return refusalResult(outcome);
       if (draft.written.size > 0) this.#commitWrites(draft.written);
       return { ...outcome, kind: "committed", revision: this.revision };
     }
@@ -323,7 +325,7 @@ export class ModelStore {
       return { kind: "compacted", compactRevision: this.compactRevision, revision: this.revision };
     }
     // etcd accepts a compaction to revision 0 in a store that was never compacted, hence the -1.
-    const result = compactionOf(target, [this.etcdCompactRevision || -1, this.revision]);
+    const result = compactionResult(target, [this.etcdCompactRevision || -1, this.revision]);
     if (result.kind === "compacted") {
       [this.compactRevision, this.#etcdCompaction] = [Math.max(0, target - 1), target];
     }
@@ -333,14 +335,14 @@ export class ModelStore {
   /** Executes an atomic write of Deno KV. If one of its checks fails, it creates no revision. */
   #write({ checks, mutations }: AtomicWriteRequest): CommandResult {
     const results = checks.map(({ key, relation, revision }) => {
-      const succeeded = isRelated(this.records.get(key)?.modRevision ?? 0, relation, revision);
+      const succeeded = isRelationTrue(this.records.get(key)?.modRevision ?? 0, relation, revision);
       return { kind: "commit", succeeded, results: [] } as const;
     });
     if (results.some(({ succeeded }) => !succeeded)) {
       return { kind: "committed", revision: this.revision, succeeded: false, results };
     }
-    const effect = effectOf(mutations, this);
-    if (typeof effect === "string") return refusedFor(effect);
+    const effect = computeMutationEffects(mutations, this);
+    if (typeof effect === "string") return refusalResult(effect);
     const operations = [...effect].map(([key, written]): Operation => {
       if (written === null) return { kind: "delete", key };
       const { expireAtMs, ...value } = written;
@@ -387,7 +389,7 @@ export class ModelStore {
   }
 
   #compact(target: number): CommandResult {
-    const result = compactionOf(target, [this.compactRevision, this.revision]);
+    const result = compactionResult(target, [this.compactRevision, this.revision]);
     if (result.kind === "compacted") this.compactRevision = target;
     return result;
   }
@@ -395,7 +397,7 @@ export class ModelStore {
   #carryOutLease(command: LeaseCommand | EtcdLeaseGrantCommand): CommandResult {
     const { index: sinceIndex } = this;
     if ("ttlMs" in command) {
-      if (this.leases.has(command.lease)) return refusedFor("lease_exists");
+      if (this.leases.has(command.lease)) return refusalResult("lease_exists");
       const { ttlMs } = command;
       let lease = command.lease;
       if (lease === 0) {
@@ -408,7 +410,7 @@ export class ModelStore {
       return { kind: "lease_granted", lease, ttlMs, revision: this.revision };
     }
     const known = this.leases.get(command.lease);
-    if (known === undefined) return refusedFor("lease_not_found");
+    if (known === undefined) return refusalResult("lease_not_found");
     const { id: lease, ttlMs, isPrivate, alias } = known;
     if (command.kind === "lease_revoke") {
       const deleted = this.#endLeases([lease]);

@@ -36,8 +36,8 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
         (kind === "delete_prefix" || kind === "set_versionstamped" ? prefixes : exempt).add(key);
       }
     }
-    if (request.kind === "etcd_txn") noteWrites(request, exempt, prefixes);
-    if (request.kind === "commit") noteKeys(request, named, exempt);
+    if (request.kind === "etcd_txn") collectEtcdWrittenKeys(request, exempt, prefixes);
+    if (request.kind === "commit") collectTransactionKeys(request, named, exempt);
     else if (request.kind === "read" && isOneKey(request)) named.add(request.start);
   }
   const keys = [...named].filter((key) => !exempt.has(key))
@@ -46,7 +46,7 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
   const parts = new Map<Key, KeyOperation[]>(keys.map((key) => [key, []]));
   for (const operation of history) {
     for (const key of keysTouched(operation, keys)) {
-      const part = partOf(operation, key);
+      const part = projectOperationOnKey(operation, key);
       if (part !== null) parts.get(key)?.push(part);
     }
   }
@@ -57,17 +57,17 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
  * Adds the keys that an etcd transaction may change to `keys` and `prefixes`. It assumes that each
  * deleted range is one key or a prefix.
  */
-function noteWrites(txn: EtcdTxn, keys: Set<Key>, prefixes: Set<Key>): void {
+function collectEtcdWrittenKeys(txn: EtcdTxn, keys: Set<Key>, prefixes: Set<Key>): void {
   for (const step of [...txn.operations, ...txn.otherwise]) {
-    if (step.kind === "commit") noteWrites(step, keys, prefixes);
+    if (step.kind === "commit") collectEtcdWrittenKeys(step, keys, prefixes);
     if (step.kind === "put") keys.add(step.key);
     if (step.kind === "delete_range") (isOneKey(step) ? keys : prefixes).add(step.start);
   }
 }
 
-function noteKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {
+function collectTransactionKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {
   for (const step of [...branches.operations, ...branches.otherwise ?? []]) {
-    if (step.kind === "commit") noteKeys(step, named, exempt);
+    if (step.kind === "commit") collectTransactionKeys(step, named, exempt);
     if (!("key" in step)) continue;
     named.add(step.key);
     const hasLease = step.kind === "put" && (step.lease ?? step.ttlMs) !== undefined;
@@ -93,12 +93,12 @@ function keysTouched({ request }: KvOperation, keys: readonly Key[]): Iterable<K
   return touched;
 }
 
-function partOf(operation: KvOperation, key: Key): KeyOperation | null {
+function projectOperationOnKey(operation: KvOperation, key: Key): KeyOperation | null {
   const { request, outcome } = operation;
-  if (request.kind === "read") return partOfRead(operation, request, key);
+  if (request.kind === "read") return projectReadOnKey(operation, request, key);
   if (request.kind !== "commit") return null;
   if (outcome.kind !== "answered") {
-    return { ...operation, request: requestOf(request, null, key), outcome };
+    return { ...operation, request: projectTransactionOnKey(request, null, key), outcome };
   }
   if (outcome.answer.kind !== "applied") return null;
   const { result } = outcome.answer;
@@ -106,12 +106,12 @@ function partOf(operation: KvOperation, key: Key): KeyOperation | null {
   if (result.kind !== "committed") return null;
   return {
     ...operation,
-    request: requestOf(request, result, key),
+    request: projectTransactionOnKey(request, result, key),
     outcome: { kind: "answered", answer: { succeeded: result.succeeded } },
   };
 }
 
-function partOfRead(
+function projectReadOnKey(
   operation: KvOperation,
   request: ReadRequest,
   key: Key,
@@ -130,11 +130,11 @@ function partOfRead(
     step: { kind: "get", key },
     result: { kind: "get", record },
   };
-  return { ...operation, request: unconditional([step]), outcome: SUCCEEDED };
+  return { ...operation, request: unconditionalRequest([step]), outcome: SUCCEEDED };
 }
 
 /** Returns the part of a transaction, or of a nested transaction, that concerns `key`. */
-function requestOf(
+function projectTransactionOnKey(
   branches: TxnRequest,
   answer: (KeyResponse & { readonly results: readonly OperationResult[] }) | null,
   key: Key,
@@ -142,7 +142,9 @@ function requestOf(
   const { compares = [], operations, otherwise = [] } = branches;
   const own = compares.filter((compare) => canKeyModelEvaluate(compare, key));
   const steps = (all: readonly Step[], isTaken: boolean) =>
-    all.flatMap((step, place) => stepOf(step, isTaken ? answer?.results[place] : undefined, key));
+    all.flatMap((step, place) =>
+      projectStepOnKey(step, isTaken ? answer?.results[place] : undefined, key)
+    );
   return {
     compares: own,
     dependsOnOthers: own.length < compares.length,
@@ -151,7 +153,7 @@ function requestOf(
   };
 }
 
-function stepOf(step: Step, result: OperationResult | undefined, key: Key): KeyStep[] {
+function projectStepOnKey(step: Step, result: OperationResult | undefined, key: Key): KeyStep[] {
   switch (step.kind) {
     case "put":
     case "delete":
@@ -172,7 +174,7 @@ function stepOf(step: Step, result: OperationResult | undefined, key: Key): KeyS
     }
     case "commit": {
       const answer = result?.kind === "commit" ? result : null;
-      return [{ kind: "nested", request: requestOf(step, answer, key), answer }];
+      return [{ kind: "nested", request: projectTransactionOnKey(step, answer, key), answer }];
     }
   }
 }
@@ -182,7 +184,7 @@ function canKeyModelEvaluate(compare: Compare, key: Key): boolean {
   return isOwn && ["value", "version", "count"].includes(compare.target);
 }
 
-function unconditional(operations: readonly KeyStep[]): KeyRequest {
+function unconditionalRequest(operations: readonly KeyStep[]): KeyRequest {
   return { compares: [], dependsOnOthers: false, operations, otherwise: [] };
 }
 

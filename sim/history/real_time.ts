@@ -29,7 +29,7 @@ export interface ObservedRevision {
 }
 
 /** The highest log index or revision that any client has seen so far. */
-interface HighestSeen {
+interface HighestSeenIndexOrRevision {
   readonly value: number;
   /** The operation whose response contained the value, or null if the value came from elsewhere. */
   readonly by: KvOperation | null;
@@ -44,10 +44,13 @@ export function checkRealTime(
   observations: readonly ObservedRevision[] = [],
 ): Finding[] {
   const findings: Finding[] = [];
-  let index: HighestSeen = { value: 0, by: null };
-  let revision: HighestSeen = { value: 0, by: null };
-  const floors = new Map<number, { readonly index: HighestSeen; readonly revision: HighestSeen }>();
-  for (const { operation, observation, isEnd } of momentsOf(history, observations)) {
+  let index: HighestSeenIndexOrRevision = { value: 0, by: null };
+  let revision: HighestSeenIndexOrRevision = { value: 0, by: null };
+  const floors = new Map<
+    number,
+    { readonly index: HighestSeenIndexOrRevision; readonly revision: HighestSeenIndexOrRevision }
+  >();
+  for (const { operation, observation, isEnd } of buildSortedMoments(history, observations)) {
     if (operation === null) {
       if (observation > revision.value) revision = { value: observation, by: null };
     } else if (!isEnd) {
@@ -69,17 +72,17 @@ export function checkRealTime(
   return findings;
 }
 
-function checkIndex(operation: KvOperation, floor: HighestSeen): Finding[] {
+function checkIndex(operation: KvOperation, floor: HighestSeenIndexOrRevision): Finding[] {
   const { outcome } = operation;
   if (outcome.kind !== "answered" || outcome.answer.kind !== "applied") return [];
   if (outcome.answer.index > floor.value) return [];
-  return [findingOf(HISTORY_RULES.serializable, operation, {
+  return [realTimeOrderFinding(HISTORY_RULES.serializable, operation, {
     floor,
     what: `stands at ${outcome.answer.index} in the log, not behind ${floor.value}`,
   })];
 }
 
-function checkRevision(operation: KvOperation, floor: HighestSeen): Finding[] {
+function checkRevision(operation: KvOperation, floor: HighestSeenIndexOrRevision): Finding[] {
   const { outcome, request } = operation;
   if (outcome.kind !== "answered") return [];
   const { answer } = outcome;
@@ -90,20 +93,20 @@ function checkRevision(operation: KvOperation, floor: HighestSeen): Finding[] {
     if (isFree || revision >= floor.value) return [];
     const what = `reads at revision ${revision}, though ${floor.value} had been seen before`;
     const rule = answer.proof === "lease" ? HISTORY_RULES.freshByLease : HISTORY_RULES.fresh;
-    return [findingOf(rule, operation, { floor, what })];
+    return [realTimeOrderFinding(rule, operation, { floor, what })];
   }
   // A failed atomic write creates no revision, and an etcd transaction need not create one.
   const isNew = answer.result.kind === "committed" && request.kind !== "etcd_txn" &&
     (answer.result.succeeded || request.kind !== "atomic_write");
   if (isNew ? revision > floor.value : revision >= floor.value) return [];
   const what = `took revision ${revision}, though ${floor.value} had been seen before`;
-  return [findingOf(HISTORY_RULES.serializable, operation, { floor, what })];
+  return [realTimeOrderFinding(HISTORY_RULES.serializable, operation, { floor, what })];
 }
 
-function findingOf(
+function realTimeOrderFinding(
   rule: string,
   operation: KvOperation,
-  { floor, what }: { readonly floor: HighestSeen; readonly what: string },
+  { floor, what }: { readonly floor: HighestSeenIndexOrRevision; readonly what: string },
 ): Finding {
   const by = floor.by === null ? [] : [floor.by];
   return {
@@ -124,7 +127,7 @@ interface HistoryMoment {
   readonly isEnd: boolean;
 }
 
-function momentsOf(
+function buildSortedMoments(
   history: readonly KvOperation[],
   observations: readonly ObservedRevision[],
 ): HistoryMoment[] {

@@ -5,7 +5,7 @@
 import type { Moment, Operation, Outcome } from "./operation.ts";
 
 /** An operation whose end and outcome can still be filled in. */
-interface Draft<Request, Answer> {
+interface MutableOperation<Request, Answer> {
   readonly id: number;
   readonly client: string;
   readonly request: Request;
@@ -16,7 +16,7 @@ interface Draft<Request, Answer> {
 
 /** Records a history: call it for every event, in the order in which they happen. */
 export class HistoryRecorder<Request, Answer> {
-  readonly #operations: Draft<Request, Answer>[] = [];
+  readonly #operations: MutableOperation<Request, Answer>[] = [];
   readonly #nowMs: () => number;
   #moments = 0;
 

@@ -23,7 +23,7 @@ import { isRepeated, isSame, type KvOperation } from "./kv_operation.ts";
 import { ModelStore } from "./model_store.ts";
 
 /** The result of applying the cluster's log to the model store, and comparing each entry's result. */
-export interface Replay {
+export interface ReplayResult {
   /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;
   /** The model store's revisions after each entry before the first difference. */
@@ -33,22 +33,22 @@ export interface Replay {
 }
 
 /** Applies the journal to a new model store, until a result or an audit record differs. */
-export function replay(journal: readonly JournalEntry[]): Replay {
+export function replay(journal: readonly JournalEntry[]): ReplayResult {
   const store = new ModelStore();
   const places: EntryRevisions[] = [];
   let index = 0;
   for (const entry of journal) {
     if (entry.index <= index) {
-      return { store, places, findings: [outOfOrder(entry, index)] };
+      return { store, places, findings: [outOfOrderFinding(entry, index)] };
     }
     index = entry.index;
     const expected = store.apply(entry);
     if (!isSame(expected, entry.result)) {
       const expired = store.expiries.some((expiry) => expiry.index === entry.index);
-      return { store, places, findings: [differenceOf(entry, { expected, expired })] };
+      return { store, places, findings: [resultMismatchFinding(entry, { expected, expired })] };
     }
     if (entry.audit !== undefined && !isSame(store.audit, entry.audit)) {
-      return { store, places, findings: [wrongAudit(entry, store)] };
+      return { store, places, findings: [wrongAuditFinding(entry, store)] };
     }
     const { revision, compactRevision } = store;
     places.push({ entry, revision, compactRevision });
@@ -92,11 +92,11 @@ interface Expectation {
   readonly expired: boolean;
 }
 
-function differenceOf(entry: JournalEntry, expectation: Expectation): Finding {
+function resultMismatchFinding(entry: JournalEntry, expectation: Expectation): Finding {
   const { expected } = expectation;
   const { index, command, result, operation } = entry;
   return {
-    rule: ruleOf(entry, expectation),
+    rule: ruleBrokenByMismatch(entry, expectation),
     evidence: [
       `The log, carried out in its order, gives another answer at ${index}:`,
       `  request:  ${describeRequest(command)}`,
@@ -107,7 +107,10 @@ function differenceOf(entry: JournalEntry, expectation: Expectation): Finding {
   };
 }
 
-function ruleOf({ command, result }: JournalEntry, { expected, expired }: Expectation): string {
+function ruleBrokenByMismatch(
+  { command, result }: JournalEntry,
+  { expected, expired }: Expectation,
+): string {
   if (command.kind === "auth" && result.kind !== expected.kind) return HISTORY_RULES.access;
   if ([result, expected].some(isDenied)) return HISTORY_RULES.access;
   if (isRepeated(result) !== isRepeated(expected)) return HISTORY_RULES.exactlyOnce;
@@ -131,7 +134,7 @@ function isDenied(result: CommandResult): boolean {
     (result.reason === "unauthenticated" || result.reason === "permission_denied");
 }
 
-function wrongAudit(
+function wrongAuditFinding(
   { index, command, audit, operation }: JournalEntry,
   store: ModelStore,
 ): Finding {
@@ -150,7 +153,7 @@ function wrongAudit(
   };
 }
 
-function outOfOrder({ index, operation, command }: JournalEntry, before: number): Finding {
+function outOfOrderFinding({ index, operation, command }: JournalEntry, before: number): Finding {
   return {
     rule: HISTORY_RULES.serializable,
     evidence: `Two commands stand at the same place of the log, or in disorder: ${index} after ` +

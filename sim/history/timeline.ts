@@ -22,12 +22,15 @@ export function timelinePage(
 <title>RaftKV history</title>
 <style>${STYLE}</style>
 <h1>History of ${history.length} operations</h1>
-${findings.map(findingOf).join("\n") || "<p>Nothing is wrong with it.</p>"}
+${findings.map(renderFinding).join("\n") || "<p>Nothing is wrong with it.</p>"}
 <p>Time runs from left to right, stretched so that every moment shows. Dashed: outcome unknown. ${
     left > 0 ? `${left} operations far from the accused ones are left out.` : ""
   }</p>
 <div class="lanes" style="width:${places.size * COLUMN_PX}px">
-${lanes.map(([client, operations]) => laneOf(client, { operations, accused, places })).join("\n")}
+${
+    lanes.map(([client, operations]) => renderClientLane(client, { operations, accused, places }))
+      .join("\n")
+  }
 </div>
 </html>
 `;
@@ -36,13 +39,13 @@ ${lanes.map(([client, operations]) => laneOf(client, { operations, accused, plac
 /**
  * Selects the operations to draw. A short history is drawn in full. For a long one, it selects the
  * operations that findings name (`accused`), those around the same time, and a few earlier ones. Of
- * the operations that are not accused, it keeps the latest `SHOWN_MAX` at most.
+ * the operations that are not accused, it keeps the latest `SHOWN_OPERATIONS_MAX` at most.
  */
 function selectShownOperations(
   history: readonly KvOperation[],
   accused: ReadonlySet<number>,
 ): readonly KvOperation[] {
-  if (history.length <= SHOWN_MAX) return history;
+  if (history.length <= SHOWN_OPERATIONS_MAX) return history;
   const named = history.filter(({ id }) => accused.has(id));
   const about = named.length === 0 ? history.slice(-1) : named;
   const first = Math.min(...about.map(({ invoked }) => invoked.order));
@@ -51,8 +54,8 @@ function selectShownOperations(
     accused.has(id) || (invoked.order <= last && (ended?.order ?? Infinity) >= first)
   );
   const before = history.filter(({ ended }) => ended !== null && ended.order < first);
-  const wanted = [...before.slice(-SHOWN_BEFORE), ...near];
-  const kept = new Set([...named, ...wanted.slice(-SHOWN_MAX)]);
+  const wanted = [...before.slice(-SHOWN_EARLIER_OPERATIONS), ...near];
+  const kept = new Set([...named, ...wanted.slice(-SHOWN_OPERATIONS_MAX)]);
   return history.filter((operation) => kept.has(operation));
 }
 
@@ -67,7 +70,7 @@ function assignColumns(shown: readonly KvOperation[]): ReadonlyMap<number, numbe
   return new Map(orders.sort((a, b) => a - b).map((order, place) => [order, place]));
 }
 
-function laneOf(
+function renderClientLane(
   client: string,
   { operations, accused, places }: {
     readonly operations: readonly KvOperation[];
@@ -81,7 +84,7 @@ function laneOf(
     const from = places.get(invoked.order) ?? 0;
     const isOpen = outcome.kind !== "answered" || ended === null;
     const to = ended === null ? places.size : places.get(ended.order) ?? places.size;
-    const row = freeRow(rows, { from, to });
+    const row = reserveFreeRow(rows, { from, to });
     const classes = ["bar", outcome.kind, ...accused.has(id) ? ["accused"] : []].join(" ");
     const style = `left:${from * COLUMN_PX}px;width:${Math.max(1, to - from) * COLUMN_PX}px;` +
       `top:${row * ROW_PX}px`;
@@ -100,7 +103,7 @@ function laneOf(
  * operations can overlap, and are then drawn below each other. `rows` holds the column at which
  * each row becomes free.
  */
-function freeRow(
+function reserveFreeRow(
   rows: number[],
   { from, to }: { readonly from: number; readonly to: number },
 ): number {
@@ -110,7 +113,7 @@ function freeRow(
   return row;
 }
 
-function findingOf({ rule, evidence }: Finding): string {
+function renderFinding({ rule, evidence }: Finding): string {
   return `<h2 class="rule">${escape(rule)}</h2><pre>${escape(evidence)}</pre>`;
 }
 
@@ -120,8 +123,8 @@ function escape(text: string): string {
 
 const COLUMN_PX = 60;
 const ROW_PX = 22;
-const SHOWN_MAX = 300;
-const SHOWN_BEFORE = 20;
+const SHOWN_OPERATIONS_MAX = 300;
+const SHOWN_EARLIER_OPERATIONS = 20;
 const STYLE = `
 body { font: 14px system-ui, sans-serif; margin: 1.5rem; color: #1a1a1a; background: #fff }
 h1 { font-size: 1.2rem } h2 { font-size: 0.9rem; margin: 0.6rem 0 0.2rem }

@@ -23,7 +23,7 @@ export function resolveUnknownOutcomes(
       !isRepeated(entry.result);
     if (isEffect) effects.set(entry.operation!, entry);
   }
-  const ends = latestEndOrders(history, journal);
+  const ends = latestPossibleEndsByIndex(history, journal);
   return history.flatMap((operation): KvOperation[] => {
     const isOpen = operation.outcome.kind === "unknown" && commandOf(operation) !== null;
     if (!isOpen) return [operation];
@@ -41,7 +41,7 @@ export function resolveUnknownOutcomes(
  * Returns, for each log index, an `order` just before the earliest response to any later entry. It
  * is Infinity if no later entry got a response.
  */
-function latestEndOrders(
+function latestPossibleEndsByIndex(
   history: readonly KvOperation[],
   journal: readonly JournalEntry[],
 ): ReadonlyMap<number, number> {

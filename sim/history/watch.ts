@@ -70,19 +70,19 @@ export function checkWatch(watch: WatchRecord, store: ModelStore): Finding[] {
   let next = watch.revision;
   for (const [place, message] of watch.messages.entries()) {
     const fault = describeViolation(message, { watch, store, next });
-    if (fault !== null) return [findingOf(watch, { fault, place })];
+    if (fault !== null) return [watchViolationFinding(watch, { fault, place })];
     next = Math.max(next, message.revision + 1);
   }
   const { endRevision } = watch;
   if (endRevision === null || next > endRevision) return [];
-  const missed = firstChange(watch, store, { from: next, through: endRevision });
+  const missed = firstRevisionWithEvents(watch, store, { from: next, through: endRevision });
   if (missed === null) return [];
   const fault = `revision ${missed} changed a watched key and was never told`;
-  return [findingOf(watch, { fault, place: watch.messages.length })];
+  return [watchViolationFinding(watch, { fault, place: watch.messages.length })];
 }
 
 /** Returns the revision and the moment of each message with events, for `checkRealTime`. */
-export function observationsOf({ messages }: WatchRecord): { at: Moment; revision: number }[] {
+export function observedRevisions({ messages }: WatchRecord): { at: Moment; revision: number }[] {
   return messages.filter(({ kind }) => kind === "events")
     .map(({ at, revision }) => ({ at, revision }));
 }
@@ -110,17 +110,23 @@ function describeViolation(
     return `revision ${revision} comes behind ${next - 1}`;
   }
   const through = kind === "events" ? revision - 1 : revision;
-  const missed = firstChange(watch, store, { from: next, through });
+  const missed = firstRevisionWithEvents(watch, store, { from: next, through });
   if (missed !== null) return `revision ${missed} was passed over by ${kind} of ${revision}`;
   if (message.kind !== "events") return null;
-  const expected = eventsAt(watch, store, revision);
+  const expected = expectedEventsAtRevision(watch, store, revision);
   return isSame(expected, message.events)
     ? null
-    : `revision ${revision} was told as ${show(message.events)}, and was ${show(expected)}`;
+    : `revision ${revision} was told as ${describeEvents(message.events)}, and was ${
+      describeEvents(expected)
+    }`;
 }
 
 /** Returns the events of a revision. The previous values after the first MiB are left out. */
-function eventsAt(watch: WatchRecord, store: ModelStore, revision: number): KvEvent[] {
+function expectedEventsAtRevision(
+  watch: WatchRecord,
+  store: ModelStore,
+  revision: number,
+): KvEvent[] {
   const changes = (store.changes.get(revision) ?? []).filter(({ key }) => isWithin(watch, key));
   let bytes = 0;
   return changes.map(eventOf).map((event): KvEvent => {
@@ -134,13 +140,13 @@ function eventsAt(watch: WatchRecord, store: ModelStore, revision: number): KvEv
   }).filter(({ kind }) => watch.kinds.includes(kind));
 }
 
-function firstChange(
+function firstRevisionWithEvents(
   watch: WatchRecord,
   store: ModelStore,
   { from, through }: { readonly from: number; readonly through: number },
 ): number | null {
   for (let revision = from; revision <= through; revision++) {
-    if (eventsAt(watch, store, revision).length > 0) return revision;
+    if (expectedEventsAtRevision(watch, store, revision).length > 0) return revision;
   }
   return null;
 }
@@ -150,7 +156,7 @@ function eventOf({ key, record, before }: ReferenceChange): KvEvent {
   return { kind: "delete", key, before: before! };
 }
 
-function findingOf(
+function watchViolationFinding(
   watch: WatchRecord,
   { fault, place }: { readonly fault: string; readonly place: number },
 ): Finding {
@@ -167,7 +173,7 @@ function findingOf(
   };
 }
 
-function show(events: readonly KvEvent[]): string {
+function describeEvents(events: readonly KvEvent[]): string {
   return `[${
     events.map((event) => {
       if (event.kind === "delete") return `delete ${JSON.stringify(event.key)}`;

@@ -22,7 +22,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
 /** The entries that a follower has acknowledged to one leader in one term. */
-interface Acknowledged {
+interface AcknowledgedIndex {
   readonly term: Term;
   readonly leader: NodeId;
   /** The highest index that the follower had acknowledged by the end of its latest step. */
@@ -43,8 +43,8 @@ interface OutdatedRequests {
 }
 
 /** Checks that a follower does not reject what it has acknowledged (I15). */
-export class AcknowledgedEntries implements Rule {
-  readonly #acknowledged = new Map<NodeId, Acknowledged>();
+export class AcknowledgedEntriesRule implements Rule {
+  readonly #acknowledged = new Map<NodeId, AcknowledgedIndex>();
   /**
    * The requests with an outdated term that each node has received, by receiver and then by sender.
    */
@@ -99,7 +99,7 @@ export class AcknowledgedEntries implements Rule {
 
   #onAcknowledged(
     id: NodeId,
-    { index, leader, term }: Pick<Acknowledged, "index" | "leader" | "term">,
+    { index, leader, term }: Pick<AcknowledgedIndex, "index" | "leader" | "term">,
   ): void {
     const known = this.#acknowledged.get(id);
     if (known?.term !== term || known.leader !== leader) {

@@ -28,17 +28,17 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
 /** An unacknowledged append. */
-interface Sent {
+interface InFlightAppend {
   readonly term: Term;
   readonly lastIndex: LogIndex;
   readonly bytes: number;
 }
 
 /** Checks the size of appends and the number in flight (I37). */
-export class AppendWindows implements Rule {
+export class AppendWindowRule implements Rule {
   readonly #windows: FlowControlOptions;
   /** The consecutive appends that are not acknowledged, by sender and then by receiver. */
-  readonly #inFlight = new Map<NodeId, Map<NodeId, readonly Sent[]>>();
+  readonly #inFlight = new Map<NodeId, Map<NodeId, readonly InFlightAppend[]>>();
 
   constructor(windows: FlowControlOptions) {
     this.#windows = windows;
@@ -80,7 +80,7 @@ export class AppendWindows implements Rule {
 
   onReceived({ id }: ObservableNode, from: NodeId, message: Message): void {
     const underWay = this.#inFlight.get(id)?.get(from);
-    const hasUpTo = arrivedBy(message);
+    const hasUpTo = indexConfirmedReceived(message);
     if (hasUpTo === null || underWay === undefined) return;
     this.#note(id, from, underWay.filter(({ lastIndex }) => lastIndex > hasUpTo));
   }
@@ -97,14 +97,14 @@ export class AppendWindows implements Rule {
     );
   }
 
-  #note(id: NodeId, to: NodeId, underWay: readonly Sent[]): void {
-    const windows = this.#inFlight.get(id) ?? new Map<NodeId, readonly Sent[]>();
+  #note(id: NodeId, to: NodeId, underWay: readonly InFlightAppend[]): void {
+    const windows = this.#inFlight.get(id) ?? new Map<NodeId, readonly InFlightAppend[]>();
     this.#inFlight.set(id, windows.set(to, underWay));
   }
 }
 
 /** Returns the index up to which a response shows that appends have arrived, accepted or not. */
-function arrivedBy(message: Message): LogIndex | null {
+function indexConfirmedReceived(message: Message): LogIndex | null {
   if (message.type === "append_accepted") return message.matchIndex;
   return message.type === "append_rejected" ? message.hint.index : null;
 }

@@ -18,7 +18,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks the order in which each node applies entries (I12). */
-export class ApplyOrder implements Rule {
+export class ApplyOrderRule implements Rule {
   readonly #globalLog: GlobalLog;
   readonly #applied = new Map<NodeId, LogIndex>();
 

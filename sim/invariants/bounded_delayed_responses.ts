@@ -16,7 +16,7 @@ import type { Rule } from "./rule.ts";
  * Checks that, of the messages held back for one disk write, each peer gets at most one of each
  * type (I37).
  */
-export class BoundedDelayedResponses implements Rule {
+export class BoundedDelayedResponsesRule implements Rule {
   onReleased({ id }: ObservableNode, envelopes: readonly Envelope[]): void {
     const kinds = new Set(envelopes.map(({ message, to }) => `${message.type} to ${to}`));
     invariant(

@@ -11,14 +11,14 @@ import { invariant } from "@raftkv/core";
 import type { Message, NodeId } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
-import type { FollowerResponses } from "./follower_responses.ts";
+import type { FollowerResponseTracker } from "./follower_responses.ts";
 import type { Rule, Step } from "./rule.ts";
 
 const LAG_ENTRIES_MAX = 1_000;
 
 /** Checks that a new voter has caught up (I16). */
-export class CaughtUpVoters implements Rule {
-  readonly #responses: FollowerResponses;
+export class CaughtUpBeforePromotionRule implements Rule {
+  readonly #responses: FollowerResponseTracker;
   readonly #timeoutMs: number;
   /**
    * The time of each node's last input, by its own clock. The node uses that time as the current
@@ -27,7 +27,7 @@ export class CaughtUpVoters implements Rule {
   readonly #nowMs = new Map<NodeId, number>();
 
   /** @param timeoutMs The shortest election timeout. */
-  constructor(responses: FollowerResponses, timeoutMs: number) {
+  constructor(responses: FollowerResponseTracker, timeoutMs: number) {
     this.#responses = responses;
     this.#timeoutMs = timeoutMs;
   }

@@ -20,7 +20,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks that committed entries are equal on all nodes, and stay on the disks (I7, I8). */
-export class CommittedEntries implements Rule {
+export class CommittedEntriesStayRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

@@ -24,7 +24,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks the configuration that each node uses, and each change of it (I16). */
-export class Configurations implements Rule {
+export class SafeMembershipChangeRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

@@ -13,7 +13,7 @@ import { isQuorum } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that a quorum of the voters has elected each leader (I17). */
-export class CountedVotes implements Rule {
+export class ElectedByQuorumRule implements Rule {
   /** The nodes that have granted their vote, by term and then by candidate. */
   readonly #given = new Map<Term, Map<NodeId, Set<NodeId>>>();
 

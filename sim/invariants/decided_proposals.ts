@@ -20,7 +20,7 @@ import type { Reply, RequestId } from "@raftkv/core/replica";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput, SimulationObserver } from "../observe/observer.ts";
 
-interface Write {
+interface TrackedProposal {
   readonly payload: Uint8Array;
   readonly deadlineMs: number;
   /** The last term in which the node forwarded the write or was itself the leader; 0 until then. */
@@ -36,8 +36,8 @@ interface Write {
 }
 
 /** What the checker knows about a node between one start and the next crash. */
-interface NodeRun {
-  readonly writes: Map<RequestId, Write>;
+interface NodeProposalState {
+  readonly writes: Map<RequestId, TrackedProposal>;
   isStopping: boolean;
   /**
    * The term of the last applied command. `appliedTermAtTick` is its value when the node last
@@ -47,11 +47,11 @@ interface NodeRun {
   appliedTermAtTick: number;
 }
 
-const RULE = "I58 a change of leader fails no write";
+const INVARIANT_NAME = "I58 a change of leader fails no write";
 
 /** Checks the reason of each failed write (I58). */
-export class DecidedProposals implements Partial<SimulationObserver> {
-  readonly #runs = new Map<NodeId, NodeRun>();
+export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver> {
+  readonly #runs = new Map<NodeId, NodeProposalState>();
 
   onCrashed(id: NodeId): void {
     this.#runs.delete(id);
@@ -109,17 +109,29 @@ export class DecidedProposals implements Partial<SimulationObserver> {
     const mayBeHidden = write.isSkipped || (write.isForwarded && write.hasMetNoId);
     const detail = () => ({ id, reply, term, appliedTerm: run.appliedTermAtTick });
     if (reason === "stopping") {
-      invariant(run.isStopping, `${RULE}: only a node that stops says so`, detail);
+      invariant(run.isStopping, `${INVARIANT_NAME}: only a node that stops says so`, detail);
     } else if (reason === "unknown" || reason === "lost") {
-      invariant(mayBeHidden || run.isStopping, `${RULE}: the log tells its outcome`, detail);
+      invariant(
+        mayBeHidden || run.isStopping,
+        `${INVARIANT_NAME}: the log tells its outcome`,
+        detail,
+      );
     } else if (reason === "no_leader" || reason === "timeout") {
-      invariant(clock.monotonicMs >= deadlineMs, `${RULE}: it waits until its deadline`, detail);
+      invariant(
+        clock.monotonicMs >= deadlineMs,
+        `${INVARIANT_NAME}: it waits until its deadline`,
+        detail,
+      );
       const isPassed = reason === "timeout" && term < run.appliedTermAtTick;
-      invariant(!isPassed || mayBeHidden, `${RULE}: it is proposed again in a later term`, detail);
+      invariant(
+        !isPassed || mayBeHidden,
+        `${INVARIANT_NAME}: it is proposed again in a later term`,
+        detail,
+      );
     }
   }
 
-  #runOf(id: NodeId): NodeRun {
+  #runOf(id: NodeId): NodeProposalState {
     let run = this.#runs.get(id);
     if (run === undefined) {
       run = { writes: new Map(), isStopping: false, appliedTerm: 0, appliedTermAtTick: 0 };

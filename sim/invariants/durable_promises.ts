@@ -17,7 +17,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks that the sender's disk holds what a message promises (I19). */
-export class DurablePromises implements Rule {
+export class DurableBeforePromisedRule implements Rule {
   onSent(node: ObservableNode, { message }: Envelope): void {
     switch (message.type) {
       case "append_accepted":

@@ -24,7 +24,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks the terms on each disk and in each message (I3). */
-export class DurableTerms implements Rule {
+export class DurableTermRule implements Rule {
   readonly #kept = new Map<NodeId, Term>();
 
   onPersisted({ id }: ObservableNode, { hardState }: PersistBatch): void {
@@ -39,7 +39,7 @@ export class DurableTerms implements Rule {
   }
 
   onSent({ id, disk }: ObservableNode, { to, message }: Envelope): void {
-    const term = shownTerm(message);
+    const term = senderTermInMessage(message);
     invariant(
       term === null || term <= disk.hardState.term,
       "I3 durable terms: no message shows a term that its sender's disk does not hold",
@@ -49,7 +49,7 @@ export class DurableTerms implements Rule {
 }
 
 /** Returns the term that a message claims for its sender, or null if it claims none. */
-function shownTerm(message: Message): Term | null {
+function senderTermInMessage(message: Message): Term | null {
   // The term in such a message only identifies the leader that the sender expects.
   if (isReplicaMessage(message)) return null;
   switch (message.type) {

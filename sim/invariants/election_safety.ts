@@ -10,7 +10,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that each term has at most one leader (I1). */
-export class ElectionSafety implements Rule {
+export class ElectionSafetyRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

@@ -27,7 +27,7 @@ import type { Rule, Step } from "./rule.ts";
 const HASH_CHECK_INTERVAL_ENTRIES = 8;
 
 /** Compares the hashes, snapshots and revisions of all state machines (I13, I26). */
-export class EqualStates implements Rule {
+export class EqualStatesRule implements Rule {
   readonly #node: (id: NodeId) => ObservableNode | undefined;
   readonly #mayStatesDiffer: () => boolean;
   readonly #hashes = new Map<LogIndex, string>();

@@ -7,7 +7,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** A summary of the responses that a leader has received from one follower in one term. */
-export interface Responses {
+export interface FollowerResponseSummary {
   /**
    * When the leader last got a response from the follower, or learned that a part of a long message
    * had arrived, by the leader's clock.
@@ -20,14 +20,17 @@ export interface Responses {
 }
 
 /** The responses that each leader has received in its term. */
-export class FollowerResponses implements Rule {
-  readonly #terms = new Map<NodeId, { term: Term; readonly by: Map<NodeId, Responses> }>();
+export class FollowerResponseTracker implements Rule {
+  readonly #terms = new Map<
+    NodeId,
+    { term: Term; readonly by: Map<NodeId, FollowerResponseSummary> }
+  >();
 
   /**
    * Returns the responses that `leader` has received from `follower` in `term`; null if there are
    * none.
    */
-  of(leader: NodeId, term: Term, follower: NodeId): Responses | null {
+  of(leader: NodeId, term: Term, follower: NodeId): FollowerResponseSummary | null {
     const known = this.#terms.get(leader);
     return known?.term === term ? known.by.get(follower) ?? null : null;
   }
@@ -42,7 +45,7 @@ export class FollowerResponses implements Rule {
         if (responses === null) return;
         responses.atMs = node.clock.monotonicMs;
         if (message.type === "append_accepted") responses.hasAccepted = true;
-        const upTo = acknowledgedBy(message);
+        const upTo = acknowledgedIndex(message);
         if (upTo > responses.upTo) responses.upTo = upTo;
         break;
       }
@@ -60,7 +63,7 @@ export class FollowerResponses implements Rule {
     this.#terms.delete(id);
   }
 
-  #responsesOf(node: ObservableNode, from: NodeId, term: Term): Responses | null {
+  #responsesOf(node: ObservableNode, from: NodeId, term: Term): FollowerResponseSummary | null {
     let known = this.#terms.get(node.id);
     if (known?.term !== term) {
       // Only a node that leads this term gets a record. Responses may arrive after it has moved on.
@@ -77,7 +80,7 @@ export class FollowerResponses implements Rule {
   }
 }
 
-function acknowledgedBy(message: Message): LogIndex {
+function acknowledgedIndex(message: Message): LogIndex {
   if (message.type === "append_accepted") return message.matchIndex;
   const isInstalled = message.type === "snapshot_response" && message.installed;
   return isInstalled ? message.index : 0 as LogIndex;

@@ -23,7 +23,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks that each node id belongs to one data directory (I36). */
-export class Identities implements Rule {
+export class NodeIdentityRule implements Rule {
   readonly #directories = new Map<NodeId, string>();
   /** The voters of the first configuration. It is null until a node has started. */
   #initialVoters: readonly NodeId[] | null = null;

@@ -22,47 +22,47 @@ import {
 } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput, NodeObserver } from "../observe/observer.ts";
-import { AppendWindows } from "./append_windows.ts";
-import { ApplyOrder } from "./apply_order.ts";
-import { OnlyVotersCampaign } from "./only_voters_campaign.ts";
-import { CaughtUpVoters } from "./caught_up_voters.ts";
-import { JustifiedTermChanges } from "./justified_term_changes.ts";
+import { AppendWindowRule } from "./append_windows.ts";
+import { ApplyOrderRule } from "./apply_order.ts";
+import { OnlyVotersCampaignRule } from "./only_voters_campaign.ts";
+import { CaughtUpBeforePromotionRule } from "./caught_up_voters.ts";
+import { JustifiedTermChangeRule } from "./justified_term_changes.ts";
 import { GlobalLog } from "./global_log.ts";
-import { CommitQuorum } from "./commit_quorum.ts";
-import { CommittedEntries } from "./committed_entries.ts";
-import { Configurations } from "./configurations.ts";
-import { CountedVotes } from "./counted_votes.ts";
-import { DurablePromises } from "./durable_promises.ts";
-import { DurableTerms } from "./durable_terms.ts";
-import { ElectionSafety } from "./election_safety.ts";
-import { EqualStates } from "./equal_states.ts";
-import { TermAdoption } from "./term_adoption.ts";
-import { FollowerResponses } from "./follower_responses.ts";
-import { BoundedDelayedResponses } from "./bounded_delayed_responses.ts";
-import { Identities } from "./identities.ts";
-import { AcknowledgedEntries } from "./acknowledged_entries.ts";
-import { NoNeedlessStepDown } from "./no_needless_step_down.ts";
-import { LeaderAppendOnly } from "./leader_append_only.ts";
-import { LeaderCompleteness } from "./leader_completeness.ts";
-import { LeaderContact } from "./leader_contact.ts";
-import { LogMatching } from "./log_matching.ts";
-import { LostAppends } from "./lost_appends.ts";
-import { LeaderStickiness } from "./leader_stickiness.ts";
-import { MatchIndex } from "./match_index.ts";
-import { NoGoingBack } from "./no_going_back.ts";
-import { OneVote } from "./one_vote.ts";
-import { StaleTermResponses } from "./stale_term_responses.ts";
-import { ProgressOrder } from "./progress_order.ts";
-import { RefusedVotes } from "./refused_votes.ts";
-import { RemovedLeaders } from "./removed_leaders.ts";
-import { ResentEntries } from "./resent_entries.ts";
+import { CommitQuorumRule } from "./commit_quorum.ts";
+import { CommittedEntriesStayRule } from "./committed_entries.ts";
+import { SafeMembershipChangeRule } from "./configurations.ts";
+import { ElectedByQuorumRule } from "./counted_votes.ts";
+import { DurableBeforePromisedRule } from "./durable_promises.ts";
+import { DurableTermRule } from "./durable_terms.ts";
+import { ElectionSafetyRule } from "./election_safety.ts";
+import { EqualStatesRule } from "./equal_states.ts";
+import { TermAdoptionRule } from "./term_adoption.ts";
+import { FollowerResponseTracker } from "./follower_responses.ts";
+import { BoundedDelayedResponsesRule } from "./bounded_delayed_responses.ts";
+import { NodeIdentityRule } from "./identities.ts";
+import { AcknowledgedEntriesRule } from "./acknowledged_entries.ts";
+import { NoNeedlessStepDownRule } from "./no_needless_step_down.ts";
+import { LeaderAppendOnlyRule } from "./leader_append_only.ts";
+import { LeaderCompletenessRule } from "./leader_completeness.ts";
+import { LeaderContactTracker } from "./leader_contact.ts";
+import { LogMatchingRule } from "./log_matching.ts";
+import { ResendLostAppendsRule } from "./lost_appends.ts";
+import { LeaderStickinessRule } from "./leader_stickiness.ts";
+import { MatchIndexRule } from "./match_index.ts";
+import { NoOlderStateAfterRestartRule } from "./no_going_back.ts";
+import { OneVotePerTermRule } from "./one_vote.ts";
+import { NoStaleTermResponseRule } from "./stale_term_responses.ts";
+import { LogIndexOrderRule } from "./progress_order.ts";
+import { JustifiedVoteRefusalRule } from "./refused_votes.ts";
+import { RemovedLeaderStepsDownRule } from "./removed_leaders.ts";
+import { NoNeedlessResendRule } from "./resent_entries.ts";
 import type { NodeView, Rule, Step } from "./rule.ts";
-import { Snapshots } from "./snapshots.ts";
-import { SplitVotes } from "./split_votes.ts";
-import { PeerAuthentication } from "./peer_authentication.ts";
-import { StuckLeaders } from "./stuck_leaders.ts";
-import { UncommittedTails } from "./uncommitted_tails.ts";
-import { UpToDateVotes } from "./up_to_date_votes.ts";
+import { SnapshotMetadataRule } from "./snapshots.ts";
+import { NoNeedlessSplitVoteRule } from "./split_votes.ts";
+import { PeerAuthenticationRule } from "./peer_authentication.ts";
+import { HungLeaderStepsDownRule } from "./stuck_leaders.ts";
+import { BoundedUncommittedTailRule } from "./uncommitted_tails.ts";
+import { UpToDateVoteRule } from "./up_to_date_votes.ts";
 
 /**
  * Counts of the events that the invariant checker has seen. If a count stays 0, the run has not
@@ -87,7 +87,7 @@ export interface Sightings {
 export class InvariantChecker implements NodeObserver {
   readonly #nodes: () => readonly ObservableNode[];
   readonly #globalLog: GlobalLog;
-  readonly #hooks: Hooks;
+  readonly #hooks: RulesByHook;
   readonly #last = new Map<NodeId, NodeView>();
   readonly #messages = new Map<Message["type"], number>();
   #rivals = 0;
@@ -117,51 +117,51 @@ export class InvariantChecker implements NodeObserver {
     this.#nodes = nodes;
     const globalLog = this.#globalLog = new GlobalLog(start);
     const node = (id: NodeId) => this.#node(id);
-    const contact = new LeaderContact(timing);
-    const responses = new FollowerResponses();
-    this.#hooks = hooksOf([
-      new ElectionSafety(globalLog),
-      new OneVote(),
-      new DurableTerms(),
-      new LeaderAppendOnly(),
-      new CommittedEntries(globalLog),
-      new LogMatching(globalLog),
-      new LeaderCompleteness(globalLog),
-      new CommitQuorum(globalLog, nodes),
-      new ProgressOrder(),
-      new ApplyOrder(globalLog),
-      new NoGoingBack(globalLog),
-      new EqualStates(
+    const contact = new LeaderContactTracker(timing);
+    const responses = new FollowerResponseTracker();
+    this.#hooks = groupRulesByHook([
+      new ElectionSafetyRule(globalLog),
+      new OneVotePerTermRule(),
+      new DurableTermRule(),
+      new LeaderAppendOnlyRule(),
+      new CommittedEntriesStayRule(globalLog),
+      new LogMatchingRule(globalLog),
+      new LeaderCompletenessRule(globalLog),
+      new CommitQuorumRule(globalLog, nodes),
+      new LogIndexOrderRule(),
+      new ApplyOrderRule(globalLog),
+      new NoOlderStateAfterRestartRule(globalLog),
+      new EqualStatesRule(
         node,
         typeof statesMayDiffer === "function" ? statesMayDiffer : () => statesMayDiffer,
       ),
-      new UpToDateVotes(),
+      new UpToDateVoteRule(),
       responses,
-      new MatchIndex(globalLog, responses, node),
-      new AcknowledgedEntries(),
-      new Configurations(globalLog),
-      new CaughtUpVoters(responses, timing.electionTimeoutMsMin),
-      new CountedVotes(),
-      new OnlyVotersCampaign(globalLog),
-      new RemovedLeaders(globalLog),
-      new Snapshots(globalLog),
-      new DurablePromises(),
-      new StaleTermResponses(),
-      new StuckLeaders(timing.electionTimeoutMsMax),
+      new MatchIndexRule(globalLog, responses, node),
+      new AcknowledgedEntriesRule(),
+      new SafeMembershipChangeRule(globalLog),
+      new CaughtUpBeforePromotionRule(responses, timing.electionTimeoutMsMin),
+      new ElectedByQuorumRule(),
+      new OnlyVotersCampaignRule(globalLog),
+      new RemovedLeaderStepsDownRule(globalLog),
+      new SnapshotMetadataRule(globalLog),
+      new DurableBeforePromisedRule(),
+      new NoStaleTermResponseRule(),
+      new HungLeaderStepsDownRule(timing.electionTimeoutMsMax),
       contact,
-      new LeaderStickiness(contact),
-      new JustifiedTermChanges(contact),
-      new NoNeedlessStepDown(timing),
-      new TermAdoption(contact),
-      new RefusedVotes(contact),
-      new SplitVotes(),
-      new Identities(),
-      new AppendWindows(windows),
-      new UncommittedTails(windows.uncommittedBytesMax),
-      new BoundedDelayedResponses(),
-      new ResentEntries(),
-      new LostAppends(timing.electionTimeoutMsMin),
-      new PeerAuthentication(),
+      new LeaderStickinessRule(contact),
+      new JustifiedTermChangeRule(contact),
+      new NoNeedlessStepDownRule(timing),
+      new TermAdoptionRule(contact),
+      new JustifiedVoteRefusalRule(contact),
+      new NoNeedlessSplitVoteRule(),
+      new NodeIdentityRule(),
+      new AppendWindowRule(windows),
+      new BoundedUncommittedTailRule(windows.uncommittedBytesMax),
+      new BoundedDelayedResponsesRule(),
+      new NoNeedlessResendRule(),
+      new ResendLostAppendsRule(timing.electionTimeoutMsMin),
+      new PeerAuthenticationRule(),
     ]);
   }
 
@@ -294,9 +294,9 @@ export class InvariantChecker implements NodeObserver {
 }
 
 /** For each hook of `Rule`, the checkers that implement it. */
-type Hooks = { readonly [Moment in keyof Rule]-?: readonly Rule[] };
+type RulesByHook = { readonly [Moment in keyof Rule]-?: readonly Rule[] };
 
-function hooksOf(rules: readonly Rule[]): Hooks {
+function groupRulesByHook(rules: readonly Rule[]): RulesByHook {
   const looking = (moment: keyof Rule) => rules.filter((rule) => rule[moment] !== undefined);
   return {
     onCycle: looking("onCycle"),

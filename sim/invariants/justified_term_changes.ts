@@ -22,11 +22,11 @@ import {
 } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import { isQuorum } from "./configurations.ts";
-import type { LeaderContact } from "./leader_contact.ts";
+import type { LeaderContactTracker } from "./leader_contact.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** What a node has received since its start that allows it to raise its term. */
-interface ReceivedTerm {
+interface TermChangeCauses {
   /** The highest term that the node may enter without campaigning. */
   term: Term;
   /** The highest term in which a leader has asked the node to campaign, with `timeout_now`. */
@@ -36,11 +36,11 @@ interface ReceivedTerm {
 }
 
 /** Checks that each rise of a term has a cause (I40). */
-export class JustifiedTermChanges implements Rule {
-  readonly #contact: LeaderContact;
-  readonly #received = new Map<NodeId, ReceivedTerm>();
+export class JustifiedTermChangeRule implements Rule {
+  readonly #contact: LeaderContactTracker;
+  readonly #received = new Map<NodeId, TermChangeCauses>();
 
-  constructor(contact: LeaderContact) {
+  constructor(contact: LeaderContactTracker) {
     this.#contact = contact;
   }
 
@@ -57,17 +57,17 @@ export class JustifiedTermChanges implements Rule {
     const received = this.#received.get(node.id);
     if (received === undefined) return;
     if (message.type === "snapshot_supply") {
-      received.term = later(received.term, message.chunk.meta.last.term);
+      received.term = laterTerm(received.term, message.chunk.meta.last.term);
     }
     if (isReplicaMessage(message)) return;
     const { term } = message;
     if (message.type === "timeout_now") {
-      received.transferTerm = later(received.transferTerm, term + 1 as Term);
+      received.transferTerm = laterTerm(received.transferTerm, term + 1 as Term);
     }
     if (message.type === "pre_vote_response" && message.granted) {
       const voters = received.encouragedBy.get(term) ?? new Set();
       received.encouragedBy.set(term, voters.add(from));
-    } else if (this.#mayEnterTermOf(node, message)) received.term = later(received.term, term);
+    } else if (this.#mayEnterTermOf(node, message)) received.term = laterTerm(received.term, term);
   }
 
   /** Whether receiving `message` allows the node to enter the message's term. */
@@ -98,6 +98,6 @@ export class JustifiedTermChanges implements Rule {
   }
 }
 
-function later(a: Term, b: Term): Term {
+function laterTerm(a: Term, b: Term): Term {
   return a > b ? a : b;
 }

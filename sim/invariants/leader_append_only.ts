@@ -11,7 +11,7 @@ import { invariant } from "@raftkv/core";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that a leader's log never gets shorter (I4). */
-export class LeaderAppendOnly implements Rule {
+export class LeaderAppendOnlyRule implements Rule {
   onStepped({ now, before }: Step): void {
     if (before === null || now.status.role !== "leader" || before.status.role !== "leader") return;
     if (now.status.term !== before.status.term) return;

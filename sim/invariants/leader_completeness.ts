@@ -15,7 +15,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that each new leader holds the committed entries (I6). */
-export class LeaderCompleteness implements Rule {
+export class LeaderCompletenessRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

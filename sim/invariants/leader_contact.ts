@@ -23,7 +23,7 @@ interface Contact {
 }
 
 /** The last contact of each node with its leader. */
-export class LeaderContact implements Rule {
+export class LeaderContactTracker implements Rule {
   readonly #timeoutMs: number;
   readonly #suspicionMs: number;
   readonly #hasLeases: boolean;

@@ -14,12 +14,12 @@
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import type { LeaderContact } from "./leader_contact.ts";
+import type { LeaderContactTracker } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks that a node which hears its leader supports no other candidate (I40). */
-export class LeaderStickiness implements Rule {
-  readonly #contact: LeaderContact;
+export class LeaderStickinessRule implements Rule {
+  readonly #contact: LeaderContactTracker;
   /** For each node, the vote requests since its start that leader stickiness allowed it to grant. */
   readonly #mayVote = new Map<NodeId, Set<string>>();
   /**
@@ -28,7 +28,7 @@ export class LeaderStickiness implements Rule {
    */
   readonly #mayPreVote = new Map<NodeId, { readonly asked: string; readonly atMs: number }[]>();
 
-  constructor(contact: LeaderContact) {
+  constructor(contact: LeaderContactTracker) {
     this.#contact = contact;
   }
 

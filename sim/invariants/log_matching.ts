@@ -20,7 +20,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
 /** Compares each written entry with the first copy of it (I5). */
-export class LogMatching implements Rule {
+export class LogMatchingRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

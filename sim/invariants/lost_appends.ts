@@ -20,7 +20,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** What a leader has sent to one follower in one term, and what the follower has acknowledged. */
-interface Sent {
+interface FollowerAppendProgress {
   readonly term: Term;
   /** The highest index that the leader has sent. */
   end: LogIndex;
@@ -36,9 +36,9 @@ interface Sent {
 }
 
 /** Checks that a leader sends lost appends again (I50). */
-export class LostAppends implements Rule {
+export class ResendLostAppendsRule implements Rule {
   readonly #timeoutMs: number;
-  readonly #sent = new Map<NodeId, Map<NodeId, Sent>>();
+  readonly #sent = new Map<NodeId, Map<NodeId, FollowerAppendProgress>>();
 
   /** @param timeoutMs The shortest election timeout. */
   constructor(timeoutMs: number) {
@@ -49,7 +49,7 @@ export class LostAppends implements Rule {
     if (message.type === "snapshot_request") this.#sent.get(id)?.delete(to);
     if (message.type !== "append_request") return;
     const { entries, previous, term } = message;
-    const byFollower = this.#sent.get(id) ?? new Map<NodeId, Sent>();
+    const byFollower = this.#sent.get(id) ?? new Map<NodeId, FollowerAppendProgress>();
     const known = byFollower.get(to);
     const isSame = known?.term === term;
     const end = entries.at(-1)?.index ?? previous.index;
@@ -86,7 +86,11 @@ export class LostAppends implements Rule {
   }
 
   /** Whether a follower is a member that certainly needs no snapshot. */
-  #needsNoSnapshot(node: ObservableNode, follower: NodeId, { acknowledged }: Sent): boolean {
+  #needsNoSnapshot(
+    node: ObservableNode,
+    follower: NodeId,
+    { acknowledged }: FollowerAppendProgress,
+  ): boolean {
     const snapshotIndex = node.status()?.snapshotIndex ?? Infinity;
     const members = node.configuration?.members ?? [];
     return acknowledged > snapshotIndex && members.some(({ id }) => id === follower);
@@ -121,7 +125,7 @@ export class LostAppends implements Rule {
   }
 }
 
-function restartWait(sent: Sent, nowMs: number): void {
+function restartWait(sent: FollowerAppendProgress, nowMs: number): void {
   sent.quietSinceMs = nowMs;
   sent.isOwed = false;
 }

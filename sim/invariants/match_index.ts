@@ -17,18 +17,18 @@ import { invariant } from "@raftkv/core";
 import type { AppendAccepted, Envelope, NodeId } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
-import type { FollowerResponses } from "./follower_responses.ts";
+import type { FollowerResponseTracker } from "./follower_responses.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks acknowledgements, and the commit index in heartbeats (I15). */
-export class MatchIndex implements Rule {
+export class MatchIndexRule implements Rule {
   readonly #globalLog: GlobalLog;
-  readonly #responses: FollowerResponses;
+  readonly #responses: FollowerResponseTracker;
   readonly #node: (id: NodeId) => ObservableNode | undefined;
 
   constructor(
     globalLog: GlobalLog,
-    responses: FollowerResponses,
+    responses: FollowerResponseTracker,
     node: (id: NodeId) => ObservableNode | undefined,
   ) {
     this.#globalLog = globalLog;

@@ -21,20 +21,20 @@ import { isQuorum } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** The start and end of a node's latest disk write, by the node's clock. */
-interface Writing {
+interface DiskWriteSpan {
   readonly sinceMs: number;
   /** The time at which the node learned that the batch is durable, or Infinity until then. */
   endMs: number;
 }
 
 /** Checks that a leader steps down only with a cause (I40). */
-export class NoNeedlessStepDown implements Rule {
+export class NoNeedlessStepDownRule implements Rule {
   readonly #timing: RaftTiming;
   /**
    * When each node last got a response from each peer in its current term, by the node's own clock.
    */
   readonly #heardMs = new Map<NodeId, Map<NodeId, number>>();
-  readonly #writing = new Map<NodeId, Writing>();
+  readonly #writing = new Map<NodeId, DiskWriteSpan>();
 
   constructor(timing: RaftTiming) {
     this.#timing = timing;

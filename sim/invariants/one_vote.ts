@@ -16,7 +16,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that each node casts one durable vote in a term (I2). */
-export class OneVote implements Rule {
+export class OneVotePerTermRule implements Rule {
   readonly #kept = new Map<NodeId, HardState>();
   /** The candidate that each node has voted for, by voter and term. */
   readonly #given = new Map<string, NodeId>();

@@ -46,7 +46,7 @@ interface RecentStatus {
 }
 
 /** Checks that only voters campaign (I17). */
-export class OnlyVotersCampaign implements Rule {
+export class OnlyVotersCampaignRule implements Rule {
   readonly #globalLog: GlobalLog;
   /** The configuration that the cluster began with. */
   #first: Configuration | null = null;

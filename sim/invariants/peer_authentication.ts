@@ -12,18 +12,18 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
 /** Sender and receivers of a message. */
-interface Posted {
+interface SenderAndReceivers {
   readonly from: NodeId;
   readonly to: NodeId[];
 }
 
 /** Checks the sender and the receiver of each delivered message (I44). */
-export class PeerAuthentication implements Rule {
+export class PeerAuthenticationRule implements Rule {
   /**
    * The sender and receivers of each sent message, keyed by the identity of its byte array. An
    * impostor's message therefore does not match, even if it has the same bytes.
    */
-  readonly #posted = new WeakMap<Uint8Array, Posted>();
+  readonly #posted = new WeakMap<Uint8Array, SenderAndReceivers>();
 
   onPosted({ id }: ObservableNode, to: NodeId, bytes: Uint8Array): void {
     const posted = this.#posted.get(bytes);

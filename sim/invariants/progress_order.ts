@@ -20,7 +20,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks the order of each node's own indexes (I11, I12). */
-export class ProgressOrder implements Rule {
+export class LogIndexOrderRule implements Rule {
   onStepped({ node, now: { status }, before }: Step): void {
     const detail = () => ({ before: before?.status ?? null, status });
     invariant(

@@ -30,13 +30,13 @@ import type {
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
-import type { LeaderContact } from "./leader_contact.ts";
+import type { LeaderContactTracker } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 import { isAtLeastAsUpToDate } from "./up_to_date_votes.ts";
 
 /** Checks that each refused vote or pre-vote has a cause (I48). */
-export class RefusedVotes implements Rule {
-  readonly #contact: LeaderContact;
+export class JustifiedVoteRefusalRule implements Rule {
+  readonly #contact: LeaderContactTracker;
   /** The nodes that are waiting for their disk to finish a batch. */
   readonly #writing = new Set<NodeId>();
   /**
@@ -45,7 +45,7 @@ export class RefusedVotes implements Rule {
    */
   readonly #justifiedRefusals = new Map<NodeId, Map<string, number>>();
 
-  constructor(contact: LeaderContact) {
+  constructor(contact: LeaderContactTracker) {
     this.#contact = contact;
   }
 

@@ -17,7 +17,7 @@ import { hasVote } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
 /** Checks that a removed leader steps down (I17). */
-export class RemovedLeaders implements Rule {
+export class RemovedLeaderStepsDownRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {

@@ -63,14 +63,14 @@ interface FollowerReplication {
 }
 
 /** One term of a leader, with the state of each follower. */
-interface LeaderTerm {
+interface TermReplicationState {
   readonly term: Term;
   readonly feeds: Map<NodeId, FollowerReplication>;
 }
 
 /** Checks that a leader resends entries only with a cause (I47). */
-export class ResentEntries implements Rule {
-  readonly #led = new Map<NodeId, LeaderTerm>();
+export class NoNeedlessResendRule implements Rule {
+  readonly #led = new Map<NodeId, TermReplicationState>();
 
   onReceived({ id }: ObservableNode, from: NodeId, message: Message): void {
     const led = this.#led.get(id);
@@ -123,7 +123,7 @@ export class ResentEntries implements Rule {
     else onAppend(message, { feed, id, to });
   }
 
-  #ledBy(id: NodeId, term: Term): LeaderTerm {
+  #ledBy(id: NodeId, term: Term): TermReplicationState {
     const known = this.#led.get(id);
     if (known?.term === term) return known;
     const led = { term, feeds: new Map<NodeId, FollowerReplication>() };

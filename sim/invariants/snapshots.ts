@@ -19,7 +19,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks the last entry and the configuration of each snapshot (I18). */
-export class Snapshots implements Rule {
+export class SnapshotMetadataRule implements Rule {
   readonly #globalLog: GlobalLog;
 
   constructor(globalLog: GlobalLog) {
@@ -38,13 +38,13 @@ export class Snapshots implements Rule {
     );
     const expected = this.#globalLog.configurationAt(last.index);
     invariant(
-      expected === null || votersOf(expected) === votersOf(configuration),
+      expected === null || describeMembership(expected) === describeMembership(configuration),
       "I18 snapshots: a snapshot holds the configuration that was in force at its end",
       () => ({ id, last, configuration, expected }),
     );
   }
 }
 
-function votersOf({ voters, votersOutgoing, learners }: Configuration): string {
+function describeMembership({ voters, votersOutgoing, learners }: Configuration): string {
   return [voters, votersOutgoing, learners].map((ids) => ids.join()).join("/");
 }

@@ -47,7 +47,7 @@ interface Campaign {
 }
 
 /** Checks that pre-candidates give way, and that candidates repeat lost requests (I49). */
-export class SplitVotes implements Rule {
+export class NoNeedlessSplitVoteRule implements Rule {
   readonly #campaigns = new Map<NodeId, Campaign>();
 
   onStarted({ id }: ObservableNode): void {
@@ -66,7 +66,7 @@ export class SplitVotes implements Rule {
     if (campaign === undefined) return;
     if (message.type === "vote_response" && message.term === campaign.term) {
       campaign.answered.add(from);
-    } else if (message.type === "pre_vote_request" && isRival(node, from)) {
+    } else if (message.type === "pre_vote_request" && mustYieldToPeer(node, from)) {
       campaign.rivals.add(from);
     }
   }
@@ -129,7 +129,7 @@ export class SplitVotes implements Rule {
 }
 
 /** Whether a node is a pre-candidate, and the peer is a voter with a smaller id. */
-function isRival(node: ObservableNode, peer: NodeId): boolean {
+function mustYieldToPeer(node: ObservableNode, peer: NodeId): boolean {
   const { configuration, id } = node;
   return peer < id && configuration !== null && hasVote(configuration, peer) &&
     node.status()?.role === "pre_candidate";

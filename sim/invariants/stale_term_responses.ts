@@ -20,7 +20,7 @@ import type { Rule } from "./rule.ts";
  * Checks that a node sends vote messages and acknowledgements only in the term that they carry
  * (I19).
  */
-export class StaleTermResponses implements Rule {
+export class NoStaleTermResponseRule implements Rule {
   /** The term in which each node began its latest disk write. */
   readonly #written = new Map<NodeId, Term>();
   /**

@@ -16,11 +16,11 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
-const TIMEOUTS_MAX = 3;
-const SLOWDOWN_MAX = 8;
+const DISK_HANG_TIMEOUTS_MAX = 3;
+const DISK_SLOWDOWN_FACTOR_MAX = 8;
 
 /** Checks that a leader whose disk hangs stops its heartbeats (I41). */
-export class StuckLeaders implements Rule {
+export class HungLeaderStepsDownRule implements Rule {
   readonly #limitMs: number;
   /** When each node began each of its unfinished disk writes, by the node's clock. */
   readonly #writing = new Map<NodeId, Map<BatchId, number>>();
@@ -31,7 +31,7 @@ export class StuckLeaders implements Rule {
 
   /** @param timeoutMs The longest election timeout. */
   constructor(timeoutMs: number) {
-    this.#limitMs = TIMEOUTS_MAX * timeoutMs;
+    this.#limitMs = DISK_HANG_TIMEOUTS_MAX * timeoutMs;
   }
 
   onWriting({ id, clock }: ObservableNode, { ticket }: PersistBatch): void {
@@ -61,7 +61,7 @@ export class StuckLeaders implements Rule {
     const [sinceMs = clock.monotonicMs] = this.#writing.get(id)?.values() ?? [];
     invariant(
       clock.monotonicMs - sinceMs <=
-        this.#limitMs + SLOWDOWN_MAX * Math.max(...this.#lastMs.get(id) ?? [0]),
+        this.#limitMs + DISK_SLOWDOWN_FACTOR_MAX * Math.max(...this.#lastMs.get(id) ?? [0]),
       "I41 a leader that cannot persist gives way",
       () => ({ id, to, term: message.term, stuckForMs: clock.monotonicMs - sinceMs }),
     );

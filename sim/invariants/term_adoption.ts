@@ -22,7 +22,7 @@ import {
   type Term,
 } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import type { LeaderContact } from "./leader_contact.ts";
+import type { LeaderContactTracker } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 
 /** A message that obliges its receiver to enter a term. */
@@ -33,8 +33,8 @@ interface ReceivedTerm {
 }
 
 /** Checks that a node enters each later term that it receives (I46). */
-export class TermAdoption implements Rule {
-  readonly #contact: LeaderContact;
+export class TermAdoptionRule implements Rule {
+  readonly #contact: LeaderContactTracker;
   /** The term of each node at the end of its last step. */
   readonly #terms = new Map<NodeId, Term>();
   /**
@@ -43,7 +43,7 @@ export class TermAdoption implements Rule {
    */
   readonly #received = new Map<NodeId, ReceivedTerm>();
 
-  constructor(contact: LeaderContact) {
+  constructor(contact: LeaderContactTracker) {
     this.#contact = contact;
   }
 

@@ -19,7 +19,7 @@ import type { Rule } from "./rule.ts";
 /**
  * Checks that a leader accepts no command once its uncommitted entries reach the size limit (I37).
  */
-export class UncommittedTails implements Rule {
+export class BoundedUncommittedTailRule implements Rule {
   readonly #bytesMax: number;
   /** The sizes of the uncommitted entries that each node has given to its disk. */
   readonly #sizes = new Map<NodeId, Map<LogIndex, number>>();

@@ -39,7 +39,7 @@ interface ReceivedRequest {
 }
 
 /** Checks that no vote goes to a candidate whose log is behind (I14). */
-export class UpToDateVotes implements Rule {
+export class UpToDateVoteRule implements Rule {
   /** The last request of each candidate to each voter, by voter. */
   readonly #requests = new Map<NodeId, Map<NodeId, ReceivedRequest>>();
   /** The nodes that have not learned yet that a snapshot has replaced the log on their disk. */
@@ -48,7 +48,7 @@ export class UpToDateVotes implements Rule {
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
     if (message.type !== "vote_request") return;
     const isReplaced = this.#unaware.has(node.id);
-    const own = isReplaced ? null : lastOf(node);
+    const own = isReplaced ? null : lastDurablePosition(node);
     const requests = this.#requests.get(node.id) ?? new Map<NodeId, ReceivedRequest>();
     this.#requests.set(node.id, requests.set(from, { request: message, own, isReplaced }));
   }
@@ -73,7 +73,7 @@ export class UpToDateVotes implements Rule {
     if (received?.request.term !== message.term) return;
     const { request } = received;
     // The vote may have waited for the disk, which installed a snapshot first.
-    const own = received.isReplaced ? received.own : lastOf(node);
+    const own = received.isReplaced ? received.own : lastDurablePosition(node);
     // Entries of this term came from the winner of this election.
     if (own === null || own.term >= message.term) return;
     invariant(
@@ -85,7 +85,7 @@ export class UpToDateVotes implements Rule {
 }
 
 /** Returns the end of a node's durable log; null if it is not known. */
-function lastOf({ disk }: ObservableNode): LogPosition | null {
+function lastDurablePosition({ disk }: ObservableNode): LogPosition | null {
   const term = disk.termAt(disk.lastIndex);
   return term === null ? null : { index: disk.lastIndex, term };
 }

@@ -5,24 +5,24 @@
 import { plainClientOf } from "./clients/plain_client.ts";
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import { orFailure } from "./operator/operator.ts";
-import type { Feature } from "./plan.ts";
+import type { OptionalRunFeature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Prng } from "./world/prng.ts";
 import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
-import type { Cut } from "./world/network.ts";
+import type { PartitionPredicate } from "./world/network.ts";
 import { Process } from "./world/process.ts";
 import { Socket } from "./world/socket.ts";
 
 /** A kind of fault that a run can inject into the machines or the network. */
-export interface Fault extends Feature {
+export interface Fault extends OptionalRunFeature {
   /** Injects one fault, usually at the target machine. Resolves when its work is done. */
-  cause(site: VirtualCluster, target: Target): Promise<void>;
+  cause(site: VirtualCluster, target: FaultInjection): Promise<void>;
 }
 
 /** The random choices for one injection of a fault. */
-export interface Target {
+export interface FaultInjection {
   readonly machine: Machine;
   readonly durationMs: number;
   readonly prng: Prng;
@@ -35,7 +35,7 @@ const WRITE_WAIT_MS_MAX = 1_000;
 const SNAPSHOT_WAIT_MS_MAX = 3_000;
 
 /**
- * The constant part of the disk space that a node may need, as in `diskBoundBytesOf` of the server.
+ * The constant part of the disk space that a node may need, as in `worstCaseDiskBytes` of the server.
  * The rest depends on the size of the state and on the settings.
  */
 const LOG_SPACE_BYTES_MIN = 72 * 2 ** 20;
@@ -61,7 +61,7 @@ export const FAULTS: readonly Fault[] = [
     what: "a node is killed, or its machine loses power",
     share: 0.7,
     async cause(site, { machine, durationMs, prng }) {
-      if (prng.chance(0.5)) await nextWrite(site, { machine, prng });
+      if (prng.chance(0.5)) await waitForNextWrite(site, { machine, prng });
       // The machine may have been retired during the wait. Cutting its power would then silence
       // another machine that has taken over its address.
       if (!site.machines.has(machine)) return;
@@ -76,7 +76,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.5,
     async cause(site, { machine, durationMs }) {
       const process = machine.run?.process;
-      await nextOperation(site, machine);
+      await waitForNextDiskChange(site, machine);
       if (process === undefined) return;
       process.beforeSend = (to) => {
         const isToPeer = [...site.machines].some(({ address }) => address === to);
@@ -129,7 +129,7 @@ export const FAULTS: readonly Fault[] = [
       const { run, drive } = machine;
       if (run === null) return;
       const extraMs = drive.extraMs = prng.logUniform(5, 100);
-      const stopped = nextSnapshot(site, { machine, prng }).then(async () => {
+      const stopped = triggerAndAwaitSnapshot(site, { machine, prng }).then(async () => {
         // The state is small, so its snapshot takes few disk operations, and most of them only put
         // the finished file in place.
         await site.world.sleep(extraMs * prng.logUniform(0.01, 5));
@@ -155,7 +155,7 @@ export const FAULTS: readonly Fault[] = [
     what: "a machine, a group or a link is cut off, in one direction or both",
     share: 0.6,
     async cause(site, target) {
-      const cut = drawCut(site, target);
+      const cut = drawPartition(site, target);
       site.network.cuts.add(cut);
       await site.world.sleep(target.durationMs);
       site.network.cuts.delete(cut);
@@ -167,7 +167,9 @@ export const FAULTS: readonly Fault[] = [
     share: 0.3,
     async cause({ world, network }, { durationMs, prng }) {
       const address = prng.pick(USER_ADDRESSES);
-      const cut: Cut = prng.chance(0.5) ? (from) => from === address : (_, to) => to === address;
+      const cut: PartitionPredicate = prng.chance(0.5)
+        ? (from) => from === address
+        : (_, to) => to === address;
       network.cuts.add(cut);
       await world.sleep(durationMs);
       network.cuts.delete(cut);
@@ -178,7 +180,7 @@ export const FAULTS: readonly Fault[] = [
     what: "connections of a node break, with what is on the way",
     share: 0.4,
     async cause(site, { machine, prng }) {
-      await nextWrite(site, { machine, prng });
+      await waitForNextWrite(site, { machine, prng });
       for (const resource of machine.run?.process.resources ?? []) {
         if (resource instanceof Socket && prng.chance(0.7)) resource.reset();
       }
@@ -238,7 +240,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.3,
     async cause(site, target) {
       const { durationMs, prng } = target;
-      const disks = oneOrAll(site, target).map(({ drive }) => drive.files);
+      const disks = pickTargetOrAllMachines(site, target).map(({ drive }) => drive.files);
       for (const files of disks) {
         files.capacityBytes = Math.max(
           0,
@@ -277,7 +279,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.3,
     async cause(site, target) {
       const { durationMs, prng } = target;
-      const machines = oneOrAll(site, target);
+      const machines = pickTargetOrAllMachines(site, target);
       site.driftsSinceMs = Math.min(site.driftsSinceMs, site.world.nowMs);
       for (const machine of machines) {
         const { name, clock } = machine;
@@ -324,12 +326,18 @@ export async function causeFault(
   await fault.cause(site, { machine, durationMs, prng });
 }
 
-function oneOrAll({ machines }: VirtualCluster, { machine, prng }: Target): readonly Machine[] {
+function pickTargetOrAllMachines(
+  { machines }: VirtualCluster,
+  { machine, prng }: FaultInjection,
+): readonly Machine[] {
   return prng.chance(0.25) ? [...machines] : [machine];
 }
 
 /** Sometimes restarts the node, so that its shutdown and startup run under the fault too. */
-async function maybeRestart(site: VirtualCluster, { machine, prng }: Target): Promise<void> {
+async function maybeRestart(
+  site: VirtualCluster,
+  { machine, prng }: FaultInjection,
+): Promise<void> {
   if (!prng.chance(0.3)) return;
   await machine.stop();
   await site.startAfter(machine, 0);
@@ -339,20 +347,20 @@ async function maybeRestart(site: VirtualCluster, { machine, prng }: Target): Pr
  * Waits until about the time at which a machine finishes its next write. A fault between two writes
  * would find little in progress.
  */
-async function nextWrite(
+async function waitForNextWrite(
   site: VirtualCluster,
-  { machine, prng }: Omit<Target, "durationMs">,
+  { machine, prng }: Omit<FaultInjection, "durationMs">,
 ): Promise<void> {
   const { world, plan } = site;
-  await nextOperation(site, machine);
+  await waitForNextDiskChange(site, machine);
   await world.sleep(prng.between(0, 2 * (plan.syncMs + plan.latencyMs)));
   await site.untilReleased();
 }
 
 /** Requests a snapshot of a machine, and waits until one begins or the request has ended. */
-async function nextSnapshot(
+async function triggerAndAwaitSnapshot(
   { world, network, application: { token } }: VirtualCluster,
-  { machine, prng }: Omit<Target, "durationMs">,
+  { machine, prng }: Omit<FaultInjection, "durationMs">,
 ): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   machine.run!.onSaving = resolve;
@@ -374,13 +382,16 @@ async function nextSnapshot(
 }
 
 /** Waits for the next disk operation of a machine other than a read, for at most a second. */
-async function nextOperation({ world }: VirtualCluster, { drive }: Machine): Promise<void> {
+async function waitForNextDiskChange({ world }: VirtualCluster, { drive }: Machine): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   drive.onChange = resolve;
   await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 
-function drawCut(site: VirtualCluster, { machine, prng }: Target): Cut {
+function drawPartition(
+  site: VirtualCluster,
+  { machine, prng }: FaultInjection,
+): PartitionPredicate {
   const others = [...site.machines]
     .filter((each) => each !== machine)
     .map(({ address }) => address);

@@ -16,4 +16,4 @@ export {
 } from "./program/run.ts";
 export { planOf as livenessPlanOf, runSeed as runLivenessSeed } from "./liveness/run.ts";
 export { FEATURES as LIVENESS_FEATURES } from "./liveness/slowness.ts";
-export { describePlan, type Feature, type Plan } from "./plan.ts";
+export { describePlan, type OptionalRunFeature, type Plan } from "./plan.ts";

@@ -54,7 +54,7 @@ export interface Plan {
  * An optional part of a run, such as a fault, an operator's procedure, a disaster or a workload.
  * Each seed enables a random subset of them, as in swarm testing.
  */
-export interface Feature {
+export interface OptionalRunFeature {
   /** The name of the feature, as the simulator's flags `--only` and `--without` take it. */
   readonly name: string;
   /** The description of the feature in the simulator's `--help`. */
@@ -69,7 +69,7 @@ export interface Feature {
  */
 export function drawPlan(
   seed: number,
-  features: readonly Feature[],
+  features: readonly OptionalRunFeature[],
   { without = [], stormMsMax = Infinity }: PlanLimits,
 ): Plan {
   const prng = new Prng(seed, "plan");

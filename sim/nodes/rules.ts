@@ -10,7 +10,7 @@ import { HISTORY_RULES } from "@raftkv/sim/history";
  * The invariants, with their numbers in tests/methods/invariants.md. A run checks those of
  * sim/invariants as well.
  */
-export const RULES = {
+export const INVARIANT_NAMES = {
   oneLeader: "I1 election safety",
   acknowledged: HISTORY_RULES.acknowledged,
   phantom: HISTORY_RULES.phantom,
@@ -65,8 +65,8 @@ export const RULES = {
   majorityReport: "I94 a node without a majority says so, once",
 } as const;
 
-/** The key of an invariant in {@linkcode RULES}. */
-export type Rule = keyof typeof RULES;
+/** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
+export type InvariantKey = keyof typeof INVARIANT_NAMES;
 
 /** The situations that a large batch of `deno task sim --nodes` must reach. */
 export const MARKS = [

@@ -10,65 +10,65 @@
 // assumptions, such as starting a node on an old copy of its disk, so the run ends after it.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkAgreement, checkRestored, readWrittenOnce } from "./checks/agreement.ts";
-import { CLOCK_JUMP } from "./checks/clocks.ts";
-import { EMBEDDED } from "./clients/embedded.ts";
-import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
-import { FLEET, Fleet } from "./clients/fleet.ts";
+import { checkAgreement, checkRestored, listWriteOnceEntries } from "./checks/agreement.ts";
+import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
+import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
+import { FAILOVER_FEATURES, startSingleCallClients } from "./clients/failover.ts";
+import { SERVICE_FLEET_FEATURE, ServiceFleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
 import { LongLivedClients } from "./clients/long_lived.ts";
-import { NODE_READS } from "./clients/node_reads.ts";
+import { READ_EVERY_NODE_FEATURE } from "./clients/node_reads.ts";
 import type { Entry } from "./clients/store_client.ts";
 import { FAULTS } from "./faults.ts";
-import { CORRUPT_LEADER_SNAPSHOT, DAMAGED_DISK } from "./operator/damage.ts";
+import { CORRUPT_DISK_PROCEDURE, CORRUPT_SNAPSHOT_PROCEDURE } from "./operator/damage.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
-import { BREACHES } from "./operator/breaches.ts";
+import { ASSUMPTION_BREAKING_MISTAKES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
-import { FLIPPED_BIT } from "./operator/flipped_bit.ts";
-import { LOST_LEARNER } from "./operator/learner.ts";
+import { MEMORY_BIT_FLIP_PROCEDURE } from "./operator/flipped_bit.ts";
+import { REPLACE_LEARNER_PROCEDURE } from "./operator/learner.ts";
 import { deleteFillerKeys, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
-import { MISTAKES } from "./operator/mistakes.ts";
-import { CATCH_UP_MS_MAX, SLOW_CATCH_UP } from "./operator/slow_catch_up.ts";
-import { SLOW_READERS } from "./operator/slow_readers.ts";
-import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
-import { drawPlan, type Feature, type Plan } from "./plan.ts";
-import { STORE, STORE_WITH_AUTH } from "./site/application.ts";
+import { SINGLE_MEMBER_MISTAKES } from "./operator/mistakes.ts";
+import { CATCH_UP_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_catch_up.ts";
+import { SLOW_READERS_PROCEDURE } from "./operator/slow_readers.ts";
+import { SMALLER_HOSTS_PROCEDURE } from "./operator/smaller_hosts.ts";
+import { drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
+import { KV_STORE_APPLICATION, KV_STORE_APPLICATION_WITH_AUTH } from "./site/application.ts";
 import { VirtualCluster } from "./site/virtual_cluster.ts";
-import { reportOf, type RunOptions, Storm } from "./storm.ts";
+import { buildSeedReport, type RunOptions, Storm } from "./storm.ts";
 import { World } from "./world/world.ts";
 
-const PROCEDURES = [
+const FAULT_PHASE_PROCEDURES = [
   ...MEMBER_PROCEDURES,
   ...MAINTENANCE_PROCEDURES,
   ...BULK_PROCEDURES,
-  ...MISTAKES,
-  DAMAGED_DISK,
+  ...SINGLE_MEMBER_MISTAKES,
+  CORRUPT_DISK_PROCEDURE,
 ];
 
 /** The operator procedures that run at the end, without faults, in this order. */
-const LAST_PROCEDURES = [
-  FLIPPED_BIT,
-  CLOCK_JUMP,
-  CORRUPT_LEADER_SNAPSHOT,
-  SLOW_READERS,
-  LOST_LEARNER,
-  SMALLER_HOSTS,
+const AFTER_FAULTS_PROCEDURES = [
+  MEMORY_BIT_FLIP_PROCEDURE,
+  CLOCK_JUMP_PROCEDURE,
+  CORRUPT_SNAPSHOT_PROCEDURE,
+  SLOW_READERS_PROCEDURE,
+  REPLACE_LEARNER_PROCEDURE,
+  SMALLER_HOSTS_PROCEDURE,
 ];
 
 /** The faults, procedures, workloads and other optional parts that the plan of a run may enable. */
-export const FEATURES: readonly Feature[] = [
+export const FEATURES: readonly OptionalRunFeature[] = [
   ...FAULTS,
-  ...PROCEDURES,
+  ...FAULT_PHASE_PROCEDURES,
   ...DISASTERS,
-  ...BREACHES,
-  ...LAST_PROCEDURES,
+  ...ASSUMPTION_BREAKING_MISTAKES,
+  ...AFTER_FAULTS_PROCEDURES,
   ...OPTIONAL_WORKLOADS,
-  ...FAILOVERS,
-  FLEET,
-  EMBEDDED,
-  NODE_READS,
-  SLOW_CATCH_UP,
+  ...FAILOVER_FEATURES,
+  SERVICE_FLEET_FEATURE,
+  EMBEDDED_CLIENT_FEATURE,
+  READ_EVERY_NODE_FEATURE,
+  SLOW_CATCH_UP_PROCEDURE,
 ];
 
 /** Derives the plan of a run of whole nodes from its seed. */
@@ -81,10 +81,12 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const plan = planOf(seed, options);
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
-  const application = plan.faults.includes("access") ? STORE_WITH_AUTH : STORE;
+  const application = plan.faults.includes("access")
+    ? KV_STORE_APPLICATION_WITH_AUTH
+    : KV_STORE_APPLICATION;
   const run = new Run(new VirtualCluster(world, plan, application));
   await world.run(() => run.carryOut());
-  return reportOf(world, { seed, plan, answered: run.answered });
+  return buildSeedReport(world, { seed, plan, answered: run.answered });
 }
 
 class Run {
@@ -94,14 +96,16 @@ class Run {
   readonly #world: World;
   readonly #storm: Storm;
   readonly #longLived: LongLivedClients;
-  readonly #fleet: Fleet | null;
+  readonly #fleet: ServiceFleet | null;
 
   constructor(site: VirtualCluster) {
     this.#site = site;
     this.#world = site.world;
-    this.#storm = new Storm(site, PROCEDURES);
+    this.#storm = new Storm(site, FAULT_PHASE_PROCEDURES);
     this.#longLived = new LongLivedClients(this.#storm.operator);
-    this.#fleet = site.plan.faults.includes(FLEET.name) ? new Fleet(this.#storm.operator) : null;
+    this.#fleet = site.plan.faults.includes(SERVICE_FLEET_FEATURE.name)
+      ? new ServiceFleet(this.#storm.operator)
+      : null;
   }
 
   async carryOut(): Promise<void> {
@@ -113,7 +117,9 @@ class Run {
     const before = await this.#runStorm("first", site.plan.stormMs);
     const prng = this.#world.prngFor("disaster");
     const disaster = prng.pick(this.#storm.planned(DISASTERS));
-    const breach = site.recordsHistory ? prng.pick(this.#storm.planned(BREACHES)) : undefined;
+    const breach = site.recordsHistory
+      ? prng.pick(this.#storm.planned(ASSUMPTION_BREAKING_MISTAKES))
+      : undefined;
     if (breach !== undefined && (disaster === undefined || prng.chance(0.5))) {
       if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
       this.#longLived.isBusy = true;
@@ -122,10 +128,10 @@ class Run {
     if (disaster !== undefined) await this.#runDisaster(disaster, before);
     if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
     this.#longLived.end();
-    for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
+    for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP_PROCEDURE])) {
       await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
     }
-    for (const { name, run, pausesMs = 0 } of this.#storm.planned(LAST_PROCEDURES)) {
+    for (const { name, run, pausesMs = 0 } of this.#storm.planned(AFTER_FAULTS_PROCEDURES)) {
       await this.#storm.finish(name, run, { afterMs: pausesMs });
     }
   }
@@ -138,7 +144,7 @@ class Run {
     this.#longLived.isBusy = true;
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
-      const after = await readWrittenOnce(job);
+      const after = await listWriteOnceEntries(job);
       checkRestored(this.#world, { before, after, revision });
       // The backup may still hold the filler keys with which the `quota` procedure filled the
       // store.
@@ -160,8 +166,8 @@ class Run {
     const load = new VirtualLoad(site, name);
     storm.operator.acknowledgedRevision = () => load.ledger.revision;
     await storm.finish("preparation", (job) => load.prepare(job));
-    const hasSpecialists = name === "first" && storm.planned(FAILOVERS).length > 0;
-    const checkFailover = hasSpecialists ? await startSpecialists(storm, load) : null;
+    const hasSpecialists = name === "first" && storm.planned(FAILOVER_FEATURES).length > 0;
+    const checkFailover = hasSpecialists ? await startSingleCallClients(storm, load) : null;
     await storm.run(load, { name, stormMs });
     load.end();
     await checkFailover?.();
@@ -169,6 +175,6 @@ class Run {
     await checkAgreement(site);
     await storm.finish("judgement", (job) => load.checkFinalState(job));
     this.answered += load.answered;
-    return await storm.finish("inspection", readWrittenOnce);
+    return await storm.finish("inspection", listWriteOnceEntries);
   }
 }

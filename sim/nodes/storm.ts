@@ -13,22 +13,22 @@
 // - The load decides which requests must end. `clients/load.ts` lists those that need not.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkMajority } from "./checks/majority.ts";
+import { checkBareMajorityServes } from "./checks/majority.ts";
 import { causeFault, FAULTS } from "./faults.ts";
-import { grow } from "./operator/members.ts";
-import { type Job, Operator, type Procedure } from "./operator/operator.ts";
-import { describePlan, type Feature, type Plan } from "./plan.ts";
+import { joinPlannedMembers } from "./operator/members.ts";
+import { Operator, type Procedure, type ProcedureRun } from "./operator/operator.ts";
+import { describePlan, type OptionalRunFeature, type Plan } from "./plan.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Prng } from "./world/prng.ts";
 import type { World } from "./world/world.ts";
 
 /** The mean time between two checks that a majority serves (`checks/majority.ts`). */
-const CHECK_MS = 8_000;
+const MAJORITY_CHECK_INTERVAL_MS = 8_000;
 
 /** The time after the last fault within which all operator procedures and requests must end. */
-const CALM_MS_MAX = 60_000;
+const FINISH_AFTER_FAULTS_MS_MAX = 60_000;
 
-const JOBS_MAX = 4;
+const CONCURRENT_PROCEDURES_MAX = 4;
 
 /** Options of a run. */
 export interface RunOptions extends PlanLimits {
@@ -47,7 +47,7 @@ export interface Load {
 }
 
 /** Returns the report of a run that has ended. */
-export function reportOf(
+export function buildSeedReport(
   world: World,
   { seed, plan, answered }: {
     readonly seed: number;
@@ -85,7 +85,7 @@ export class Storm {
   /** Starts the initial members, and lets the planned further members join. */
   async setUp(): Promise<void> {
     for (const machine of this.#site.members) machine.start();
-    await this.finish("growth", grow);
+    await this.finish("growth", joinPlannedMembers);
   }
 
   /** Runs one fault phase, and resolves when all its requests and procedures have ended. */
@@ -120,21 +120,21 @@ export class Storm {
     repeat("faults", plan.faultMs, async (prng) => {
       if (isStormy()) await causeFault(site, { faults, prng });
     });
-    repeat("checks", CHECK_MS, async (prng) => {
-      if (isStormy() && site.isSetUp) await checkMajority(operator, prng);
+    repeat("checks", MAJORITY_CHECK_INTERVAL_MS, async (prng) => {
+      if (isStormy() && site.isSetUp) await checkBareMajorityServes(operator, prng);
     });
     repeat("procedures", plan.procedureMs, async (prng) => {
       const procedure = prng.pick(procedures);
       if (procedure === undefined || !isStormy() || !site.isSetUp) return;
-      if (operator.jobs.size >= JOBS_MAX) return;
+      if (operator.jobs.size >= CONCURRENT_PROCEDURES_MAX) return;
       const before = site.store.configurations.committed;
       site.begun.add(procedure.name);
       await operator.carryOut(procedure.name, procedure.run);
       const hasChanged = site.store.configurations.committed !== before;
-      if (hasChanged && isStormy()) await checkMajority(operator, prng);
+      if (hasChanged && isStormy()) await checkBareMajorityServes(operator, prng);
     });
     await world.sleep(stormMs);
-    if (site.isSetUp) await checkMajority(operator, world.prngFor(`${name} last check`));
+    if (site.isSetUp) await checkBareMajorityServes(operator, world.prngFor(`${name} last check`));
     isOver = true;
   }
 
@@ -153,7 +153,7 @@ export class Storm {
       if (!site.isHeld) site.calm();
       return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
     };
-    if (await world.until(isCalm, CALM_MS_MAX)) return;
+    if (await world.until(isCalm, FINISH_AFTER_FAULTS_MS_MAX)) return;
     const [request] = load.open;
     if (request === undefined || jobs.size > 0) this.#failForJobs();
     else world.fail("deadline", `Without an end: ${request.what}`);
@@ -163,9 +163,16 @@ export class Storm {
    * Runs `steps` as a job of the operator. The run fails unless the job ends within `afterMs` plus
    * a minute. `afterMs` allows for a time of faults, or for the job's own pauses.
    */
-  async finish<T>(name: string, steps: (job: Job) => Promise<T>, { afterMs = 0 } = {}): Promise<T> {
+  async finish<T>(
+    name: string,
+    steps: (job: ProcedureRun) => Promise<T>,
+    { afterMs = 0 } = {},
+  ): Promise<T> {
     let hasEnded = false;
-    this.#world.queue.after(afterMs + CALM_MS_MAX, () => hasEnded || this.#failForJobs());
+    this.#world.queue.after(
+      afterMs + FINISH_AFTER_FAULTS_MS_MAX,
+      () => hasEnded || this.#failForJobs(),
+    );
     const result = await this.operator.carryOut(name, steps);
     hasEnded = true;
     return result;
@@ -175,7 +182,7 @@ export class Storm {
    * Runs `steps` like `finish`, and injects faults at first, for a third of the plan's `stormMs`.
    * All faults have ended when it resolves.
    */
-  async finishUnderFaults<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
+  async finishUnderFaults<T>(name: string, steps: (job: ProcedureRun) => Promise<T>): Promise<T> {
     const site = this.#site;
     const { world, plan } = site;
     const prng = world.prngFor(`${name} faults`);
@@ -201,12 +208,16 @@ export class Storm {
     const waits = [...this.operator.jobs].map(({ name, waitsFor }) =>
       `${name} waits for ${waitsFor}`
     );
-    const lines = [`${CALM_MS_MAX} ms after the last fault:`, ...waits, this.#site.describe()];
+    const lines = [
+      `${FINISH_AFTER_FAULTS_MS_MAX} ms after the last fault:`,
+      ...waits,
+      this.#site.describe(),
+    ];
     this.#world.fail("procedure", lines.join("\n"));
   }
 
   /** Returns the given features that the plan of this run allows. */
-  planned<T extends Feature>(features: readonly T[]): readonly T[] {
+  planned<T extends OptionalRunFeature>(features: readonly T[]): readonly T[] {
     return features.filter(({ name }) => this.#site.plan.faults.includes(name));
   }
 }

@@ -7,31 +7,41 @@ export function describeMessage(message: Message): string {
   switch (message.type) {
     case "pre_vote_request":
     case "vote_request":
-      return `${head(message)} last ${place(message.last)}`;
+      return `${describeTypeAndTerm(message)} last ${describeLogPosition(message.last)}`;
     case "pre_vote_response":
     case "vote_response":
-      return `${head(message)} ${message.granted ? "granted" : "refused"}`;
+      return `${describeTypeAndTerm(message)} ${message.granted ? "granted" : "refused"}`;
     case "append_request": {
       const { previous, entries, leaderCommit } = message;
       const last = entries.at(-1);
-      const body = last === undefined ? "probe" : `${entries.length} to ${place(last)}`;
-      return `${head(message)} after ${place(previous)} ${body} commit ${leaderCommit}`;
+      const body = last === undefined
+        ? "probe"
+        : `${entries.length} to ${describeLogPosition(last)}`;
+      return `${describeTypeAndTerm(message)} after ${
+        describeLogPosition(previous)
+      } ${body} commit ${leaderCommit}`;
     }
     case "append_accepted":
-      return `${head(message)} match ${message.matchIndex}`;
+      return `${describeTypeAndTerm(message)} match ${message.matchIndex}`;
     case "append_rejected":
-      return `${head(message)} at ${message.rejectedIndex} hint ${place(message.hint)}`;
+      return `${describeTypeAndTerm(message)} at ${message.rejectedIndex} hint ${
+        describeLogPosition(message.hint)
+      }`;
     case "heartbeat_request":
-      return `${head(message)} commit ${message.commitIndex} round ${message.round}`;
+      return `${describeTypeAndTerm(message)} commit ${message.commitIndex} round ${message.round}`;
     case "heartbeat_response":
-      return `${head(message)} round ${message.round}`;
+      return `${describeTypeAndTerm(message)} round ${message.round}`;
     case "snapshot_request": {
       const { meta, offsetBytes, data } = message.chunk;
-      return `${head(message)} of ${place(meta.last)} bytes ${offsetBytes}+${data.length}`;
+      return `${describeTypeAndTerm(message)} of ${
+        describeLogPosition(meta.last)
+      } bytes ${offsetBytes}+${data.length}`;
     }
     case "snapshot_response": {
       const { index, nextOffsetBytes, installed } = message;
-      return `${head(message)} of ${index} ${installed ? "installed" : `next ${nextOffsetBytes}`}`;
+      return `${describeTypeAndTerm(message)} of ${index} ${
+        installed ? "installed" : `next ${nextOffsetBytes}`
+      }`;
     }
     default:
       return describeOther(message);
@@ -46,10 +56,12 @@ function describeOther(message: Message): string {
   return `${message.type} ${text.replaceAll(/["{}]/g, "").replaceAll(/[:,]/g, " ")}`;
 }
 
-function head({ type, term }: { readonly type: string; readonly term: number }): string {
+function describeTypeAndTerm(
+  { type, term }: { readonly type: string; readonly term: number },
+): string {
   return `${type} term ${term}`;
 }
 
-function place({ index, term }: LogPosition): string {
+function describeLogPosition({ index, term }: LogPosition): string {
   return `${term}.${index}`;
 }

@@ -60,7 +60,7 @@ export class Trace {
   get lastLines(): string[] {
     const start = this.#count % KEPT_EVENTS;
     const events = [...this.#last.slice(start), ...this.#last.slice(0, start)];
-    return events.map(lineOf);
+    return events.map(formatEventLine);
   }
 
   /** Records a note, which is any event other than a message. */
@@ -86,7 +86,7 @@ export class Trace {
     this.#mix(this.#timeWords[1]!);
     this.#last[this.#count % KEPT_EVENTS] = event;
     this.#count++;
-    this.onLine?.(lineOf(event));
+    this.onLine?.(formatEventLine(event));
   }
 
   /** Hashes four bytes at a time for speed, since every byte that is sent passes through here. */
@@ -108,7 +108,7 @@ export class Trace {
   }
 }
 
-function lineOf({ atMs, what }: Event): string {
+function formatEventLine({ atMs, what }: Event): string {
   const time = (atMs / 1_000).toFixed(6).padStart(12);
   if (typeof what === "string") return `${time}  ${what}`;
   const { from, to, bytes } = what;

@@ -70,7 +70,7 @@ export const WORLD_MARKS = [
 export type WorldMark = typeof WORLD_MARKS[number];
 
 /** The role and configuration of a node after its previous step. */
-interface PreviousStep {
+interface PreviousNodeState {
   readonly isLeader: boolean;
   readonly configuration: Configuration;
 }
@@ -82,7 +82,7 @@ interface PreviousStep {
 export class CoverageMarks implements Partial<SimulationObserver> {
   readonly #world: World;
   readonly #marks: Marks;
-  readonly #before = new Map<NodeId, PreviousStep>();
+  readonly #before = new Map<NodeId, PreviousNodeState>();
   readonly #applied = new Map<NodeId, LogIndex>();
   /**
    * For each node, the sender of the last vote or pre-vote request, and the mark to count if the

@@ -1,4 +1,4 @@
-// Ends the fault phase of a run, for `run.ts`. `heal` stops the faults. `drawCore` then picks the
+// Ends the fault phase of a run, for `run.ts`. `heal` stops the faults. `drawSurvivingMajority` then picks the
 // "core": a random set of nodes that stay connected and must make progress on their own. The core
 // includes a majority with intact disks of every configuration that may be in use. The run crashes
 // or cuts off all other nodes, which tests that a majority is enough.
@@ -15,7 +15,7 @@ import { isQuorum } from "../invariants/configurations.ts";
  * (the "core"). A node with unrepaired corruption does not count towards their majority, because
  * the only intact copy of an entry might be on a node outside the core.
  */
-export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
+export function drawSurvivingMajority(world: World, random: Random): ReadonlySet<NodeId> {
   const core = new Set<NodeId>();
   const whole = new Set<NodeId>();
   const candidates = world.nodes.filter(({ isUp }) => isUp)

@@ -11,12 +11,12 @@ import {
   type FlowControlOptions,
   type RaftTiming,
 } from "@raftkv/core/raft";
-import { logUniform } from "../clock/chance.ts";
-import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
-import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
+import { randomLogUniform } from "../clock/chance.ts";
+import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "../faults/directory_faults.ts";
+import { DISK_FAULTS, FAILED_SYNC_FAULT } from "../faults/disk_faults.ts";
 import { FAULT_CLASSES, SEPARATELY_CHOSEN_FAULTS } from "../faults/faults.ts";
-import { UPGRADE } from "../faults/upgrade.ts";
-import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
+import { ROLLING_UPGRADE_FAULT } from "../faults/upgrade.ts";
+import { WRONG_CLOCK_FAULT } from "../faults/wrong_clock.ts";
 
 /** The settings and faults of one simulated run, which are derived from its seed before it begins. */
 export interface Plan {
@@ -62,7 +62,7 @@ export interface PlanLimits {
 const FILE_STORAGE_SHARES = { failing: 0.5, sound: 0.05 };
 
 /** One in this many seeds sends large requests. Such a run takes as long as several others. */
-const HEAVY_SEEDS = 12;
+const SEEDS_PER_LARGE_REQUEST_RUN = 12;
 
 /** The share of the runs on the production store in which syncs fail. */
 const FAILED_SYNC_SHARE = 0.3;
@@ -71,7 +71,7 @@ const FAILED_SYNC_SHARE = 0.3;
  * The probability that a run has the fault `set_back` (a rolled-back data directory). `run_twice`
  * (a second process on a copy of the directory) is chosen independently, with the same probability.
  */
-const COPIED_DIRECTORY_SHARE = 0.1;
+const DIRECTORY_FAULT_PROBABILITY = 0.1;
 
 /**
  * The probability that a run has the fault `wrong_clock`. The fault `upgrade` is chosen
@@ -86,7 +86,7 @@ const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
  * Flow control with one entry per message and two messages in flight, so that logs are repaired
  * entry by entry. A leader that cannot commit refuses further commands after about a dozen.
  */
-const NARROW_WINDOWS: FlowControlOptions = {
+const NARROW_FLOW_CONTROL: FlowControlOptions = {
   ...DEFAULT_FLOW_CONTROL,
   inFlightMessagesMax: 2,
   appendBytesMax: 1,
@@ -104,7 +104,7 @@ const SHORT_TIMEOUTS: RaftTiming = {
  * Returns the timing with lease reads enabled. Clocks that do not drift get the minimal margin of 1
  * ms. Clocks with rates between 0.9 and 1.1 drift apart by less than a quarter of a timeout.
  */
-function withLeases(timing: RaftTiming, clocksRunApart: boolean): RaftTiming {
+function withLeaseReads(timing: RaftTiming, clocksRunApart: boolean): RaftTiming {
   return { ...timing, leaseDriftMs: clocksRunApart ? timing.electionTimeoutMsMin / 4 : 1 };
 }
 
@@ -139,31 +139,31 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     .map(({ name }) => name);
   const filesFail = DISK_FAULTS.some(({ name }) => drawn.includes(name));
   const filesShare = filesFail ? FILE_STORAGE_SHARES.failing : FILE_STORAGE_SHARES.sound;
-  const calm = Math.round(logUniform(random, { least: 25_000, most: 400_000 }));
+  const calm = Math.round(randomLogUniform(random, { least: 25_000, most: 400_000 }));
   const plan = {
     seed,
     size,
-    timing: either(true, false) ? withLeases(pace, drawn.includes("clock_rate")) : pace,
-    windows: either(DEFERRING_FLOW_CONTROL, DEFERRING_FLOW_CONTROL, NARROW_WINDOWS),
+    timing: either(true, false) ? withLeaseReads(pace, drawn.includes("clock_rate")) : pace,
+    windows: either(DEFERRING_FLOW_CONTROL, DEFERRING_FLOW_CONTROL, NARROW_FLOW_CONTROL),
     snapshotLogBytesMin: either(600, 4_000, 30_000, 1 << 20),
     snapshotChunkBytes: either(100, 1_000, 1 << 20),
     segmentBytesMax: random() < filesShare ? either(1_000, 4_000, 32_000) : undefined,
     // Short timeouts cause as many events in a quarter of the time.
     stormMs: pace === SHORT_TIMEOUTS ? Math.round(calm / 4) : calm,
-    actMsMean: logUniform(random, { least: 110, most: 2_750 }),
+    actMsMean: randomLogUniform(random, { least: 110, most: 2_750 }),
   };
   const apart = pcg32(2 * seed);
   const failsSyncs = apart() < FAILED_SYNC_SHARE && plan.segmentBytesMax !== undefined;
-  if (failsSyncs) drawn.push(FAILED_SYNC.name);
-  for (const { name } of [SET_BACK, RUN_TWICE]) {
-    if (apart() < COPIED_DIRECTORY_SHARE) drawn.push(name);
+  if (failsSyncs) drawn.push(FAILED_SYNC_FAULT.name);
+  for (const { name } of [DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT]) {
+    if (apart() < DIRECTORY_FAULT_PROBABILITY) drawn.push(name);
   }
-  for (const { name } of [WRONG_CLOCK, UPGRADE]) {
+  for (const { name } of [WRONG_CLOCK_FAULT, ROLLING_UPGRADE_FAULT]) {
     if (random() < CLOCK_AND_UPGRADE_SHARE) drawn.push(name);
   }
   const { without = [], stormMsMax = Infinity } = limits;
-  const isHeavy = seed % HEAVY_SEEDS === 0;
-  const sized = isHeavy ? { ...plan, ...heavyPartsOf(plan) } : plan;
+  const isHeavy = seed % SEEDS_PER_LARGE_REQUEST_RUN === 0;
+  const sized = isHeavy ? { ...plan, ...largeRequestPlanOverrides(plan) } : plan;
   return {
     ...sized,
     isHeavy,
@@ -177,7 +177,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
  * Returns the settings that differ in a run with large requests: a short fault phase, frequent
  * requests, and snapshots and segments that suit megabytes of state.
  */
-function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
+function largeRequestPlanOverrides(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
   return {
     stormMs: Math.min(plan.stormMs, 20_000),
     actMsMean: 80,
@@ -207,7 +207,7 @@ export function describePlan(plan: Plan): string {
     ...(plan.isHeavy ? ["heavy"] : []),
     ...(plan.quota === "none" ? [] : [`${plan.quota} quota`]),
     ...(windows.deferralMsMax === undefined ? [] : ["deferred messages"]),
-    ...(windows === NARROW_WINDOWS ? ["narrow windows"] : []),
+    ...(windows === NARROW_FLOW_CONTROL ? ["narrow windows"] : []),
     ...(segmentBytesMax === undefined ? [] : [`files of ${segmentBytesMax} bytes`]),
     `snapshot each ${snapshotLogBytesMin} bytes`,
     faults.length === 0 ? "no faults" : faults.join(" "),

@@ -28,10 +28,10 @@ import { SNAPSHOT_RETRY_MS, StateDivergedError, type StateMachine } from "@raftk
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { randomExponentialMs } from "../clock/chance.ts";
 import { Cluster } from "../cluster/cluster.ts";
-import { drawCore, heal } from "./healed_nodes.ts";
+import { drawSurvivingMajority, heal } from "./healed_nodes.ts";
 import { FaultPhase, type FaultState, type World } from "../faults/fault.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
-import { DecidedProposals } from "../invariants/decided_proposals.ts";
+import { WritesSurviveLeaderChangeRule } from "../invariants/decided_proposals.ts";
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
 import { FileStorage } from "../storage/file_storage.ts";
@@ -40,14 +40,14 @@ import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 
 /** Share of runs in which all nodes restart once the faults are over. */
-const RESTART_SHARE = 0.3;
+const FINAL_RESTART_PROBABILITY = 0.3;
 
 /**
  * The number of client actions that a run makes after the cluster has recovered from the faults.
- * `LAST_PAUSE_MS` is the time between them.
+ * `FINAL_ACTION_PAUSE_MS` is the time between them.
  */
-const LAST_REQUESTS = 40;
-const LAST_PAUSE_MS = 20;
+const FINAL_ACTION_COUNT = 40;
+const FINAL_ACTION_PAUSE_MS = 20;
 
 /** Options of a run. */
 export interface RunOptions<Result> extends PlanLimits {
@@ -136,7 +136,7 @@ class Run<Result> {
     this.world.trace.onLine = onLine ?? null;
     this.#coverage = new CoverageMarks(this.world, this.marks);
     this.world.witnesses.add(this.#coverage);
-    this.world.witnesses.add(new DecidedProposals());
+    this.world.witnesses.add(new WritesSurviveLeaderChangeRule());
     this.#workload = workload.create({
       world: this.world,
       random: pcg32(16 * plan.seed + 3),
@@ -196,10 +196,10 @@ class Run<Result> {
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
     heal(world);
-    const failed = failedIds(world);
+    const failed = nodeIdsWithIoError(world);
     // Even an empty wait would let pending disk operations go first, and change the seed's run.
     if (failed.length > 0) await this.#restartFailed(failed);
-    if (this.#random() < RESTART_SHARE) this.#restartAll();
+    if (this.#random() < FINAL_RESTART_PROBABILITY) this.#restartAll();
     await this.#endChanges();
     // The choice of the core depends on each node's log, so the nodes must have read their disks.
     await this.#runUntil("every disk is read again", 60_000, () => {
@@ -207,7 +207,7 @@ class Run<Result> {
         isUp || world.lost.has(id) || !world.hasStarted(id)
       );
     });
-    const core = drawCore(world, this.#random);
+    const core = drawSurvivingMajority(world, this.#random);
     const others = world.nodes.map(({ id }) => id).filter((id) => !core.has(id));
     world.trace.note(`core: ${[...core].join(" ")}`);
     for (const id of others) {
@@ -224,7 +224,7 @@ class Run<Result> {
   async #restartFailed(ids: readonly NodeId[]): Promise<void> {
     const { world } = this;
     await this.#runUntil("a node halts after an I/O error", 60_000, () => {
-      return failedIds(world).length === 0;
+      return nodeIdsWithIoError(world).length === 0;
     });
     for (const id of ids) world.start(id);
   }
@@ -242,7 +242,7 @@ class Run<Result> {
   /**
    * Waits until no membership request is open and no leader is about to promote a learner. The
    * nodes are cut off from each other meanwhile, so that requests time out and leaders step down.
-   * Otherwise a later change could take the majority away from the nodes that `drawCore` picks.
+   * Otherwise a later change could take the majority away from the nodes that `drawSurvivingMajority` picks.
    */
   async #endChanges(): Promise<void> {
     const { world } = this;
@@ -275,9 +275,9 @@ class Run<Result> {
     });
     for (const id of this.#coreMembers(core)) await this.#serves(id, core);
     // Send more requests, because a corrupt state shows only when clients use it.
-    for (let count = 0; count < LAST_REQUESTS; count++) {
+    for (let count = 0; count < FINAL_ACTION_COUNT; count++) {
       this.#workload.act();
-      await this.#runFor(LAST_PAUSE_MS);
+      await this.#runFor(FINAL_ACTION_PAUSE_MS);
     }
     this.#workload.settle();
     await this.#runUntil("I39 every request ends by its deadline", 120_000, () => {
@@ -337,7 +337,7 @@ class Run<Result> {
     if (end !== null) return end;
     const members = this.#coreMembers(core);
     this.#coverage.onEnd();
-    const [first, ...others] = members.map((id) => ({ id, bytes: stateOf(world, id) }));
+    const [first, ...others] = members.map((id) => ({ id, bytes: serializeNodeState(world, id) }));
     for (const { id, bytes } of others) {
       if (bytesEqual(bytes, first!.bytes)) continue;
       const at = bytes.findIndex((byte, place) => byte !== first!.bytes[place]);
@@ -355,7 +355,12 @@ class Run<Result> {
       const hasCause = error instanceof LogSetBackError
         ? setBack.has(id)
         : mayBeDiskError(error) && harmed.has(id);
-      if (!hasCause) return { invariant: ruleOf(error), evidence: `${id}: ${describe(error)}` };
+      if (!hasCause) {
+        return {
+          invariant: ruleBrokenByHalt(error),
+          evidence: `${id}: ${describeErrorChain(error)}`,
+        };
+      }
     }
     return null;
   }
@@ -390,13 +395,13 @@ class Run<Result> {
 }
 
 /** Returns the nodes that have had an I/O error, and have not halted yet. */
-function failedIds({ nodes }: World): NodeId[] {
+function nodeIdsWithIoError({ nodes }: World): NodeId[] {
   return nodes.filter(({ storage }) => storage instanceof FileStorage && storage.hasFailed)
     .map(({ id }) => id);
 }
 
 /** Returns a node's state, serialized as for a snapshot. */
-function stateOf(world: World, id: NodeId): Uint8Array {
+function serializeNodeState(world: World, id: NodeId): Uint8Array {
   return concatBytes([...world.node(id).capture()?.slices ?? []]);
 }
 
@@ -404,7 +409,7 @@ function stateOf(world: World, id: NodeId): Uint8Array {
  * Returns the name of the invariant to report when a node halts with this error, and no fault
  * explains it.
  */
-function ruleOf(error: unknown): string {
+function ruleBrokenByHalt(error: unknown): string {
   if (error instanceof LogSetBackError) return "the commit index stays inside the log";
   return error instanceof StateDivergedError
     ? "I13 equal states: no replica finds itself in a state that the others do not share"
@@ -415,9 +420,11 @@ function mayBeDiskError(error: unknown): boolean {
   return !(error instanceof InvariantViolation || error instanceof StateDivergedError);
 }
 
-function describe(error: unknown): string {
+function describeErrorChain(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause === undefined ? `${error.stack}` : `${error.stack}\n${describe(error.cause)}`;
+  return error.cause === undefined
+    ? `${error.stack}`
+    : `${error.stack}\n${describeErrorChain(error.cause)}`;
 }
 
 function violationFrom(error: unknown): Violation {

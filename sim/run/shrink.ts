@@ -15,7 +15,7 @@ export interface Shrunk {
 }
 
 /** The search for the shortest fault phase stops at this precision, in milliseconds. */
-const STORM_STEP_MS = 100;
+const FAULT_PHASE_PRECISION_MS = 100;
 
 /**
  * Shrinks a failing run, and returns the smallest run found that still fails.
@@ -28,18 +28,18 @@ export function shrinkRun<Result>(
   options: RunOptions<Result>,
   onAttempt: (shrunk: Shrunk) => void = () => {},
 ): Promise<Shrunk> {
-  const simulator: Shrinkable = {
+  const simulator: ShrinkableSimulator = {
     planOf,
     runSeed: (seed, limits) => runSeed(seed, { ...options, ...limits }),
   };
-  return shrink(simulator, { report, limits: limitsOf(options) }, onAttempt);
+  return shrink(simulator, { report, limits: withoutUndefinedLimits(options) }, onAttempt);
 }
 
 /**
  * A simulator that can repeat a seed with fewer faults or a shorter fault phase, as `shrink`
  * requires.
  */
-export interface Shrinkable {
+export interface ShrinkableSimulator {
   /** Returns the fault classes of a run, and the duration of its fault phase. */
   planOf(
     seed: number,
@@ -50,7 +50,7 @@ export interface Shrinkable {
 
 /** Shrinks a failing run of any simulator, as {@linkcode shrinkRun} does. */
 export async function shrink(
-  simulator: Shrinkable,
+  simulator: ShrinkableSimulator,
   whole: Shrunk,
   onAttempt: (shrunk: Shrunk) => void,
 ): Promise<Shrunk> {
@@ -66,7 +66,10 @@ export async function shrink(
   for (;;) {
     const before = best;
     const { stormMs } = simulator.planOf(report.seed, best.limits);
-    await shorten(stormMs, (stormMsMax) => attempt({ ...best.limits, stormMsMax }));
+    await bisectFaultPhaseDuration(
+      stormMs,
+      (stormMsMax) => attempt({ ...best.limits, stormMsMax }),
+    );
     for (const fault of simulator.planOf(report.seed, best.limits).faults) {
       const without = [...best.limits.without ?? [], fault];
       await attempt({ ...best.limits, without });
@@ -76,20 +79,20 @@ export async function shrink(
 }
 
 /** Bisects the duration of the fault phase, to find a short one that still fails. */
-async function shorten(
+async function bisectFaultPhaseDuration(
   stormMs: number,
   stillFails: (stormMs: number) => Promise<boolean>,
 ): Promise<void> {
   let fails = stormMs;
   let holds = 0;
-  while (fails - holds > STORM_STEP_MS) {
+  while (fails - holds > FAULT_PHASE_PRECISION_MS) {
     const stormMsMax = Math.round((fails + holds) / 2);
     if (await stillFails(stormMsMax)) fails = stormMsMax;
     else holds = stormMsMax;
   }
 }
 
-function limitsOf({ without, stormMsMax }: PlanLimits): PlanLimits {
+function withoutUndefinedLimits({ without, stormMsMax }: PlanLimits): PlanLimits {
   return {
     ...(without === undefined ? {} : { without }),
     ...(stormMsMax === undefined ? {} : { stormMsMax }),

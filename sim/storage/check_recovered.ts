@@ -84,17 +84,17 @@ export function checkRecovered(
   { writing, installing, isDamaged }: InFlightWrites,
 ): { readonly batch: PersistBatch | null } {
   if (installing !== null) {
-    const isInstalled = isSnapshotOf(recovered, installing) ||
-      (isDamaged && hasLostStateAt(recovered, installing));
+    const isInstalled = hasRecoveredSnapshot(recovered, installing) ||
+      (isDamaged && isInstalledSnapshotLost(recovered, installing));
     if (isInstalled) ledger.adopt(installing);
   }
-  if (differenceFrom(ledger, recovered, null) === null) return { batch: null };
-  const difference = writing === null ? null : differenceFrom(ledger, recovered, writing);
+  if (describeLedgerMismatch(ledger, recovered, null) === null) return { batch: null };
+  const difference = writing === null ? null : describeLedgerMismatch(ledger, recovered, writing);
   invariant(
     writing !== null && difference === null,
     "I31 I32 what a start finds is what was durable, and at most what was on its way",
     () => ({
-      difference: difference ?? differenceFrom(ledger, recovered, null),
+      difference: difference ?? describeLedgerMismatch(ledger, recovered, null),
       durable: { hardState: ledger.hardState, lastIndex: ledger.lastIndex },
       recovered: {
         hardState: recovered.hardState,
@@ -107,7 +107,7 @@ export function checkRecovered(
   return { batch: writing };
 }
 
-function isSnapshotOf({ snapshot }: DurableState, meta: SnapshotMeta): boolean {
+function hasRecoveredSnapshot({ snapshot }: DurableState, meta: SnapshotMeta): boolean {
   return snapshot?.last.index === meta.last.index && snapshot.digest === meta.digest;
 }
 
@@ -115,7 +115,7 @@ function isSnapshotOf({ snapshot }: DurableState, meta: SnapshotMeta): boolean {
  * Whether the snapshot was installed and then destroyed by corruption. The log then begins right
  * after the snapshot's last entry.
  */
-function hasLostStateAt(recovered: DurableState, { last }: SnapshotMeta): boolean {
+function isInstalledSnapshotLost(recovered: DurableState, { last }: SnapshotMeta): boolean {
   const { base } = recovered;
   return isStateLost(recovered) && base.index === last.index && base.term === last.term;
 }
@@ -124,7 +124,7 @@ function hasLostStateAt(recovered: DurableState, { last }: SnapshotMeta): boolea
  * Describes how the recovered state differs from the ledger with `batch` appended. Returns null if
  * they agree.
  */
-function differenceFrom(
+function describeLedgerMismatch(
   ledger: SimulatedDisk,
   { hardState, base, entries }: DurableState,
   batch: PersistBatch | null,
@@ -136,7 +136,9 @@ function differenceFrom(
   const found = base.index + entries.length;
   if (found !== last) return `the log ends at ${found}, not ${last}`;
   for (const { index, term } of entries) {
-    const wanted = index < first ? termIn(ledger, index) : batch?.entries[index - first]?.term;
+    const wanted = index < first
+      ? termUnlessCompacted(ledger, index)
+      : batch?.entries[index - first]?.term;
     if (wanted !== null && wanted !== term) {
       return `entry ${index} is of term ${term}, not ${wanted}`;
     }
@@ -144,7 +146,7 @@ function differenceFrom(
   return null;
 }
 
-function termIn(ledger: SimulatedDisk, index: LogIndex): number | null {
+function termUnlessCompacted(ledger: SimulatedDisk, index: LogIndex): number | null {
   return ledger.isCompacted(index) ? null : ledger.termAt(index);
 }
 

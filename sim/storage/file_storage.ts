@@ -31,7 +31,7 @@ import type { SimulatedDisk } from "./disk.ts";
 import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
 import { CLUSTER_ID } from "../faults/impostor.ts";
-import { virtualVfs } from "./virtual_vfs.ts";
+import { vfsWithLatency } from "./virtual_vfs.ts";
 import type { ModelStorageOptions } from "./model_storage.ts";
 
 /** Options of a file storage. */
@@ -52,9 +52,9 @@ export interface FileStorageOptions extends ModelStorageOptions {
 const STORAGE_FULL_RETRY_MS = 500;
 
 /** The size of the file that the store keeps in reserve, and releases when the disk is full. */
-const RESERVE_BYTES = 2_000;
+const RESERVE_FILE_BYTES = 2_000;
 
-const PATH = "data";
+const DATA_DIRECTORY = "data";
 
 /** Storage for a simulated node that runs the production log and snapshot code on in-memory files. */
 export class FileStorage implements NodeStorage {
@@ -64,7 +64,7 @@ export class FileStorage implements NodeStorage {
    */
   readonly vfs: MemoryVfs = new MemoryVfs();
   /** Direct access to the store's files, which bypasses the store. */
-  readonly files: StoredFiles = new StoredFiles(this.vfs, PATH);
+  readonly files: StoredFiles = new StoredFiles(this.vfs, DATA_DIRECTORY);
   /** Called before each disk operation. If it throws, the operation fails with that error. */
   beforeOperation: (operation: DiskOperation) => void = () => {};
   readonly #options: FileStorageOptions;
@@ -123,12 +123,12 @@ export class FileStorage implements NodeStorage {
         clusterId: CLUSTER_ID,
         nodeId: id,
         segmentBytesMax,
-        reserveBytes: RESERVE_BYTES,
-        vfs: virtualVfs(this.vfs, (kind) => this.#wait(kind)),
+        reserveBytes: RESERVE_FILE_BYTES,
+        vfs: vfsWithLatency(this.vfs, (kind) => this.#wait(kind)),
         pause: () => Promise.resolve(),
       };
       // A real node exits on a full disk and is restarted. The retry here simulates that restart.
-      const store = await this.#retryWhileFull(() => openStore(PATH, options));
+      const store = await this.#retryWhileFull(() => openStore(DATA_DIRECTORY, options));
       const { recovered } = store;
       const unsynced = await this.files.unsyncedLog();
       if (recovered.snapshot !== null) await this.#restore(store, recovered.snapshot, restorer());

@@ -22,7 +22,7 @@ const SUFFIXES = { log: ".log", snapshot: ".bin" } as const;
  * An upper bound on the size of a commit record. A commit record may end in zeros, so this many
  * bytes after the last nonzero byte of a segment may still be data.
  */
-const COMMIT_BYTES_MAX = 64;
+const COMMIT_RECORD_BYTES_MAX = 64;
 
 /**
  * Inspects, copies and corrupts the files in a simulated node's data directory, bypassing the
@@ -121,7 +121,7 @@ export class StoredFiles {
   flipBlankBit(random: Random): BitFlip | null {
     const written = this.segmentBytes;
     const rooms = [...written].map(([name, writtenBytes]) => {
-      return { name, begin: writtenBytes + COMMIT_BYTES_MAX, end: this.#length(name) };
+      return { name, begin: writtenBytes + COMMIT_RECORD_BYTES_MAX, end: this.#length(name) };
     });
     const place = this.#flipIn(rooms, random);
     if (place !== null) this.#blankFrom.set(place.name, written.get(place.name)!);

@@ -15,19 +15,19 @@ export type DiskWait = (kind: "read" | "change" | "sync") => Promise<void>;
  * Returns a file system that calls `wait` before each read, sync, create, rename, remove and
  * truncate of a file. Writes finish at once, because they only reach the page cache.
  */
-export function virtualVfs(disk: MemoryVfs, wait: DiskWait): Vfs {
+export function vfsWithLatency(disk: MemoryVfs, wait: DiskWait): Vfs {
   return {
     async openDirectory(path) {
       const directory = await disk.openDirectory(path);
-      return directory === null ? null : virtualDirectory(directory, wait);
+      return directory === null ? null : directoryWithLatency(directory, wait);
     },
     async createDirectory(path) {
-      return virtualDirectory(await disk.createDirectory(path), wait);
+      return directoryWithLatency(await disk.createDirectory(path), wait);
     },
   };
 }
 
-function virtualDirectory(directory: Directory, wait: DiskWait): Directory {
+function directoryWithLatency(directory: Directory, wait: DiskWait): Directory {
   return {
     path: directory.path,
     list: () => directory.list(),
@@ -35,10 +35,10 @@ function virtualDirectory(directory: Directory, wait: DiskWait): Directory {
     fileId: (name) => directory.fileId!(name),
     async create(name) {
       await wait("change");
-      return virtualFile(await directory.create(name), wait);
+      return fileWithLatency(await directory.create(name), wait);
     },
     async open(name, mode) {
-      return virtualFile(await directory.open(name, mode), wait);
+      return fileWithLatency(await directory.open(name, mode), wait);
     },
     async rename(from, to) {
       await wait("change");
@@ -55,7 +55,7 @@ function virtualDirectory(directory: Directory, wait: DiskWait): Directory {
   };
 }
 
-function virtualFile(file: File, wait: DiskWait): File {
+function fileWithLatency(file: File, wait: DiskWait): File {
   return {
     sizeBytes: () => file.sizeBytes(),
     writeAt: (offsetBytes, bytes) => file.writeAt(offsetBytes, bytes),

@@ -29,13 +29,13 @@ const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 /**
  * Returns a random mutation. `expireAtMs` is the deadline for most keys of the write; 0 for none.
  */
-type DrawMutation = (client: KvClient, expireAtMs: number) => KeyMutation;
+type MutationGenerator = (client: KvClient, expireAtMs: number) => KeyMutation;
 
 /** The generator for each kind of mutation. */
-export const MUTATIONS: Readonly<Record<KeyMutation["kind"], DrawMutation>> = {
-  set: (client, expireAtMs) => set(client, expireAtMs),
+export const MUTATION_GENERATORS: Readonly<Record<KeyMutation["kind"], MutationGenerator>> = {
+  set: (client, expireAtMs) => randomSetMutation(client, expireAtMs),
   set_versionstamped: (client, expireAtMs) => ({
-    ...set(client, expireAtMs),
+    ...randomSetMutation(client, expireAtMs),
     kind: "set_versionstamped",
     key: keyOf(client.sizes.padded("deno/log/", KEY_BYTES_MAX, 16)),
   }),
@@ -44,25 +44,31 @@ export const MUTATIONS: Readonly<Record<KeyMutation["kind"], DrawMutation>> = {
     const key = keyOf(client.oneOf(["deno/", "deno/log/", "deno/log/", "deno/key/"]));
     return { kind: "delete_prefix", key };
   },
-  sum: (client) => arithmetic(client, "sum"),
-  min: (client) => arithmetic(client, "min"),
-  max: (client) => arithmetic(client, "max"),
+  sum: (client) => randomArithmeticMutation(client, "sum"),
+  min: (client) => randomArithmeticMutation(client, "min"),
+  max: (client) => randomArithmeticMutation(client, "max"),
 };
 
-const MIXED = [...Object.values(MUTATIONS), MUTATIONS.set, MUTATIONS.set, MUTATIONS.sum];
+const WEIGHTED_MUTATION_GENERATORS = [
+  ...Object.values(MUTATION_GENERATORS),
+  MUTATION_GENERATORS.set,
+  MUTATION_GENERATORS.set,
+  MUTATION_GENERATORS.sum,
+];
 
 /** Sends an atomic write with random checks and mutations. */
 export function atomicWrite(client: KvClient): void {
   const { random, sizes } = client;
   const checkCount = random() < 0.7 ? 0 : sizes.upTo(REQUEST_MAX.checks, 3);
-  const checks = Array.from({ length: checkCount }, () => check(client));
+  const checks = Array.from({ length: checkCount }, () => randomRevisionCheck(client));
   const expireAtMs = random() < 0.5 ? 0 : client.deadlineMs();
   const count = sizes.upTo(random() < 0.3 ? REQUEST_MAX.mutations : 6, 6);
   // A large write contains only sets. Among hundreds of mixed mutations, one would always be
   // invalid, and the store would refuse the whole write.
   const mutations = count > 12
-    ? manySets(client, { count, expireAtMs })
-    : Array.from({ length: count }, () => client.oneOf(MIXED)(client, expireAtMs));
+    ? randomSetMutations(client, { count, expireAtMs })
+    : Array.from({ length: count }, () =>
+      client.oneOf(WEIGHTED_MUTATION_GENERATORS)(client, expireAtMs));
   while (atomicWriteBytes({ checks, mutations }) > LIMITS.requestBytesMax) mutations.pop();
   client.write({ checks, mutations });
 }
@@ -80,7 +86,7 @@ export function expiringWrite(client: KvClient): void {
   client.write({ checks: [], mutations });
 }
 
-function manySets(
+function randomSetMutations(
   client: KvClient,
   { count, expireAtMs }: { readonly count: number; readonly expireAtMs: number },
 ): KeyMutation[] {
@@ -97,12 +103,12 @@ function anyKey({ random }: KvClient): Key {
   return random() < 0.9 ? denoKey(random) : leasedKey(random);
 }
 
-function check(client: KvClient): RevisionCheck {
+function randomRevisionCheck(client: KvClient): RevisionCheck {
   const key = anyKey(client);
   return { key, relation: client.oneOf(RELATIONS), revision: client.seen.get(key) ?? 0 };
 }
 
-function set(client: KvClient, expireAtMs: number): SetMutation {
+function randomSetMutation(client: KvClient, expireAtMs: number): SetMutation {
   return {
     kind: "set",
     key: anyKey(client),
@@ -111,13 +117,16 @@ function set(client: KvClient, expireAtMs: number): SetMutation {
   };
 }
 
-const TYPES: readonly Numeric["type"][] = ["KvU64", "BigInt", "Number"];
+const NUMERIC_TYPES: readonly Numeric["type"][] = ["KvU64", "BigInt", "Number"];
 
 /** Returns a mutation whose key, operand and bounds are mostly of one type. */
-function arithmetic(client: KvClient, kind: ArithmeticMutation["kind"]): ArithmeticMutation {
+function randomArithmeticMutation(
+  client: KvClient,
+  kind: ArithmeticMutation["kind"],
+): ArithmeticMutation {
   const { random } = client;
-  const type = kind === "sum" ? client.oneOf(TYPES) : "KvU64";
-  const number = () => anyNumber(client, random() < 0.93 ? type : client.oneOf(TYPES));
+  const type = kind === "sum" ? client.oneOf(NUMERIC_TYPES) : "KvU64";
+  const number = () => anyNumber(client, random() < 0.93 ? type : client.oneOf(NUMERIC_TYPES));
   const bound = () => type !== "KvU64" && random() < 0.3 ? number() : null;
   const key = random() < 0.95 ? keyOf(`deno/${type}`) : anyKey(client);
   return { kind, key, operand: number(), min: bound(), max: bound(), clamps: random() < 0.4 };

@@ -5,7 +5,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import type { Compare, KeyRange, Operation, TxnRequest } from "@raftkv/core/kv";
-import { anyKey, keyOf, only, under } from "./keyspace.ts";
+import { anyKey, keyOf, singleKeyRange, under } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 import { KEY_COST_BYTES } from "./sizes.ts";
 
@@ -33,7 +33,7 @@ export function wideTransaction(client: KvClient): void {
     };
   });
   const compares = Array.from({ length: sizes.upTo(LIMITS.commitComparesMax, 4) }, (): Compare => {
-    return { ...only(anyKey(random)), target: "lease", relation: "=", operand: 0 };
+    return { ...singleKeyRange(anyKey(random)), target: "lease", relation: "=", operand: 0 };
   });
   let txn: TxnRequest = { compares, operations };
   for (let level = 1; level < depth; level++) txn = { operations: [{ kind: "commit", ...txn }] };
@@ -41,7 +41,7 @@ export function wideTransaction(client: KvClient): void {
 }
 
 /** Sends a transaction that writes a key and reads it many times, to produce a large response. */
-export function longReply(client: KvClient): void {
+export function provokeLargeResponse(client: KvClient): void {
   const key = anyKey(client.random);
   const length = client.oneOf([2, 8, 64]);
   const recordBytes = Math.ceil(client.sizes.around(LIMITS.commitAnswerBytesMax, 500) / length);
@@ -55,11 +55,14 @@ export function longReply(client: KvClient): void {
  * share one lease. The client then compares, reads and deletes the whole range.
  */
 export function fillRange(client: KvClient): void {
-  if (client.random() < 0.5) return fill(client, null);
-  client.lease({ kind: "lease_grant", lease: 0, ttlMs: 5_000 }, (lease) => fill(client, lease));
+  if (client.random() < 0.5) return fillReadAndDeleteRange(client, null);
+  client.lease(
+    { kind: "lease_grant", lease: 0, ttlMs: 5_000 },
+    (lease) => fillReadAndDeleteRange(client, lease),
+  );
 }
 
-function fill(client: KvClient, lease: number | null): void {
+function fillReadAndDeleteRange(client: KvClient, lease: number | null): void {
   const { sizes } = client;
   const prefix = `range/${client.uniqueName()}/`;
   const keyBytes = Math.max(prefix.length + 4, sizes.upTo(LIMITS.keyBytesMax, 32));

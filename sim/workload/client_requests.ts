@@ -1,5 +1,5 @@
 // Delivers the requests of simulated clients to the nodes, and records them in the history.
-// `kv_workload.ts` creates one `ClientRequests`, which all clients of a run share.
+// `kv_workload.ts` creates one `ClientRequestDispatcher`, which all clients of a run share.
 //
 // A request goes to some node. If it fails or times out, it is retried at a random node, provided
 // that a retry cannot apply it twice. The client may give up after any attempt, and does so after
@@ -30,7 +30,7 @@ import {
 } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode } from "@raftkv/core/replica";
-import { logUniform } from "../clock/chance.ts";
+import { randomLogUniform } from "../clock/chance.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type {
   HistoryRecorder,
@@ -51,7 +51,7 @@ export interface ClientRequest {
   readonly node: string | null;
   /** The command or read. */
   readonly request: KvRequest;
-  /** The sender of a command. Default: `ClientRequestsOptions.caller`. */
+  /** The sender of a command. Default: `RequestDispatcherOptions.caller`. */
   readonly caller?: Caller;
   /**
    * Whether the request deliberately reuses the session number or idempotency key of an earlier
@@ -65,7 +65,7 @@ export interface ClientRequest {
   readonly onEnd?: (answer: KvAnswer | null, operation: number) => void;
 }
 
-export interface ClientRequestsOptions {
+export interface RequestDispatcherOptions {
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
@@ -93,14 +93,14 @@ interface PendingRequest extends ClientRequest {
 }
 
 /** Sends and retries the requests of all clients. */
-export class ClientRequests {
+export class ClientRequestDispatcher {
   /** The number of requests that have not ended. */
   openCount = 0;
   answeredCount = 0;
-  readonly #options: ClientRequestsOptions;
+  readonly #options: RequestDispatcherOptions;
   #isSettling = false;
 
-  constructor(options: ClientRequestsOptions) {
+  constructor(options: RequestDispatcherOptions) {
     this.#options = options;
   }
 
@@ -131,7 +131,7 @@ export class ClientRequests {
     const request = encoded === null ? call.request : decodeCommand(encoded);
     const operation = recorder.invoke(call.client, request);
     this.openCount++;
-    const timeoutMs = logUniform(random, { least: 200, most: 5_000 });
+    const timeoutMs = randomLogUniform(random, { least: 200, most: 5_000 });
     const sent = { attempts: 0, isUnknown: false, term: this.#term };
     this.#send({ ...call, request, operation, payload, timeoutMs, ...sent });
   }
@@ -205,7 +205,9 @@ export class ClientRequests {
   #serve(call: PendingRequest, node: SimulatedNode<CommandResult>, proof?: ReadProof): void {
     const { machine } = node;
     const request = call.request as ReadRequest;
-    const answer = machine === null ? null : read(machine as unknown as KvReader, request);
+    const answer = machine === null
+      ? null
+      : readFromStateMachine(machine as unknown as KvReader, request);
     this.#end(call, answer === null || proof === undefined ? answer : { ...answer, proof });
   }
 
@@ -229,10 +231,10 @@ export class ClientRequests {
     }
     if (end.kind === "failed" && end.reason === "quota_exceeded") {
       marks.hit(QUOTA_REFUSAL_MARK);
-      const isJustified = this.#options.isTight && mayGrow(call.request as Command);
+      const isJustified = this.#options.isTight && mayGrowStore(call.request as Command);
       invariant(isJustified, "I54 quota: only a full store refuses, and only growth", () => end);
     }
-    const isCertain = end.kind === "failed" && CERTAIN_FAILURES.has(end.reason);
+    const isCertain = end.kind === "failed" && NOT_APPLIED_FAILURES.has(end.reason);
     call.isUnknown ||= !isCertain;
     const mayRepeat = !call.isUnknown || this.mayRepeat(call.request as Command);
     if (mayRepeat && this.#shouldRetry(call)) this.#sendLater(call);
@@ -245,7 +247,7 @@ export class ClientRequests {
 
   #sendLater(call: PendingRequest): void {
     const { world, random } = this.#options;
-    world.queue.after(logUniform(random, { least: 10, most: 300 }), () => {
+    world.queue.after(randomLogUniform(random, { least: 10, most: 300 }), () => {
       if (this.#isSettling) this.#end(call, null);
       else this.#send(call);
     });
@@ -266,7 +268,7 @@ export class ClientRequests {
   }
 }
 
-function read(machine: KvReader, request: ReadRequest): ReadAnswer | null {
+function readFromStateMachine(machine: KvReader, request: ReadRequest): ReadAnswer | null {
   const { start, end, limit } = request;
   const { revision, compactRevision } = machine;
   const asked = request.revision ?? revision;
@@ -289,11 +291,11 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
  * Whether a command can add keys or leases, or changes access control. A full store must accept all
  * others.
  */
-function mayGrow(command: Command | Operation | EtcdOperation): boolean {
+function mayGrowStore(command: Command | Operation | EtcdOperation): boolean {
   switch (command.kind) {
     case "etcd_txn":
     case "commit":
-      return [...command.operations, ...command.otherwise ?? []].some(mayGrow);
+      return [...command.operations, ...command.otherwise ?? []].some(mayGrowStore);
     case "atomic_write":
       return command.mutations.some(({ kind }) => !kind.startsWith("delete"));
     case "put":
@@ -334,7 +336,7 @@ const INCONCLUSIVE_REFUSALS: ReadonlySet<RefusalReason> = new Set([
 ]);
 
 /** The failures after which an attempt certainly has no effect. */
-const CERTAIN_FAILURES: ReadonlySet<string> = new Set([
+const NOT_APPLIED_FAILURES: ReadonlySet<string> = new Set([
   "no_leader",
   "overloaded",
   "stopping",

@@ -7,15 +7,15 @@
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { Configuration, Entry, NodeId } from "@raftkv/core/raft";
-import { WALL_AT_START_MS } from "../clock/clock.ts";
+import { SIMULATION_START_DATE_MS } from "../clock/clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { JournalEntry, SystemClocks } from "../history/mod.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
 
 /** Records the true times of the entries and configurations of one run. */
-export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks {
-  readonly epochMs: number = WALL_AT_START_MS;
+export class TrueTimeRecorder implements Partial<SimulationObserver>, SystemClocks {
+  readonly epochMs: number = SIMULATION_START_DATE_MS;
   readonly #world: Cluster<CommandResult>;
   /** The true time of each node's last input. The node read its clocks at that time. */
   readonly #inputMs = new Map<NodeId, number>();

@@ -2,15 +2,15 @@
 // reach, or the batch fails for testing too little. Here, each kind of command must take effect,
 // and each reachable reason for a refusal must occur.
 //
-// `kv_workload.ts` declares these marks, and calls `marksOf` for each entry of a run's log. Some
+// `kv_workload.ts` declares these marks, and calls `coverageMarksOfEntry` for each entry of a run's log. Some
 // marks need a "heavy" run, whose sizes go up to the store's limits (`sizes.ts`).
 
 import { LIMITS } from "@raftkv/core";
 import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";
 import type { JournalEntry } from "../history/mod.ts";
-import { MUTATIONS } from "./atomic_writes.ts";
-import { AUTH_CHANGES } from "./auth_changes.ts";
-import { ETCD_OPERATIONS } from "./etcd.ts";
+import { MUTATION_GENERATORS } from "./atomic_writes.ts";
+import { AUTH_CHANGE_GENERATORS } from "./auth_changes.ts";
+import { ETCD_OPERATION_GENERATORS } from "./etcd.ts";
 import { ACTIONS } from "./generator.ts";
 
 const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
@@ -50,48 +50,54 @@ const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   auth_full: "none",
 };
 
-const LONGEST_KEY = "the longest key was stored";
-const LARGEST_VALUE = "the largest value was stored";
+const LONGEST_KEY_MARK = "the longest key was stored";
+const LARGEST_VALUE_MARK = "the largest value was stored";
 
 /**
  * The coverage marks that any run can reach: each kind of command and operation, and most refusals.
  */
-export const COMMAND_MARKS: readonly string[] = [
-  ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => applied(kind)),
-  ...Object.keys(OPERATIONS).map((kind) => applied("commit", kind)),
-  ...Object.keys(MUTATIONS).map((kind) => applied("atomic_write", kind)),
-  ...Object.keys(ETCD_OPERATIONS).map((kind) => applied("etcd_txn", kind)),
-  ...Object.keys(AUTH_CHANGES).map((kind) => applied("auth", kind)),
-  ...refusalsOf("any"),
+export const COMMAND_COVERAGE_MARKS: readonly string[] = [
+  ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => appliedMarkName(kind)),
+  ...Object.keys(OPERATIONS).map((kind) => appliedMarkName("commit", kind)),
+  ...Object.keys(MUTATION_GENERATORS).map((kind) => appliedMarkName("atomic_write", kind)),
+  ...Object.keys(ETCD_OPERATION_GENERATORS).map((kind) => appliedMarkName("etcd_txn", kind)),
+  ...Object.keys(AUTH_CHANGE_GENERATORS).map((kind) => appliedMarkName("auth", kind)),
+  ...reachableRefusalMarks("any"),
 ];
 
 /**
  * The coverage marks that only runs with large requests reach, because they concern the size
  * limits.
  */
-export const LIMIT_MARKS: readonly string[] = [LONGEST_KEY, LARGEST_VALUE, ...refusalsOf("heavy")];
+export const SIZE_LIMIT_COVERAGE_MARKS: readonly string[] = [
+  LONGEST_KEY_MARK,
+  LARGEST_VALUE_MARK,
+  ...reachableRefusalMarks("heavy"),
+];
 
 /** Returns the coverage marks that a log entry reaches, by its command and its result. */
-export function marksOf({ command, result }: JournalEntry): readonly string[] {
-  if (result.kind === "refused") return [refused(result.reason)];
+export function coverageMarksOfEntry({ command, result }: JournalEntry): readonly string[] {
+  if (result.kind === "refused") return [refusedMarkName(result.reason)];
   if (result.kind === "committed" && !result.succeeded) return [];
-  return [applied(command.kind), ...new Set(marksOfParts(command))];
+  return [appliedMarkName(command.kind), ...new Set(coverageMarksOfOperations(command))];
 }
 
-function marksOfParts(command: Command): readonly string[] {
+function coverageMarksOfOperations(command: Command): readonly string[] {
   switch (command.kind) {
     case "auth":
-      return [applied(command.kind, command.change.kind)];
+      return [appliedMarkName(command.kind, command.change.kind)];
     case "atomic_write":
-      return command.mutations.map(({ kind }) => applied(command.kind, kind));
+      return command.mutations.map(({ kind }) => appliedMarkName(command.kind, kind));
     case "etcd_txn":
-      return command.operations.map(({ kind }) => applied(command.kind, kind));
+      return command.operations.map(({ kind }) => appliedMarkName(command.kind, kind));
     case "commit": {
       const puts = command.operations.filter((operation) => operation.kind === "put");
       return [
-        ...command.operations.map(({ kind }) => applied(command.kind, kind)),
-        ...puts.some(({ key }) => key.length === LIMITS.keyBytesMax) ? [LONGEST_KEY] : [],
-        ...puts.some(({ value }) => value.length === LIMITS.valueBytesMax) ? [LARGEST_VALUE] : [],
+        ...command.operations.map(({ kind }) => appliedMarkName(command.kind, kind)),
+        ...puts.some(({ key }) => key.length === LIMITS.keyBytesMax) ? [LONGEST_KEY_MARK] : [],
+        ...puts.some(({ value }) => value.length === LIMITS.valueBytesMax)
+          ? [LARGEST_VALUE_MARK]
+          : [],
       ];
     }
     default:
@@ -99,14 +105,16 @@ function marksOfParts(command: Command): readonly string[] {
   }
 }
 
-function refusalsOf(runs: "any" | "heavy"): string[] {
-  return Object.entries(REFUSALS).flatMap(([reason, by]) => by === runs ? [refused(reason)] : []);
+function reachableRefusalMarks(runs: "any" | "heavy"): string[] {
+  return Object.entries(REFUSALS).flatMap(([reason, by]) =>
+    by === runs ? [refusedMarkName(reason)] : []
+  );
 }
 
-function applied(...kinds: string[]): string {
+function appliedMarkName(...kinds: string[]): string {
   return `applied: ${kinds.join(" with ")}`;
 }
 
-function refused(reason: string): string {
+function refusedMarkName(reason: string): string {
   return `refused: ${reason}`;
 }

@@ -16,31 +16,37 @@ import {
   STORED_KEY_BYTES_MAX,
   validateEtcdTxn,
 } from "@raftkv/core/kv";
-import { anyRange, denoKey, keyOf, leasedKey, only, under } from "./keyspace.ts";
+import { anyRange, denoKey, keyOf, leasedKey, singleKeyRange, under } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
 /**
  * The generator for each kind of operation. `depth` is the number of nesting levels that are left.
  */
-export const ETCD_OPERATIONS: Readonly<
+export const ETCD_OPERATION_GENERATORS: Readonly<
   Record<EtcdOperation["kind"], (client: KvClient, depth: number) => EtcdOperation>
 > = {
   put: (client) => put(client, anyKey(client)),
   range,
   delete_range: (client) => {
-    const keys = client.random() < 0.7 ? only(anyKey(client)) : under(client.oneOf(PREFIXES));
+    const keys = client.random() < 0.7
+      ? singleKeyRange(anyKey(client))
+      : under(client.oneOf(PREFIXES));
     return { kind: "delete_range", ...keys, ...client.random() < 0.5 ? { prevKv: true } : {} };
   },
   // A nested transaction.
-  commit: (client, depth) => ({ kind: "commit", ...branches(client, depth - 1) }),
+  commit: (client, depth) => ({ kind: "commit", ...randomEtcdTxn(client, depth - 1) }),
 };
 
-const MIXED = [...Object.values(ETCD_OPERATIONS), ETCD_OPERATIONS.put, ETCD_OPERATIONS.put];
+const WEIGHTED_OPERATION_GENERATORS = [
+  ...Object.values(ETCD_OPERATION_GENERATORS),
+  ETCD_OPERATION_GENERATORS.put,
+  ETCD_OPERATION_GENERATORS.put,
+];
 const PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
 
 /** Sends a random transaction. It drops an invalid one, such as one that writes a key twice. */
 export function etcdTransaction(client: KvClient): void {
-  const txn = branches(client, 3);
+  const txn = randomEtcdTxn(client, 3);
   if (validateEtcdTxn(txn) === null) client.ask({ kind: "etcd_txn", ...txn });
 }
 
@@ -57,13 +63,16 @@ export function etcdLargePut(client: KvClient): void {
     : Math.ceil(sizes.around(ETCD_LIMITS.responseBytesMax, 500) / reads) - key.length -
       ETCD_LIMITS.recordBytes;
   const value = client.filledValue(Math.max(0, bytes));
-  const read = { ...WHOLE_RECORDS, ...only(key) };
+  const read = { ...DEFAULT_RANGE_READ, ...singleKeyRange(key) };
   let txn: EtcdTxn = {
-    ...NOTHING,
-    operations: [{ ...PLAIN_PUT, key, value }, ...Array.from({ length: reads }, () => read)],
+    ...EMPTY_TXN,
+    operations: [
+      { ...DEFAULT_PUT_FIELDS, key, value },
+      ...Array.from({ length: reads }, () => read),
+    ],
   };
   for (let depth = sizes.upTo(ETCD_LIMITS.depthMax, 2); depth > 1; depth--) {
-    txn = { ...NOTHING, operations: [{ kind: "commit", ...txn }] };
+    txn = { ...EMPTY_TXN, operations: [{ kind: "commit", ...txn }] };
   }
   client.ask({ kind: "etcd_txn", ...txn });
 }
@@ -97,12 +106,13 @@ export function raiseRevision(client: KvClient): void {
   });
 }
 
-function branches(client: KvClient, depth: number): EtcdTxn {
+function randomEtcdTxn(client: KvClient, depth: number): EtcdTxn {
   const some = <T>(most: number, draw: () => T) =>
     Array.from({ length: Math.floor(client.random() * (most + 1)) }, draw);
-  const operation = () => (depth > 1 ? client.oneOf(MIXED) : range)(client, depth);
+  const operation = () =>
+    (depth > 1 ? client.oneOf(WEIGHTED_OPERATION_GENERATORS) : range)(client, depth);
   return {
-    compares: some(2, () => compare(client)),
+    compares: some(2, () => randomCompare(client)),
     operations: some(3, operation),
     otherwise: some(2, operation),
   };
@@ -114,9 +124,9 @@ function anyKey({ random }: KvClient): Key {
   return dice < 0.95 ? leasedKey(random) : denoKey(random);
 }
 
-function anyKeys(client: KvClient): KeyRange {
+function randomKeyRange(client: KvClient): KeyRange {
   const dice = client.random();
-  if (dice < 0.4) return only(anyKey(client));
+  if (dice < 0.4) return singleKeyRange(anyKey(client));
   return dice < 0.85 ? under(client.oneOf(PREFIXES)) : anyRange(client.random);
 }
 
@@ -138,7 +148,7 @@ function put(client: KvClient, key: Key): EtcdPut {
     : client.oneOf(client.sharedState.leases.slice(-3));
   const value = ignoreValue ? new Uint8Array(0) : client.filledValue(client.sizes.upTo(2_000, 30));
   const prevKv = random() < 0.5;
-  return { ...PLAIN_PUT, key, value, lease: lease ?? 1, prevKv, ignoreValue, ignoreLease };
+  return { ...DEFAULT_PUT_FIELDS, key, value, lease: lease ?? 1, prevKv, ignoreValue, ignoreLease };
 }
 
 function range(client: KvClient): EtcdRange {
@@ -147,7 +157,7 @@ function range(client: KvClient): EtcdRange {
   const { MAX_SAFE_INTEGER: most } = Number;
   return {
     kind: "range",
-    ...anyKeys(client),
+    ...randomKeyRange(client),
     revision: random() < 0.75 ? 0 : anyRevision(client),
     limit: client.oneOf([0, 1, 3]),
     sortTarget: client.oneOf(["key", "key", "version", "create", "mod", "value"]),
@@ -160,17 +170,20 @@ function range(client: KvClient): EtcdRange {
   };
 }
 
-function compare(client: KvClient): EtcdCompare {
-  const keys = { ...anyKeys(client), relation: client.oneOf(["=", "!=", "<", ">"] as const) };
+function randomCompare(client: KvClient): EtcdCompare {
+  const keys = {
+    ...randomKeyRange(client),
+    relation: client.oneOf(["=", "!=", "<", ">"] as const),
+  };
   const target = client.oneOf(["value", "version", "create", "mod", "lease"] as const);
   if (target === "value") return { ...keys, target, operand: client.filledValue(2) };
   const any = target === "lease" ? anyLeaseId(client) : anyRevision(client);
   return { ...keys, target, operand: client.oneOf([0, 1, any, any]) };
 }
 
-const NOTHING: EtcdTxn = { compares: [], operations: [], otherwise: [] };
+const EMPTY_TXN: EtcdTxn = { compares: [], operations: [], otherwise: [] };
 
-const PLAIN_PUT = {
+const DEFAULT_PUT_FIELDS = {
   kind: "put",
   encoding: "text",
   lease: 0,
@@ -179,7 +192,7 @@ const PLAIN_PUT = {
   ignoreLease: false,
 } as const;
 
-const WHOLE_RECORDS = {
+const DEFAULT_RANGE_READ = {
   kind: "range",
   revision: 0,
   limit: 0,

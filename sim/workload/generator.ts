@@ -1,5 +1,5 @@
 // The table of everything that a simulated client can do, with the weight of each action.
-// `kv_workload.ts` selects the actions for a run, and calls `nextOperation` whenever a client is to
+// `kv_workload.ts` selects the actions for a run, and calls `performRandomAction` whenever a client is to
 // act. The simple actions are defined here, and the others in the neighbouring files.
 
 import { LIMITS, type Random } from "@raftkv/core";
@@ -7,18 +7,18 @@ import type { Compare, Key, Operation } from "@raftkv/core/kv";
 import type { KvRequest } from "../history/mod.ts";
 import { atomicWrite, expiringWrite } from "./atomic_writes.ts";
 import { changeAuth } from "./auth_changes.ts";
-import { fillRange, longReply, wideTransaction } from "./bulk.ts";
+import { fillRange, provokeLargeResponse, wideTransaction } from "./bulk.ts";
 import { etcdCompact, etcdGrant, etcdLargePut, etcdTransaction, raiseRevision } from "./etcd.ts";
 import {
   accountKey,
+  ALL_KEYS_RANGE,
   anyKey,
   anyRange,
   counterKey,
   denoKey,
-  EVERYTHING,
   keyOf,
   leasedKey,
-  only,
+  singleKeyRange,
   under,
 } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
@@ -50,12 +50,12 @@ export const ACTIONS: Readonly<
     { weight: 1, happen: deleteMany },
     { weight: 8, happen: compareAndSet },
     { weight: 8, happen: transaction },
-    { weight: 8, happen: count },
-    { weight: 7, happen: transfer },
+    { weight: 8, happen: incrementCounter },
+    { weight: 7, happen: transferBetweenAccounts },
     { weight: 5.5, happen: putLeased },
     { weight: 9, happen: (client) => client.locks.act() },
     { weight: 3, happen: wideTransaction },
-    { weight: 1.5, happen: longReply },
+    { weight: 1.5, happen: provokeLargeResponse },
     { weight: 1.5, happen: fillRange },
     { weight: 1.5, happen: (client) => client.sendCopy() },
   ],
@@ -101,14 +101,17 @@ export function actionsWithout(kinds: readonly KvRequest["kind"][]): readonly Ac
  * has a limited budget of bytes (`sizes.ts`), and can then concentrate that budget on a few
  * actions.
  */
-export function withFavourites(actions: readonly Action[], random: Random): readonly Action[] {
+export function withRandomlyBoostedWeights(
+  actions: readonly Action[],
+  random: Random,
+): readonly Action[] {
   return actions.map((action) =>
     random() < 0.2 ? { ...action, weight: 10 * action.weight } : action
   );
 }
 
 /** Picks an action at random by weight, and lets the client perform it. */
-export function nextOperation(client: KvClient, actions: readonly Action[]): void {
+export function performRandomAction(client: KvClient, actions: readonly Action[]): void {
   let left = client.random() * actions.reduce((sum, { weight }) => sum + weight, 0);
   for (const { weight, happen } of actions) {
     left -= weight;
@@ -119,17 +122,17 @@ export function nextOperation(client: KvClient, actions: readonly Action[]): voi
 function readOne(client: KvClient): void {
   const { random } = client;
   const key = client.oneOf([anyKey, anyKey, anyKey, leasedKey, counterKey, denoKey])(random);
-  readAny(client, { ...only(key), limit: 1 });
+  readWithRandomConsistency(client, { ...singleKeyRange(key), limit: 1 });
 }
 
 function readRange(client: KvClient): void {
   const limit = client.random() < 0.8
     ? LIMITS.listItemsMax
     : client.sizes.upTo(LIMITS.listItemsMax, 4);
-  readAny(client, { ...anyRange(client.random), limit });
+  readWithRandomConsistency(client, { ...anyRange(client.random), limit });
 }
 
-function readAny(
+function readWithRandomConsistency(
   client: KvClient,
   range: { readonly start: Key; readonly end: Key | null; readonly limit: number },
 ): void {
@@ -171,7 +174,7 @@ function deleteMany(client: KvClient): void {
 function compareAndSet(client: KvClient): void {
   const key = anyKey(client.random);
   const operand = client.seen.get(key) ?? 0;
-  const isUnchanged: Compare = { ...only(key), target: "mod", relation: "=", operand };
+  const isUnchanged: Compare = { ...singleKeyRange(key), target: "mod", relation: "=", operand };
   client.txn({
     compares: [isUnchanged],
     operations: [put(client, key)],
@@ -191,8 +194,13 @@ function transaction(client: KvClient): void {
   const keys = new Set([anyKey(random), anyKey(random), anyKey(random), anyKey(random)]);
   const [first, second, ...rest] = keys;
   if (first === undefined || second === undefined) return;
-  const exists: Compare = { ...only(second), target: "count", relation: "=", operand: 1 };
-  const isYoung: Compare = { ...only(first), target: "version", relation: "<", operand: 4 };
+  const exists: Compare = { ...singleKeyRange(second), target: "count", relation: "=", operand: 1 };
+  const isYoung: Compare = {
+    ...singleKeyRange(first),
+    target: "version",
+    relation: "<",
+    operand: 4,
+  };
   const nested: Operation = {
     kind: "commit",
     compares: [exists],
@@ -207,13 +215,13 @@ function transaction(client: KvClient): void {
   });
 }
 
-function count(client: KvClient): void {
+function incrementCounter(client: KvClient): void {
   const key = counterKey(client.random);
   client.txn({ operations: [{ kind: "increment", key, delta: 1n }] });
 }
 
 /** Moves an amount between two accounts. If either would leave its bounds, neither changes. */
-function transfer(client: KvClient): void {
+function transferBetweenAccounts(client: KvClient): void {
   const { random } = client;
   const from = accountKey(random);
   const to = accountKey(random);
@@ -273,7 +281,7 @@ function compact(client: KvClient): void {
 }
 
 /** Returns the range and the first revision of a new watch. */
-export function anyWatch(client: KvClient): {
+export function randomWatchScope(client: KvClient): {
   readonly start: Key;
   readonly end: Key | null;
   readonly revision: number;
@@ -281,9 +289,9 @@ export function anyWatch(client: KvClient): {
 } {
   const { random, sharedState } = client;
   const range = random() < 0.3
-    ? EVERYTHING
+    ? ALL_KEYS_RANGE
     : random() < 0.5
-    ? only(anyKey(random))
+    ? singleKeyRange(anyKey(random))
     : anyRange(random);
   const ahead = Math.floor(client.oneOf([-100, 0, 0, 20]) * random());
   const revision = Math.max(2, sharedState.revision + 1 + ahead);

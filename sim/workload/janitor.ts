@@ -2,8 +2,8 @@
 
 import type { CommandResult, KeyRange, KvStateMachine } from "@raftkv/core/kv";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { ClientRequests } from "./client_requests.ts";
-import { ACCOUNTS, EVERYTHING, under } from "./keyspace.ts";
+import type { ClientRequestDispatcher } from "./client_requests.ts";
+import { ACCOUNTS_RANGE, ALL_KEYS_RANGE, under } from "./keyspace.ts";
 
 const JANITOR_INTERVAL_MS = 3_000;
 
@@ -13,7 +13,7 @@ const JANITOR_INTERVAL_MS = 3_000;
  * keys that other checks rely on: accounts and counters, which are small, and locks, which expire.
  */
 export const DELETABLE_RANGES: readonly KeyRange[] = [
-  { start: EVERYTHING.start, end: ACCOUNTS.start },
+  { start: ALL_KEYS_RANGE.start, end: ACCOUNTS_RANGE.start },
   ...["cold/", "deno/", "etcd/", "guarded/", "hot/", "leased/", "range/"].map(under),
 ];
 
@@ -22,7 +22,10 @@ export const DELETABLE_RANGES: readonly KeyRange[] = [
  * once `requests.settle` was called. The store must accept writes again by itself after such a
  * deletion, or the run fails for serving no write (I38).
  */
-export function startJanitor(world: Cluster<CommandResult>, requests: ClientRequests): void {
+export function startJanitor(
+  world: Cluster<CommandResult>,
+  requests: ClientRequestDispatcher,
+): void {
   world.queue.after(JANITOR_INTERVAL_MS, () => {
     if (requests.isSettling) return;
     for (const { id, isLeader, machine, replica } of world.nodes) {

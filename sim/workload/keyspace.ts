@@ -12,7 +12,7 @@ export function keyOf(text: string): Key {
 }
 
 /** Returns the range that contains only `key`. */
-export function only(key: Key): KeyRange {
+export function singleKeyRange(key: Key): KeyRange {
   return { start: key, end: keyAfter(key) };
 }
 
@@ -23,13 +23,13 @@ export function under(prefix: string): KeyRange {
 }
 
 /** The range that contains all keys. */
-export const EVERYTHING: KeyRange = { start: keyOf(""), end: null };
+export const ALL_KEYS_RANGE: KeyRange = { start: keyOf(""), end: null };
 
 /**
  * The range of the keys that act as bank accounts. Clients transfer amounts between them, so their
  * sum must stay 0.
  */
-export const ACCOUNTS: KeyRange = under("bank/");
+export const ACCOUNTS_RANGE: KeyRange = under("bank/");
 
 /** Returns a general-purpose key: one of 3 hot keys, or less often one of 30 cold keys. */
 export function anyKey(random: Random): Key {
@@ -63,7 +63,7 @@ export function lockKey(random: Random): Key {
 }
 
 /** Returns the key that the holder of a lock writes. */
-export function guardedKey(lock: Key): Key {
+export function keyGuardedByLock(lock: Key): Key {
   return keyOf(`guarded/${lock}`);
 }
 
@@ -72,8 +72,8 @@ export function anyRange(random: Random): KeyRange {
   const dice = random();
   if (dice < 0.3) return under("hot/");
   if (dice < 0.5) return under("cold/");
-  if (dice < 0.7) return ACCOUNTS;
+  if (dice < 0.7) return ACCOUNTS_RANGE;
   if (dice < 0.8) return under("deno/");
   if (dice < 0.9) return under("leased/");
-  return EVERYTHING;
+  return ALL_KEYS_RANGE;
 }

@@ -22,15 +22,15 @@ import {
   type TxnResponse,
   VOUCHED,
 } from "@raftkv/core/kv";
-import { logUniform } from "../clock/chance.ts";
+import { randomLogUniform } from "../clock/chance.ts";
 import type { KvAnswer, KvRequest } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
-import type { ClientRequest, ClientRequests } from "./client_requests.ts";
+import type { ClientRequest, ClientRequestDispatcher } from "./client_requests.ts";
 import { LockUser } from "./lock_user.ts";
-import type { Sizes } from "./sizes.ts";
+import type { RandomSizeSource } from "./sizes.ts";
 
 /** The facts that the clients have learned from responses. All clients of a run share them. */
-export interface SharedState {
+export interface SharedClientKnowledge {
   /** The highest revision that any client has seen. */
   revision: number;
   /** The ids of the leases that were granted. Some of them may have ended. */
@@ -53,11 +53,11 @@ export interface KvClientOptions {
   /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
   /** Delivers and retries the client's requests. */
-  readonly requests: ClientRequests;
+  readonly requests: ClientRequestDispatcher;
   /** What the clients of the run have learned from responses, such as revisions and lease ids. */
-  readonly sharedState: SharedState;
+  readonly sharedState: SharedClientKnowledge;
   /** Draws the sizes of keys, values and requests. */
-  readonly sizes: Sizes;
+  readonly sizes: RandomSizeSource;
   /** Whether the client's commands carry a caller, for access control and the audit. */
   readonly hasCaller: boolean;
   /** Returns the true date, in milliseconds since 1970. */
@@ -75,9 +75,9 @@ export class KvClient {
   /** Counts coverage marks. */
   readonly marks: Marks;
   /** What the clients of the run have learned from responses, such as revisions and lease ids. */
-  readonly sharedState: SharedState;
+  readonly sharedState: SharedClientKnowledge;
   /** Draws the sizes of keys, values and requests. */
-  readonly sizes: Sizes;
+  readonly sizes: RandomSizeSource;
   readonly locks: LockUser;
   /** The `modRevision` of each key when the client last saw it. */
   readonly seen: Map<Key, number> = new Map();
@@ -103,7 +103,7 @@ export class KvClient {
 
   /** Whether the client has so many open requests that it must not start another action. */
   get isBusy(): boolean {
-    return this.#openCount >= OPEN_MAX;
+    return this.#openCount >= OPEN_REQUESTS_MAX;
   }
 
   /** Returns one of the choices at random. */
@@ -138,7 +138,7 @@ export class KvClient {
   /** Returns a random time to live. Most are short enough to end within the run. */
   ttlMs(): number {
     if (this.random() < 0.1) return this.sizes.upTo(LIMITS.leaseTtlMsMax, 8_000);
-    return Math.floor(logUniform(this.random, { least: 100, most: 8_000 }));
+    return Math.floor(randomLogUniform(this.random, { least: 100, most: 8_000 }));
   }
 
   /**
@@ -302,7 +302,7 @@ export class KvClient {
   }
 }
 
-const OPEN_MAX = 3;
+const OPEN_REQUESTS_MAX = 3;
 const CALLER_FIELD_BYTES_MAX = 255;
 
 /**

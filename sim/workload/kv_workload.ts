@@ -16,8 +16,8 @@ import {
 } from "@raftkv/core/kv";
 import type { Random } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
-import { logUniform } from "../clock/chance.ts";
-import { WALL_AT_START_MS } from "../clock/clock.ts";
+import { randomLogUniform } from "../clock/chance.ts";
+import { SIMULATION_START_DATE_MS } from "../clock/clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import {
   checkHistory,
@@ -34,28 +34,32 @@ import {
 } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
 import type { Violation, Workload, WorkloadKind, WorkloadOptions } from "../run/workload.ts";
-import { COMMAND_MARKS, LIMIT_MARKS, marksOf } from "./command_marks.ts";
+import {
+  COMMAND_COVERAGE_MARKS,
+  coverageMarksOfEntry,
+  SIZE_LIMIT_COVERAGE_MARKS,
+} from "./command_marks.ts";
 import {
   type Action,
   actionsWithout,
-  anyWatch,
   FILL_STORE_ACTION,
-  nextOperation,
-  withFavourites,
+  performRandomAction,
+  randomWatchScope,
+  withRandomlyBoostedWeights,
 } from "./generator.ts";
 import {
-  ClientRequests,
+  ClientRequestDispatcher,
   LEASE_READ_MARKS,
   QUOTA_REFUSAL_MARK,
   readPages,
 } from "./client_requests.ts";
-import { ClockRecorder } from "./clock_recorder.ts";
+import { TrueTimeRecorder } from "./clock_recorder.ts";
 import { startJanitor } from "./janitor.ts";
-import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
-import { KvClient, type SharedState } from "./kv_client.ts";
+import { ACCOUNTS_RANGE, ALL_KEYS_RANGE, keyOf } from "./keyspace.ts";
+import { KvClient, type SharedClientKnowledge } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
-import { ReportRules, UPGRADE_MARK } from "./report_rules.ts";
-import { HEAVY_BYTES, Sizes } from "./sizes.ts";
+import { UPGRADE_COVERAGE_MARK, VersionAndQuotaChecker } from "./report_rules.ts";
+import { LARGE_REQUEST_BUDGET_BYTES, RandomSizeSource } from "./sizes.ts";
 import { STALE_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
 
@@ -85,19 +89,19 @@ export const KV: WorkloadKind<CommandResult> = {
     "a watch came to a node that was behind it",
     "a watch was told that the past is compacted",
     "a deadline passed",
-    UPGRADE_MARK,
+    UPGRADE_COVERAGE_MARK,
     QUOTA_REFUSAL_MARK,
-    ...COMMAND_MARKS,
-    ...LIMIT_MARKS,
+    ...COMMAND_COVERAGE_MARKS,
+    ...SIZE_LIMIT_COVERAGE_MARKS,
   ],
   stateVersion: STATE_VERSIONS.latest,
   createMachine: () => new KvStateMachine(),
-  summaryOf: (machine) => summaryOf(machine as KvStateMachine),
+  summaryOf: (machine) => summarizeStoreState(machine as KvStateMachine),
   create: (options) => new KvWorkload(options),
-  probe: () => PROBE,
+  probe: () => ENCODED_PROBE_COMMAND,
 };
 
-const PROBE = encodeCommand({
+const ENCODED_PROBE_COMMAND = encodeCommand({
   kind: "commit",
   operations: [{
     kind: "put",
@@ -113,10 +117,10 @@ class KvWorkload implements Workload {
   readonly #marks: Marks;
   readonly #recorder: HistoryRecorder<KvRequest, KvAnswer>;
   readonly #logRecorder: LogRecorder;
-  readonly #clocks: ClockRecorder;
+  readonly #clocks: TrueTimeRecorder;
   readonly #actions: readonly Action[];
-  readonly #requests: ClientRequests;
-  readonly #sharedState: SharedState = {
+  readonly #requests: ClientRequestDispatcher;
+  readonly #sharedState: SharedClientKnowledge = {
     revision: 1,
     leases: [],
     credentials: [],
@@ -137,13 +141,13 @@ class KvWorkload implements Workload {
     this.#marks = marks;
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
-    const unused = OPTIONAL_KINDS.filter(() => random() < 0.5).flat();
+    const unused = OPTIONAL_REQUEST_GROUPS.filter(() => random() < 0.5).flat();
     const actions = [...actionsWithout(unused), ...isTight ? [FILL_STORE_ACTION] : []];
-    this.#actions = isHeavy ? withFavourites(actions, random) : actions;
+    this.#actions = isHeavy ? withRandomlyBoostedWeights(actions, random) : actions;
     const hasCaller = !unused.includes("auth");
     const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
-    const logRecorder = this.#logRecorder = new LogRecorder(world, [PROBE]);
-    this.#requests = new ClientRequests({
+    const logRecorder = this.#logRecorder = new LogRecorder(world, [ENCODED_PROBE_COMMAND]);
+    this.#requests = new ClientRequestDispatcher({
       world,
       random,
       marks,
@@ -153,8 +157,8 @@ class KvWorkload implements Workload {
       isTight,
     });
     this.#prober = new StaleReadProber({ world, random, marks, requests: this.#requests });
-    this.#clocks = new ClockRecorder(world);
-    for (const each of [logRecorder, this.#clocks, new ReportRules(world, marks)]) {
+    this.#clocks = new TrueTimeRecorder(world);
+    for (const each of [logRecorder, this.#clocks, new VersionAndQuotaChecker(world, marks)]) {
       world.witnesses.add(each);
     }
     if (isTight) startJanitor(world, this.#requests);
@@ -164,8 +168,8 @@ class KvWorkload implements Workload {
       hasCaller,
       requests: this.#requests,
       sharedState: this.#sharedState,
-      sizes: new Sizes(random, isHeavy ? HEAVY_BYTES : 0),
-      dateMs: () => WALL_AT_START_MS + Math.floor(world.queue.nowMs),
+      sizes: new RandomSizeSource(random, isHeavy ? LARGE_REQUEST_BUDGET_BYTES : 0),
+      dateMs: () => SIMULATION_START_DATE_MS + Math.floor(world.queue.nowMs),
     };
     this.#clients = Array.from({ length: 2 + Math.floor(random() * 5) }, (_, at) => {
       const home = world.nodes[at % world.nodes.length]!.id;
@@ -192,14 +196,15 @@ class KvWorkload implements Workload {
   act(): void {
     const { nowMs } = this.#world.queue;
     if (nowMs < this.#quietUntilMs) return;
-    if (this.#random() < QUIET_RATE) {
-      this.#quietUntilMs = nowMs + logUniform(this.#random, { least: 1_000, most: 12_000 });
+    if (this.#random() < CLIENT_PAUSE_PROBABILITY) {
+      this.#quietUntilMs = nowMs + randomLogUniform(this.#random, { least: 1_000, most: 12_000 });
       return;
     }
     const client = this.#clients[Math.floor(this.#random() * this.#clients.length)]!;
     if (client.isBusy) return;
-    if (this.#watchers.length < WATCHERS_MAX && this.#random() < WATCH_RATE) this.#watch(client);
-    else nextOperation(client, this.#actions);
+    if (this.#watchers.length < WATCHERS_MAX && this.#random() < NEW_WATCH_PROBABILITY) {
+      this.#watch(client);
+    } else performRandomAction(client, this.#actions);
   }
 
   settle(): void {
@@ -214,10 +219,10 @@ class KvWorkload implements Workload {
     const history = this.#recorder.operations;
     const account = this.#account(final);
     const { findings, undecided, leasesExpired, deadlinesPassed } = checkHistory(account, LIMITS);
-    for (const mark of account.journal.flatMap(marksOf)) this.#marks.hit(mark);
+    for (const mark of account.journal.flatMap(coverageMarksOfEntry)) this.#marks.hit(mark);
     if (deadlinesPassed > 0) this.#marks.hit("a deadline passed");
     if (leasesExpired.length > 0) this.#marks.hit("a lease ran out");
-    if (leasesExpired.some((expiry) => isOfLaterTerm(expiry, account.journal))) {
+    if (leasesExpired.some((expiry) => hasLeaseExpiredInLaterTerm(expiry, account.journal))) {
       this.#marks.hit("a lease ran out under another leader than it was last renewed under");
     }
     const [first] = findings;
@@ -242,8 +247,8 @@ class KvWorkload implements Workload {
       watches: this.#watchers.map((watcher) => watcher.finish(final)),
       holdings,
       fencedWrites: this.#clients.flatMap(({ locks }) => locks.writes),
-      totals: [{ ...ACCOUNTS, total: 0n }],
-      finalRecords: readPages(machine, { ...EVERYTHING, limit: Infinity }),
+      totals: [{ ...ACCOUNTS_RANGE, total: 0n }],
+      finalRecords: readPages(machine, { ...ALL_KEYS_RANGE, limit: Infinity }),
       finalAuth: machine.auth,
       trueTime: this.#trueTime(),
       systemClocks: this.#clocks,
@@ -265,9 +270,9 @@ class KvWorkload implements Workload {
   }
 
   #watch(client: KvClient): void {
-    const pauseMs = logUniform(this.#random, { least: 30, most: 3_000 });
+    const pauseMs = randomLogUniform(this.#random, { least: 30, most: 3_000 });
     const name = `${client.name}.w${this.#watchers.length + 1}`;
-    const plan = { ...anyWatch(client), name, pauseMs };
+    const plan = { ...randomWatchScope(client), name, pauseMs };
     const moment = () => this.#recorder.moment();
     const options = { world: this.#world, random: this.#random, marks: this.#marks, moment };
     this.#watchers.push(new Watcher(plan, options));
@@ -283,8 +288,8 @@ class KvWorkload implements Workload {
     const machine = leader === undefined ? null : this.#world.node(leader.id).machine;
     const reader = machine as unknown as KvReader | null;
     const left = reader?.leaseIds(0, Infinity);
-    const areLong = left?.every((id) => reader!.lease(id)!.ttlMs > LEASES_MS_MAX);
-    const waitMs = left?.length === 0 ? 0 : areLong ? LEASE_LATE_MS_MAX : LEASES_MS_MAX;
+    const areLong = left?.every((id) => reader!.lease(id)!.ttlMs > LEASE_EXPIRY_WAIT_MS_MAX);
+    const waitMs = left?.length === 0 ? 0 : areLong ? LEASE_LATE_MS_MAX : LEASE_EXPIRY_WAIT_MS_MAX;
     if (this.#requests.openCount === 0 && queue.nowMs - this.#settledMs > waitMs) {
       this.#leasesAreLeft = false;
       return;
@@ -294,7 +299,7 @@ class KvWorkload implements Workload {
 }
 
 /** Returns the counters and settings of a store, without reading its records. */
-function summaryOf(machine: KvStateMachine): object {
+function summarizeStoreState(machine: KvStateMachine): object {
   const { size, pastSize, compactRevision, version, memory, quotaBytes, nextDeadlineMs, auth } =
     machine;
   const leases = machine.leaseIds(0, 16).map((id) => [id, machine.expireAtMs(id)]);
@@ -314,7 +319,7 @@ function summaryOf(machine: KvStateMachine): object {
 }
 
 /** Whether a lease was granted or last renewed in an earlier term than that in which it ran out. */
-function isOfLaterTerm(
+function hasLeaseExpiredInLaterTerm(
   { lease, index }: ReferenceExpiry,
   journal: readonly JournalEntry[],
 ): boolean {
@@ -335,14 +340,14 @@ const LIMITS = { ...DEFAULT_LIMITS, minimum: { commands: 0, reads: 0 } };
 /**
  * Groups of request kinds. A run omits each group with probability 1/2, and sends more of the rest.
  */
-const OPTIONAL_KINDS = [
+const OPTIONAL_REQUEST_GROUPS = [
   ["auth"],
   ["atomic_write"],
   ["etcd_txn", "etcd_lease_grant", "etcd_compact", "raise_revision"],
 ] as const;
 
 /** The probability that, instead of an action, all clients pause for 1 to 12 seconds. */
-const QUIET_RATE = 1 / 150;
-const WATCH_RATE = 1 / 50;
+const CLIENT_PAUSE_PROBABILITY = 1 / 150;
+const NEW_WATCH_PROBABILITY = 1 / 50;
 const WATCHERS_MAX = 10;
-const LEASES_MS_MAX = 16_000;
+const LEASE_EXPIRY_WAIT_MS_MAX = 16_000;

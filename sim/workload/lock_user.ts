@@ -9,7 +9,7 @@ import type { Random } from "@raftkv/core";
 import type { Compare, Key, LeaseCommand, TxnRequest, TxnResponse } from "@raftkv/core/kv";
 import type { FencedWrite, LockHolding } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
-import { guardedKey, lockKey, only } from "./keyspace.ts";
+import { keyGuardedByLock, lockKey, singleKeyRange } from "./keyspace.ts";
 
 /** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
 export type Acquisition = Omit<LockHolding, "invoked" | "ended">;
@@ -77,7 +77,12 @@ export class LockUser {
 
   #takeWith(lock: Key, lease: number): void {
     const client = this.#client;
-    const isFree = { ...only(lock), target: "create", relation: "=", operand: 0 } as const;
+    const isFree = {
+      ...singleKeyRange(lock),
+      target: "create",
+      relation: "=",
+      operand: 0,
+    } as const;
     client.txn({
       compares: [isFree],
       operations: [{ kind: "put", key: lock, value: client.value(), encoding: "text", lease }],
@@ -98,8 +103,8 @@ export class LockUser {
     const client = this.#client;
     const value = client.value();
     client.txn({
-      compares: [stillHeld(held)],
-      operations: [{ kind: "put", key: guardedKey(lock), value, encoding: "text" }],
+      compares: [lockStillHeldCompare(held)],
+      operations: [{ kind: "put", key: keyGuardedByLock(lock), value, encoding: "text" }],
     }, (committed, operation) => {
       if (committed === null) return;
       if (committed.succeeded) {
@@ -113,7 +118,7 @@ export class LockUser {
     this.#held = null;
     const { lock } = held;
     this.#client.txn({
-      compares: [stillHeld(held)],
+      compares: [lockStillHeldCompare(held)],
       operations: [{ kind: "delete", key: lock }],
     });
   }
@@ -125,6 +130,8 @@ export class LockUser {
   }
 }
 
-function stillHeld({ lock, token }: { readonly lock: Key; readonly token: number }): Compare {
-  return { ...only(lock), target: "create", relation: "=", operand: token };
+function lockStillHeldCompare(
+  { lock, token }: { readonly lock: Key; readonly token: number },
+): Compare {
+  return { ...singleKeyRange(lock), target: "create", relation: "=", operand: token };
 }

@@ -40,14 +40,14 @@ export class LogRecorder implements Partial<SimulationObserver> {
    */
   constructor(world: Cluster<CommandResult>, own: readonly Uint8Array[]) {
     this.#world = world;
-    this.#own = new Set(own.map(textOf));
+    this.#own = new Set(own.map(payloadToBase64));
   }
 
   /**
    * Records that an operation's payload is about to be proposed, for the first time or as a retry.
    */
   onAsked(operation: number, payload: Uint8Array): void {
-    const text = textOf(payload);
+    const text = payloadToBase64(payload);
     const askers = this.#operationsByPayload.get(text);
     if (askers === undefined) this.#operationsByPayload.set(text, [operation]);
     else if (!askers.includes(operation)) askers.push(operation);
@@ -77,7 +77,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
       const { index, term, timeMs, payload } = entry;
       const { caller, encoded } = splitCaller(payload);
       const command = decodeCommand(encoded);
-      const text = textOf(payload);
+      const text = payloadToBase64(payload);
       const isOwn = isLeaderCommand(command) || this.#own.has(text);
       const operation = isOwn
         ? null
@@ -107,6 +107,6 @@ export class LogRecorder implements Partial<SimulationObserver> {
   }
 }
 
-function textOf(payload: Uint8Array): string {
+function payloadToBase64(payload: Uint8Array): string {
   return payload.toBase64();
 }

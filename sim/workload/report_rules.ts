@@ -26,13 +26,13 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
 
 /** The coverage mark for an upgrade of the state from version 2 in the middle of a run. */
-export const UPGRADE_MARK = "a store with tokens or Deno KV was upgraded";
+export const UPGRADE_COVERAGE_MARK = "a store with tokens or Deno KV was upgraded";
 
 /**
  * Checks the rules about state versions (I53) and quotas (I54) when the first node applies an
  * entry.
  */
-export class ReportRules implements Partial<SimulationObserver> {
+export class VersionAndQuotaChecker implements Partial<SimulationObserver> {
   readonly #world: Cluster<CommandResult>;
   readonly #marks: Marks;
   /** The quota of the leader of each term. */
@@ -60,7 +60,7 @@ export class ReportRules implements Partial<SimulationObserver> {
     this.#last = { index, term, version, keys, recordBytes: memory.records, quotaBytes };
     if (version > Math.max(before.version, STATE_VERSIONS.extended)) {
       this.#checkVersion(id, version);
-      if (before.version === STATE_VERSIONS.extended) this.#marks.hit(UPGRADE_MARK);
+      if (before.version === STATE_VERSIONS.extended) this.#marks.hit(UPGRADE_COVERAGE_MARK);
     }
     this.#termQuotaBytes = Math.max(
       before.quotaBytes,

@@ -1,5 +1,5 @@
 // Draws the sizes of the keys, values and requests that simulated clients send. All clients of a
-// run share one `Sizes`.
+// run share one `RandomSizeSource`.
 //
 // In a "heavy" run, sizes go up to the limits of the store. Large requests are slow to simulate,
 // because every node copies and hashes each byte many times. A heavy run therefore has a budget of
@@ -7,13 +7,13 @@
 // start.
 
 import type { Random } from "@raftkv/core";
-import { logUniform } from "../clock/chance.ts";
+import { randomLogUniform } from "../clock/chance.ts";
 
 /**
  * The total bytes of requests and responses that a run with large requests may use before it falls
  * back to small sizes.
  */
-export const HEAVY_BYTES = 10 << 20;
+export const LARGE_REQUEST_BUDGET_BYTES = 10 << 20;
 
 /**
  * The extra bytes that each key of a request with many keys takes from the budget for large
@@ -22,7 +22,7 @@ export const HEAVY_BYTES = 10 << 20;
 export const KEY_COST_BYTES = 1_500;
 
 /** Draws random sizes for keys, values and requests, and tracks the run's budget for large ones. */
-export class Sizes {
+export class RandomSizeSource {
   readonly #random: Random;
   /** For each size limit used so far, whether this run prefers sizes near that limit. */
   readonly #prefersNearLimit = new Map<number, boolean>();
@@ -65,7 +65,7 @@ export class Sizes {
     const least = dice < 0.9 && this.isHeavy && this.#isNearLimitPreferred(limit)
       ? Math.ceil(most / 20)
       : 1;
-    return Math.floor(logUniform(this.#random, { least, most: most + 1 }));
+    return Math.floor(randomLogUniform(this.#random, { least, most: most + 1 }));
   }
 
   /**
@@ -77,7 +77,7 @@ export class Sizes {
     return limit - 1 + Math.floor(this.#random() * 3);
   }
 
-  /** Pads `text` with dots to a random size that {@linkcode Sizes.upTo} draws. */
+  /** Pads `text` with dots to a random size that {@linkcode RandomSizeSource.upTo} draws. */
   padded(text: string, limit: number, light: number = limit): string {
     return text.padEnd(this.upTo(limit, light), ".");
   }

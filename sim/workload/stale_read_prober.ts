@@ -15,8 +15,8 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { KvAnswer, KvRequest } from "../history/mod.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
-import type { ClientRequests } from "./client_requests.ts";
-import { keyOf, only } from "./keyspace.ts";
+import type { ClientRequestDispatcher } from "./client_requests.ts";
+import { keyOf, singleKeyRange } from "./keyspace.ts";
 
 export interface StaleReadProberOptions {
   /** The cluster to probe. */
@@ -26,7 +26,7 @@ export interface StaleReadProberOptions {
   /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
   /** Delivers the prober's requests, and records them in the history. */
-  readonly requests: ClientRequests;
+  readonly requests: ClientRequestDispatcher;
 }
 
 /**
@@ -57,9 +57,9 @@ export class StaleReadProber {
 
   #lookLater(): void {
     const { world, random } = this.#options;
-    world.queue.after(randomExponentialMs(random, PROBE_MS_MEAN), () => {
+    world.queue.after(randomExponentialMs(random, PROBE_INTERVAL_MS_MEAN), () => {
       if (this.#isOver) return;
-      if (this.#openCount < OPEN_MAX) this.#look();
+      if (this.#openCount < OPEN_REQUESTS_MAX) this.#look();
       this.#lookLater();
     });
   }
@@ -73,7 +73,7 @@ export class StaleReadProber {
       // not use that round to confirm the reads that follow the write.
       for (const node of deposed) this.#read(node);
       this.#write(latest);
-    } else if (random() < IDLE_RATE) this.#read(latest);
+    } else if (random() < SINGLE_LEADER_READ_PROBABILITY) this.#read(latest);
   }
 
   #write(node: Node): void {
@@ -97,7 +97,7 @@ export class StaleReadProber {
   }
 
   #read(node: Node, mode: ReadMode = "linearizable"): void {
-    const read = { kind: "read", ...only(KEY), limit: 1, revision: null } as const;
+    const read = { kind: "read", ...singleKeyRange(KEY), limit: 1, revision: null } as const;
     this.#ask(node, { ...read, isLinearizable: true }, { mode });
   }
 
@@ -131,11 +131,11 @@ const KEY = keyOf("hot/0");
  * The mean time between two probes. It is short enough to fall between an election and the moment
  * at which the old leader learns of it.
  */
-const PROBE_MS_MEAN = 20;
+const PROBE_INTERVAL_MS_MEAN = 20;
 /** The probability that a probe sends a read when only one node believes that it leads. */
-const IDLE_RATE = 1 / 50;
+const SINGLE_LEADER_READ_PROBABILITY = 1 / 50;
 /**
  * The prober begins no probe while this many of its requests are open. It is high enough that
  * requests stuck at an isolated node do not block those to other nodes.
  */
-const OPEN_MAX = 24;
+const OPEN_REQUESTS_MAX = 24;

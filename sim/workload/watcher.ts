@@ -89,7 +89,7 @@ export class Watcher {
     if (isGone || random() < 0.02) return this.#connect();
     if (node.isPaused) return;
     const source = node.machine as unknown as WatchSource;
-    for (let taken = 0; taken < NOTICES_MAX; taken++) {
+    for (let taken = 0; taken < NOTICES_PER_POLL_MAX; taken++) {
       const notice = this.#take(source);
       if (notice === null) break;
       this.#note(notice, node.id);
@@ -131,7 +131,7 @@ export class Watcher {
   }
 }
 
-const NOTICES_MAX = 16;
+const NOTICES_PER_POLL_MAX = 16;
 /**
  * The most work that the cursor may do in one call. It is small, so that reading one revision often
  * takes several polls, with a crash or a compaction between them.

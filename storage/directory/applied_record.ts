@@ -17,7 +17,7 @@ import {
 } from "@raftkv/core/raft";
 import { isSameNode, type NodeIdentity } from "../identity.ts";
 import { Mutex } from "../mutex.ts";
-import { type Directory, type File, NoSpaceError, readStart } from "../vfs/vfs.ts";
+import { type Directory, type File, NoSpaceError, readFirstBytes } from "../vfs/vfs.ts";
 import { encodeFileHeader, parseFileHeader } from "../wal/file_header.ts";
 
 /**
@@ -32,7 +32,7 @@ export const APPLIED_RECORD_NAME = "reserve.new";
 export const UNFINISHED_APPLIED_RECORD_NAME = "applied.new";
 
 /** Writes the file that records the last applied log entry of one open data directory. */
-export class AppliedRecord {
+export class AppliedRecordWriter {
   readonly #directory: Directory;
   readonly #identity: NodeIdentity;
   readonly #mutex = new Mutex();
@@ -59,7 +59,7 @@ export class AppliedRecord {
     this.#waiting = applied;
     return this.#mutex.runExclusive(async () => {
       if (this.#waiting === null) return;
-      const copy = encodeCopy(this.#identity, this.#waiting);
+      const copy = encodeAppliedRecordCopy(this.#identity, this.#waiting);
       this.#waiting = null;
       // A failed first attempt removes the old file, so the second attempt can use its space.
       if (!await this.#writeOrRemove(copy)) await this.#writeOrRemove(copy);
@@ -112,12 +112,12 @@ export async function readAppliedRecord(
   identity: NodeIdentity,
 ): Promise<LogPosition | null> {
   if (!(await directory.list()).includes(APPLIED_RECORD_NAME)) return null;
-  const copyBytes = encodeCopy(identity, POSITION_ZERO).length;
+  const copyBytes = encodeAppliedRecordCopy(identity, POSITION_ZERO).length;
   const file = await directory.open(APPLIED_RECORD_NAME, "read");
   try {
-    const bytes = await readStart(file, 2 * copyBytes);
+    const bytes = await readFirstBytes(file, 2 * copyBytes);
     const copies = [bytes.subarray(0, copyBytes), bytes.subarray(copyBytes)]
-      .flatMap((copy) => parseCopy(copy, identity) ?? []);
+      .flatMap((copy) => parseAppliedRecordCopy(copy, identity) ?? []);
     return copies.length < 2 ? null : copies.sort((a, b) => b.index - a.index)[0]!;
   } finally {
     file.close();
@@ -136,7 +136,10 @@ export async function removeAppliedRecord(directory: Directory): Promise<void> {
 const MAGIC = "RaftKVap";
 
 /** Encodes one copy of the record. Its length depends only on the identity, not on index and term. */
-function encodeCopy({ clusterId, nodeId }: NodeIdentity, { index, term }: LogPosition): Uint8Array {
+function encodeAppliedRecordCopy(
+  { clusterId, nodeId }: NodeIdentity,
+  { index, term }: LogPosition,
+): Uint8Array {
   return encodeFileHeader(MAGIC, (writer) => {
     writer.text(clusterId);
     writer.text(nodeId);
@@ -145,7 +148,7 @@ function encodeCopy({ clusterId, nodeId }: NodeIdentity, { index, term }: LogPos
   });
 }
 
-function parseCopy(bytes: Uint8Array, own: NodeIdentity): LogPosition | null {
+function parseAppliedRecordCopy(bytes: Uint8Array, own: NodeIdentity): LogPosition | null {
   const parsed = parseFileHeader(bytes, {
     magic: MAGIC,
     readFields: (reader) => ({

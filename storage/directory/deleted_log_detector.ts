@@ -8,13 +8,13 @@ import type { Directory } from "../vfs/vfs.ts";
 import type { Wal } from "../wal/wal.ts";
 import { INCARNATION_NAME } from "./incarnation.ts";
 
-type Log = Pick<Wal, "segmentNames" | "durableEnd">;
+type WalView = Pick<Wal, "segmentNames" | "durableEnd">;
 
 /**
  * Size of the end of a batch: the fields and checksum of its commit record, which are never all
  * zero.
  */
-const COMMIT_BYTES = 28;
+const COMMIT_RECORD_TAIL_BYTES = 28;
 
 /**
  * Detects that a store's log segments or its incarnation file were deleted or replaced while in
@@ -22,13 +22,13 @@ const COMMIT_BYTES = 28;
  */
 export class DeletedLogDetector {
   readonly #directory: Directory;
-  readonly #wal: Log;
+  readonly #wal: WalView;
   /** The file ids (see `Directory.fileId`) that the previous check found, by file name. */
   #ids: ReadonlyMap<string, string> = new Map();
   /** The end of the log at the last check. */
-  #end: Log["durableEnd"] | null = null;
+  #end: WalView["durableEnd"] | null = null;
 
-  constructor(directory: Directory, wal: Log) {
+  constructor(directory: Directory, wal: WalView) {
     this.#directory = directory;
     this.#wal = wal;
   }
@@ -66,11 +66,11 @@ export class DeletedLogDetector {
     this.#end = now;
   }
 
-  async #isBlankBefore({ name, offsetBytes }: Log["durableEnd"]): Promise<boolean> {
-    const commit = new Uint8Array(COMMIT_BYTES);
+  async #isBlankBefore({ name, offsetBytes }: WalView["durableEnd"]): Promise<boolean> {
+    const commit = new Uint8Array(COMMIT_RECORD_TAIL_BYTES);
     try {
       const file = await this.#directory.open(name, "read");
-      await file.readAt(offsetBytes - COMMIT_BYTES, commit).finally(() => file.close());
+      await file.readAt(offsetBytes - COMMIT_RECORD_TAIL_BYTES, commit).finally(() => file.close());
     } catch (error) {
       // A missing file is reported by the next check.
       if (isOutOfFiles(error) || await this.#directory.fileId?.(name) === null) return false;

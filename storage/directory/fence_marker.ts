@@ -5,7 +5,7 @@
 // operator. It has no effect once the directory belongs to another cluster.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
-import { openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
+import { openExisting, readFirstBytes, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
  * Durably writes the `fenced` marker file, which forbids a node to serve in the cluster `clusterId`
@@ -35,7 +35,7 @@ export async function readFence(
   if (directory === null || !(await directory.list()).includes(FENCE_NAME)) return null;
   const file = await directory.open(FENCE_NAME, "read");
   try {
-    const text = new TextDecoder().decode(await readStart(file, BYTES_MAX));
+    const text = new TextDecoder().decode(await readFirstBytes(file, MARKER_FILE_BYTES_MAX));
     return text.startsWith(`${clusterId}\n`) ? text.slice(clusterId.length).trim() : null;
   } finally {
     file.close();
@@ -43,4 +43,4 @@ export async function readFence(
 }
 
 const FENCE_NAME = "fenced";
-const BYTES_MAX = 65_536;
+const MARKER_FILE_BYTES_MAX = 65_536;

@@ -6,7 +6,13 @@
 
 import { denoVfs, systemRandomBytes } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";
-import { type Directory, openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
+import {
+  type Directory,
+  openExisting,
+  readFirstBytes,
+  type Vfs,
+  writeFileAtomic,
+} from "../vfs/vfs.ts";
 
 /**
  * Error text for a directory that has an `incarnation` file but no log, which means that the node
@@ -40,7 +46,7 @@ export async function openIncarnation(
 async function read(directory: Directory): Promise<string> {
   const file = await directory.open(INCARNATION_NAME, "read");
   try {
-    const text = new TextDecoder().decode(await readStart(file, LINE_BYTES + 1));
+    const text = new TextDecoder().decode(await readFirstBytes(file, INCARNATION_FILE_BYTES + 1));
     const [, incarnation] = /^([\da-f]{32})\n$/.exec(text) ?? [];
     if (incarnation !== undefined) return incarnation;
     const reason = "It does not hold 32 hex digits and a line feed";
@@ -51,4 +57,4 @@ async function read(directory: Directory): Promise<string> {
 }
 
 const INCARNATION_BYTES = 16;
-const LINE_BYTES = 2 * INCARNATION_BYTES + 1;
+const INCARNATION_FILE_BYTES = 2 * INCARNATION_BYTES + 1;

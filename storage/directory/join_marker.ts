@@ -7,7 +7,7 @@
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";
-import { readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
+import { readFirstBytes, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
  * Durably records that the node of this data directory joins an existing cluster through the
@@ -23,7 +23,7 @@ export async function writeJoining(
 ): Promise<void> {
   const directory = await (options.vfs ?? denoVfs).createDirectory(path);
   await writeFileAtomic(directory, {
-    name: JOINING_NAME,
+    name: JOIN_MARKER_FILE_NAME,
     text: urls.map((url) => `${url}\n`).join(""),
   });
 }
@@ -39,18 +39,20 @@ export async function readJoining(
   options: { readonly vfs?: Vfs } = {},
 ): Promise<readonly string[] | null> {
   const directory = await (options.vfs ?? denoVfs).openDirectory(path);
-  if (directory === null || !(await directory.list()).includes(JOINING_NAME)) return null;
-  const file = await directory.open(JOINING_NAME, "read");
+  if (directory === null || !(await directory.list()).includes(JOIN_MARKER_FILE_NAME)) return null;
+  const file = await directory.open(JOIN_MARKER_FILE_NAME, "read");
   try {
-    const lines = new TextDecoder().decode(await readStart(file, BYTES_MAX)).split("\n");
+    const lines = new TextDecoder().decode(await readFirstBytes(file, MARKER_FILE_BYTES_MAX)).split(
+      "\n",
+    );
     const last = lines.pop();
     if (last === "" && lines.length > 0 && lines.every((line) => URL.canParse(line))) return lines;
     const reason = "It must contain one URL per line";
-    throw new CorruptLogError({ file: JOINING_NAME, offsetBytes: null, reason });
+    throw new CorruptLogError({ file: JOIN_MARKER_FILE_NAME, offsetBytes: null, reason });
   } finally {
     file.close();
   }
 }
 
-const JOINING_NAME = "joining";
-const BYTES_MAX = 65_536;
+const JOIN_MARKER_FILE_NAME = "joining";
+const MARKER_FILE_BYTES_MAX = 65_536;

@@ -110,9 +110,9 @@ export class ReservedSpace {
    */
   async #fill(file: File): Promise<void> {
     const endBytes = 2 * this.#sizeBytes;
-    for (let at = 0; at < endBytes; at += BLOCK_BYTES) {
-      file.writeAt(at, this.#randomBytes(Math.min(BLOCK_BYTES, endBytes - at)));
-      if (at % PAUSE_BYTES === 0) await this.#pause();
+    for (let at = 0; at < endBytes; at += FILL_WRITE_BYTES) {
+      file.writeAt(at, this.#randomBytes(Math.min(FILL_WRITE_BYTES, endBytes - at)));
+      if (at % FILL_BYTES_BETWEEN_PAUSES === 0) await this.#pause();
     }
     // Some file systems report a full disk only here.
     await file.syncData();
@@ -120,5 +120,5 @@ export class ReservedSpace {
   }
 }
 
-const BLOCK_BYTES = 65_536;
-const PAUSE_BYTES = 1_048_576;
+const FILL_WRITE_BYTES = 65_536;
+const FILL_BYTES_BETWEEN_PAUSES = 1_048_576;

@@ -9,7 +9,7 @@ import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { INCARNATION_NAME } from "../directory/incarnation.ts";
-import { openLocked } from "../open_store.ts";
+import { openStoreInLockedDirectory } from "../open_store.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
 import { lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
 
@@ -28,8 +28,8 @@ export async function clearUnusedLog(
   const directory = await openExisting(vfs, path);
   const lock = await lockDirectory(directory);
   try {
-    const store = await openLocked(directory, { release: () => {} }, identity);
-    const isUnused = holdsOwnEntriesOnly(store, identity);
+    const store = await openStoreInLockedDirectory(directory, { release: () => {} }, identity);
+    const isUnused = holdsOnlyBootstrapEntries(store, identity);
     await store.close();
     const names = await directory.list();
     if (!isUnused) return false;
@@ -51,7 +51,7 @@ export async function clearUnusedLog(
  * Whether the log holds only entries that a lone node writes by itself after it has elected itself:
  * no client writes, no other members, and no vote for another node.
  */
-function holdsOwnEntriesOnly(
+function holdsOnlyBootstrapEntries(
   { recovered: { hardState, snapshot, base, entries }, stateVersion = 1 }: Storage,
   { nodeId }: NodeIdentity,
 ): boolean {
@@ -59,7 +59,7 @@ function holdsOwnEntriesOnly(
   // In the log of a custom state machine, which has no state version, the same bytes could be a
   // client's command.
   const isLeaderMaintenance = (entry: Entry) =>
-    stateVersion > 1 && (hasLeaderCommand(entry) || clusterVersionSetBy(entry) > 0);
+    stateVersion > 1 && (isLeaderMaintenanceEntry(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>
     !isCorrupt(entry) && (entry.kind === "noop" || isLeaderMaintenance(entry) ||
       (entry.kind === "configuration" &&
@@ -72,7 +72,7 @@ function holdsOwnEntriesOnly(
  * Whether the entry holds a command that leaders propose on their own, such as for the cluster
  * version or the quota.
  */
-function hasLeaderCommand({ kind, payload }: Entry): boolean {
+function isLeaderMaintenanceEntry({ kind, payload }: Entry): boolean {
   try {
     return kind === "command" && isLeaderCommand(decodeCommand(payload));
   } catch (error) {

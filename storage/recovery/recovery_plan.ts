@@ -11,14 +11,14 @@ import {
   UnsupportedFormatError,
 } from "../errors.ts";
 import { FORMAT_VERSION } from "../wal/file_header.ts";
-import { SEGMENT_VERSION_MAX, sequenceOf } from "../wal/segment.ts";
+import { parseSegmentSequence, SEGMENT_VERSION_MAX } from "../wal/segment.ts";
 import { isSameNode, type NodeIdentity } from "../identity.ts";
 import { RecoveredLog } from "./recovered_log.ts";
 import {
   decide,
   type Refusal,
-  SEGMENT_TABLE,
-  SNAPSHOT_TABLE,
+  SEGMENT_DECISION_TABLE,
+  SNAPSHOT_DECISION_TABLE,
   type SnapshotFacts,
 } from "./recovery_rules.ts";
 import type { FoundSegment } from "../wal/segment_files.ts";
@@ -113,7 +113,7 @@ function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
   for (const { name, header } of headers) {
     if (header.kind === "newer") {
       const { version } = header;
-      const versionMax = sequenceOf(name) === null ? FORMAT_VERSION : SEGMENT_VERSION_MAX;
+      const versionMax = parseSegmentSequence(name) === null ? FORMAT_VERSION : SEGMENT_VERSION_MAX;
       throw new UnsupportedFormatError(name, { version, versionMax });
     }
     const owner = header.kind === "scanned"
@@ -143,9 +143,9 @@ function checkStateFormats({ snapshots }: FoundFiles, path: string): void {
 function planSegment(segments: readonly FoundSegment[], place: number): PlannedSegment {
   const segment = segments[place]!;
   const { name } = segment;
-  const scan = requireScan(segment);
+  const scan = requireReadableSegment(segment);
   const next = segments[place + 1];
-  const decision = decide(SEGMENT_TABLE, {
+  const decision = decide(SEGMENT_DECISION_TABLE, {
     tail: scan.damage === null ? "clean" : scan.damage.couldBeTorn ? "torn" : "corrupt",
     isSealed: scan.isSealed,
     next: next === undefined ? "none" : relationToNextSegment(next, scan),
@@ -173,7 +173,7 @@ function errorOfRefusal(
   return as === "lost" ? new LostLogError(place) : new CorruptLogError(place);
 }
 
-function requireScan({ name, sequence, reading }: FoundSegment): SegmentScan {
+function requireReadableSegment({ name, sequence, reading }: FoundSegment): SegmentScan {
   if (reading.kind !== "scanned") {
     const offsetBytes = reading.kind === "unreadable" ? reading.offsetBytes : null;
     const reason = reading.kind === "unreadable" ? reading.reason : "Its format is not known";
@@ -192,7 +192,7 @@ function relationToNextSegment(
   next: FoundSegment,
   scan: SegmentScan,
 ): "continues" | "repeats" | "disconnected" {
-  const { header } = requireScan(next);
+  const { header } = requireReadableSegment(next);
   const beginsAt = ({ offsetBytes, checksum }: FramePosition, { index, term }: LogPosition) =>
     header.sequence === scan.header.sequence + 1 &&
     header.previousEnd.offsetBytes === offsetBytes &&
@@ -229,7 +229,7 @@ interface SnapshotPlan {
 function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): SnapshotPlan {
   const quarantined: string[] = [];
   for (const [place, snapshot] of found.entries()) {
-    const decision = decide(SNAPSHOT_TABLE, snapshotFactsOf(snapshot, log));
+    const decision = decide(SNAPSHOT_DECISION_TABLE, classifySnapshot(snapshot, log));
     if (decision.action === "refuse") {
       throw errorOfRefusal(decision, { file: snapshot.name, offsetBytes: null });
     }
@@ -246,8 +246,8 @@ function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): Snap
   return { quarantined, snapshots: [], replacesLog: false };
 }
 
-function snapshotFactsOf(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFacts {
-  const header = headerOf(snapshot);
+function classifySnapshot(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFacts {
+  const header = validSnapshotHeaderOf(snapshot);
   if (header === null) return { content: "unreadable", place: "outside", logReached: false };
   const { last } = header.meta;
   const place = last.index < log.base.index
@@ -264,7 +264,7 @@ function snapshotFactsOf(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFa
 }
 
 /** Returns the header; null if it is unreadable or does not match the file name. */
-function headerOf({ header, index }: FoundSnapshot): SnapshotHeader | null {
+function validSnapshotHeaderOf({ header, index }: FoundSnapshot): SnapshotHeader | null {
   if (header.kind !== "header") return null;
   return header.fields.meta.last.index === index ? header.fields : null;
 }
@@ -274,7 +274,7 @@ function headerOf({ header, index }: FoundSnapshot): SnapshotHeader | null {
  * content of a snapshot that is older than the one in use is not checked.
  */
 function storedSnapshotOf(snapshot: FoundSnapshot): StoredSnapshot | null {
-  const header = headerOf(snapshot);
+  const header = validSnapshotHeaderOf(snapshot);
   if (header === null || snapshot.header.kind !== "header") return null;
   return { meta: header.meta, headerBytes: snapshot.header.sizeBytes };
 }

@@ -3,7 +3,7 @@
 
 import { invariant } from "@raftkv/core";
 
-/** What the scan found out about a segment: the input of `SEGMENT_TABLE`. */
+/** What the scan found out about a segment: the input of `SEGMENT_DECISION_TABLE`. */
 export interface SegmentFacts {
   /**
    * How the segment ends. `clean`: with a complete batch. `torn`: with an interrupted write.
@@ -49,7 +49,7 @@ export type SegmentDecision =
 /**
  * A row of a decision table. It applies if every field of `when` equals that of the observed facts.
  */
-export interface Row<Facts, Decision> {
+export interface DecisionTableRow<Facts, Decision> {
   /** The conditions of the row; a field that is left out matches any value. */
   readonly when: Partial<Facts>;
   readonly decision: Decision;
@@ -64,7 +64,7 @@ export interface Row<Facts, Decision> {
  * was corrupted afterwards looks the same. It is truncated. After a power cut of the whole cluster
  * several nodes have torn writes, and if they were refused, no leader could be elected.
  */
-export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
+export const SEGMENT_DECISION_TABLE: readonly DecisionTableRow<SegmentFacts, SegmentDecision>[] = [
   {
     when: { tail: "corrupt" },
     decision: { action: "refuse", as: "damaged", reason: "Synced records are corrupt" },
@@ -156,7 +156,7 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   },
 ];
 
-/** What recovery found out about a snapshot file: the input of `SNAPSHOT_TABLE`. */
+/** What recovery found out about a snapshot file: the input of `SNAPSHOT_DECISION_TABLE`. */
 export interface SnapshotFacts {
   /**
    * State of the file. `sound`: its digest matches. `damaged`: its header is readable, but its
@@ -184,70 +184,71 @@ export type SnapshotDecision =
   | { readonly action: "use" | "replace" | "skip" | "pass" }
   | Refusal;
 
-const LOST_ENTRIES = "The log has lost entries that this snapshot covers";
+const LOST_ENTRIES_REASON = "The log has lost entries that this snapshot covers";
 
 /** The table that decides what recovery does with each snapshot, newest first, until one is used. */
-export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotDecision>[] = [
-  {
-    when: { content: "unreadable" },
-    decision: { action: "skip" },
-  },
-  {
-    when: { content: "sound", place: "within" },
-    decision: { action: "use" },
-  },
-  // Received from a leader, or written before this node's own log was synced.
-  {
-    when: { content: "sound", place: "outside", logReached: false },
-    decision: { action: "replace" },
-  },
-  {
-    when: { content: "sound", place: "outside", logReached: true },
-    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
-  },
-  // Entries between the snapshot and the log are missing.
-  {
-    when: { content: "sound", place: "below" },
-    decision: { action: "pass" },
-  },
-  {
-    when: { content: "damaged", place: "within" },
-    decision: { action: "skip" },
-  },
-  {
-    when: { content: "damaged", place: "below" },
-    decision: { action: "skip" },
-  },
-  {
-    when: { content: "damaged", place: "outside", logReached: false },
-    decision: { action: "skip" },
-  },
-  {
-    when: { content: "damaged", place: "outside", logReached: true },
-    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
-  },
-  // The file is as it was written, and a later release may read it.
-  {
-    when: { content: "unloadable", place: "within" },
-    decision: { action: "pass" },
-  },
-  {
-    when: { content: "unloadable", place: "below" },
-    decision: { action: "pass" },
-  },
-  {
-    when: { content: "unloadable", place: "outside", logReached: false },
-    decision: { action: "pass" },
-  },
-  {
-    when: { content: "unloadable", place: "outside", logReached: true },
-    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
-  },
-];
+export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, SnapshotDecision>[] =
+  [
+    {
+      when: { content: "unreadable" },
+      decision: { action: "skip" },
+    },
+    {
+      when: { content: "sound", place: "within" },
+      decision: { action: "use" },
+    },
+    // Received from a leader, or written before this node's own log was synced.
+    {
+      when: { content: "sound", place: "outside", logReached: false },
+      decision: { action: "replace" },
+    },
+    {
+      when: { content: "sound", place: "outside", logReached: true },
+      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+    },
+    // Entries between the snapshot and the log are missing.
+    {
+      when: { content: "sound", place: "below" },
+      decision: { action: "pass" },
+    },
+    {
+      when: { content: "damaged", place: "within" },
+      decision: { action: "skip" },
+    },
+    {
+      when: { content: "damaged", place: "below" },
+      decision: { action: "skip" },
+    },
+    {
+      when: { content: "damaged", place: "outside", logReached: false },
+      decision: { action: "skip" },
+    },
+    {
+      when: { content: "damaged", place: "outside", logReached: true },
+      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+    },
+    // The file is as it was written, and a later release may read it.
+    {
+      when: { content: "unloadable", place: "within" },
+      decision: { action: "pass" },
+    },
+    {
+      when: { content: "unloadable", place: "below" },
+      decision: { action: "pass" },
+    },
+    {
+      when: { content: "unloadable", place: "outside", logReached: false },
+      decision: { action: "pass" },
+    },
+    {
+      when: { content: "unloadable", place: "outside", logReached: true },
+      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+    },
+  ];
 
 /** Looks up `facts` in a decision table, and returns the decision of the only row that matches. */
 export function decide<Facts extends object, Decision>(
-  table: readonly Row<Facts, Decision>[],
+  table: readonly DecisionTableRow<Facts, Decision>[],
   facts: Facts,
 ): Decision {
   const rows = table.filter((row) => matchesFacts(row.when, facts));

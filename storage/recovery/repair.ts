@@ -10,7 +10,7 @@ import type { NodeIdentity } from "../identity.ts";
 import { addCommit, addSeal } from "../wal/record.ts";
 import type { PlannedSegment, RecoveryPlan } from "./recovery_plan.ts";
 import { rewriteTail, type RewrittenTail } from "./rewrite_tail.ts";
-import { NO_END, UNFINISHED_SEGMENT_NAME } from "../wal/segment.ts";
+import { NO_PREVIOUS_SEGMENT_END, UNFINISHED_SEGMENT_NAME } from "../wal/segment.ts";
 import { type ActiveSegment, createSegment, type SegmentFile } from "../wal/segment_files.ts";
 import type { SegmentScan } from "../wal/segment_scan.ts";
 import {
@@ -53,7 +53,7 @@ export async function initializeLog(
     sequence: 1,
     startsAnew: false,
     previous: POSITION_ZERO,
-    previousEnd: NO_END,
+    previousEnd: NO_PREVIOUS_SEGMENT_END,
   };
   return {
     sealed: [],
@@ -81,9 +81,9 @@ export async function repairLog(
   for (const name of plan.quarantined) await directory.rename(name, name + QUARANTINE_SUFFIX);
   const older = plan.segments.slice(0, -1);
   for (const segment of older) await repairSegment(directory, segment);
-  await resealPrevious(directory, plan.segments);
-  const copiedBytesMax = Math.min(COPIED_BYTES_MAX, segmentBytesMax / 8);
-  const { active, isSplit } = await rewriteNewest(directory, plan, copiedBytesMax);
+  await resealPreviousSegment(directory, plan.segments);
+  const copiedBytesMax = Math.min(WHOLE_SEGMENT_COPY_BYTES_MAX, segmentBytesMax / 8);
+  const { active, isSplit } = await rewriteNewestSegmentTail(directory, plan, copiedBytesMax);
   const newest = plan.segments.at(-1)!;
   await closeOnFailure(active.file, async () => {
     if (isSplit) await repairSegment(directory, { ...newest, action: "drop_last_batch" });
@@ -104,7 +104,7 @@ export async function repairLog(
  * of `segmentBytesMax`, precede its last batch. Copying this much takes no longer than creating a
  * segment.
  */
-const COPIED_BYTES_MAX = 262_144;
+const WHOLE_SEGMENT_COPY_BYTES_MAX = 262_144;
 
 /** Removes files that a crash left unfinished. */
 export async function removeUnfinished(
@@ -148,7 +148,7 @@ async function repairSegment(
  * Rewrites the seal of the second newest segment, unless a later batch proves that the seal is
  * durable. The previous process may have exited because the sync of that seal failed.
  */
-async function resealPrevious(
+async function resealPreviousSegment(
   directory: Directory,
   segments: readonly PlannedSegment[],
 ): Promise<void> {
@@ -163,7 +163,7 @@ async function resealPrevious(
  * Rewrites the end of the newest segment to a new file. If the disk is too full for that, and all
  * records in the old file are known to be durable, the old file is used until the next batch.
  */
-async function rewriteNewest(
+async function rewriteNewestSegmentTail(
   directory: Directory,
   { segments, hardState }: RecoveryPlan,
   copiedBytesMax: number,

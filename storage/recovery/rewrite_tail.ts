@@ -13,7 +13,7 @@
 import { invariant } from "@raftkv/core";
 import type { HardState } from "@raftkv/core/raft";
 import {
-  type ChainLink,
+  type ChecksumSeed,
   FRAME_HEADER_BYTES,
   FRAME_TYPES,
   FrameWriter,
@@ -116,7 +116,7 @@ async function moveLastBatch(
 }
 
 /** Copies the records of a batch without its commit. */
-function copyRecords(frames: FrameWriter, batch: Uint8Array, before: ChainLink): void {
+function copyRecords(frames: FrameWriter, batch: Uint8Array, before: ChecksumSeed): void {
   let link = before;
   for (let offsetBytes = 0;;) {
     const frame = readFrame(batch, { offsetBytes, link });

@@ -7,8 +7,12 @@ import type { LogIndex } from "@raftkv/core/raft";
 import { HEADER_BYTES_MAX, type ParsedHeader } from "../wal/file_header.ts";
 import type { ProgressMeter } from "../read_progress.ts";
 import { loadSnapshot } from "./load_snapshot.ts";
-import { parseSnapshotHeader, type SnapshotHeader, snapshotIndexOf } from "./snapshot_header.ts";
-import { type Directory, type File, readStart } from "../vfs/vfs.ts";
+import {
+  parseSnapshotFileIndex,
+  parseSnapshotHeader,
+  type SnapshotHeader,
+} from "./snapshot_header.ts";
+import { type Directory, type File, readFirstBytes } from "../vfs/vfs.ts";
 
 /** A snapshot file that was found in the data directory, and the result of checking it. */
 export interface FoundSnapshot {
@@ -42,10 +46,10 @@ export async function findSnapshots(
   for (const { name, index } of snapshotFilesIn(names)) {
     const file = await directory.open(name, "read");
     try {
-      const header = parseSnapshotHeader(await readStart(file, HEADER_BYTES_MAX));
+      const header = parseSnapshotHeader(await readFirstBytes(file, HEADER_BYTES_MAX));
       const content: FoundSnapshot["content"] = hasIntactSnapshot && !readsAll
         ? "unchecked"
-        : await checkContent(file, { header, meter });
+        : await verifySnapshotDigest(file, { header, meter });
       hasIntactSnapshot ||= content === "sound";
       found.push({ name, index, header, content });
       meter?.done(name);
@@ -73,13 +77,13 @@ export async function tryLoading(
 function snapshotFilesIn(names: readonly string[]): { name: string; index: LogIndex }[] {
   const snapshots: { name: string; index: LogIndex }[] = [];
   for (const name of names) {
-    const index = snapshotIndexOf(name);
+    const index = parseSnapshotFileIndex(name);
     if (index !== null) snapshots.push({ name, index });
   }
   return snapshots.sort((a, b) => b.index - a.index);
 }
 
-async function checkContent(
+async function verifySnapshotDigest(
   file: File,
   { header, meter }: {
     readonly header: ParsedHeader<SnapshotHeader>;
@@ -90,8 +94,8 @@ async function checkContent(
   const { meta } = header.fields;
   if (await file.sizeBytes() !== header.sizeBytes + meta.sizeBytes) return "damaged";
   const hash = createHash("sha256");
-  const slice = new Uint8Array(SLICE_BYTES);
-  for (let offsetBytes = 0; offsetBytes < meta.sizeBytes; offsetBytes += SLICE_BYTES) {
+  const slice = new Uint8Array(DIGEST_READ_SLICE_BYTES);
+  for (let offsetBytes = 0; offsetBytes < meta.sizeBytes; offsetBytes += DIGEST_READ_SLICE_BYTES) {
     const count = await file.readAt(header.sizeBytes + offsetBytes, slice);
     hash.update(slice.subarray(0, count));
     meter?.within(header.sizeBytes + offsetBytes + count);
@@ -99,4 +103,4 @@ async function checkContent(
   return hash.digest("hex") === meta.digest ? "sound" : "damaged";
 }
 
-const SLICE_BYTES = 1_048_576;
+const DIGEST_READ_SLICE_BYTES = 1_048_576;

@@ -39,11 +39,11 @@ export interface SnapshotHeader {
 
 /** Returns the name of a snapshot file. */
 export function snapshotName(index: LogIndex): string {
-  return `snapshot-${String(index).padStart(INDEX_DIGITS, "0")}.bin`;
+  return `snapshot-${String(index).padStart(FILE_NAME_INDEX_DIGITS, "0")}.bin`;
 }
 
 /** Returns the log index in a snapshot's file name, or null if `name` is not that of a snapshot. */
-export function snapshotIndexOf(name: string): LogIndex | null {
+export function parseSnapshotFileIndex(name: string): LogIndex | null {
   const match = /^snapshot-(\d{16})\.bin$/.exec(name);
   return match === null ? null : Number(match[1]) as LogIndex;
 }
@@ -76,7 +76,7 @@ export function parseSnapshotHeader(bytes: Uint8Array): ParsedHeader<SnapshotHea
 }
 
 const MAGIC = "RaftKVsn";
-const INDEX_DIGITS = 16;
+const FILE_NAME_INDEX_DIGITS = 16;
 const DIGEST_BYTES = 32;
 
 function readFields(reader: ByteReader): SnapshotHeader {

@@ -44,7 +44,8 @@ export class SnapshotStore {
    * snapshot.
    */
   get compactableIndex(): LogIndex {
-    const needed = this.#kept[KEPT_COUNT - 1] ?? (this.#isOlderRemoved ? this.#kept[0] : undefined);
+    const needed = this.#kept[KEPT_SNAPSHOT_COUNT - 1] ??
+      (this.#isOlderRemoved ? this.#kept[0] : undefined);
     return needed?.meta.last.index ?? 0 as LogIndex;
   }
 
@@ -66,11 +67,11 @@ export class SnapshotStore {
       await writer.publish(meta.digest, logReaches);
       const others = this.#kept.filter((kept) => kept.meta.last.index !== meta.last.index);
       const all = newestFirst([...others, { meta, headerBytes: writer.headerBytes }]);
-      this.#kept = all.slice(0, KEPT_COUNT);
-      for (const { meta } of all.slice(KEPT_COUNT)) {
+      this.#kept = all.slice(0, KEPT_SNAPSHOT_COUNT);
+      for (const { meta } of all.slice(KEPT_SNAPSHOT_COUNT)) {
         await this.#directory.remove(snapshotName(meta.last.index), { isGradual });
       }
-      if (all.length > KEPT_COUNT) await this.#directory.sync();
+      if (all.length > KEPT_SNAPSHOT_COUNT) await this.#directory.sync();
     });
   }
 
@@ -138,7 +139,7 @@ export class SnapshotStore {
   }
 }
 
-const KEPT_COUNT = 2;
+const KEPT_SNAPSHOT_COUNT = 2;
 
 function newestFirst(snapshots: readonly StoredSnapshot[]): StoredSnapshot[] {
   return [...snapshots].sort((a, b) => b.meta.last.index - a.meta.last.index);

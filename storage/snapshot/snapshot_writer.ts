@@ -60,11 +60,11 @@ export class SnapshotWriter {
   }
 
   /**
-   * Syncs if at least `SYNC_BYTES` are unsynced. A single sync of the whole snapshot at its end
+   * Syncs if at least `BYTES_BETWEEN_SYNCS` are unsynced. A single sync of the whole snapshot at its end
    * would delay the syncs of the log.
    */
   async syncIfDue(): Promise<void> {
-    if (this.unsyncedBytes >= SYNC_BYTES) await this.sync();
+    if (this.unsyncedBytes >= BYTES_BETWEEN_SYNCS) await this.sync();
   }
 
   /** Syncs the bytes written so far. */
@@ -125,4 +125,4 @@ const DIGEST_PLACEHOLDER = "0".repeat(64);
  * How many bytes of a snapshot or a backup are normally written between two syncs. The amount is
  * small, because a sync of the log has to wait for a running sync.
  */
-export const SYNC_BYTES = 524_288;
+export const BYTES_BETWEEN_SYNCS = 524_288;

@@ -68,14 +68,14 @@ export function batchOf(
 }
 
 /** Returns the position of a snapshot, with three members. */
-export function pointOf(index: number, term: number): SnapshotPoint {
+export function snapshotPointOf(index: number, term: number): SnapshotPoint {
   return { last: positionOf(index, term), configuration: CONFIGURATION };
 }
 
 /**
  * Returns a fake state for a snapshot at `index`: a few thousand bytes that differ for each index.
  */
-export function stateOf(index: number): Uint8Array {
+export function fakeSnapshotBytes(index: number): Uint8Array {
   return Uint8Array.from({ length: 5_000 + index }, (_, i) => (i * 31 + index * 17) % 251);
 }
 
@@ -85,7 +85,7 @@ export function* slicesOf(bytes: Uint8Array, sliceBytes = 1_000): Generator<Uint
 }
 
 /** Sends a whole snapshot like a leader, without installing it. */
-export async function stageAll(
+export async function stageWholeSnapshot(
   store: Storage,
   { meta, state }: { readonly meta: SnapshotMeta; readonly state: Uint8Array },
 ): Promise<void> {

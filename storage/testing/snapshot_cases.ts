@@ -8,12 +8,12 @@ import {
   batchOf,
   entriesOf,
   entryOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   positionOf,
   slicesOf,
-  stageAll,
-  stateOf,
+  snapshotPointOf,
+  stageWholeSnapshot,
   type StoreCase,
   type StorePlace,
 } from "./fixtures.ts";
@@ -29,9 +29,9 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
-      assertEquals(meta.sizeBytes, stateOf(8).length);
-      assertEquals(await readAll(next, meta), stateOf(8));
-      assertEquals(endOf(next.recovered), positionOf(10, 1));
+      assertEquals(meta.sizeBytes, fakeSnapshotBytes(8).length);
+      assertEquals(await readWholeSnapshot(next, meta), fakeSnapshotBytes(8));
+      assertEquals(lastLogPositionOf(next.recovered), positionOf(10, 1));
       await next.close();
     },
   },
@@ -43,14 +43,14 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       const refuse = () => {
         throw new DecodeError("Refused", 0);
       };
-      const slices = slicesOf(stateOf(8)).map((slice, at) => at < 3 ? slice : refuse());
-      await assertRejects(() => store.saveSnapshot(pointOf(8, 1), slices), DecodeError);
+      const slices = slicesOf(fakeSnapshotBytes(8)).map((slice, at) => at < 3 ? slice : refuse());
+      await assertRejects(() => store.saveSnapshot(snapshotPointOf(8, 1), slices), DecodeError);
       const meta = await save(new MemoryStore(), 20);
-      await stageAll(store, { meta, state: stateOf(20) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(20) });
       const seen: number[] = [];
       const verifier = { push: (slice: Uint8Array) => seen.push(...slice), finish: refuse };
       await assertRejects(() => store.installSnapshot(meta, verifier), DecodeError);
-      assertEquals(seen, [...stateOf(20)]);
+      assertEquals(seen, [...fakeSnapshotBytes(20)]);
       await store.append(batchOf([entryOf(11, 1)]));
       await place.crash();
       const next = await place.open();
@@ -63,7 +63,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "a snapshot of an empty state is a snapshot",
     run: async (place) => {
       const store = await openWithEntries(place, 1);
-      const meta = await store.saveSnapshot(pointOf(1, 1), []);
+      const meta = await store.saveSnapshot(snapshotPointOf(1, 1), []);
       assertEquals(meta.sizeBytes, 0);
       assertEquals(await store.readSnapshot(meta.last.index, 0, 100), new Uint8Array());
       await place.crash();
@@ -80,7 +80,10 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       assertEquals(await store.readSnapshot(2 as LogIndex, 0, 100), null);
       assertEquals(await store.readSnapshot(3 as LogIndex, 0, 100), null);
       assertEquals((await store.readSnapshot(4 as LogIndex, 0, 100))?.length, 100);
-      assertEquals((await store.readSnapshot(6 as LogIndex, stateOf(6).length, 100))?.length, 0);
+      assertEquals(
+        (await store.readSnapshot(6 as LogIndex, fakeSnapshotBytes(6).length, 100))?.length,
+        0,
+      );
       await store.close();
     },
   },
@@ -94,7 +97,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
-      assertEquals(endOf(next.recovered), positionOf(15, 1));
+      assertEquals(lastLogPositionOf(next.recovered), positionOf(15, 1));
       await next.close();
     },
   },
@@ -133,9 +136,9 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(30);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(30) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       assert(await store.installSnapshot(meta));
-      assertEquals(await readAll(store, meta), stateOf(30));
+      assertEquals(await readWholeSnapshot(store, meta), fakeSnapshotBytes(30));
       await store.append(batchOf([entryOf(31, 1)]));
       await place.crash();
       const next = await place.open();
@@ -153,13 +156,13 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(6);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(6) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(6) });
       assert(await store.installSnapshot(meta));
       await store.append(batchOf([entryOf(11, 1)]));
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
-      assertEquals(endOf(next.recovered), positionOf(11, 1));
+      assertEquals(lastLogPositionOf(next.recovered), positionOf(11, 1));
       await next.close();
     },
   },
@@ -168,7 +171,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(6, 2);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(6) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(6) });
       assert(await store.installSnapshot(meta));
       await place.crash();
       const next = await place.open();
@@ -182,12 +185,12 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(30);
       const store = await openWithEntries(place, 10);
-      const state = stateOf(30);
+      const state = fakeSnapshotBytes(30);
       state[4_321]! ^= 1;
-      await stageAll(store, { meta, state });
+      await stageWholeSnapshot(store, { meta, state });
       assertFalse(await store.installSnapshot(meta));
       assertEquals(await store.readSnapshot(meta.last.index, 0, 1), null);
-      await stageAll(store, { meta, state: stateOf(30) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       assert(await store.installSnapshot(meta), "the next attempt can do");
       await store.close();
     },
@@ -198,7 +201,11 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       const meta = await metaOf(30);
       const store = await openWithEntries(place, 10);
       assertFalse(await store.installSnapshot(meta));
-      await store.stageSnapshot({ meta, offsetBytes: 0, data: stateOf(30).subarray(0, 100) });
+      await store.stageSnapshot({
+        meta,
+        offsetBytes: 0,
+        data: fakeSnapshotBytes(30).subarray(0, 100),
+      });
       assertFalse(await store.installSnapshot(meta));
       await store.close();
     },
@@ -210,7 +217,11 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       const other = await metaOf(40);
       const store = await openWithEntries(place, 10);
       const stage = (meta: SnapshotMeta, from: number, to: number) =>
-        store.stageSnapshot({ meta, offsetBytes: from, data: stateOf(30).subarray(from, to) });
+        store.stageSnapshot({
+          meta,
+          offsetBytes: from,
+          data: fakeSnapshotBytes(30).subarray(from, to),
+        });
       assertEquals(await stage(meta, 500, 600), 0, "nothing is staged yet");
       assertEquals(await stage(meta, 0, 1_000), 1_000);
       assertEquals(await stage(meta, 2_000, 3_000), 1_000, "a gap");
@@ -219,7 +230,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       assertEquals(await stage(other, 1_500, 1_600), 0, "another snapshot");
       assertEquals(await stage(meta, 1_500, meta.sizeBytes), meta.sizeBytes);
       assert(await store.installSnapshot(meta));
-      assertEquals(await readAll(store, meta), stateOf(30));
+      assertEquals(await readWholeSnapshot(store, meta), fakeSnapshotBytes(30));
       await store.close();
     },
   },
@@ -232,11 +243,11 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       await store.stageSnapshot({
         meta: first,
         offsetBytes: 0,
-        data: stateOf(30).subarray(0, 900),
+        data: fakeSnapshotBytes(30).subarray(0, 900),
       });
-      await stageAll(store, { meta: second, state: stateOf(40) });
+      await stageWholeSnapshot(store, { meta: second, state: fakeSnapshotBytes(40) });
       assert(await store.installSnapshot(second));
-      assertEquals(await readAll(store, second), stateOf(40));
+      assertEquals(await readWholeSnapshot(store, second), fakeSnapshotBytes(40));
       await store.close();
     },
   },
@@ -245,18 +256,18 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(30);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(30) });
-      const again = { meta, offsetBytes: 0, data: stateOf(30).subarray(0, 100) };
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
+      const again = { meta, offsetBytes: 0, data: fakeSnapshotBytes(30).subarray(0, 100) };
       const [isInstalled] = await Promise.all([
         store.installSnapshot(meta),
         store.stageSnapshot(again),
       ]);
       assert(isInstalled);
-      assertEquals(await readAll(store, meta), stateOf(30));
+      assertEquals(await readWholeSnapshot(store, meta), fakeSnapshotBytes(30));
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
-      assertEquals(await readAll(next, meta), stateOf(30));
+      assertEquals(await readWholeSnapshot(next, meta), fakeSnapshotBytes(30));
       await next.close();
     },
   },
@@ -265,11 +276,11 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(30);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(30) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, null);
-      assertEquals(endOf(next.recovered), positionOf(10, 1));
+      assertEquals(lastLogPositionOf(next.recovered), positionOf(10, 1));
       assertFalse(await next.installSnapshot(meta));
       await next.close();
     },
@@ -279,13 +290,13 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const meta = await metaOf(5);
       const store = await openWithEntries(place, 10);
-      await stageAll(store, { meta, state: stateOf(5) });
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(5) });
       const own = await save(store, 8);
       assert(await store.installSnapshot(meta));
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, own);
-      assertEquals(endOf(next.recovered), positionOf(10, 1));
+      assertEquals(lastLogPositionOf(next.recovered), positionOf(10, 1));
       await next.close();
     },
   },
@@ -300,10 +311,10 @@ async function openWithEntries(place: StorePlace, last: number): Promise<Storage
 }
 
 function save(store: Storage, index: number, term = 1): Promise<SnapshotMeta> {
-  return store.saveSnapshot(pointOf(index, term), slicesOf(stateOf(index)));
+  return store.saveSnapshot(snapshotPointOf(index, term), slicesOf(fakeSnapshotBytes(index)));
 }
 
-async function readAll(store: Storage, meta: SnapshotMeta): Promise<Uint8Array> {
+async function readWholeSnapshot(store: Storage, meta: SnapshotMeta): Promise<Uint8Array> {
   const bytes: number[] = [];
   while (bytes.length < meta.sizeBytes) {
     const slice = await store.readSnapshot(meta.last.index, bytes.length, 777);
@@ -315,10 +326,13 @@ async function readAll(store: Storage, meta: SnapshotMeta): Promise<Uint8Array> 
 
 /** Returns the metadata that a leader would send with its snapshot at `index`. */
 async function metaOf(index: number, term = 1): Promise<SnapshotMeta> {
-  return await new MemoryStore().saveSnapshot(pointOf(index, term), slicesOf(stateOf(index)));
+  return await new MemoryStore().saveSnapshot(
+    snapshotPointOf(index, term),
+    slicesOf(fakeSnapshotBytes(index)),
+  );
 }
 
-function endOf({ base, entries }: DurableState): { index: number; term: number } {
+function lastLogPositionOf({ base, entries }: DurableState): { index: number; term: number } {
   const { index, term } = entries.at(-1) ?? base;
   return { index, term };
 }

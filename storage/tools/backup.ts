@@ -108,20 +108,20 @@ export function* encodeBackup(
     return bytes;
   };
   const { identity, takenAtMs, revision, point, isStale = false } = header;
-  const version = versionFor(header);
+  const version = formatVersionForHeader(header);
   yield digested(encodeFileHeader(MAGIC, (writer) => {
     writer.text(identity.clusterId);
     writer.text(identity.nodeId);
     writer.u64(takenAtMs);
     writer.u64(revision);
     writeSnapshotPoint(writer, point);
-    if (version >= STALE_VERSION) writer.flag(isStale);
+    if (version >= FORMAT_VERSION_WITH_STALE_MARK) writer.flag(isStale);
   }, { version }));
   let sizeBytes = 0;
   for (const slice of slices) {
     for (let at = 0; at < slice.length; at += CHUNK_BYTES_MAX) {
       const part = slice.subarray(at, at + CHUNK_BYTES_MAX);
-      const chunk = new ByteWriter(LENGTH_BYTES + part.length);
+      const chunk = new ByteWriter(CHUNK_LENGTH_BYTES + part.length);
       chunk.u32(part.length);
       chunk.raw(part);
       sizeBytes += part.length;
@@ -199,7 +199,7 @@ export class BackupReader {
   finish(): BackupSummary {
     const { bytes, seenBytes } = this.#trailer;
     if (this.#summary === null) return this.#refuse("It ends early");
-    if (seenBytes > 0 && seenBytes < bytes.length) return this.#refuse(UNEXPECTED_DATA);
+    if (seenBytes > 0 && seenBytes < bytes.length) return this.#refuse(TRAILING_DATA_MESSAGE);
     return { ...this.#summary, sha256: this.#hash.copy().digest("hex") };
   }
 
@@ -213,9 +213,9 @@ export class BackupReader {
   }
 
   #takeHeader(bytes: Uint8Array): number {
-    const wanted = bytes.length < ENVELOPE_BYTES
-      ? ENVELOPE_BYTES
-      : readU32(bytes, SIZE_OFFSET_BYTES);
+    const wanted = bytes.length < HEADER_PREFIX_BYTES
+      ? HEADER_PREFIX_BYTES
+      : readU32(bytes, HEADER_SIZE_OFFSET_BYTES);
     // If the magic is wrong, the size field means nothing, so do not wait; the parser below rejects
     // it.
     const isOurs = startsWithMagic(bytes);
@@ -223,7 +223,10 @@ export class BackupReader {
     const header = parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
     if (header.kind === "newer") {
       const { version } = header;
-      throw new UnsupportedFormatError(this.#name, { version, versionMax: HISTORY_VERSION });
+      throw new UnsupportedFormatError(this.#name, {
+        version,
+        versionMax: FORMAT_VERSION_WITH_HISTORY,
+      });
     }
     if (header.kind === "damaged") return this.#refuse(header.reason, header.offsetBytes);
     this.#header = header.fields;
@@ -241,13 +244,13 @@ export class BackupReader {
   }
 
   #takeLength(bytes: Uint8Array): number {
-    if (bytes.length < LENGTH_BYTES) return 0;
+    if (bytes.length < CHUNK_LENGTH_BYTES) return 0;
     const length = readU32(bytes, 0);
     if (length === 0) return this.#takeTrailer(bytes);
     if (length > CHUNK_BYTES_MAX) return this.#refuse("A chunk exceeds the maximum size");
-    this.#hash.update(bytes.subarray(0, LENGTH_BYTES));
+    this.#hash.update(bytes.subarray(0, CHUNK_LENGTH_BYTES));
     this.#chunkLeft = length;
-    return LENGTH_BYTES;
+    return CHUNK_LENGTH_BYTES;
   }
 
   #takeTrailer(bytes: Uint8Array): number {
@@ -258,7 +261,8 @@ export class BackupReader {
     if (digest !== this.#hash.copy().digest("hex")) {
       return this.#refuse("Its digest does not match");
     }
-    const size = new ByteReader(bytes.subarray(LENGTH_BYTES, TRAILER_BYTES - DIGEST_BYTES)).u64();
+    const size = new ByteReader(bytes.subarray(CHUNK_LENGTH_BYTES, TRAILER_BYTES - DIGEST_BYTES))
+      .u64();
     if (size !== this.#sizeBytes) return this.#refuse("Its size does not match");
     this.#summary = { header: this.#header!, sizeBytes: this.#sizeBytes, digest };
     this.#hash.update(checksum);
@@ -270,7 +274,7 @@ export class BackupReader {
   #takeEtcdTrailer(bytes: Uint8Array): number {
     const trailer = this.#trailer;
     const isExpected = bytes.every((byte, at) => byte === trailer.bytes[trailer.seenBytes + at]);
-    if (!isExpected) return this.#refuse(UNEXPECTED_DATA);
+    if (!isExpected) return this.#refuse(TRAILING_DATA_MESSAGE);
     this.#hash.update(bytes);
     trailer.seenBytes += bytes.length;
     return bytes.length;
@@ -318,9 +322,9 @@ export async function readBackup(
 }
 
 /** Returns the oldest version of the format that can hold a header. */
-function versionFor({ point, isStale }: BackupHeader): number {
-  if (point.history !== undefined) return HISTORY_VERSION;
-  return isStale ? STALE_VERSION : FORMAT_VERSION;
+function formatVersionForHeader({ point, isStale }: BackupHeader): number {
+  if (point.history !== undefined) return FORMAT_VERSION_WITH_HISTORY;
+  return isStale ? FORMAT_VERSION_WITH_STALE_MARK : FORMAT_VERSION;
 }
 
 function readFields(reader: ByteReader, version: number): BackupHeader {
@@ -328,25 +332,27 @@ function readFields(reader: ByteReader, version: number): BackupHeader {
   const takenAtMs = reader.u64();
   const revision = reader.u64();
   const header = { identity, takenAtMs, revision, point: readSnapshotPoint(reader) };
-  return version >= STALE_VERSION && reader.flag() ? { ...header, isStale: true } : header;
+  return version >= FORMAT_VERSION_WITH_STALE_MARK && reader.flag()
+    ? { ...header, isStale: true }
+    : header;
 }
 
 function startsWithMagic(bytes: Uint8Array): boolean {
   return bytes.subarray(0, MAGIC.length).every((byte, at) => byte === MAGIC.charCodeAt(at));
 }
 
-const UNEXPECTED_DATA = "Unexpected data after its end";
+const TRAILING_DATA_MESSAGE = "Unexpected data after its end";
 const MAGIC = "RaftKVbk";
 /**
  * The format version of a backup that is marked as stale. Releases that cannot show that mark
  * refuse this version.
  */
-const STALE_VERSION = 2;
-const HISTORY_VERSION = 3;
-const VERSIONS = [FORMAT_VERSION, STALE_VERSION, HISTORY_VERSION];
-const ENVELOPE_BYTES = 16;
-const SIZE_OFFSET_BYTES = 12;
-const LENGTH_BYTES = 4;
+const FORMAT_VERSION_WITH_STALE_MARK = 2;
+const FORMAT_VERSION_WITH_HISTORY = 3;
+const VERSIONS = [FORMAT_VERSION, FORMAT_VERSION_WITH_STALE_MARK, FORMAT_VERSION_WITH_HISTORY];
+const HEADER_PREFIX_BYTES = 16;
+const HEADER_SIZE_OFFSET_BYTES = 12;
+const CHUNK_LENGTH_BYTES = 4;
 const CHUNK_BYTES_MAX = 16_777_216;
 const DIGEST_BYTES = 32;
-const TRAILER_BYTES = LENGTH_BYTES + 8 + DIGEST_BYTES;
+const TRAILER_BYTES = CHUNK_LENGTH_BYTES + 8 + DIGEST_BYTES;

@@ -8,14 +8,14 @@
 import { invariant, StorageFullError } from "@raftkv/core";
 import type { Entry, HardState, LogPosition, SnapshotMeta, SnapshotPoint } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
-import { AppliedRecord } from "../directory/applied_record.ts";
+import { AppliedRecordWriter } from "../directory/applied_record.ts";
 import { DirectoryUnusableError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
 import { FrameWriter } from "../wal/frame.ts";
 import { addCommit, addEntries } from "../wal/record.ts";
 import { type ActiveSegment, createSegment } from "../wal/segment_files.ts";
 import { SnapshotWriter } from "../snapshot/snapshot_writer.ts";
-import { NO_END, segmentName } from "../wal/segment.ts";
+import { NO_PREVIOUS_SEGMENT_END, segmentName } from "../wal/segment.ts";
 import { SAVING_SNAPSHOT_NAME, snapshotName } from "../snapshot/snapshot_header.ts";
 import { type Directory, LOCK_NAME, lockDirectory, NoSpaceError, type Vfs } from "../vfs/vfs.ts";
 
@@ -58,7 +58,7 @@ export async function createDataDirectory(
     }
     const meta = await writeInitialData(directory, { ...initial, entries: [], sequence: 1 });
     // The new cluster has no later state yet, so the member may serve this one without a leader.
-    const record = new AppliedRecord(directory, initial.identity);
+    const record = new AppliedRecordWriter(directory, initial.identity);
     await record.write(meta.last).finally(() => record.close());
     return meta;
   } finally {
@@ -82,7 +82,7 @@ export async function writeInitialData(
   try {
     const options = { name: SAVING_SNAPSHOT_NAME, identity, point };
     const writer = await SnapshotWriter.create(directory, options);
-    const meta = await writeState(writer, initial.slices);
+    const meta = await writeInitialSnapshot(writer, initial.slices);
     // No log of this cluster ever held the last entry.
     await writer.publish(meta.digest, false);
     await createLog(directory, initial);
@@ -94,7 +94,7 @@ export async function writeInitialData(
   }
 }
 
-async function writeState(
+async function writeInitialSnapshot(
   writer: SnapshotWriter,
   slices: InitialData["slices"],
 ): Promise<SnapshotMeta> {
@@ -121,7 +121,7 @@ async function createLog(
     sequence,
     startsAnew: true,
     previous: point.last,
-    previousEnd: NO_END,
+    previousEnd: NO_PREVIOUS_SEGMENT_END,
     stateVersion,
   };
   const segment = await createSegment(directory, { header, hardState });

@@ -21,7 +21,7 @@ import { ProgressMeter, type ReadProgress } from "../read_progress.ts";
 import { UNFINISHED_NAMES } from "../recovery/repair.ts";
 import { type FoundFiles, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
 import { findSnapshots, type FoundSnapshot, tryLoading } from "../snapshot/find_snapshots.ts";
-import { snapshotIndexOf } from "../snapshot/snapshot_header.ts";
+import { parseSnapshotFileIndex } from "../snapshot/snapshot_header.ts";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import {
   type Directory,
@@ -78,7 +78,7 @@ export interface InspectOptions {
 }
 
 /** How often to read a directory at most, if a running node keeps changing it. */
-const ATTEMPTS_MAX = 5;
+const DIRECTORY_READ_ATTEMPTS_MAX = 5;
 
 /**
  * Reports the state of every file, and the result of opening the directory. Needs memory for the
@@ -91,7 +91,7 @@ export async function inspectDirectory(
   options: InspectOptions = {},
 ): Promise<DirectoryReport> {
   const directory = await openExisting(options.vfs ?? denoVfs, path);
-  return await readStable(directory, {
+  return await retryIfDirectoryChanged(directory, {
     look: () => inspectFiles(directory, options),
     isPlausible: ({ isDamaged }) => !isDamaged,
   });
@@ -102,7 +102,7 @@ export async function inspectDirectory(
  * has changed meanwhile, calls it again. A running node creates and removes files, which would
  * otherwise look like corruption.
  */
-async function readStable<Seen>(
+async function retryIfDirectoryChanged<Seen>(
   directory: Directory,
   { look, isPlausible }: {
     readonly look: () => Promise<Seen>;
@@ -110,14 +110,14 @@ async function readStable<Seen>(
   },
 ): Promise<Seen> {
   for (let attempt = 1;; attempt++) {
-    const before = await listingOf(directory);
+    const before = await directoryFingerprint(directory);
     const outcome = await look().then(
       (seen) => ({ kind: "seen" as const, seen }),
       (error: unknown) => ({ kind: "failed" as const, error }),
     );
     if (outcome.kind === "seen" && isPlausible(outcome.seen)) return outcome.seen;
-    const isUnchanged = before === await listingOf(directory);
-    if (!isUnchanged && attempt < ATTEMPTS_MAX) continue;
+    const isUnchanged = before === await directoryFingerprint(directory);
+    if (!isUnchanged && attempt < DIRECTORY_READ_ATTEMPTS_MAX) continue;
     if (outcome.kind === "failed") throw outcome.error;
     return outcome.seen;
   }
@@ -127,7 +127,7 @@ async function readStable<Seen>(
  * Returns the cluster and node that own the files, from the first readable header; null if there is
  * none.
  */
-function ownerOf({ segments, snapshots }: FoundFiles): NodeIdentity | null {
+function owningNodeIdentityOf({ segments, snapshots }: FoundFiles): NodeIdentity | null {
   for (const { reading } of segments) {
     if (reading.kind === "scanned") return reading.header.identity;
   }
@@ -146,7 +146,7 @@ async function inspectFiles(
   const segments: FoundSegment[] = [];
   const segmentReports: SegmentReport[] = [];
   for (const { name, sequence } of segmentFilesIn(names)) {
-    const bytes = await readWhole(directory, name);
+    const bytes = await readLiveSegment(directory, name);
     const found = { name, sequence, reading: scanSegment(bytes) };
     segmentReports.push(segmentReportOf(found, bytes.length));
     segments.push({ ...found, reading: withoutPayloads(found.reading) });
@@ -158,9 +158,11 @@ async function inspectFiles(
     verifier,
   });
   const found = { segments, snapshots };
-  const identity = ownerOf(found);
+  const identity = owningNodeIdentityOf(found);
   const outlook = dryRunOpen(found, { path: directory.path, identity, names });
-  const marked = segmentReports.map((report, at) => markRepaired(report, segments[at]!, outlook));
+  const marked = segmentReports.map((report, at) =>
+    markSegmentIfRepaired(report, segments[at]!, outlook)
+  );
   const isDamaged = outlook.kind === "refused" ||
     [...marked, ...snapshotReports].some(({ condition }) => condition === "damaged");
   return {
@@ -168,7 +170,7 @@ async function inspectFiles(
     identity,
     segments: marked,
     snapshots: snapshotReports,
-    otherNames: names.filter(isOtherFileName).sort(),
+    otherNames: names.filter(isUnknownOrUnfinishedFile).sort(),
     outlook,
     isDamaged,
   };
@@ -207,7 +209,7 @@ async function inspectSnapshots(
  * Changes the condition of a corrupt segment to `mended` if the log lacks none of the entries that
  * were in its corrupt ranges.
  */
-function markRepaired(
+function markSegmentIfRepaired(
   report: SegmentReport,
   { reading }: FoundSegment,
   outlook: OpenForecast,
@@ -226,11 +228,11 @@ function markRepaired(
  * zeros begin, and reads only up to there. A single read could see zeros where a batch is about to
  * be written, and then the batch after it, which would look like corruption.
  */
-async function readWhole(directory: Directory, name: string): Promise<Uint8Array> {
+async function readLiveSegment(directory: Directory, name: string): Promise<Uint8Array> {
   const file = await directory.open(name, "read");
   try {
     const bytes = new Uint8Array(await file.sizeBytes());
-    await file.readAt(0, bytes.subarray(0, await writtenBytesOf(file, bytes.length)));
+    await file.readAt(0, bytes.subarray(0, await sizeWithoutTrailingZeros(file, bytes.length)));
     return bytes;
   } finally {
     file.close();
@@ -238,10 +240,10 @@ async function readWhole(directory: Directory, name: string): Promise<Uint8Array
 }
 
 /** Returns the size of a file without its trailing zeros. */
-async function writtenBytesOf(file: File, sizeBytes: number): Promise<number> {
-  const block = new Uint8Array(BLOCK_BYTES);
-  for (let end = sizeBytes; end > 0; end -= BLOCK_BYTES) {
-    const start = Math.max(0, end - BLOCK_BYTES);
+async function sizeWithoutTrailingZeros(file: File, sizeBytes: number): Promise<number> {
+  const block = new Uint8Array(ZERO_SCAN_BLOCK_BYTES);
+  for (let end = sizeBytes; end > 0; end -= ZERO_SCAN_BLOCK_BYTES) {
+    const start = Math.max(0, end - ZERO_SCAN_BLOCK_BYTES);
     const count = await file.readAt(start, block.subarray(0, end - start));
     const last = block.subarray(0, count).findLastIndex((byte) => byte !== 0);
     if (last >= 0) return start + last + 1;
@@ -249,7 +251,7 @@ async function writtenBytesOf(file: File, sizeBytes: number): Promise<number> {
   return 0;
 }
 
-const BLOCK_BYTES = 65_536;
+const ZERO_SCAN_BLOCK_BYTES = 65_536;
 
 /**
  * Returns a scanned segment without the payloads of its entries, since the whole log may not fit in
@@ -318,7 +320,7 @@ function dryRunResultOf(plan: RecoveryPlan): OpenForecast {
   return { kind: "opens", hardState, base, last, lost, isStateLost, snapshot, mends: repairs };
 }
 
-const SMALL_FILE_NAMES = [
+const AUXILIARY_FILE_NAMES = [
   LOCK_NAME,
   INCARNATION_NAME,
   RESERVE_NAME,
@@ -326,17 +328,17 @@ const SMALL_FILE_NAMES = [
   APPLIED_RECORD_NAME,
 ];
 
-function isOtherFileName(name: string): boolean {
-  if (SMALL_FILE_NAMES.includes(name)) return false;
+function isUnknownOrUnfinishedFile(name: string): boolean {
+  if (AUXILIARY_FILE_NAMES.includes(name)) return false;
   return UNFINISHED_NAMES.includes(name) ||
-    (segmentFilesIn([name]).length === 0 && snapshotIndexOf(name) === null);
+    (segmentFilesIn([name]).length === 0 && parseSnapshotFileIndex(name) === null);
 }
 
 /**
  * Returns the names and sizes of all files as one string, to compare whether a directory has
  * changed.
  */
-async function listingOf(directory: Directory): Promise<string> {
+async function directoryFingerprint(directory: Directory): Promise<string> {
   const names = [...await directory.list()].sort();
   const parts: string[] = [];
   for (const name of names) {
@@ -377,22 +379,22 @@ export async function* dumpDirectory(
   { vfs = denoVfs, ...options }: InspectOptions = {},
 ): AsyncGenerator<DumpItem> {
   const directory = await openExisting(vfs, path);
-  const { names, meter, snapshots } = await readStable(directory, {
-    look: () => beginReading(directory, options),
+  const { names, meter, snapshots } = await retryIfDirectoryChanged(directory, {
+    look: () => listFilesAndInspectSnapshots(directory, options),
     isPlausible: () => true,
   });
   for (const report of snapshots) yield { kind: "snapshot", report };
   for (const { name, sequence } of segmentFilesIn(names)) {
-    const bytes = await readUnlessGone(directory, name);
+    const bytes = await readSegmentUnlessDeleted(directory, name);
     if (bytes === null) continue;
     const reading = scanSegment(bytes);
     yield { kind: "segment", report: segmentReportOf({ name, sequence, reading }, bytes.length) };
-    if (reading.kind === "scanned") yield* recordsOf(name, bytes);
+    if (reading.kind === "scanned") yield* dumpSegmentRecords(name, bytes);
     meter.done(name);
   }
 }
 
-async function beginReading(
+async function listFilesAndInspectSnapshots(
   directory: Directory,
   { onProgress = () => {}, verifier }: InspectOptions,
 ) {
@@ -403,9 +405,12 @@ async function beginReading(
 }
 
 /** Reads a segment; null if the node has compacted it meanwhile. */
-async function readUnlessGone(directory: Directory, name: string): Promise<Uint8Array | null> {
+async function readSegmentUnlessDeleted(
+  directory: Directory,
+  name: string,
+): Promise<Uint8Array | null> {
   try {
-    return await readWhole(directory, name);
+    return await readLiveSegment(directory, name);
   } catch (error) {
     if ((await directory.list()).includes(name)) throw error;
     return null;
@@ -413,7 +418,7 @@ async function readUnlessGone(directory: Directory, name: string): Promise<Uint8
 }
 
 /** Returns the records of a segment up to the first invalid one, batch by batch. */
-function* recordsOf(name: string, bytes: Uint8Array): Generator<DumpItem> {
+function* dumpSegmentRecords(name: string, bytes: Uint8Array): Generator<DumpItem> {
   const header = parseSegmentHeader(bytes);
   if (header.kind !== "header") return;
   const salt = header.checksum;

@@ -14,10 +14,10 @@ import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { DirectoryUnusableError, IdentityMismatchError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
-import { openLocked, readIdentity } from "../open_store.ts";
+import { openStoreInLockedDirectory, readIdentity } from "../open_store.ts";
 import { type InitialData, writeInitialData } from "./create_directory.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
-import { snapshotIndexOf } from "../snapshot/snapshot_header.ts";
+import { parseSnapshotFileIndex } from "../snapshot/snapshot_header.ts";
 import { type Directory, lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
 
 export type { InitialData } from "./create_directory.ts";
@@ -80,7 +80,7 @@ export async function recoverAsNewCluster(
     // The store must not release the lock. It is held until the new files are complete, so that no
     // other process opens the directory in between.
     const borrowed = { release: () => {} };
-    const store = await openLocked(directory, borrowed, {
+    const store = await openStoreInLockedDirectory(directory, borrowed, {
       ...before,
       ...verifier && { restorer: verifier },
     });
@@ -117,7 +117,7 @@ async function startNewCluster(
 }
 
 function isSnapshot(name: string): boolean {
-  return snapshotIndexOf(name) !== null;
+  return parseSnapshotFileIndex(name) !== null;
 }
 
 export {

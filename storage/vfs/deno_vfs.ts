@@ -7,17 +7,17 @@ import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./
 /** The real file system, accessed through Deno. Only the owner may read the files that it creates. */
 export const denoVfs: Vfs = {
   async openDirectory(path: string): Promise<Directory | null> {
-    const kind = await withUsableDirectory(path, () => kindOf(path));
+    const kind = await withDirectoryUnusableError(path, () => pathKindOf(path));
     if (kind === null) return null;
     if (kind !== "directory") throw new DirectoryUnusableError(path, "It is not a directory");
     return new DenoDirectory(path);
   },
 
   async createDirectory(path: string): Promise<Directory> {
-    checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
+    checkDenoSupportsLocks(Deno.FsFile.prototype, Deno.version.deno);
     const existing = await this.openDirectory(path);
     if (existing !== null) return existing;
-    await withUsableDirectory(path, () => makeDurably(path));
+    await withDirectoryUnusableError(path, () => makeDurably(path));
     return new DenoDirectory(path);
   },
 };
@@ -47,7 +47,7 @@ class DenoDirectory implements Directory {
   }
 
   list(): Promise<readonly string[]> {
-    return withUsableDirectory(this.path, () =>
+    return withDirectoryUnusableError(this.path, () =>
       retryWhileOutOfFiles(async () => {
         const names: string[] = [];
         for await (const { name, isFile } of Deno.readDir(this.#location)) {
@@ -68,11 +68,13 @@ class DenoDirectory implements Directory {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await runNameChange(() => Deno.rename(join(this.#location, from), join(this.#location, to)));
+    await runRenameOrRemove(() =>
+      Deno.rename(join(this.#location, from), join(this.#location, to))
+    );
     if (Deno.build.os !== "windows") return;
     // On Windows a rename is not flushed, and a directory cannot be synced, so flush the file
     // instead.
-    await runNameChange(async () => {
+    await runRenameOrRemove(async () => {
       using file = await this.#openFile(to, { write: true });
       await file.sync();
     });
@@ -84,7 +86,7 @@ class DenoDirectory implements Directory {
     using file = options?.isGradual === true && Deno.build.os !== "windows"
       ? await this.#openFile(name, { write: true }).catch(() => null)
       : null;
-    await runNameChange(() => Deno.remove(join(this.#location, name)));
+    await runRenameOrRemove(() => Deno.remove(join(this.#location, name)));
     if (file === null) return;
     const { size, nlink } = await file.stat();
     if (nlink !== 0 || size <= TRUNCATE_STEP_BYTES) return;
@@ -98,8 +100,11 @@ class DenoDirectory implements Directory {
   }
 
   async tryLock(name: string): Promise<Lock | null> {
-    checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
-    const file = await withUsableDirectory(this.path, () => this.#openFile(name, CREATE_OPTIONS));
+    checkDenoSupportsLocks(Deno.FsFile.prototype, Deno.version.deno);
+    const file = await withDirectoryUnusableError(
+      this.path,
+      () => this.#openFile(name, CREATE_OPTIONS),
+    );
     if (!await file.tryLock(true)) {
       file.close();
       return null;
@@ -158,8 +163,8 @@ async function truncateGradually(file: Deno.FsFile, sizeBytes: number): Promise<
 
 const TRUNCATE_STEP_BYTES = 4_194_304;
 
-function runNameChange(change: () => Promise<void>): Promise<void> {
-  return withNoSpaceError(() => withSharingRetries(change, Deno.build.os));
+function runRenameOrRemove(change: () => Promise<void>): Promise<void> {
+  return withNoSpaceError(() => retryOnSharingViolation(change, Deno.build.os));
 }
 
 const CREATE_OPTIONS: Deno.OpenOptions = { write: true, create: true, mode: FILE_MODE };
@@ -223,7 +228,7 @@ class DenoFile implements File {
 }
 
 /** Returns the kind of a path, or null if it does not exist. */
-async function kindOf(path: string): Promise<"directory" | "other" | null> {
+async function pathKindOf(path: string): Promise<"directory" | "other" | null> {
   try {
     return (await Deno.stat(path)).isDirectory ? "directory" : "other";
   } catch (error) {
@@ -235,7 +240,7 @@ async function kindOf(path: string): Promise<"directory" | "other" | null> {
 /** Creates a directory and its missing parents, and makes each durable by syncing its parent. */
 export async function makeDurably(path: string): Promise<void> {
   const parent = parentOf(path);
-  if (parent !== path && await kindOf(parent) === null) await makeDurably(parent);
+  if (parent !== path && await pathKindOf(parent) === null) await makeDurably(parent);
   try {
     await Deno.mkdir(path, { mode: DIRECTORY_MODE });
   } catch (error) {
@@ -292,19 +297,19 @@ function toNoSpaceError(error: unknown): unknown {
  * Whether an error means a full disk, a full quota or the file size limit. Deno has an error code
  * only for a full disk, so the operating system's error number in the message is checked too.
  */
-export function isOutOfSpace(error: unknown, os: System = Deno.build.os): boolean {
+export function isOutOfSpace(error: unknown, os: OperatingSystem = Deno.build.os): boolean {
   if (!(error instanceof Error)) return false;
   if (codeOf(error) === "ENOSPC") return true;
   const [, number] = /\(os error (\d+)\)/.exec(error.message) ?? [];
-  return number !== undefined && NO_SPACE_NUMBERS[os]?.includes(Number(number)) === true;
+  return number !== undefined && NO_SPACE_ERRNOS_BY_OS[os]?.includes(Number(number)) === true;
 }
 
-type System = typeof Deno.build.os;
+type OperatingSystem = typeof Deno.build.os;
 
 /**
  * The error numbers of each operating system for a full disk, a full quota and the file size limit.
  */
-const NO_SPACE_NUMBERS: Readonly<Partial<Record<System, readonly number[]>>> = {
+const NO_SPACE_ERRNOS_BY_OS: Readonly<Partial<Record<OperatingSystem, readonly number[]>>> = {
   linux: [28, 122, 27],
   darwin: [28, 69, 27],
   windows: [112, 1_295, 223],
@@ -314,17 +319,20 @@ const NO_SPACE_NUMBERS: Readonly<Partial<Record<System, readonly number[]>>> = {
  * Runs an operation, and turns errors such as a denied permission or a read-only or full file
  * system into {@linkcode DirectoryUnusableError}.
  */
-async function withUsableDirectory<T>(path: string, operation: () => Promise<T>): Promise<T> {
+async function withDirectoryUnusableError<T>(
+  path: string,
+  operation: () => Promise<T>,
+): Promise<T> {
   try {
     return await operation();
   } catch (error) {
-    const reason = reasonOf(error);
+    const reason = unusableDirectoryReason(error);
     if (reason === null) throw error;
     throw new DirectoryUnusableError(path, reason, { cause: error });
   }
 }
 
-function reasonOf(error: unknown): string | null {
+function unusableDirectoryReason(error: unknown): string | null {
   if (error instanceof Deno.errors.NotCapable) {
     return error.message.startsWith("Requires all access")
       ? "Deno opens paths under /dev, /proc and /sys only with all permissions, and raftkv serve " +
@@ -366,7 +374,7 @@ function parentOf(path: string): string {
  *
  * @throws {Error} with the advice to upgrade
  */
-export function checkCanLock(file: object, version: string): void {
+export function checkDenoSupportsLocks(file: object, version: string): void {
   if ("tryLock" in file) return;
   throw new Error(
     `Cannot lock a data directory: Deno ${version} is too old; run deno upgrade, or use npx deno@latest`,
@@ -377,7 +385,10 @@ export function checkCanLock(file: object, version: string): void {
  * Renames or removes a file. Windows refuses that while a virus scanner or an indexer has the file
  * open (access denied, sharing violation), so there it tries again for two seconds.
  */
-export async function withSharingRetries(change: () => Promise<void>, os: string): Promise<void> {
+export async function retryOnSharingViolation(
+  change: () => Promise<void>,
+  os: string,
+): Promise<void> {
   for (let pauseMs = 1;; pauseMs *= 2) {
     try {
       return await change();

@@ -6,7 +6,7 @@ import type { MemoryInode } from "./memory_inode.ts";
 /**
  * The creation, removal or rename of a file in a directory. A rename changes two names atomically.
  */
-export type NameChange =
+export type DirectoryEntryChange =
   | { readonly kind: "link"; readonly name: string; readonly inode: MemoryInode }
   | { readonly kind: "unlink"; readonly name: string }
   | {
@@ -21,7 +21,7 @@ export class MemoryDirectory {
   readonly path: string;
   #names = new Map<string, MemoryInode>();
   #durable = new Map<string, MemoryInode>();
-  #unsynced: NameChange[] = [];
+  #unsynced: DirectoryEntryChange[] = [];
 
   constructor(path: string) {
     this.path = path;
@@ -47,14 +47,14 @@ export class MemoryDirectory {
   }
 
   /** Applies a creation, removal or rename. It is not durable until `sync`. */
-  change(change: NameChange): void {
-    applyTo(this.#names, change);
+  change(change: DirectoryEntryChange): void {
+    applyEntryChange(this.#names, change);
     this.#unsynced.push(change);
   }
 
   /** Makes all changes durable. */
   sync(): void {
-    for (const change of this.#unsynced) applyTo(this.#durable, change);
+    for (const change of this.#unsynced) applyEntryChange(this.#durable, change);
     this.#unsynced = [];
   }
 
@@ -65,7 +65,7 @@ export class MemoryDirectory {
    */
   crash(random: Random | null): void {
     for (const change of this.#unsynced) {
-      if (random !== null && random() < 1 / 2) applyTo(this.#durable, change);
+      if (random !== null && random() < 1 / 2) applyEntryChange(this.#durable, change);
     }
     this.#unsynced = [];
     this.#names = new Map(this.#durable);
@@ -73,7 +73,7 @@ export class MemoryDirectory {
   }
 }
 
-function applyTo(names: Map<string, MemoryInode>, change: NameChange): void {
+function applyEntryChange(names: Map<string, MemoryInode>, change: DirectoryEntryChange): void {
   switch (change.kind) {
     case "link":
       names.set(change.name, change.inode);

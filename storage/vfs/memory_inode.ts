@@ -5,7 +5,7 @@ import type { Random } from "@raftkv/core/random";
 /** Bytes that a disk writes at once; a longer write may be torn between sectors. */
 const SECTOR_BYTES = 512;
 
-type Change =
+type WriteOrTruncate =
   | { readonly kind: "write"; readonly offsetBytes: number; readonly bytes: Uint8Array }
   | { readonly kind: "truncate"; readonly sizeBytes: number };
 
@@ -16,7 +16,7 @@ export class MemoryInode {
   readonly number: number = ++MemoryInode.#count;
   #content = new Content();
   #durable = new Content();
-  #unsynced: Change[] = [];
+  #unsynced: WriteOrTruncate[] = [];
   /**
    * After a failed sync, the offset of its first unsynced change; otherwise Infinity. Later syncs
    * have no effect while the file extends beyond this offset.
@@ -54,7 +54,7 @@ export class MemoryInode {
   sync(): void {
     if (this.sizeBytes > this.#unsyncableFrom) return;
     this.#unsyncableFrom = Number.POSITIVE_INFINITY;
-    for (const change of this.#unsynced) applyTo(this.#durable, change);
+    for (const change of this.#unsynced) applyChangeToContent(this.#durable, change);
     this.#unsynced = [];
   }
 
@@ -73,15 +73,15 @@ export class MemoryInode {
    */
   crash(random: Random | null): void {
     if (random !== null) {
-      for (const change of this.#unsynced) applyKeptLostOrTorn(this.#durable, change, random);
+      for (const change of this.#unsynced) applyWithRandomCrashLoss(this.#durable, change, random);
     }
     this.#unsynced = [];
     this.#unsyncableFrom = Number.POSITIVE_INFINITY;
     this.#content = this.#durable.clone();
   }
 
-  #apply(change: Change): void {
-    applyTo(this.#content, change);
+  #apply(change: WriteOrTruncate): void {
+    applyChangeToContent(this.#content, change);
     this.#unsynced.push(change);
   }
 }
@@ -119,19 +119,19 @@ class Content {
   }
 }
 
-function offsetOf(change: Change): number {
+function offsetOf(change: WriteOrTruncate): number {
   return change.kind === "write" ? change.offsetBytes : change.sizeBytes;
 }
 
-function applyTo(content: Content, change: Change): void {
+function applyChangeToContent(content: Content, change: WriteOrTruncate): void {
   if (change.kind === "write") content.write(change.offsetBytes, change.bytes);
   else content.truncate(change.sizeBytes);
 }
 
-function applyKeptLostOrTorn(content: Content, change: Change, random: Random): void {
+function applyWithRandomCrashLoss(content: Content, change: WriteOrTruncate, random: Random): void {
   const roll = random();
   if (roll < 1 / 3) return;
-  if (roll < 2 / 3 || change.kind === "truncate") return applyTo(content, change);
+  if (roll < 2 / 3 || change.kind === "truncate") return applyChangeToContent(content, change);
   const { offsetBytes, bytes } = change;
   for (let from = 0; from < bytes.length;) {
     const toSectorEnd = SECTOR_BYTES - (offsetBytes + from) % SECTOR_BYTES;

@@ -93,7 +93,7 @@ export class NoSpaceError extends Error {
 }
 
 /** Reads the first bytes of a file, at most `bytesMax`. */
-export async function readStart(file: File, bytesMax: number): Promise<Uint8Array> {
+export async function readFirstBytes(file: File, bytesMax: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(Math.min(await file.sizeBytes(), bytesMax));
   const count = await file.readAt(0, bytes);
   return bytes.subarray(0, count);

@@ -24,7 +24,7 @@ export interface SegmentPosition {
 }
 
 /** A corrupt byte range of a segment, whose frames are not used. */
-export interface Gap {
+export interface UnreadableGap {
   /** Offset of the gap's first byte in the segment. */
   readonly offsetBytes: number;
   /** Offset at which the gap ends: that of the next valid frame, or of the next batch. */
@@ -44,7 +44,7 @@ export interface Gap {
  * Searches a segment from an offset on, and yields each commit record with a valid checksum, in
  * order.
  */
-export function* commitsFrom(
+export function* findCommitRecordsFrom(
   bytes: Uint8Array,
   { offsetBytes, salt }: SegmentPosition,
 ): Generator<Commit> {
@@ -52,7 +52,7 @@ export function* commitsFrom(
   let at = bytes.indexOf(FRAME_TYPES.commit, offsetBytes);
   for (; at >= 0 && at <= lastStart; at = bytes.indexOf(FRAME_TYPES.commit, at + 1)) {
     if (readU32(bytes, at + FRAME_HEADER_BYTES - 4) !== COMMIT_BODY_BYTES) continue;
-    const frame = readFrame(bytes, { offsetBytes: at, link: linkAt(bytes, at, salt) });
+    const frame = readFrame(bytes, { offsetBytes: at, link: checksumSeedAt(bytes, at, salt) });
     if (typeof frame === "string") continue;
     const record = decodeRecord(frame);
     if (typeof record !== "string" && record.kind === "commit") yield record.commit;
@@ -63,9 +63,9 @@ export function* commitsFrom(
  * Determines the extent of the corrupt range that begins at an invalid frame; null if no valid
  * commit record follows it.
  */
-export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
+export function findUnreadableGap(bytes: Uint8Array, place: SegmentPosition): UnreadableGap | null {
   const { offsetBytes } = place;
-  const [commit] = commitsFrom(bytes, place);
+  const [commit] = findCommitRecordsFrom(bytes, place);
   if (commit === undefined) return null;
   const batchStartBytes = commit.durableBytes;
   const crossesBatches = batchStartBytes > offsetBytes;
@@ -77,7 +77,7 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
   // If the gap crosses batches, the commit record of the corrupt batch is lost, so the valid frames
   // in the rest of that batch are ignored.
   const endBytes = crossesBatches ? batchStartBytes : nextValidFrameOffset(bytes, place);
-  const isEntry = !crossesBatches && isSoleEntry(bytes, offsetBytes, endBytes);
+  const isEntry = !crossesBatches && decodesAsOneEntry(bytes, offsetBytes, endBytes);
   const entryFrames = isEntry ? 1 : null;
   return { offsetBytes, endBytes, batchStartBytes, crossesBatches, entryFrames };
 }
@@ -91,7 +91,7 @@ export function findGap(bytes: Uint8Array, place: SegmentPosition): Gap | null {
  * @returns null if they cannot be identified
  */
 export function corruptEntriesIn(
-  gap: Gap,
+  gap: UnreadableGap,
   { before, isContiguous, target }: {
     readonly before: LogPosition;
     readonly isContiguous: boolean;
@@ -126,7 +126,7 @@ function followFrameLengths(
 ): { readonly endBytes: number; readonly entryFrames: number | null } | null {
   let entryFrames: number | null = 0;
   for (let at = offsetBytes;;) {
-    const type = plausibleTypeAt(bytes, at);
+    const type = plausibleFrameTypeAt(bytes, at);
     if (type === null) return null;
     const end = at + FRAME_OVERHEAD_BYTES + readU32(bytes, at + FRAME_HEADER_BYTES - 4);
     if (end >= bytes.length) return null;
@@ -135,7 +135,8 @@ function followFrameLengths(
     if (type === FRAME_TYPES.entry && entryFrames !== null) entryFrames++;
     else if (!isCommit) entryFrames = null;
     if (
-      typeof readFrame(bytes, { offsetBytes: end, link: linkAt(bytes, end, salt) }) !== "string"
+      typeof readFrame(bytes, { offsetBytes: end, link: checksumSeedAt(bytes, end, salt) }) !==
+        "string"
     ) {
       return { endBytes: end, entryFrames };
     }
@@ -146,8 +147,11 @@ function followFrameLengths(
 /** Returns the offset of the next valid frame. There is one, because a commit follows. */
 function nextValidFrameOffset(bytes: Uint8Array, { offsetBytes, salt }: SegmentPosition): number {
   for (let at = offsetBytes + 1;; at++) {
-    if (plausibleTypeAt(bytes, at) === null) continue;
-    if (typeof readFrame(bytes, { offsetBytes: at, link: linkAt(bytes, at, salt) }) !== "string") {
+    if (plausibleFrameTypeAt(bytes, at) === null) continue;
+    if (
+      typeof readFrame(bytes, { offsetBytes: at, link: checksumSeedAt(bytes, at, salt) }) !==
+        "string"
+    ) {
       return at;
     }
   }
@@ -157,7 +161,7 @@ function nextValidFrameOffset(bytes: Uint8Array, { offsetBytes, salt }: SegmentP
  * Whether a byte range decodes as exactly one entry, so that only its type, length or checksum is
  * corrupt.
  */
-function isSoleEntry(bytes: Uint8Array, startBytes: number, endBytes: number): boolean {
+function decodesAsOneEntry(bytes: Uint8Array, startBytes: number, endBytes: number): boolean {
   if (endBytes - startBytes <= FRAME_OVERHEAD_BYTES) return false;
   const record = decodeRecord({
     type: FRAME_TYPES.entry,
@@ -169,7 +173,7 @@ function isSoleEntry(bytes: Uint8Array, startBytes: number, endBytes: number): b
 }
 
 /** Returns the frame type if the bytes at `at` look like a frame header; otherwise null. */
-function plausibleTypeAt(bytes: Uint8Array, at: number): number | null {
+function plausibleFrameTypeAt(bytes: Uint8Array, at: number): number | null {
   if (bytes.length - at < FRAME_OVERHEAD_BYTES) return null;
   const type = bytes[at]!;
   if (type < FRAME_TYPES.hardState || type > FRAME_TYPES.repair) return null;
@@ -182,6 +186,6 @@ function plausibleTypeAt(bytes: Uint8Array, at: number): number | null {
  * Returns what is needed to verify the frame at an offset: the salt, and the previous frame's
  * checksum, which is in the four bytes before it.
  */
-function linkAt(bytes: Uint8Array, offsetBytes: number, salt: number) {
+function checksumSeedAt(bytes: Uint8Array, offsetBytes: number, salt: number) {
   return { salt, checksum: readU32(bytes, offsetBytes - 4) };
 }

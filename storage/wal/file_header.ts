@@ -70,25 +70,32 @@ export function parseFileHeader<Fields>(
   const reader = new ByteReader(bytes);
   try {
     for (let i = 0; i < MAGIC_BYTES; i++) {
-      if (reader.u8() !== magic.charCodeAt(i)) return damaged(i, "File is of another kind");
+      if (reader.u8() !== magic.charCodeAt(i)) {
+        return corruptHeaderResult(i, "File is of another kind");
+      }
     }
     const version = reader.u32();
     if (
       version === 0 ||
-      versions.some((known) => known !== version && checksumMatchesVersion(bytes, known))
+      versions.some((known) => known !== version && checksumMatchesWithVersion(bytes, known))
     ) {
-      return damaged(MAGIC_BYTES, `Format version is ${version}, which the checksum contradicts`);
+      return corruptHeaderResult(
+        MAGIC_BYTES,
+        `Format version is ${version}, which the checksum contradicts`,
+      );
     }
-    if (version > VERSION_MAX) return damaged(MAGIC_BYTES, `No format has the version ${version}`);
+    if (version > VERSION_MAX) {
+      return corruptHeaderResult(MAGIC_BYTES, `No format has the version ${version}`);
+    }
     if (!versions.includes(version)) return { kind: "newer", version };
     const sizeBytes = reader.u32();
     if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) {
-      return damaged(SIZE_OFFSET_BYTES, "Header extends past the end of the file");
+      return corruptHeaderResult(SIZE_OFFSET_BYTES, "Header extends past the end of the file");
     }
     const fieldsEnd = sizeBytes - CHECKSUM_BYTES;
     const checksum = new ByteReader(bytes.subarray(fieldsEnd)).u32();
     if (checksum !== crc32(bytes.subarray(0, fieldsEnd))) {
-      return damaged(0, "Checksum of the header does not match");
+      return corruptHeaderResult(0, "Checksum of the header does not match");
     }
     const fields = new ByteReader(bytes.subarray(FIELDS_OFFSET_BYTES, fieldsEnd));
     const header = { fields: readFields(fields, version), sizeBytes, checksum };
@@ -96,7 +103,7 @@ export function parseFileHeader<Fields>(
     return { kind: "header", ...header };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    return damaged(error.offsetBytes, error.reason);
+    return corruptHeaderResult(error.offsetBytes, error.reason);
   }
 }
 
@@ -104,7 +111,7 @@ export function parseFileHeader<Fields>(
  * Whether the header's checksum would match if its version field held `version`. If so, a different
  * value in that field is corruption, not a later format.
  */
-function checksumMatchesVersion(bytes: Uint8Array, version: number): boolean {
+function checksumMatchesWithVersion(bytes: Uint8Array, version: number): boolean {
   const sizeBytes = new ByteReader(bytes.subarray(SIZE_OFFSET_BYTES)).u32();
   if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) return false;
   const header = new ByteWriter(sizeBytes);
@@ -114,7 +121,7 @@ function checksumMatchesVersion(bytes: Uint8Array, version: number): boolean {
   return checksum === crc32(header.peek(0));
 }
 
-function damaged(
+function corruptHeaderResult(
   offsetBytes: number,
   reason: string,
 ): { kind: "damaged"; offsetBytes: number; reason: string } {

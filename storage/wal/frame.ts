@@ -45,7 +45,7 @@ export interface FramePosition {
 /**
  * The two values that seed the checksum of the next frame, and so chain it to its place in the log.
  */
-export interface ChainLink {
+export interface ChecksumSeed {
   /** Checksum of the segment's header. */
   readonly salt: number;
   /** The checksum that ends the previous frame, or the header for the first frame. */
@@ -83,7 +83,7 @@ export class FrameWriter {
   }
 
   /** Empties the buffer. The checksum of the next frame is chained to `link`. */
-  reset(link: ChainLink): void {
+  reset(link: ChecksumSeed): void {
     this.body.clear();
     this.#salt = link.salt;
     this.#checksum = link.checksum;
@@ -107,7 +107,7 @@ export class FrameWriter {
       throw new RangeError(`Cannot log a record of ${bodyBytes} bytes`);
     }
     this.body.setU32(this.#frameOffset + LENGTH_OFFSET_BYTES, bodyBytes);
-    const seed = seedOf(this.#salt, this.#checksum);
+    const seed = initialChecksumOf(this.#salt, this.#checksum);
     this.#checksum = crc32(this.body.peek(this.#frameOffset), seed);
     this.body.u32(this.#checksum);
   }
@@ -116,7 +116,7 @@ export class FrameWriter {
 /** Reads the frame at `offsetBytes`, or returns why it is invalid. */
 export function readFrame(
   bytes: Uint8Array,
-  { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChainLink },
+  { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChecksumSeed },
 ): Frame | string {
   if (bytes.length - offsetBytes < FRAME_OVERHEAD_BYTES) return "Record is truncated";
   const type = bytes[offsetBytes]!;
@@ -126,7 +126,7 @@ export function readFrame(
   const bodyEnd = offsetBytes + FRAME_HEADER_BYTES + length;
   if (bodyEnd + 4 > bytes.length) return "Record is truncated";
   const checksum = readU32(bytes, bodyEnd);
-  const seed = seedOf(link.salt, link.checksum);
+  const seed = initialChecksumOf(link.salt, link.checksum);
   const content = bytes.subarray(offsetBytes, bodyEnd);
   if (checksum !== crc32(content, seed)) return "Checksum does not match";
   return { type, content, checksum, endBytes: bodyEnd + 4 };
@@ -138,7 +138,7 @@ export function readFrame(
  */
 export function readFrameWithCorruptChecksum(
   bytes: Uint8Array,
-  { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChainLink },
+  { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChecksumSeed },
 ): Frame | null {
   if (bytes.length - offsetBytes < FRAME_OVERHEAD_BYTES) return null;
   const bodyEnd = offsetBytes + FRAME_HEADER_BYTES +
@@ -146,7 +146,7 @@ export function readFrameWithCorruptChecksum(
   const endBytes = bodyEnd + 4;
   if (endBytes >= bytes.length) return null;
   const content = bytes.subarray(offsetBytes, bodyEnd);
-  const checksum = crc32(content, seedOf(link.salt, link.checksum));
+  const checksum = crc32(content, initialChecksumOf(link.salt, link.checksum));
   const next = readFrame(bytes, {
     offsetBytes: endBytes,
     link: { salt: link.salt, checksum },
@@ -174,6 +174,6 @@ const LENGTH_OFFSET_BYTES = 4;
 
 // Adds the two, because XOR would give zero for the first frame, where both are the header's
 // checksum.
-function seedOf(salt: number, checksum: number): number {
+function initialChecksumOf(salt: number, checksum: number): number {
   return (salt + checksum) >>> 0;
 }

@@ -24,7 +24,7 @@ import {
   type ParsedHeader,
   parseFileHeader,
 } from "./file_header.ts";
-import { type ChainLink, type FramePosition, FrameWriter, readU32 } from "./frame.ts";
+import { type ChecksumSeed, type FramePosition, FrameWriter, readU32 } from "./frame.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { addCommit, addHardState } from "./record.ts";
 
@@ -42,7 +42,7 @@ export interface SegmentHeader {
   /** Position before the first entry of this segment. */
   readonly previous: LogPosition;
   /**
-   * Where the previous segment ends, not counting its seal; `NO_END` if this segment starts a log.
+   * Where the previous segment ends, not counting its seal; `NO_PREVIOUS_SEGMENT_END` if this segment starts a log.
    */
   readonly previousEnd: FramePosition;
   /**
@@ -60,19 +60,19 @@ export const SEGMENT_VERSION_MAX: number = STATE_VERSIONS.latest;
  * once `set_version` has raised that. All versions have the same layout; the number only makes
  * releases that would misread the entries refuse the file.
  */
-export function segmentVersionOf(stateVersion: number = STATE_VERSIONS.first): number {
+export function segmentFormatVersionFor(stateVersion: number = STATE_VERSIONS.first): number {
   return stateVersion < STATE_VERSIONS.deadlines ? FORMAT_VERSION : stateVersion;
 }
 
 /** The value of `previousEnd` in a segment that does not continue another segment. */
-export const NO_END: FramePosition = { offsetBytes: 0, checksum: 0 };
+export const NO_PREVIOUS_SEGMENT_END: FramePosition = { offsetBytes: 0, checksum: 0 };
 
 /** The encoded bytes with which a new segment file begins. */
-export interface SegmentStart {
+export interface EncodedSegmentStart {
   /** Header and first batch. */
   readonly bytes: Uint8Array;
   /** The salt and checksum to which the frame after these bytes must be chained. */
-  readonly link: ChainLink;
+  readonly link: ChecksumSeed;
 }
 
 /** Returns the name of a segment file. The first log index in the name is only for human readers. */
@@ -84,7 +84,7 @@ export function segmentName(sequence: number, previous: LogPosition): string {
 /**
  * Returns the sequence number in a segment's file name, or null if `name` is not that of a segment.
  */
-export function sequenceOf(name: string): number | null {
+export function parseSegmentSequence(name: string): number | null {
   const match = /^wal-(\d{10})-\d{16}\.log$/.exec(name);
   return match === null ? null : Number(match[1]);
 }
@@ -93,7 +93,10 @@ export function sequenceOf(name: string): number | null {
 export const UNFINISHED_SEGMENT_NAME = "wal.new";
 
 /** Encodes the header of a new segment and its first batch, which holds the term and vote. */
-export function encodeSegmentStart(header: SegmentHeader, hardState: HardState): SegmentStart {
+export function encodeSegmentStart(
+  header: SegmentHeader,
+  hardState: HardState,
+): EncodedSegmentStart {
   const headerBytes = encodeFileHeader(MAGIC, (writer) => {
     writer.text(header.identity.clusterId);
     writer.text(header.identity.nodeId);
@@ -103,7 +106,7 @@ export function encodeSegmentStart(header: SegmentHeader, hardState: HardState):
     writer.u64(header.previous.term);
     writer.u64(header.previousEnd.offsetBytes);
     writer.u32(header.previousEnd.checksum);
-  }, { version: segmentVersionOf(header.stateVersion) });
+  }, { version: segmentFormatVersionFor(header.stateVersion) });
   const salt = saltOf(headerBytes);
   const frames = new FrameWriter();
   frames.reset({ salt, checksum: salt });
@@ -121,7 +124,7 @@ export function parseSegmentHeader(bytes: Uint8Array): ParsedHeader<SegmentHeade
 }
 
 const MAGIC = "RaftKVwl";
-const VERSIONS = [...new Set(Object.values(STATE_VERSIONS).map(segmentVersionOf))];
+const VERSIONS = [...new Set(Object.values(STATE_VERSIONS).map(segmentFormatVersionFor))];
 const SEQUENCE_DIGITS = 10;
 const INDEX_DIGITS = 16;
 

@@ -9,7 +9,12 @@ import {
   readFrameWithCorruptChecksum,
   readU32,
 } from "./frame.ts";
-import { commitsFrom, corruptEntriesIn, findGap, type Gap } from "./corrupt_range.ts";
+import {
+  corruptEntriesIn,
+  findCommitRecordsFrom,
+  findUnreadableGap,
+  type UnreadableGap,
+} from "./corrupt_range.ts";
 import { type Commit, decodeRecord, type LogRecord } from "./record.ts";
 import { ScannedEntries } from "./scanned_entries.ts";
 import { parseSegmentHeader, type SegmentHeader } from "./segment.ts";
@@ -145,7 +150,7 @@ type BatchItem = (LogRecord & { readonly offsetBytes: number }) | {
  * A corrupt range whose lost entries are not identified yet, because the record after it is unread.
  */
 interface UnresolvedGap {
-  readonly gap: Gap;
+  readonly gap: UnreadableGap;
   readonly reason: string;
   /** Index and term of the last entry before the gap. */
   readonly before: LogPosition;
@@ -201,7 +206,8 @@ class Scanner {
 
   /** Whether only zeros follow the last batch. */
   #hasOnlyPadding(): boolean {
-    return this.#batch.length === 0 && firstNonZero(this.#bytes, this.#at.offsetBytes) === null;
+    return this.#batch.length === 0 &&
+      nextNonZeroOffset(this.#bytes, this.#at.offsetBytes) === null;
   }
 
   /**
@@ -211,10 +217,13 @@ class Scanner {
   #skipPadding(): Damage | null {
     const bytes = this.#bytes;
     const reason = "Unexpected data after the end of the segment";
-    const [commit] = commitsFrom(bytes, { offsetBytes: this.#at.offsetBytes, salt: this.#salt });
+    const [commit] = findCommitRecordsFrom(bytes, {
+      offsetBytes: this.#at.offsetBytes,
+      salt: this.#salt,
+    });
     const isWritten = commit !== undefined || typeof readFrame(bytes, this.#nextFrame) !== "string";
     if (isWritten) return this.#corruption(reason);
-    const offsetBytes = firstNonZero(bytes, this.#at.offsetBytes)!;
+    const offsetBytes = nextNonZeroOffset(bytes, this.#at.offsetBytes)!;
     this.corruptRanges.push({ offsetBytes, endBytes: bytes.length, reason, lost: [] });
     return null;
   }
@@ -311,7 +320,7 @@ class Scanner {
   #skipCorruptBytes(reason: string): Damage | null {
     const { offsetBytes } = this.#at;
     const gap = this.#isKnownDurable()
-      ? findGap(this.#bytes, { offsetBytes, salt: this.#salt })
+      ? findUnreadableGap(this.#bytes, { offsetBytes, salt: this.#salt })
       : null;
     if (gap === null) return this.#invalidTail(reason);
     const intact = readFrameWithCorruptChecksum(this.#bytes, this.#nextFrame);
@@ -324,7 +333,7 @@ class Scanner {
     return null;
   }
 
-  #beginGap(gap: Gap, reason: string): void {
+  #beginGap(gap: UnreadableGap, reason: string): void {
     const isWithinBatch = !gap.crossesBatches && this.#batch.length > 0;
     const isContiguous = isWithinBatch &&
       this.#batch.some(({ kind }) => kind === "entry" || kind === "lost");
@@ -393,14 +402,14 @@ class Scanner {
   /** Whether a later commit proves that the current batch was durable. */
   #isKnownDurable(): boolean {
     const place = { offsetBytes: this.#at.offsetBytes, salt: this.#salt };
-    return commitsFrom(this.#bytes, place).some(({ durableBytes }) =>
+    return findCommitRecordsFrom(this.#bytes, place).some(({ durableBytes }) =>
       durableBytes > this.end.offsetBytes
     );
   }
 }
 
 /** Returns the offset of the next byte that is not zero, or null. No frame begins with a zero. */
-function firstNonZero(bytes: Uint8Array, offsetBytes: number): number | null {
+function nextNonZeroOffset(bytes: Uint8Array, offsetBytes: number): number | null {
   for (let at = offsetBytes; at < bytes.length; at++) if (bytes[at] !== 0) return at;
   return null;
 }

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
-import { saysRefused } from "../../cli/failures.ts";
+import { mentionsConnectionRefused } from "../../cli/failures.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { until } from "../support/harness/until.ts";
@@ -171,6 +171,9 @@ Deno.test("Ctrl-C during snapshot save reports the bytes received and leaves no 
   assertEquals([...Deno.readDirSync(files.path)], []);
 });
 
-Deno.test("saysRefused recognizes a localized Windows connection-refused message by its error number", () => {
-  assertEquals(["verweigert (os error 10061)", "(os error 10060)"].map(saysRefused), [true, false]);
+Deno.test("mentionsConnectionRefused recognizes a localized Windows connection-refused message by its error number", () => {
+  assertEquals(["verweigert (os error 10061)", "(os error 10060)"].map(mentionsConnectionRefused), [
+    true,
+    false,
+  ]);
 });

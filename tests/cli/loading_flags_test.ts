@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { loadingFlagsOf } from "../../cli/loading_flags.ts";
+import { pickModuleLoadingFlags } from "../../cli/loading_flags.ts";
 
-Deno.test("loadingFlagsOf keeps Deno's module resolution flags and drops permission and debugger flags", () => {
+Deno.test("pickModuleLoadingFlags keeps Deno's module resolution flags and drops permission and debugger flags", () => {
   const cases = {
     "run -A --config a.json --inspect --v8-flags=--a": ["--config=a.json"],
     "-A --min-dep-age 0 --no-config": ["--min-dep-age=0", "--no-config"],
@@ -10,6 +10,6 @@ Deno.test("loadingFlagsOf keeps Deno's module resolution flags and drops permiss
     "run --preload a.ts --reload": [],
   };
   for (const [line, flags] of Object.entries(cases)) {
-    assertEquals(loadingFlagsOf(line.split(" ")), flags);
+    assertEquals(pickModuleLoadingFlags(line.split(" ")), flags);
   }
 });

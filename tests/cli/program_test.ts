@@ -33,8 +33,8 @@ Deno.test("nodePermissions does not throw for a data directory path that cannot 
 
 Deno.test("a node gets default V8 flags unless DENO_V8_FLAGS is set", async () => {
   const program = new URL("../../cli/program.ts", import.meta.url).href;
-  const code = `import { nodeInvocation } from "${program}";
-    console.log(nodeInvocation("main.ts", { dataDir: "data", args: [] }).args.join(" "));`;
+  const code = `import { nodeCommandLine } from "${program}";
+    console.log(nodeCommandLine("main.ts", { dataDir: "data", args: [] }).args.join(" "));`;
   const { DENO_V8_FLAGS: _, ...others } = Deno.env.toObject();
   const argumentsWith = async (chosen: Record<string, string>) => {
     const options = { args: ["eval", code], clearEnv: true, env: { ...others, ...chosen } };

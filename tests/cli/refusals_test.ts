@@ -1,7 +1,7 @@
 // A refusal names its subject and a way out.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { REMEDIES } from "../../cli/terminal/remedies.ts";
+import { REMEDIES_BY_ERROR_CODE } from "../../cli/terminal/remedies.ts";
 import { withNode } from "./in_process_node.ts";
 import { parseCommandLine } from "./parse.ts";
 
@@ -29,7 +29,7 @@ Deno.test("error messages for common mistakes name what failed and suggest a fix
   }));
 
 Deno.test("every raftkv command suggested in an error remedy exists", async () => {
-  for (const remedy of Object.values(REMEDIES)) {
+  for (const remedy of Object.values(REMEDIES_BY_ERROR_CODE)) {
     for (const [line] of remedy.matchAll(/raftkv (?:(?:auth|lease|member|role|token) )?[a-z]+/g)) {
       await parseCommandLine(line).catch(({ message }) => assertMatch(message, /^Too few/, line));
     }

@@ -1,7 +1,7 @@
 // The times at which `lock` signals the processes that a stopped program leaves behind.
 
 import { assertEquals } from "@std/assert";
-import { StopDelays } from "../../cli/child/stop_delays.ts";
+import { SigtermDelayPolicy } from "../../cli/child/stop_delays.ts";
 import type { ProcessStat } from "../../cli/process_table.ts";
 
 /** A tick is 10 ms. */
@@ -12,7 +12,7 @@ function step(pid: number, fields: Partial<ProcessStat> = {}): ProcessStat {
 }
 
 /** Returns a function that records a scan at a time, and returns the ids that are due. */
-function scanner(delays = new StopDelays()) {
+function scanner(delays = new SigtermDelayPolicy()) {
   return (nowTicks: number, ...steps: ProcessStat[]) => {
     delays.onScan(steps);
     return delays.due(steps, { nowTicks, stopTicks: STOP_TICKS }).map(({ pid }) => pid);
@@ -49,7 +49,7 @@ Deno.test("leftover processes that catch SIGTERM share one two-second grace peri
 });
 
 Deno.test("a process keeps its grace period after removing its SIGTERM handler, but a reused pid gets none", () => {
-  const delays = new StopDelays();
+  const delays = new SigtermDelayPolicy();
   delays.onScan([step(2, { catchesSigterm: true }), step(3, { catchesSigterm: true })]);
   assertEquals(scanner(delays)(1_000, step(2), step(3, { startTicks: 500 })), [3]);
 });

@@ -1,6 +1,6 @@
 // Sizes of values on both sides of each threshold at which a call takes another path through the code.
 
-import { STEP_WORK, workOfBytes } from "@raftkv/core/internal";
+import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "@raftkv/core/internal";
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { BYTES_PER_COST_UNIT } from "../../core/kv/commands/write_cost.ts";
 import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
@@ -10,14 +10,14 @@ import {
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
 } from "../../server/flow/limits.ts";
-import { WINDOW_BYTES } from "../../server/flow/response_windows.ts";
-import { ORDERED_BYTES_MAX } from "../../server/node/direct_calls.ts";
+import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../server/flow/response_windows.ts";
+import { ORDERED_WRITE_BYTES_MAX } from "../../server/node/direct_calls.ts";
 
 const THRESHOLDS: readonly number[] = [
   // A costly write waits in the node's queue.
   SMALL_COST_MAX * BYTES_PER_COST_UNIT,
   // The translation of a message pauses between its steps.
-  STEP_WORK / workOfBytes(1),
+  WORK_UNITS_PER_STEP / workUnitsForBytes(1),
   // A request takes memory from the budget, and gRPC and Deno KV queue it.
   SMALL_REQUEST_BYTES,
   // Deno KV leaves the WebSocket.
@@ -25,11 +25,11 @@ const THRESHOLDS: readonly number[] = [
   // A body needs a reservation.
   UNRESERVED_BYTES,
   // A write of an embedded store leaves the direct path.
-  ORDERED_BYTES_MAX,
+  ORDERED_WRITE_BYTES_MAX,
   // etcd's API sends a response in pieces.
   CHUNK_BYTES,
   // A response needs a window, and Deno KV repeats the read over HTTP.
-  WINDOW_BYTES,
+  RESPONSE_MEMORY_WINDOW_BYTES,
   // The pending writes of a WebSocket count as costly.
   PIPELINE_BYTES_MAX,
 ];

@@ -4,7 +4,7 @@
 
 import { assertEquals, assertGreater, assertNotEquals } from "@std/assert";
 import { type OperationName, parseShape, type Shape, SHAPES, specOf } from "@raftkv/core/api";
-import { descriptionOf } from "../../server/openapi/json_schema.ts";
+import { fieldDescriptionOf } from "../../server/openapi/json_schema.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 
 const TREE = readTree(new URL("../../", import.meta.url));
@@ -107,7 +107,7 @@ function formOfShape({ shape, path }: Row): Form {
     case "object":
       return Object.fromEntries(parsed.fields.map(({ name, shape: value, isOptional }) => [
         isOptional ? `${name}?` : name,
-        { type: formOfPart(value), description: descriptionOf(name, { shape, path }) ?? "" },
+        { type: formOfPart(value), description: fieldDescriptionOf(name, { shape, path }) ?? "" },
       ]));
   }
 }

@@ -5,7 +5,7 @@ import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ETCD_LIMITS } from "../../core/kv/etcd/limits.ts";
 import { STORED_KEY_BYTES_MAX } from "../../core/kv/records/record.ts";
 import { REQUEST_MAX } from "../../core/kv_connect/constants.ts";
-import { REQUEST_PARTS_MAX } from "../../server/json/json_builder.ts";
+import { REQUEST_JSON_ITEMS_MAX } from "../../server/json/json_builder.ts";
 import { BODY_DEPTH_MAX } from "../../server/json/json_reader.ts";
 import { WEBSOCKET_LIMITS } from "../../server/websocket/limits.ts";
 import { read } from "../support/harness/checkout.ts";
@@ -40,7 +40,7 @@ Deno.test("the native API limits in docs/guarantees.md match the constants in th
     "Key": [LIMITS.keyBytesMax],
     "Value": [LIMITS.valueBytesMax],
     "Request": [LIMITS.requestBytesMax],
-    "Fields and elements of a request": [REQUEST_PARTS_MAX],
+    "Fields and elements of a request": [REQUEST_JSON_ITEMS_MAX],
     "Nesting of JSON": [VALUE_DEPTH_MAX, BODY_DEPTH_MAX],
     "Operations of a transaction": [LIMITS.commitOperationsMax],
     "Comparisons of a transaction": [LIMITS.commitComparesMax],

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { KvError, type KvErrorCode, type Outcome } from "@raftkv/client";
-import { allEnded } from "../../sim/nodes/workloads/checkers/failures.ts";
+import { awaitAllAndThrowWorst } from "../../sim/nodes/workloads/checkers/failures.ts";
 import { ElectionChecker } from "./checkers/election_checker.ts";
 import { isAlarming } from "./checkers/log_checker.ts";
 import { MemoryChecker } from "./checkers/memory_checker.ts";
@@ -45,7 +45,8 @@ Deno.test("the load driver tolerates timeouts but rejects on an internal error o
     drive(step, { ending: AbortSignal.abort(), waitMsMax, pauseMs: () => 0, onStep() {} });
   const steps = [failing("unknown")];
   await run(async () => await steps.pop()?.(), 60_000);
-  const burst = () => allEnded([failing("unknown")(), failing("unknown", "internal")()]);
+  const burst = () =>
+    awaitAllAndThrowWorst([failing("unknown")(), failing("unknown", "internal")()]);
   await assertRejects(() => run(burst, 60_000), KvError, "internal");
   await assertRejects(() => run(failing("unknown"), 1), Error, "No progress");
   await assertRejects(() => run(() => new Promise(() => {}), 1), Error, "No progress");

@@ -2,13 +2,13 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServedNode } from "../support/harness/processes/served_node.ts";
-import type { Draw } from "../../sim/nodes/workloads/draw.ts";
+import type { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
 import type { EnduranceCluster } from "./site/endurance_cluster.ts";
 
 /** Harms nodes for a while, and ends the harm. */
 export type Fault = (
   victims: readonly ServedNode[],
-  context: { readonly site: EnduranceCluster; readonly draw: Draw },
+  context: { readonly site: EnduranceCluster; readonly draw: RandomDataSource },
 ) => Promise<void>;
 
 /** All faults by name. Their lengths lie on both sides of the election timeout. */
@@ -47,7 +47,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
 /** Chooses the leader most often, else a follower, a majority or all. */
 export async function drawVictims(
   site: EnduranceCluster,
-  draw: Draw,
+  draw: RandomDataSource,
 ): Promise<readonly ServedNode[]> {
   const { node: leader } = await site.leader();
   const follower = draw.pick(site.members.filter((node) => node !== leader));

@@ -4,9 +4,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
 import { listScheduled } from "@raftkv/server/backup-files";
-import { type Contents, Ledger } from "../../sim/nodes/workloads/checkers/ledger.ts";
-import { Draw } from "../../sim/nodes/workloads/draw.ts";
-import { Specialists } from "../../sim/nodes/workloads/specialists.ts";
+import {
+  type ObservedValuesByKey,
+  WriteLedger,
+} from "../../sim/nodes/workloads/checkers/ledger.ts";
+import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
+import { SingleCallClients } from "../../sim/nodes/workloads/specialists.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import {
   compareWithLedger,
@@ -54,11 +57,11 @@ type Running = Workload<ProcessContext> & { readonly name: string; readonly scen
 export class Rounds {
   readonly #site: EnduranceCluster;
   readonly #journal: Journal;
-  readonly #draw: Draw;
-  readonly #ledger = new Ledger(Date.now);
+  readonly #draw: RandomDataSource;
+  readonly #ledger = new WriteLedger(Date.now);
   readonly #workloads: readonly Running[];
   #token = "";
-  #specialists: Specialists<User> | undefined;
+  #specialists: SingleCallClients<User> | undefined;
 
   constructor(
     site: EnduranceCluster,
@@ -70,7 +73,7 @@ export class Rounds {
   ) {
     this.#site = site;
     this.#journal = journal;
-    this.#draw = new Draw(seed);
+    this.#draw = new RandomDataSource(seed);
     const { installation } = site;
     const certify = (name: string) => installation.certify(name);
     const context = { ledger: this.#ledger, installation, certify, messages };
@@ -90,7 +93,7 @@ export class Rounds {
     await using root = this.#root(urls);
     const token = this.#token = await createToken(root);
     const draw = this.#draw.fork();
-    this.#specialists = new Specialists(
+    this.#specialists = new SingleCallClients(
       () =>
         realUser({
           draw,
@@ -224,7 +227,7 @@ export class Rounds {
   }
 
   /** Compares the state of one node with all that was acknowledged. */
-  async #compare({ id, url }: ServedNode): Promise<Contents> {
+  async #compare({ id, url }: ServedNode): Promise<ObservedValuesByKey> {
     await using user = this.#root([url]);
     const contents = await compareWithLedger(user.kv, this.#ledger).catch((cause) => {
       throw new Error(`Cannot confirm the contents of ${id}: ${cause.message}`, { cause });

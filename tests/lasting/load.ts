@@ -1,10 +1,10 @@
 // The requests that the test itself sends in each repetition: probes, workloads and foreign clients.
 
-import { Ledger } from "../../sim/nodes/workloads/checkers/ledger.ts";
+import { WriteLedger } from "../../sim/nodes/workloads/checkers/ledger.ts";
 import { isFailure } from "../../sim/nodes/workloads/checkers/failures.ts";
-import { COUNTERS } from "../../sim/nodes/workloads/counters.ts";
-import { Draw } from "../../sim/nodes/workloads/draw.ts";
-import { UPDATES } from "../../sim/nodes/workloads/updates.ts";
+import { COUNTERS_WORKLOAD } from "../../sim/nodes/workloads/counters.ts";
+import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
+import { UPDATES_WORKLOAD } from "../../sim/nodes/workloads/updates.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import { GrpcClient } from "../support/harness/protocols/grpc_client.ts";
 import { until } from "../support/harness/until.ts";
@@ -18,8 +18,8 @@ type Step = () => Promise<unknown>;
 export class Load {
   readonly #user: User;
   /** Their keys are few, so the store does not grow. */
-  readonly #scenarios = [COUNTERS, UPDATES].map((each) =>
-    each.create({ ledger: new Ledger(Date.now) })
+  readonly #scenarios = [COUNTERS_WORKLOAD, UPDATES_WORKLOAD].map((each) =>
+    each.create({ ledger: new WriteLedger(Date.now) })
   );
   readonly #probes: readonly Step[];
   readonly #workloads: readonly Step[];
@@ -28,7 +28,7 @@ export class Load {
 
   constructor(deployment: Deployment, token: string) {
     const ca = deployment.read("ca.crt");
-    const draw = new Draw(1, { isSmall: true });
+    const draw = new RandomDataSource(1, { isSmall: true });
     this.#user = realUser({ endpoints: URLS, token: deployment.read("root.token"), ca, draw });
     this.#probes = ALL.flatMap((host) => [
       () => deployment.passes(host, "livez"),

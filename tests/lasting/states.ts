@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { issue } from "../../cli/commands/certs/x509.ts";
-import { orNull } from "../../client/kv_error.ts";
+import { nullOnErrorCode } from "../../client/kv_error.ts";
 import { ALL, type Deployment } from "./deployment.ts";
 import type { Names } from "./names.ts";
 
@@ -113,7 +113,11 @@ export const STATES: Readonly<Record<string, LastingState>> = {
     async begin({ root }) {
       const fill = (key: string, size: number) => root.put(`filler/${key}`, new Uint8Array(size));
       for (const size of [500_000, 10_000]) {
-        for (let at = 0; await orNull("quota_exceeded", fill(`${size}/${at}`, size)); at++);
+        for (
+          let at = 0;
+          await nullOnErrorCode("quota_exceeded", fill(`${size}/${at}`, size));
+          at++
+        );
       }
     },
     async end({ root }) {

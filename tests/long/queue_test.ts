@@ -3,7 +3,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { failedPage, listQueues } from "@raftkv/denokv/queues/internal";
+import { listQueues, readFailedMessagePage } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { drain, failAll, listen } from "../support/client/failed_messages.ts";
@@ -30,7 +30,7 @@ Deno.test("100,000 failed queue messages are paged without loading them all, and
     });
     const store = queueStoreOf(client);
     const [state] = await listQueues(store, { readable: [""], dateMs: Date.now() });
-    const { messages } = await failedPage(store, "default", { limit: 20 });
+    const { messages } = await readFailedMessagePage(store, "default", { limit: 20 });
     assertEquals([state?.failed, messages.length], [MESSAGES, 20]);
     assertLess(receivedBytes, 20_000);
     const shown = JSON.parse((await command("queue show default --limit 2500 --json")).stdout);

@@ -1,7 +1,7 @@
 // Deno opens its debugger at SIGUSR1, on a fixed port. So the program runs in a network of its own.
 
 import { assertEquals } from "@std/assert";
-import { nodeInvocation } from "../../cli/program.ts";
+import { nodeCommandLine } from "../../cli/program.ts";
 import { Program } from "../support/harness/program.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
@@ -19,7 +19,7 @@ Deno.test(
   NEEDS,
   async () => {
     const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
-    const { executable, args } = nodeInvocation(MAIN, { dataDir: ".", args: serve });
+    const { executable, args } = nodeCommandLine(MAIN, { dataDir: ".", args: serve });
     const line = [executable, ...args.filter((arg) => arg !== "--quiet")];
     await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
     await until("it to lead", () => node.stdout.includes("leads in term"));

@@ -1,7 +1,7 @@
 // Nodes whose terminal closes: those started with nohup keep running.
 
 import { assertEquals } from "@std/assert";
-import { nodeInvocation } from "../../cli/program.ts";
+import { nodeCommandLine } from "../../cli/program.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Shell } from "../support/harness/install/shell.ts";
 import { Ports } from "../support/harness/ports.ts";
@@ -32,7 +32,7 @@ for (const { name, lead, mayAll, stays } of STARTS) {
       const serve = ["serve", "--listen", host, "--data", ":memory:"];
       const { executable, args } = mayAll
         ? { executable: Deno.execPath(), args: ["run", "--quiet", "--allow-all", MAIN, ...serve] }
-        : nodeInvocation(MAIN, { dataDir: ".", args: serve });
+        : nodeCommandLine(MAIN, { dataDir: ".", args: serve });
       const line = [executable, ...args].map((word) => `'${word}'`).join(" ");
       await using node = new Program("bash", ["-c", `exec ${lead} ${line}`]);
       await until("it to lead", () => node.stdout.includes("leads in term"));

@@ -4,7 +4,7 @@
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { failedPage } from "@raftkv/denokv/queues/internal";
+import { readFailedMessagePage } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
@@ -83,7 +83,7 @@ async function prepareQueue(cluster: Cluster): Promise<Record<string, string>> {
   await using client = connect({ endpoints: cluster.urls });
   await drain(kv);
   await failAll(kv, ["job"]);
-  const { messages } = await failedPage(queueStoreOf(client), "default", { limit: 1 });
+  const { messages } = await readFailedMessagePage(queueStoreOf(client), "default", { limit: 1 });
   // No terminal answers the question here.
   return { "mjn3k2xq-4f-1a2": `${messages[0]!.id} --yes` };
 }

@@ -1,7 +1,7 @@
 // Addresses that a node may listen on, each in a network of its own.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { nodeInvocation } from "../../cli/program.ts";
+import { nodeCommandLine } from "../../cli/program.ts";
 import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
@@ -37,7 +37,7 @@ for (const [listen, page] of Object.entries(ADDRESSES)) {
     needs(NETWORK_NAMESPACES),
     async () => {
       using directory = new TemporaryDirectory();
-      const { executable, args } = nodeInvocation(MAIN, {
+      const { executable, args } = nodeCommandLine(MAIN, {
         dataDir: directory.path,
         args: ["serve", "--data", `${directory.path}/n1`, "--listen", listen],
       });

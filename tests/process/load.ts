@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
 import type { Consistency } from "../../sim/nodes/clients/store_client.ts";
-import { contentsOf, Ledger } from "../../sim/nodes/workloads/checkers/ledger.ts";
-import { Draw } from "../../sim/nodes/workloads/draw.ts";
-import { Numbers } from "../../sim/nodes/workloads/numbers.ts";
+import { contentsOf, WriteLedger } from "../../sim/nodes/workloads/checkers/ledger.ts";
+import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
+import { UniqueNumbersScenario } from "../../sim/nodes/workloads/numbers.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { realUser } from "./real_user.ts";
@@ -32,8 +32,8 @@ export class Load implements AsyncDisposable {
   /** The longest time without an acknowledged write of any client. */
   gapMsMax = 0;
   readonly #options: LoadOptions;
-  readonly #ledger = new Ledger(Date.now);
-  readonly #numbers = new Numbers(this.#ledger);
+  readonly #ledger = new WriteLedger(Date.now);
+  readonly #numbers = new UniqueNumbersScenario(this.#ledger);
   readonly #users: readonly User[];
   readonly #waiting: { readonly count: number; readonly resolve: () => void }[] = [];
   #acknowledged = 0;
@@ -91,7 +91,7 @@ export class Load implements AsyncDisposable {
  * leader and write there; the others never learn it, so that a follower forwards their writes.
  */
 function userOf(index: number, { urls, timeoutMs }: LoadOptions): User {
-  const draw = new Draw(index);
+  const draw = new RandomDataSource(index);
   // The first random number of a client selects its first node.
   const first = [(index % urls.length + 0.5) / urls.length];
   return realUser({

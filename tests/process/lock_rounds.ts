@@ -1,8 +1,8 @@
 // Rounds in which programs compete for a lock, and the leader, the holder or the whole cluster is
 // killed.
 
-import { allEnded, isExpected } from "../../sim/nodes/workloads/checkers/failures.ts";
-import { Draw } from "../../sim/nodes/workloads/draw.ts";
+import { awaitAllAndThrowWorst, isExpected } from "../../sim/nodes/workloads/checkers/failures.ts";
+import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
 import { LockedCounter } from "../../sim/nodes/workloads/locks.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
@@ -44,7 +44,7 @@ export async function lockRounds(
   { rounds, onRound = () => {} }: LockRoundsOptions,
 ): Promise<LockRounds> {
   await using cluster = await Cluster.start();
-  await using root = realUser({ endpoints: cluster.urls, draw: new Draw(1) });
+  await using root = realUser({ endpoints: cluster.urls, draw: new RandomDataSource(1) });
   const counter = new LockedCounter("counter", { ttl: 1, holdMsMax: 400 });
   await using workers = new Workers(root, counter);
   for (let round = 1; round <= rounds; round++) {
@@ -92,7 +92,7 @@ class Workers implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const death of this.#deaths.values()) death.abort();
-    await allEnded(this.#lives);
+    await awaitAllAndThrowWorst(this.#lives);
   }
 
   #start(): void {

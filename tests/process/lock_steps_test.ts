@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Kv } from "@raftkv/client";
 import { signalIfSameProcess } from "../../cli/child/descendants.ts";
-import { liveProcesses, nowTicks, processFile, processStat } from "../../cli/process_table.ts";
+import { liveProcesses, nowTicks, processStat, readProcFile } from "../../cli/process_table.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { Program } from "../support/harness/program.ts";
@@ -56,8 +56,8 @@ function sessionOf({ pid }: Program) {
 }
 
 function isReadyWitness({ pid }: { readonly pid: number }): boolean {
-  return processFile(pid, "cmdline").includes("signal-witness") &&
-    processFile(pid, "status").includes("(sleeping)");
+  return readProcFile(pid, "cmdline").includes("signal-witness") &&
+    readProcFile(pid, "status").includes("(sleeping)");
 }
 
 function printed({ command }: Run, text: string): Promise<unknown> {

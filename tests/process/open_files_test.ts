@@ -1,7 +1,7 @@
 // A node with few file descriptors, and more clients than that.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { nodeInvocation } from "../../cli/program.ts";
+import { nodeCommandLine } from "../../cli/program.ts";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { Program } from "../support/harness/program.ts";
@@ -11,7 +11,7 @@ import { needs } from "../support/needs.ts";
 
 function serve(dataDir: string, data: string): Program {
   const flags = ["serve", "--listen", "127.0.0.1:0", "--data", data];
-  const { executable, args } = nodeInvocation(MAIN, { dataDir, args: flags });
+  const { executable, args } = nodeCommandLine(MAIN, { dataDir, args: flags });
   return new Program("bash", ["-c", 'ulimit -n 256; exec "$@"', "bash", executable, ...args]);
 }
 

@@ -1,7 +1,7 @@
 // Commands and nodes in an environment that names a proxy, as on company computers.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { nodeInvocation } from "../../cli/program.ts";
+import { nodeCommandLine } from "../../cli/program.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { task } from "./raftkv.ts";
@@ -50,7 +50,7 @@ Deno.test(
     const run = (line: string) => task(["raftkv", ...line.split(" ")], { env: proxy.env });
     const serve = (dataDir: string, flags: string) => {
       const args = ["serve", "--data", dataDir, ...flags.split(" ")];
-      const node = nodeInvocation(MAIN, { dataDir, args });
+      const node = nodeCommandLine(MAIN, { dataDir, args });
       return new Program(node.executable, node.args, { env: proxy.env });
     };
     {

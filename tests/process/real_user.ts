@@ -1,8 +1,8 @@
 // A user of the workloads on the real network and clock.
 
 import type { ConnectOptions, Fetch } from "@raftkv/client";
-import type { Draw } from "../../sim/nodes/workloads/draw.ts";
-import { PROTOCOLS, User } from "../../sim/nodes/workloads/user.ts";
+import type { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
+import { CLIENT_FACTORY_BY_PROTOCOL, User } from "../../sim/nodes/workloads/user.ts";
 import { systemTimers } from "../../client/time/timers.ts";
 
 /** The ways of the client to a node. */
@@ -10,9 +10,9 @@ export const TRANSPORTS = ["WebSocket", "HTTP/1.1", "HTTP/2"] as const;
 
 /** The choices of a program, beside the options of its client. */
 export interface RealUserOptions extends Omit<ConnectOptions, "tls"> {
-  readonly draw: Draw;
+  readonly draw: RandomDataSource;
   readonly transport?: typeof TRANSPORTS[number];
-  readonly protocol?: keyof typeof PROTOCOLS;
+  readonly protocol?: keyof typeof CLIENT_FACTORY_BY_PROTOCOL;
   readonly ca?: string;
 }
 
@@ -27,5 +27,8 @@ export function realUser(options: RealUserOptions): User {
   const connect = { timers, timeoutMs: 60_000, ...way, ...given };
   const resources = new AsyncDisposableStack();
   resources.use(client);
-  return new User({ connect, fetch: send, draw, protocol: PROTOCOLS[protocol] }, resources);
+  return new User(
+    { connect, fetch: send, draw, protocol: CLIENT_FACTORY_BY_PROTOCOL[protocol] },
+    resources,
+  );
 }

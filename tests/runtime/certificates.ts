@@ -1,42 +1,49 @@
 // Certificates that `raftkv certs` does not issue.
 
 import { sign } from "node:crypto";
-import { oid, sequence, tagged } from "../../cli/commands/certs/der.ts";
-import type { KeyPair } from "../../cli/commands/certs/x509.ts";
+import { encodeTagged, oid, sequence } from "../../cli/commands/certs/der.ts";
+import type { CertAndKey } from "../../cli/commands/certs/x509.ts";
 import { decodePem } from "../../transport/tls/certificate.ts";
-import { fieldsOf } from "../../transport/tls/der.ts";
+import { sequenceFieldReader } from "../../transport/tls/der.ts";
 
 /** The places of the signed fields in a certificate of version 3. */
 const FIELD = { version: 0, algorithm: 2, issuer: 3, subject: 5, extensions: 7 };
 
 /** Returns a certificate as one of version 1, which has no extensions. */
-export function asVersion1(cert: string, issuer: KeyPair): string {
+export function asVersion1(cert: string, issuer: CertAndKey): string {
   return certify(signedFieldsOf(cert).slice(FIELD.version + 1, FIELD.extensions), issuer);
 }
 
 /** Returns a certificate whose common name is a string of DER. */
-export function withCommonName(cert: string, name: Uint8Array, issuer: KeyPair): string {
-  const subject = sequence(tagged(0x31, sequence(oid("2.5.4.3"), name)));
+export function withCommonName(cert: string, name: Uint8Array, issuer: CertAndKey): string {
+  const subject = sequence(encodeTagged(0x31, sequence(oid("2.5.4.3"), name)));
   return certify(signedFieldsOf(cert).with(FIELD.subject, subject), issuer);
 }
 
 /** Returns the certificate that one CA issues for the name and key of another. */
-export function crossCertificate({ cert }: KeyPair, issuer: KeyPair): string {
-  const isAuthority = sequence(oid("2.5.29.19"), tagged(0x04, sequence(tagged(0x01, [0xff]))));
+export function crossCertificate({ cert }: CertAndKey, issuer: CertAndKey): string {
+  const isAuthority = sequence(
+    oid("2.5.29.19"),
+    encodeTagged(0x04, sequence(encodeTagged(0x01, [0xff]))),
+  );
   const fields = signedFieldsOf(cert)
     .with(FIELD.issuer, signedFieldsOf(issuer.cert)[FIELD.subject]!)
-    .with(FIELD.extensions, tagged(0xa3, sequence(isAuthority)));
+    .with(FIELD.extensions, encodeTagged(0xa3, sequence(isAuthority)));
   return certify(fields, issuer);
 }
 
 function signedFieldsOf(cert: string): Uint8Array[] {
-  const signed = fieldsOf(decodePem(cert)[0]!).next().encoded;
-  return fieldsOf(signed).rest().map(({ encoded }) => encoded);
+  const signed = sequenceFieldReader(decodePem(cert)[0]!).next().encoded;
+  return sequenceFieldReader(signed).rest().map(({ encoded }) => encoded);
 }
 
-function certify(fields: readonly Uint8Array[], issuer: KeyPair): string {
+function certify(fields: readonly Uint8Array[], issuer: CertAndKey): string {
   const content = sequence(...fields);
   const algorithm = signedFieldsOf(issuer.cert)[FIELD.algorithm]!;
-  const der = sequence(content, algorithm, tagged(0x03, [0], sign("sha256", content, issuer.key)));
+  const der = sequence(
+    content,
+    algorithm,
+    encodeTagged(0x03, [0], sign("sha256", content, issuer.key)),
+  );
   return `-----BEGIN CERTIFICATE-----\n${der.toBase64()}\n-----END CERTIFICATE-----\n`;
 }

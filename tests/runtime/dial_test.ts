@@ -101,7 +101,7 @@ Deno.test(
     const args = ["--net", "--mount", "sh", "-ec", lines, Deno.execPath(), hosts, script];
     const { stdout, stderr } = await run("unshare", args);
     assertFault((stdout + stderr).includes("Uncaught NotCapable"), {
-      "transport/tcp.ts": "openPermitted needs no list of blocked addresses",
+      "transport/tcp.ts": "connectToPermittedAddresses needs no list of blocked addresses",
     });
   },
 );

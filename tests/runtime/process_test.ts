@@ -10,7 +10,7 @@ Deno.test("--allow-read cannot grant a path that contains a comma", async () => 
   const script =
     `console.log(JSON.stringify(Deno.permissions.querySync({ name: "read", path: "a,b" }).state));`;
   const state = await resultOfScript(script, { flags: ["--allow-read=a,b"] });
-  assertFault(state !== "granted", { "cli/program.ts": "withoutComma can go" });
+  assertFault(state !== "granted", { "cli/program.ts": "nearestPathWithoutComma can go" });
 });
 
 Deno.test("Deno.permissions.revokeSync cannot revoke one kind of --allow-sys and keep the others", async () => {
@@ -55,7 +55,8 @@ Deno.test(
     ) as { code?: string; message: string };
     assertMatch(message, /too large/);
     assertFault(code !== "EFBIG", {
-      "storage/vfs/deno_vfs.ts": "NO_SPACE_NUMBERS can go, if a full quota has the code EDQUOT too",
+      "storage/vfs/deno_vfs.ts":
+        "NO_SPACE_ERRNOS_BY_OS can go, if a full quota has the code EDQUOT too",
     });
   },
 );

@@ -17,7 +17,7 @@ import {
 import { assert, assertEquals } from "@std/assert";
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
-import { tagged, utf8 } from "../../cli/commands/certs/der.ts";
+import { encodeTagged, utf8 } from "../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -102,7 +102,7 @@ Deno.test("Deno.listenTls supports neither TCP_NODELAY nor client certificates",
   assert(names.includes("alpnProtocols"), "the test sees the options that are not given");
   assertFault(!("setNoDelay" in accepted) && !names.some((name) => /delay/i.test(name)), {
     ...OWN_STREAM,
-    "transport/tls/connect.ts": "connectByRuntime needs no Deno.startTls",
+    "transport/tls/connect.ts": "connectWithRuntimeCas needs no Deno.startTls",
   });
   assertFault(!names.some((name) => /^ca|client|request|verify/i.test(name)), OWN_STREAM);
 });
@@ -278,7 +278,7 @@ Deno.test("tls.getCACertificates omits the CAs from DENO_CERT", async () => {
   const isOurs = (pem: string) =>
     pem.replaceAll(/\s/g, "") === AUTHORITY.cert.replaceAll(/\s/g, "");
   assertFault(!listed.some(isOurs), {
-    "transport/tls/connect.ts": "one reason less for connectByRuntime",
+    "transport/tls/connect.ts": "one reason less for connectWithRuntimeCas",
   });
 });
 
@@ -287,11 +287,11 @@ Deno.test("X509Certificate decodes a non-ASCII subject in UTF8String but not in 
     const certificate = new X509Certificate(withCommonName(SERVER.cert, name, AUTHORITY));
     return !throws(() => assertEquals(certificate.subject, "CN=né"));
   };
-  assert(reads(tagged(0x0c, utf8("né"))));
-  const bmpString = tagged(0x1e, [0, 0x6e, 0, 0xe9]);
-  const teletexString = tagged(0x14, [0x6e, 0xe9]);
+  assert(reads(encodeTagged(0x0c, utf8("né"))));
+  const bmpString = encodeTagged(0x1e, [0, 0x6e, 0, 0xe9]);
+  const teletexString = encodeTagged(0x14, [0x6e, 0xe9]);
   assertFault(!reads(bmpString) || !reads(teletexString), {
-    "transport/tls/distinguished_name.ts": "X509Certificate can take the place of stringOf",
+    "transport/tls/distinguished_name.ts": "X509Certificate can take the place of decodeAsn1String",
   });
 });
 

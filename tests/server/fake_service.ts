@@ -25,8 +25,8 @@ import type {
   AdminService,
   Callbacks,
   CallOptions,
-  ChangeRequest,
   Membership,
+  MembershipChangeRequest,
   ReadConsistency,
   Services,
   StoreService,
@@ -37,7 +37,7 @@ import type { ResponseInfo } from "../../server/service/response_info.ts";
 import { Credentials } from "../../server/auth/credentials.ts";
 import { Guard } from "../../server/auth/guard.ts";
 import { Monitor } from "../../server/monitor/monitor.ts";
-import { ByteBudget, type Pin, viewPin } from "../../server/flow/mod.ts";
+import { ByteBudget, type PinnedMemory, pinStoreView } from "../../server/flow/mod.ts";
 import { NodeReports } from "../../server/service/reports/node_reports.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../server/config/memory_limits.ts";
@@ -203,8 +203,8 @@ export class FakeService implements Services, StoreService, AdminService {
     return { index: 12, isCommitted: true, configuration: this.configuration };
   }
 
-  pinView(): Pin {
-    return viewPin(this);
+  pinView(): PinnedMemory {
+    return pinStoreView(this);
   }
 
   lacksMemory(): boolean {
@@ -216,7 +216,7 @@ export class FakeService implements Services, StoreService, AdminService {
   }
 
   async changeMembership(
-    request: ChangeRequest,
+    request: MembershipChangeRequest,
     { timeoutMs }: TimeLimit,
   ): Promise<Membership> {
     await Promise.resolve();

@@ -1,8 +1,8 @@
 // Long work shares one budget and lets sockets in. Counted, not timed.
 
 import { assert, assertEquals } from "@std/assert";
-import { BUDGET_MS, Scheduler } from "../../server/scheduler.ts";
-import { Pacer } from "../../server/flow/pacer.ts";
+import { Scheduler, WORK_BETWEEN_POLLS_MS } from "../../server/scheduler.ts";
+import { ThreadTimePacer } from "../../server/flow/pacer.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { hostWithClock } from "../support/host.ts";
 
@@ -36,19 +36,19 @@ function traceOf(slices: string, eachMs: number, extraMsOf: Record<string, numbe
 }
 
 Deno.test("deferred tasks share one time budget between two I/O polls", () => {
-  assertEquals(traceOf("abcde", BUDGET_MS / 2), "ab|cd|e");
+  assertEquals(traceOf("abcde", WORK_BETWEEN_POLLS_MS / 2), "ab|cd|e");
 });
 
 Deno.test("a task that exceeds the time budget is followed by a pause as long as the excess", () => {
-  assertEquals(traceOf("ab", BUDGET_MS + 2), "a|..b|..");
+  assertEquals(traceOf("ab", WORK_BETWEEN_POLLS_MS + 2), "a|..b|..");
 });
 
 Deno.test("a task with an extended budget is followed by an I/O poll, and pauses only for time beyond the extension", () => {
-  assertEquals(traceOf("abc", BUDGET_MS + 2, { a: 5, b: 1 }), "a|b|.c|..");
+  assertEquals(traceOf("abc", WORK_BETWEEN_POLLS_MS + 2, { a: 5, b: 1 }), "a|b|.c|..");
 });
 
 Deno.test("the prompt and bulk queues alternate", () => {
-  assertEquals(traceOf("abcXY", BUDGET_MS), "X|a|Y|b|c|");
+  assertEquals(traceOf("abcXY", WORK_BETWEEN_POLLS_MS), "X|a|Y|b|c|");
 });
 
 Deno.test("a socket read completes within a few time slices while 32 CPU-bound tasks run", async () => {
@@ -60,7 +60,7 @@ Deno.test("a socket read completes within a few time slices while 32 CPU-bound t
   await Promise.all(Array.from({ length: 32 }, async () => {
     for (await scheduler.pause(); !isRead; await scheduler.pause()) {
       if (++slices === 2) void client.write(new Uint8Array(1));
-      for (const endMs = performance.now() + BUDGET_MS; performance.now() < endMs;);
+      for (const endMs = performance.now() + WORK_BETWEEN_POLLS_MS; performance.now() < endMs;);
     }
   }));
   await read;
@@ -69,11 +69,11 @@ Deno.test("a socket read completes within a few time slices while 32 CPU-bound t
 
 Deno.test("Pacer runs callbacks immediately until they exceed the budget, then defers them in order per client", async () => {
   let nowMs = 0;
-  const pacer = new Pacer(hostWithClock({ nowMs: () => nowMs }));
+  const pacer = new ThreadTimePacer(hostWithClock({ nowMs: () => nowMs }));
   const [busy, ran] = [{}, [] as string[]];
-  pacer.run(() => nowMs += 2 * BUDGET_MS, busy);
+  pacer.run(() => nowMs += 2 * WORK_BETWEEN_POLLS_MS, busy);
   pacer.run(() => ran.push("second"), busy);
-  nowMs += 2 * BUDGET_MS;
+  nowMs += 2 * WORK_BETWEEN_POLLS_MS;
   pacer.run(() => ran.push("third"), busy);
   pacer.run(() => ran.push("other"));
   assertEquals(ran, ["other"]);

@@ -1,7 +1,12 @@
 // The driver of long work: what it runs at once, where it pauses, and which reads wait for a place.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { LARGE_WORK, runSteps, STEP_WORK, type Steps } from "../../server/steps.ts";
+import {
+  LARGE_READ_WORK_UNITS_MIN,
+  runSteps,
+  type Steps,
+  WORK_UNITS_PER_STEP,
+} from "../../server/steps.ts";
 
 /** Returns a scheduler whose budget is always spent, and steps. Both write to one trace. */
 function traced(works: readonly number[]) {
@@ -19,7 +24,7 @@ function traced(works: readonly number[]) {
 }
 
 Deno.test("runSteps runs short work without pausing or accessing the call's abort signal", async () => {
-  const { trace, scheduler, steps } = traced([1, STEP_WORK - 2]);
+  const { trace, scheduler, steps } = traced([1, WORK_UNITS_PER_STEP - 2]);
   const call = {
     get signal(): AbortSignal {
       throw new Error("The driver asked for the signal");
@@ -29,8 +34,8 @@ Deno.test("runSteps runs short work without pausing or accessing the call's abor
   assertEquals(trace, ["step", "step"]);
 });
 
-Deno.test("runSteps calls onPause and then pauses once the accumulated work reaches STEP_WORK", async () => {
-  const { trace, scheduler, steps } = traced([STEP_WORK - 1, 1, 1]);
+Deno.test("runSteps calls onPause and then pauses once the accumulated work reaches WORK_UNITS_PER_STEP", async () => {
+  const { trace, scheduler, steps } = traced([WORK_UNITS_PER_STEP - 1, 1, 1]);
   await runSteps(steps, { scheduler, onPause: () => trace.push("view") });
   assertEquals(trace, ["step", "step", "view", "pause", "step"]);
 });
@@ -42,7 +47,12 @@ Deno.test("runSteps with hasBegun pauses before its first step", async () => {
 });
 
 Deno.test("runSteps acquires one large-read slot for large work and releases it when the call is aborted", async () => {
-  const { trace, scheduler, steps } = traced([LARGE_WORK - STEP_WORK, STEP_WORK, LARGE_WORK, 1]);
+  const { trace, scheduler, steps } = traced([
+    LARGE_READ_WORK_UNITS_MIN - WORK_UNITS_PER_STEP,
+    WORK_UNITS_PER_STEP,
+    LARGE_READ_WORK_UNITS_MIN,
+    1,
+  ]);
   const call = new AbortController();
   const largeReads = {
     acquire: () => Promise.resolve(void trace.push("acquire")),

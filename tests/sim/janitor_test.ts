@@ -7,7 +7,7 @@ import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
 import { isWithin } from "../../sim/history/kv_operation.ts";
 import { readPages } from "../../sim/workload/client_requests.ts";
 import { DELETABLE_RANGES } from "../../sim/workload/janitor.ts";
-import { EVERYTHING } from "../../sim/workload/keyspace.ts";
+import { ALL_KEYS_RANGE } from "../../sim/workload/keyspace.ts";
 import { heavy } from "../support/heavy.ts";
 
 /** Keys whose values are small, or whose lease ends within seconds. */
@@ -21,7 +21,7 @@ Deno.test(
     const kept = new Set<string>();
     let hasSeenGuarded = false;
     const record = (machine: KvStateMachine) => {
-      for (const { key } of readPages(machine, { ...EVERYTHING, limit: Infinity })) {
+      for (const { key } of readPages(machine, { ...ALL_KEYS_RANGE, limit: Infinity })) {
         hasSeenGuarded ||= key.startsWith("guarded/");
         const isDeleted = DELETABLE_RANGES.some((range) => isWithin(range, key));
         if (!isDeleted && !HARMLESS.test(key)) kept.add(key);

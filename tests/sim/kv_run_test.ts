@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
-import { LIMIT_MARKS } from "../../sim/workload/command_marks.ts";
+import { SIZE_LIMIT_COVERAGE_MARKS } from "../../sim/workload/command_marks.ts";
 import { slow } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";
 
@@ -23,7 +23,7 @@ Deno.test(
   slow,
   async () => {
     // Few runs are heavy: large batches demand their marks.
-    const missing = new Set(KV.marks.filter((mark) => !LIMIT_MARKS.includes(mark)));
+    const missing = new Set(KV.marks.filter((mark) => !SIZE_LIMIT_COVERAGE_MARKS.includes(mark)));
     for (let seed = 1; seed <= 25 || (missing.size > 0 && seed <= 100); seed++) {
       const report = await runSeed(seed, { workload: KV, stormMsMax: 120_000 });
       const broken = report.violation === null ? null : { ...report };

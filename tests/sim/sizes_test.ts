@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS, pcg32 } from "@raftkv/core";
-import { Sizes } from "../../sim/workload/sizes.ts";
+import { RandomSizeSource } from "../../sim/workload/sizes.ts";
 
 const LIMIT = LIMITS.valueBytesMax;
 
@@ -10,7 +10,7 @@ const many = (draw: () => number) => new Set(Array.from({ length: 5_000 }, draw)
 
 Deno.test("Sizes draws every power-of-two magnitude from 1 to the limit, and sizes right around the limit", () => {
   for (let seed = 1; seed <= 4; seed++) {
-    const sizes = new Sizes(pcg32(seed), 1);
+    const sizes = new RandomSizeSource(pcg32(seed), 1);
     const drawn = many(() => sizes.upTo(LIMIT, 10));
     assertEquals([Math.min(...drawn), Math.max(...drawn)], [1, LIMIT]);
     assertEquals(new Set(drawn.values().map(Math.clz32)).size, Math.log2(LIMIT) + 1);
@@ -21,7 +21,7 @@ Deno.test("Sizes draws every power-of-two magnitude from 1 to the limit, and siz
 });
 
 Deno.test("Sizes draws only small sizes once its byte budget is spent", () => {
-  const sizes = new Sizes(pcg32(1), 100);
+  const sizes = new RandomSizeSource(pcg32(1), 100);
   sizes.spend(100);
   assertEquals(Math.max(...many(() => sizes.around(LIMIT, 10))), 10);
 });

@@ -5,7 +5,7 @@ import { pcg32 } from "@raftkv/core/random";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { APPLIED_RECORD_NAME as NAME } from "../../storage/directory/applied_record.ts";
-import { pointOf } from "../../storage/testing/fixtures.ts";
+import { snapshotPointOf } from "../../storage/testing/fixtures.ts";
 import { createDataDirectory } from "../../storage/tools/create_directory.ts";
 import { position } from "../support/harness/raft_messages.ts";
 import { IDENTITY, openOn, PATH } from "./workload.ts";
@@ -112,7 +112,7 @@ Deno.test("an applied-index file left from a deleted log or another cluster is i
 
 Deno.test("createDataDirectory records the backup's last index as lastApplied", async () => {
   const vfs = new MemoryVfs();
-  const point = pointOf(40, 2);
+  const point = snapshotPointOf(40, 2);
   await createDataDirectory(PATH, { identity: IDENTITY, point, slices: [Uint8Array.of(1)], vfs });
   vfs.crash();
   assertEquals(await foundOn(vfs), 40);

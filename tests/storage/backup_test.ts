@@ -26,8 +26,8 @@ import { createDataDirectory } from "@raftkv/storage/create";
 import {
   batchOf,
   entriesOf,
+  fakeSnapshotBytes,
   slicesOf,
-  stateOf,
   withFormatVersion,
 } from "../../storage/testing/fixtures.ts";
 
@@ -42,7 +42,7 @@ const HEADER: BackupHeader = {
   revision: 61,
   point: POINT,
 };
-const STATE = stateOf(1).subarray(0, 900);
+const STATE = fakeSnapshotBytes(1).subarray(0, 900);
 
 function joined(pieces: Iterable<Uint8Array>): Uint8Array {
   return Uint8Array.from([...pieces].flatMap((piece) => [...piece]));

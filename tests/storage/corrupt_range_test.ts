@@ -1,7 +1,7 @@
 // Identification of corrupt entries from the records around them.
 
 import { assertEquals } from "@std/assert";
-import { corruptEntriesIn, type Gap } from "../../storage/wal/corrupt_range.ts";
+import { corruptEntriesIn, type UnreadableGap } from "../../storage/wal/corrupt_range.ts";
 import { positionOf } from "../../storage/testing/fixtures.ts";
 
 type Pair = readonly [index: number, term: number];
@@ -15,7 +15,7 @@ function lost(
   known: { readonly isContiguous?: boolean; readonly entryFrames?: number } = {},
 ): Pair[] | null {
   const { isContiguous = false, entryFrames = null } = known;
-  const gap: Gap = {
+  const gap: UnreadableGap = {
     offsetBytes: 100,
     endBytes: 300,
     batchStartBytes: 50,

@@ -15,12 +15,12 @@ import {
   batchOf,
   entriesOf,
   entryOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   positionOf,
   slicesOf,
-  stageAll,
-  stateOf,
+  snapshotPointOf,
+  stageWholeSnapshot,
   withFormatVersion,
 } from "../../storage/testing/fixtures.ts";
 import {
@@ -68,8 +68,11 @@ Deno.test("if all snapshots of a compacted log are corrupt, the store keeps log 
   assertEquals(vfs.fileNames(PATH).filter((name) => name.endsWith(".damaged")).length, 2);
   assertEquals(await recover(vfs), stateless, "and the next start finds the same");
   const store = await openOn(vfs);
-  const meta = await new MemoryStore().saveSnapshot(pointOf(28, 1), slicesOf(stateOf(28)));
-  await stageAll(store, { meta, state: stateOf(28) });
+  const meta = await new MemoryStore().saveSnapshot(
+    snapshotPointOf(28, 1),
+    slicesOf(fakeSnapshotBytes(28)),
+  );
+  await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(28) });
   assert(await store.installSnapshot(meta));
   await store.close();
   assertEquals(await recover(vfs), { ...before, snapshot: meta });

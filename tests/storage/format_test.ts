@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { openOn, PATH } from "./workload.ts";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entryOf, hardStateOf, pointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, hardStateOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
 
 Deno.test("a log segment in format version 1 matches the golden bytes", async () => {
   const vfs = new MemoryVfs();
@@ -19,7 +19,7 @@ Deno.test("a snapshot file in format version 1 matches the golden bytes", async 
   const vfs = new MemoryVfs();
   const store = await openOn(vfs);
   await store.append(batchOf([entryOf(1, 1)]));
-  await store.saveSnapshot(pointOf(1, 1), [Uint8Array.of(1, 2, 3)]);
+  await store.saveSnapshot(snapshotPointOf(1, 1), [Uint8Array.of(1, 2, 3)]);
   assertEquals(hexOf(vfs.readFile(PATH, "snapshot-0000000000000001.bin")), SNAPSHOT);
 });
 

@@ -1,13 +1,13 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import {
-  type ChainLink,
+  type ChecksumSeed,
   FRAME_BODY_BYTES_MAX,
   FRAME_HEADER_BYTES,
   FrameWriter,
   readFrame,
 } from "../../storage/wal/frame.ts";
 
-const LINK: ChainLink = { salt: 0x1234_5678, checksum: 0xffff_ffff };
+const LINK: ChecksumSeed = { salt: 0x1234_5678, checksum: 0xffff_ffff };
 
 Deno.test("consecutive frames round-trip through FrameWriter and readFrame", () => {
   const bytes = framesOf(LINK, [[1, "first"], [2, ""], [3, "third"]]);
@@ -57,7 +57,7 @@ Deno.test("FrameWriter throws RangeError for a body above the maximum size", () 
   assertThrows(() => frames.end(), RangeError);
 });
 
-function framesOf(link: ChainLink, records: readonly [number, string][]): Uint8Array {
+function framesOf(link: ChecksumSeed, records: readonly [number, string][]): Uint8Array {
   const frames = new FrameWriter();
   frames.reset(link);
   for (const [type, body] of records) {

@@ -1,7 +1,11 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
-import { pointOf, stageAll, stateOf } from "../../storage/testing/fixtures.ts";
+import {
+  fakeSnapshotBytes,
+  snapshotPointOf,
+  stageWholeSnapshot,
+} from "../../storage/testing/fixtures.ts";
 import { SnapshotStore } from "../../storage/snapshot/snapshot_store.ts";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { Directory } from "../../storage/vfs/vfs.ts";
@@ -67,16 +71,16 @@ Deno.test(
       openStore(`${files.path}/${name}`, { clusterId: "c", nodeId: name as NodeId });
     const [store, sender] = [await open("n1"), await open("n2")];
     const openSnapshot = (index: number) =>
-      Deno.open(`${files.path}/n1/${snapshotName(pointOf(index, 1).last.index)}`);
+      Deno.open(`${files.path}/n1/${snapshotName(snapshotPointOf(index, 1).last.index)}`);
     try {
       for (const index of [1, 2]) {
-        await store.saveSnapshot(pointOf(index, 1), [new Uint8Array(SIZE_BYTES)]);
+        await store.saveSnapshot(snapshotPointOf(index, 1), [new Uint8Array(SIZE_BYTES)]);
       }
       using first = await openSnapshot(1);
       using second = await openSnapshot(2);
-      await store.saveSnapshot(pointOf(3, 1), [stateOf(3)]);
-      const meta = await sender.saveSnapshot(pointOf(4, 1), [stateOf(4)]);
-      await stageAll(store, { meta, state: stateOf(4) });
+      await store.saveSnapshot(snapshotPointOf(3, 1), [fakeSnapshotBytes(3)]);
+      const meta = await sender.saveSnapshot(snapshotPointOf(4, 1), [fakeSnapshotBytes(4)]);
+      await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(4) });
       assert(await store.installSnapshot(meta));
       const ends = [await first.stat(), await second.stat()].map((
         { nlink, size },

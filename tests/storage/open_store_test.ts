@@ -20,10 +20,10 @@ import {
   batchOf,
   entriesOf,
   entryOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   slicesOf,
-  stateOf,
+  snapshotPointOf,
 } from "../../storage/testing/fixtures.ts";
 import { run } from "../../tools/run.ts";
 import { openOn, PATH } from "./workload.ts";
@@ -49,7 +49,7 @@ Deno.test(
       const path = `${parent}/a/b`;
       const store = await openStore(path, IDENTITY);
       await store.append(batchOf(entriesOf(1, { first: 1, last: 3 })));
-      await store.saveSnapshot(pointOf(2, 1), slicesOf(stateOf(2)));
+      await store.saveSnapshot(snapshotPointOf(2, 1), slicesOf(fakeSnapshotBytes(2)));
       for (const made of [`${parent}/a`, path]) {
         assertEquals((await Deno.stat(made)).mode! & 0o777, 0o700, made);
       }
@@ -139,7 +139,7 @@ Deno.test("openStore reports increasing read progress through onProgress, up to 
   const store = await openOn(vfs);
   for (let index = 1; index <= 40; index++) await store.append(batchOf([entryOf(index, 1)]));
   for (const index of [10, 20]) {
-    await store.saveSnapshot(pointOf(index, 1), slicesOf(stateOf(index)));
+    await store.saveSnapshot(snapshotPointOf(index, 1), slicesOf(fakeSnapshotBytes(index)));
   }
   await store.close();
   const foundBytes = vfs.usedBytes;
@@ -162,7 +162,7 @@ Deno.test("segments covered by two snapshots are deleted, and reopening recovers
   for (let index = 1; index <= 2_000; index++) {
     await store.append(batchOf([entryOf(index, 1)]));
     if (index % 100 !== 0) continue;
-    await store.saveSnapshot(pointOf(index, 1), slicesOf(stateOf(index)));
+    await store.saveSnapshot(snapshotPointOf(index, 1), slicesOf(fakeSnapshotBytes(index)));
     await store.compact(entryOf(index - 10, 1).index);
     most.push(segments().length);
   }

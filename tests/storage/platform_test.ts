@@ -1,21 +1,29 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { checkCanLock, unlockAndClose, withSharingRetries } from "../../storage/vfs/deno_vfs.ts";
+import {
+  checkDenoSupportsLocks,
+  retryOnSharingViolation,
+  unlockAndClose,
+} from "../../storage/vfs/deno_vfs.ts";
 
-Deno.test("checkCanLock asks for deno upgrade if the runtime has no file locks", () => {
-  checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
-  assertThrows(() => checkCanLock({}, "2.5.6"), Error, "2.5.6 is too old; run deno upgrade");
+Deno.test("checkDenoSupportsLocks asks for deno upgrade if the runtime has no file locks", () => {
+  checkDenoSupportsLocks(Deno.FsFile.prototype, Deno.version.deno);
+  assertThrows(
+    () => checkDenoSupportsLocks({}, "2.5.6"),
+    Error,
+    "2.5.6 is too old; run deno upgrade",
+  );
 });
 
-Deno.test("withSharingRetries retries only on Windows, and only for sharing or access errors", async () => {
+Deno.test("retryOnSharingViolation retries only on Windows, and only for sharing or access errors", async () => {
   const failing = (numbers: number[]) => () =>
     numbers.length === 0
       ? Promise.resolve()
       : Promise.reject(new Error(`(os error ${numbers.shift()})`));
   const held = [32, 5];
-  await withSharingRetries(failing(held), "windows");
+  await retryOnSharingViolation(failing(held), "windows");
   assertEquals(held, []);
-  await assertRejects(() => withSharingRetries(failing([2]), "windows"));
-  await assertRejects(() => withSharingRetries(failing([5]), "linux"));
+  await assertRejects(() => retryOnSharingViolation(failing([2]), "windows"));
+  await assertRejects(() => retryOnSharingViolation(failing([5]), "linux"));
 });
 
 Deno.test("unlockAndClose closes the file and does not throw when unlocking fails", () => {

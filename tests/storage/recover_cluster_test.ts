@@ -18,9 +18,9 @@ import { type InitialData, recoverAsNewCluster } from "@raftkv/storage/recover";
 import {
   batchOf,
   entriesOf,
+  fakeSnapshotBytes,
   positionOf,
   slicesOf,
-  stateOf,
 } from "../../storage/testing/fixtures.ts";
 import { diskWith, LAST_SEGMENT, WHOLE } from "./sound_directory.ts";
 import { IDENTITY, PATH } from "./workload.ts";
@@ -28,7 +28,7 @@ import { heavy } from "../support/heavy.ts";
 
 const AFTER = { clusterId: "new", nodeId: IDENTITY.nodeId };
 const ALONE = configurationOf([{ id: IDENTITY.nodeId, url: "http://n1:8001" }]);
-const STATE = stateOf(5);
+const STATE = fakeSnapshotBytes(5);
 
 const TRACE: Entry = {
   ...positionOf(1_034, 5),

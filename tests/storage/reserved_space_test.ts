@@ -9,10 +9,10 @@ import {
   batchOf,
   entriesOf,
   entryOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   slicesOf,
-  stateOf,
+  snapshotPointOf,
 } from "../../storage/testing/fixtures.ts";
 import { append, differenceFrom, EMPTY, IDENTITY, openOn, PATH } from "./workload.ts";
 import { heavy } from "../support/heavy.ts";
@@ -57,7 +57,9 @@ Deno.test("the older snapshot and its log are removed before the reserved space 
   });
   for (let index = 1; index <= 200; index++) {
     await store.append(batchOf([entryOf(index, 1)]));
-    if (index % 80 === 0) await store.saveSnapshot(pointOf(index, 1), slicesOf(stateOf(index)));
+    if (index % 80 === 0) {
+      await store.saveSnapshot(snapshotPointOf(index, 1), slicesOf(fakeSnapshotBytes(index)));
+    }
   }
   const snapshots = () => vfs.fileNames(PATH).filter((name) => name.startsWith("snapshot"));
   assertEquals(snapshots().length, 2);

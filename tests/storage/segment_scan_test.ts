@@ -14,7 +14,11 @@ import {
   addRepair,
   addSeal,
 } from "../../storage/wal/record.ts";
-import { encodeSegmentStart, NO_END, parseSegmentHeader } from "../../storage/wal/segment.ts";
+import {
+  encodeSegmentStart,
+  NO_PREVIOUS_SEGMENT_END,
+  parseSegmentHeader,
+} from "../../storage/wal/segment.ts";
 import { scanSegment, type SegmentScan } from "../../storage/wal/segment_scan.ts";
 import { entriesOf, hardStateOf, positionOf } from "../../storage/testing/fixtures.ts";
 
@@ -221,7 +225,7 @@ function build(...only: readonly AddBatch[]): { bytes: Uint8Array; ends: number[
     sequence: 1,
     startsAnew: false,
     previous: positionOf(0, 0),
-    previousEnd: NO_END,
+    previousEnd: NO_PREVIOUS_SEGMENT_END,
   };
   const start = encodeSegmentStart(header, hardState);
   const frames = new FrameWriter();

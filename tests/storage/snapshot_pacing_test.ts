@@ -7,7 +7,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { openStore, StoreFailedError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { SAVING_SNAPSHOT_NAME } from "../../storage/snapshot/snapshot_header.ts";
-import { batchOf, entryOf, pointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
 import { NoSpaceError } from "../../storage/vfs/vfs.ts";
 import { UNFINISHED_SEGMENT_NAME } from "../../storage/wal/segment.ts";
 
@@ -56,7 +56,7 @@ async function openPacedStore() {
     hooks,
     seen,
     save: (sizeMib: number, { isUrgent = false } = {}) =>
-      store.saveSnapshot(pointOf(++snapshotIndex, 1), slices(sizeMib), () => isUrgent),
+      store.saveSnapshot(snapshotPointOf(++snapshotIndex, 1), slices(sizeMib), () => isUrgent),
     async log(sizeMib: number) {
       const payload = new Uint8Array(sizeMib * MIB);
       await store.append(batchOf([{ ...entryOf(++lastIndex, 1), payload }]));

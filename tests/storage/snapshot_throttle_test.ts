@@ -6,7 +6,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { pauseFor } from "../../storage/snapshot/snapshot_throttle.ts";
-import { batchOf, entryOf, pointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
 
 const SLICE_BYTES = 65_536;
 
@@ -33,7 +33,7 @@ Deno.test("saveSnapshot syncs about every 512 KiB, so no single fsync is large",
       sizes.push(vfs.readFile("data", name).length);
     }
   };
-  await store.saveSnapshot(pointOf(1, 1), slicesOfZeros(64));
+  await store.saveSnapshot(snapshotPointOf(1, 1), slicesOfZeros(64));
   const steps = sizes.slice(1).map((size, at) => size - sizes[at]!);
   assert(Math.max(...steps) <= 524_288 + SLICE_BYTES, `${steps}`);
   await store.close();
@@ -45,7 +45,7 @@ Deno.test("saveSnapshot pauses after each slice and passes the time worked to th
     worked.push(ms);
     return Promise.resolve();
   });
-  await store.saveSnapshot(pointOf(1, 1), slicesOfZeros(5));
+  await store.saveSnapshot(snapshotPointOf(1, 1), slicesOfZeros(5));
   assertEquals([worked.length, worked.every((ms) => ms > 0)], [5, true]);
   await store.close();
 });
@@ -58,7 +58,7 @@ Deno.test("saveSnapshot skips its pause while the log grows by more than an eigh
     const payload = new Uint8Array(SLICE_BYTES / 8);
     await store.append(batchOf([{ ...entryOf(2, 1), payload }]));
   });
-  await store.saveSnapshot(pointOf(1, 1), slicesOfZeros(8));
+  await store.saveSnapshot(snapshotPointOf(1, 1), slicesOfZeros(8));
   assertEquals(rests, [true, true, false, true, true, true, true, true]);
   await store.close();
 });
@@ -69,7 +69,7 @@ Deno.test("saveSnapshot stops pausing once the snapshot becomes urgent", async (
     rests.push(ms > 0);
     return Promise.resolve();
   });
-  await store.saveSnapshot(pointOf(1, 1), slicesOfZeros(4), () => rests.length >= 2);
+  await store.saveSnapshot(snapshotPointOf(1, 1), slicesOfZeros(4), () => rests.length >= 2);
   assertEquals(rests, [true, true, false, false]);
   await store.close();
 });

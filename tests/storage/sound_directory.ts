@@ -5,10 +5,10 @@ import { type NodeIdentity, openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import {
   entriesOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   slicesOf,
-  stateOf,
+  snapshotPointOf,
 } from "../../storage/testing/fixtures.ts";
 import { append, compact, EMPTY, IDENTITY, type Model, PATH, save, type Step } from "./workload.ts";
 
@@ -79,9 +79,9 @@ function filesOf(vfs: MemoryVfs): Content[] {
 }
 
 function saveSmall(index: number, term: number): Step {
-  const state = stateOf(index).subarray(0, 300);
+  const state = fakeSnapshotBytes(index).subarray(0, 300);
   return {
     ...save(index, term),
-    run: (store) => store.saveSnapshot(pointOf(index, term), slicesOf(state)),
+    run: (store) => store.saveSnapshot(snapshotPointOf(index, term), slicesOf(state)),
   };
 }

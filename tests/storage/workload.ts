@@ -16,11 +16,11 @@ import {
   batchOf,
   entriesOf,
   entryOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   slicesOf,
-  stageAll,
-  stateOf,
+  snapshotPointOf,
+  stageWholeSnapshot,
 } from "../../storage/testing/fixtures.ts";
 import type { NodeId } from "@raftkv/core/raft";
 
@@ -76,7 +76,8 @@ export function append(entries: readonly Entry[], hardState: HardState | null = 
 export function save(index: number, term: number): Step {
   return {
     name: `save ${index}`,
-    run: (store) => store.saveSnapshot(pointOf(index, term), slicesOf(stateOf(index), 700)),
+    run: (store) =>
+      store.saveSnapshot(snapshotPointOf(index, term), slicesOf(fakeSnapshotBytes(index), 700)),
     after: (model) => ({ ...model, snapshotIndex: Math.max(index, model.snapshotIndex) }),
   };
 }
@@ -93,7 +94,10 @@ export function stage(index: number, term: number): Step {
   return {
     name: `stage ${index}`,
     run: async (store) =>
-      await stageAll(store, { meta: await metaOf(index, term), state: stateOf(index) }),
+      await stageWholeSnapshot(store, {
+        meta: await metaOf(index, term),
+        state: fakeSnapshotBytes(index),
+      }),
     after: (model) => model,
   };
 }
@@ -183,7 +187,10 @@ function textOf(entry: StoredEntry): string {
 }
 
 function metaOf(index: number, term: number): Promise<SnapshotMeta> {
-  return new MemoryStore().saveSnapshot(pointOf(index, term), slicesOf(stateOf(index)));
+  return new MemoryStore().saveSnapshot(
+    snapshotPointOf(index, term),
+    slicesOf(fakeSnapshotBytes(index)),
+  );
 }
 
 /** The digest of the state as of `index`, worked out once. */

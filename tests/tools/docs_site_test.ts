@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { sep } from "node:path";
 import { dirname, join } from "node:path/posix";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { walk } from "../../cli/command.ts";
+import { walkCommands } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
 import { GROUPS, pageOf, PAGES, titleOf } from "../../tools/docs_site/pages.ts";
@@ -59,7 +59,7 @@ Deno.test("only SECURITY.md and docs/earlier-builds.md mention commit hashes", (
 
 Deno.test("the site has the help of every command", async () => {
   const page = await cliPage();
-  for (const { path } of walk(await loadCommands())) {
+  for (const { path } of walkCommands(await loadCommands())) {
     assertStringIncludes(page, `## ${path}\n`);
     assertStringIncludes(page, `Usage: raftkv ${path} `);
   }

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { LOOKUP_MS_MAX, setDialTimer } from "../../transport/dial_timer.ts";
+import { DNS_LOOKUP_MS_MAX, setDialTimer } from "../../transport/dial_timer.ts";
 import { VirtualNet } from "./virtual.ts";
 
 /** Returns the time at which a dial with a limit of 2 s is given up, after a lookup of this length. */
@@ -9,7 +9,7 @@ async function timeoutAfter(lookupMs: number): Promise<number> {
   let isOver = false;
   setDialTimer(timers, {
     limitMs: 2_000,
-    lookupMsMax: LOOKUP_MS_MAX,
+    lookupMsMax: DNS_LOOKUP_MS_MAX,
     isLookingUp: () => passedMs < lookupMs,
     onTimeout: () => isOver = true,
   });

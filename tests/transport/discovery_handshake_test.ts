@@ -3,9 +3,12 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type LogPosition, type NodeId } from "@raftkv/core/raft";
 import { MESH_LIMITS } from "@raftkv/transport";
-import type { AuthenticatedDiscoveryMessage, DiscoveryRounds } from "@raftkv/transport/internal";
+import type {
+  AuthenticatedDiscoveryMessage,
+  DiscoveryRoundPlanner,
+} from "@raftkv/transport/internal";
 import { acceptHandshake, peerAuthenticatorOf, PROTOCOL_VERSIONS } from "@raftkv/transport/links";
-import { HANDSHAKE_BYTES } from "../../transport/handshake_frame.ts";
+import { HANDSHAKE_FRAME_BYTES } from "../../transport/handshake_frame.ts";
 import { dialDiscovery } from "../../transport/discovery_handshake.ts";
 import { A, B, closeAll } from "./linked_pair.ts";
 import { memberOf, nodeId, settle, VirtualNet, type VirtualNode } from "./virtual.ts";
@@ -14,7 +17,7 @@ const PAUSE_MS = 500;
 const C = nodeId("c");
 
 /** A node's part of the introductions, which keeps what it hears. */
-class Rounds implements DiscoveryRounds {
+class Rounds implements DiscoveryRoundPlanner {
   readonly pauseMs = PAUSE_MS;
   readonly heard: AuthenticatedDiscoveryMessage[] = [];
   readonly discoveryMessage;
@@ -76,7 +79,7 @@ Deno.test("no introduction is exchanged with a node that has another secret, clu
     await net.timers.advance(PAUSE_MS);
     assertEquals([net.dials.length, atA.heard, atB.heard], [2, [], []]);
     const frames = net.dials.flatMap(({ near, far }) => [...near.sent, ...far.sent]);
-    assertEquals(frames.filter(({ length }) => length > HANDSHAKE_BYTES), []);
+    assertEquals(frames.filter(({ length }) => length > HANDSHAKE_FRAME_BYTES), []);
     await closeAll(net, a, b);
   }
 });
@@ -122,7 +125,7 @@ Deno.test("an acceptor verifies the dialer's proof before it accepts or sends an
 
 Deno.test("a truncated or missing introduction payload is ignored", async () => {
   for (const kept of [0, 3, 30]) {
-    const [heard] = await converse("s", (bytes) => bytes.subarray(0, HANDSHAKE_BYTES + kept));
+    const [heard] = await converse("s", (bytes) => bytes.subarray(0, HANDSHAKE_FRAME_BYTES + kept));
     assertEquals(heard, 0);
   }
 });

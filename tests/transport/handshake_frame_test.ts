@@ -2,7 +2,7 @@ import { pcg32 } from "../../core/random.ts";
 import { assertEquals } from "@std/assert";
 import {
   encodeHandshake,
-  HANDSHAKE_BYTES,
+  HANDSHAKE_FRAME_BYTES,
   HANDSHAKE_KINDS,
   type HandshakeFrame,
   isEncodableId,
@@ -66,7 +66,7 @@ Deno.test("isEncodableId accepts only 1 to 64 bytes of well-formed UTF-8", () =>
 
 Deno.test("parseHandshake rejects a truncated frame or one with an extra byte", () => {
   const bytes = encodeHandshake(FRAME);
-  for (let length = 0; length < HANDSHAKE_BYTES; length++) {
+  for (let length = 0; length < HANDSHAKE_FRAME_BYTES; length++) {
     assertEquals(parseHandshake(bytes.subarray(0, length)).ok, false);
   }
   assertEquals(parseHandshake(new Uint8Array([...bytes, 0])).ok, false);
@@ -102,7 +102,7 @@ Deno.test("a damaged frame never makes the parser throw", heavy, () => {
   const below = (limit: number) => Math.floor(random() * limit);
   for (let round = 0; round < 20_000; round++) {
     const bytes = encodeHandshake(FRAME);
-    for (let i = below(4); i >= 0; i--) bytes[below(HANDSHAKE_BYTES)] = below(256);
+    for (let i = below(4); i >= 0; i--) bytes[below(HANDSHAKE_FRAME_BYTES)] = below(256);
     const parsed = parseHandshake(bytes);
     if (!parsed.ok) continue;
     const again = encodeHandshake(parsed.frame);

@@ -1,5 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { LOOKUPS_MAX, SharedLookups, UnansweredLookupError } from "../../transport/lookup.ts";
+import {
+  CONCURRENT_LOOKUPS_MAX,
+  SharedLookups,
+  UnansweredLookupError,
+} from "../../transport/lookup.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { A, B, closeAll } from "./linked_pair.ts";
 import { memberOf, VirtualNet } from "./virtual.ts";
@@ -40,13 +44,13 @@ Deno.test("DNS results and failures are not cached for later dials", async () =>
   }
 });
 
-Deno.test("concurrent DNS lookups are limited to LOOKUPS_MAX, and IP addresses bypass the limit", async () => {
+Deno.test("concurrent DNS lookups are limited to CONCURRENT_LOOKUPS_MAX, and IP addresses bypass the limit", async () => {
   const { running, lookUp, giveUp } = silentDns();
-  for (let count = 0; count < 3 * LOOKUPS_MAX; count++) await giveUp(`${count}.test`);
+  for (let count = 0; count < 3 * CONCURRENT_LOOKUPS_MAX; count++) await giveUp(`${count}.test`);
   const found = lookUp("wanted.test");
-  assertEquals([await lookUp("127.0.0.9"), running.length], [FOUND, LOOKUPS_MAX]);
+  assertEquals([await lookUp("127.0.0.9"), running.length], [FOUND, CONCURRENT_LOOKUPS_MAX]);
   running[0]!.end();
-  assertEquals(running.slice(LOOKUPS_MAX).map(({ host }) => host), ["wanted.test"]);
+  assertEquals(running.slice(CONCURRENT_LOOKUPS_MAX).map(({ host }) => host), ["wanted.test"]);
   running.at(-1)!.end();
   assertEquals(await found, FOUND);
 });

@@ -11,7 +11,7 @@ import {
   peerAuthenticatorOf,
   PROTOCOL_VERSIONS,
 } from "@raftkv/transport/links";
-import { HANDSHAKE_BYTES } from "../../transport/handshake_frame.ts";
+import { HANDSHAKE_FRAME_BYTES } from "../../transport/handshake_frame.ts";
 import { A, B, closeAll } from "./linked_pair.ts";
 import { memberOf, nodeId, VirtualNet } from "./virtual.ts";
 
@@ -43,7 +43,7 @@ async function converse(
     const { promise, resolve } = Promise.withResolvers<HandshakeResult>();
     ends.push(promise);
     const send = (bytes: Uint8Array) => {
-      if (bytes.length > HANDSHAKE_BYTES) rostersSent++;
+      if (bytes.length > HANDSHAKE_FRAME_BYTES) rostersSent++;
       queueMicrotask(() => peer().onFrame(alter(bytes)));
     };
     return { send, onEnd: resolve };
@@ -79,7 +79,10 @@ Deno.test("a node with the wrong secret is sent no member list, and its own list
 Deno.test("a tampered cluster id stops the exchange of member lists, and a truncated list fails the handshake", async () => {
   const asClusterC = (bytes: Uint8Array) => bytes.with(9, "c".charCodeAt(0));
   assertEquals((await converse({ b: { clusterId: "d" } }, asClusterC)).rostersSent, 0);
-  const { end, shown } = await converse({}, (bytes) => bytes.subarray(0, HANDSHAKE_BYTES + 3));
+  const { end, shown } = await converse(
+    {},
+    (bytes) => bytes.subarray(0, HANDSHAKE_FRAME_BYTES + 3),
+  );
   assertEquals([end, shown], ["other_incarnation", []]);
 });
 

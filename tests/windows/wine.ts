@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { dirname, join } from "node:path";
 import { newMarkerVariable, signalIfSameProcess } from "../../cli/child/descendants.ts";
-import { liveProcesses, processFile, type ProcessStat } from "../../cli/process_table.ts";
+import { liveProcesses, type ProcessStat, readProcFile } from "../../cli/process_table.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { Program, type ProgramOptions } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
@@ -25,8 +25,8 @@ export class ConsoleProgram extends Program {
   /** Returns those of its processes that still run. */
   processes(): ProcessStat[] {
     return liveProcesses().filter(({ pid }) =>
-      processFile(pid, "environ").includes(this.#mark) &&
-      /(?:deno|cmd)(?:\.exe)?$/i.test(processFile(pid, "cmdline").split("\0")[0]!)
+      readProcFile(pid, "environ").includes(this.#mark) &&
+      /(?:deno|cmd)(?:\.exe)?$/i.test(readProcFile(pid, "cmdline").split("\0")[0]!)
     );
   }
 

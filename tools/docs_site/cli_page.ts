@@ -1,17 +1,17 @@
 // Generates the command reference from the tree of commands.
 
-import { walk } from "../../cli/command.ts";
+import { walkCommands } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
-import { describeCommand, describeProgram } from "../../cli/terminal/help.ts";
+import { describeCommand, programHelpText } from "../../cli/terminal/help.ts";
 
 /** Returns the reference as Markdown. */
 export async function cliPage(): Promise<string> {
   const sections = [
     "# Help of commands",
     "This page has the `--help` of every command. [Command line](docs/command-line.md) has their conventions.",
-    block(await describeProgram()),
+    block(await programHelpText()),
   ];
-  for (const named of walk(await loadCommands())) {
+  for (const named of walkCommands(await loadCommands())) {
     const heading = `${named.path.includes(" ") ? "###" : "##"} ${named.path}`;
     sections.push(heading, block(await describeCommand(named, { isBrief: true })));
   }

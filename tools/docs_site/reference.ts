@@ -14,7 +14,7 @@ import {
 } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { flagsOf, usageOf, walk } from "../../cli/command.ts";
+import { flagsOf, usageOf, walkCommands } from "../../cli/command.ts";
 import type { Flag } from "../../cli/flag.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { COMMON_FLAGS } from "../../cli/parse/common_flags.ts";
@@ -100,7 +100,7 @@ function clientMethods(): readonly Part[] {
 
 async function commands(): Promise<readonly Part[]> {
   const lines: string[] = [];
-  for (const { path, command } of walk(await loadCommands())) {
+  for (const { path, command } of walkCommands(await loadCommands())) {
     if (command.subcommands !== undefined) continue;
     lines.push(`- **\`${usageOf({ path, command })}\`**: ${quoted(command.summary)}`);
     for (const flag of await flagsOf(command)) {

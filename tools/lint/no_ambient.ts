@@ -41,7 +41,7 @@ const SYSTEM_DEFAULTS: readonly string[] = [
   "pauseFor",
   "systemTimers",
   "dialWs",
-  "dialWsWith",
+  "dialWsWithExtras",
   "connectTls",
   "directWay",
   "readMemoryLimits",

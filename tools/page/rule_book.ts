@@ -2,9 +2,9 @@
 
 import {
   type Patch,
-  RULE_FUNCTIONS,
   type RuleBook,
   type RuleText,
+  SOURCE_FUNCTION_BY_RULE,
 } from "../../web/playground/rules.ts";
 import type { Edit } from "../mutants/mutant.ts";
 import { parseRules, RULES_PATH } from "../tidy/rules.ts";
@@ -16,7 +16,7 @@ import { functionsOf } from "./source_function.ts";
 export function readRuleBook(): RuleBook {
   const stated = parseRules(read(RULES_PATH));
   const rules: Record<string, RuleText> = {};
-  for (const [id, [file, name]] of Object.entries(RULE_FUNCTIONS)) {
+  for (const [id, [file, name]] of Object.entries(SOURCE_FUNCTION_BY_RULE)) {
     const path = `core/raft/${file}`;
     const rule = stated.find((each) => each.id === id);
     const keeper = functionsOf(read(path)).find((each) => each.name === name);

@@ -11,10 +11,10 @@ import {
   WORLD_MARKS,
 } from "@raftkv/sim";
 import * as nodes from "@raftkv/sim-nodes";
-import type { Shrinkable } from "@raftkv/sim/internal";
+import type { ShrinkableSimulator } from "@raftkv/sim/internal";
 
 /** A simulator, as the task sees it. */
-export interface Simulator extends Shrinkable {
+export interface Simulator extends ShrinkableSimulator {
   /** The classes of faults that `--without` and `--only` take. */
   readonly faults: readonly { readonly name: string; readonly what: string }[];
   /** The situations that a large batch must reach. */

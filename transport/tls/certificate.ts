@@ -5,9 +5,9 @@ import {
   contentOf,
   type DerElement,
   DerReader,
-  fieldsOf,
   parseUnsignedInteger,
   requireWellFormed,
+  sequenceFieldReader,
   TAG,
 } from "./der.ts";
 import { type DistinguishedName, latin1Of, parseName } from "./distinguished_name.ts";
@@ -84,23 +84,24 @@ export function isSelfIssued({ subject, issuer }: Certificate): boolean {
 }
 
 function readCertificate(der: Uint8Array): Certificate {
-  const outer = fieldsOf(der);
+  const outer = sequenceFieldReader(der);
   const signed = outer.next(TAG.sequence);
   const algorithm = outer.next(TAG.sequence).encoded;
   const signature = outer.wholeBytes();
   outer.end();
   const fields = new DerReader(signed.content);
-  const version = VERSIONS.indexOf(fields.optional(0xa0)?.toHex() ?? VERSIONS[0]!) + 1;
+  const version =
+    X509_VERSIONS_DER_HEX.indexOf(fields.optional(0xa0)?.toHex() ?? X509_VERSIONS_DER_HEX[0]!) + 1;
   fields.next(TAG.integer);
   requireWellFormed(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
   const issuer = parseName(fields.next().encoded);
-  const validity = fieldsOf(fields.next().encoded);
-  const startsMs = timeOf(validity.next());
-  const expiresMs = timeOf(validity.next());
+  const validity = sequenceFieldReader(fields.next().encoded);
+  const startsMs = parseDerTimeMs(validity.next());
+  const expiresMs = parseDerTimeMs(validity.next());
   validity.end();
   const subject = parseName(fields.next().encoded);
   const publicKey = fields.next().encoded;
-  const keyFields = fieldsOf(publicKey);
+  const keyFields = sequenceFieldReader(publicKey);
   keyFields.next(TAG.sequence);
   keyFields.wholeBytes();
   keyFields.end();
@@ -123,7 +124,7 @@ function readCertificate(der: Uint8Array): Certificate {
   };
 }
 
-function timeOf({ tag, content }: DerElement): number {
+function parseDerTimeMs({ tag, content }: DerElement): number {
   requireWellFormed(tag === TAG.utcTime || tag === TAG.generalizedTime);
   const text = latin1Of(content);
   const full = tag === TAG.utcTime ? `${text < "50" ? 20 : 19}${text}` : text;
@@ -136,36 +137,39 @@ function timeOf({ tag, content }: DerElement): number {
 function readExtensions(list: Uint8Array | null): Extensions {
   const values = new Map<string, Uint8Array>();
   const unknownCritical = [];
-  for (const { content } of list === null ? [] : fieldsOf(list).rest(TAG.sequence)) {
+  for (const { content } of list === null ? [] : sequenceFieldReader(list).rest(TAG.sequence)) {
     const fields = new DerReader(content);
     const id = fields.next(TAG.oid).content.toHex();
-    if (fields.flag() && !MAY_BE_CRITICAL.includes(id)) unknownCritical.push(id);
+    if (fields.flag() && !ALLOWED_CRITICAL_EXTENSION_OIDS.includes(id)) unknownCritical.push(id);
     requireWellFormed(!values.has(id));
     values.set(id, fields.next(TAG.octets).content);
     fields.end();
   }
   const read = <T>(id: string, parse: (value: Uint8Array) => T) =>
     values.has(id) ? parse(values.get(id)!) : null;
-  read(DISTRIBUTION_POINTS, fieldsOf);
+  read(CRL_DISTRIBUTION_POINTS_OID, sequenceFieldReader);
   return {
-    ...read(BASIC_CONSTRAINTS, readBasicConstraints) ??
+    ...read(BASIC_CONSTRAINTS_OID, readBasicConstraints) ??
       { isAuthority: null, pathLengthMax: Infinity },
-    ...read(NAME_CONSTRAINTS, readNameConstraints) ?? { permitted: [], excluded: [] },
-    keyUsage: read(KEY_USAGE, (value) => contentOf(value, TAG.bits)[1] ?? 0),
+    ...read(NAME_CONSTRAINTS_OID, readNameConstraints) ?? { permitted: [], excluded: [] },
+    keyUsage: read(KEY_USAGE_OID, (value) => contentOf(value, TAG.bits)[1] ?? 0),
     purposes: read(
-      EXTENDED_KEY_USAGE,
-      (value) => fieldsOf(value).rest(TAG.oid).map(({ content }) => content.toHex()),
+      EXTENDED_KEY_USAGE_OID,
+      (value) => sequenceFieldReader(value).rest(TAG.oid).map(({ content }) => content.toHex()),
     ),
-    names: read(ALTERNATIVE_NAMES, (value) => fieldsOf(value).rest()) ?? [],
+    names: read(ALTERNATIVE_NAMES_OID, (value) => sequenceFieldReader(value).rest()) ?? [],
     // The two key ids only decide which issuer to try first.
-    keyId: read(SUBJECT_KEY_ID, (value) => value.subarray(2).toHex()),
-    issuerKeyId: read(AUTHORITY_KEY_ID, (value) => fieldsOf(value).optional(0x80)?.toHex() ?? null),
+    keyId: read(SUBJECT_KEY_ID_OID, (value) => value.subarray(2).toHex()),
+    issuerKeyId: read(
+      AUTHORITY_KEY_ID_OID,
+      (value) => sequenceFieldReader(value).optional(0x80)?.toHex() ?? null,
+    ),
     unknownCritical,
   };
 }
 
 function readBasicConstraints(value: Uint8Array) {
-  const fields = fieldsOf(value);
+  const fields = sequenceFieldReader(value);
   const isAuthority = fields.flag();
   const length = fields.optional(TAG.integer);
   fields.end();
@@ -176,10 +180,10 @@ function readBasicConstraints(value: Uint8Array) {
 }
 
 function readNameConstraints(value: Uint8Array) {
-  const fields = fieldsOf(value);
+  const fields = sequenceFieldReader(value);
   const subtrees = (tag: number) =>
     new DerReader(fields.optional(tag) ?? new Uint8Array()).rest().map(({ encoded }) => {
-      const subtree = fieldsOf(encoded);
+      const subtree = sequenceFieldReader(encoded);
       const base = subtree.next();
       // RFC 5280 allows neither a minimum nor a maximum here.
       subtree.end();
@@ -190,25 +194,25 @@ function readNameConstraints(value: Uint8Array) {
   return constraints;
 }
 
-const VERSIONS = ["020100", "020101", "020102"];
-const SUBJECT_KEY_ID = "551d0e";
-const KEY_USAGE = "551d0f";
-const ALTERNATIVE_NAMES = "551d11";
-const BASIC_CONSTRAINTS = "551d13";
-const NAME_CONSTRAINTS = "551d1e";
-const DISTRIBUTION_POINTS = "551d1f";
-const AUTHORITY_KEY_ID = "551d23";
-const EXTENDED_KEY_USAGE = "551d25";
+const X509_VERSIONS_DER_HEX = ["020100", "020101", "020102"];
+const SUBJECT_KEY_ID_OID = "551d0e";
+const KEY_USAGE_OID = "551d0f";
+const ALTERNATIVE_NAMES_OID = "551d11";
+const BASIC_CONSTRAINTS_OID = "551d13";
+const NAME_CONSTRAINTS_OID = "551d1e";
+const CRL_DISTRIBUTION_POINTS_OID = "551d1f";
+const AUTHORITY_KEY_ID_OID = "551d23";
+const EXTENDED_KEY_USAGE_OID = "551d25";
 
 /**
  * The extensions that may be marked critical. The list matches that of the runtime's TLS handshake,
  * which rejects a certificate with any other critical extension.
  */
-const MAY_BE_CRITICAL = [
-  KEY_USAGE,
-  ALTERNATIVE_NAMES,
-  BASIC_CONSTRAINTS,
-  NAME_CONSTRAINTS,
-  DISTRIBUTION_POINTS,
-  EXTENDED_KEY_USAGE,
+const ALLOWED_CRITICAL_EXTENSION_OIDS = [
+  KEY_USAGE_OID,
+  ALTERNATIVE_NAMES_OID,
+  BASIC_CONSTRAINTS_OID,
+  NAME_CONSTRAINTS_OID,
+  CRL_DISTRIBUTION_POINTS_OID,
+  EXTENDED_KEY_USAGE_OID,
 ];

@@ -8,9 +8,9 @@ import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { type Address, systemLookups } from "../lookup.ts";
 import { connectTcp } from "../tcp.ts";
-import { hostOf } from "./names.ts";
+import { bareHostOfUrl } from "./names.ts";
 import { peerChainOf } from "./peer_chain.ts";
-import { loadSignatures } from "./signature.ts";
+import { loadSignatureLibraries } from "./signature.ts";
 import { CertificateVerifier, type PresentedCertificates } from "./trust.ts";
 
 /** Options of `connectTls`. */
@@ -45,11 +45,11 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
     return await systemLookups.runWithParallelLookup(
       address,
       signal,
-      () => connectByRuntime(address, options),
+      () => connectWithRuntimeCas(address, options),
     );
   }
-  await loadSignatures();
-  const host = hostOf(url);
+  await loadSignatureLibraries();
+  const host = bareHostOfUrl(url);
   const plain = await connectTcp(address, signal);
   const socket = await handshakeAsClient({
     ...address,
@@ -134,7 +134,7 @@ async function probeHandshake(address: Address, signal: AbortSignal): Promise<vo
  * Connects with the strict verifier of `fetch`. Only the runtime knows its own CAs: `node:tls` lists them
  * with a further permission, and without those of `DENO_CERT`.
  */
-async function connectByRuntime(
+async function connectWithRuntimeCas(
   { host: hostname, port }: Address,
   { cert, key, protocol, signal }: ConnectTlsOptions,
 ): Promise<Duplex> {
@@ -148,7 +148,7 @@ async function connectByRuntime(
     plain.setNoDelay(true);
     connection = await Deno.startTls(plain, options);
   }
-  const stream = streamOf(connection).on("error", () => {});
+  const stream = toNodeDuplex(connection).on("error", () => {});
   const abort = () => void stream.destroy();
   signal.addEventListener("abort", abort);
   try {
@@ -164,7 +164,7 @@ async function connectByRuntime(
   }
 }
 
-function streamOf(connection: Deno.TlsConn): Duplex {
+function toNodeDuplex(connection: Deno.TlsConn): Duplex {
   const writer = connection.writable.getWriter();
   const space = new Uint8Array(16_384);
   return new Duplex({

@@ -94,7 +94,7 @@ export function contentOf(bytes: Uint8Array, tag: number): Uint8Array {
 }
 
 /** Returns a reader over the fields of the single SEQUENCE in `bytes`. */
-export function fieldsOf(bytes: Uint8Array): DerReader {
+export function sequenceFieldReader(bytes: Uint8Array): DerReader {
   return new DerReader(contentOf(bytes, TAG.sequence));
 }
 

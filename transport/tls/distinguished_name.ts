@@ -1,7 +1,7 @@
 // Reads the subject or issuer of a certificate. The runtime cannot be used for that, since it
 // decodes every ASN.1 string type as UTF-8.
 
-import { type DerElement, DerReader, fieldsOf, TAG } from "./der.ts";
+import { type DerElement, DerReader, sequenceFieldReader, TAG } from "./der.ts";
 
 /** A subject or issuer (RFC 5280, section 4.1.2.4). */
 export interface DistinguishedName {
@@ -19,12 +19,12 @@ export interface DistinguishedName {
  * @throws {RangeError} if the bytes are malformed
  */
 export function parseName(encoded: Uint8Array): DistinguishedName {
-  const attributes = fieldsOf(encoded).rest(TAG.set)
+  const attributes = sequenceFieldReader(encoded).rest(TAG.set)
     .flatMap(({ content }) => new DerReader(content).rest(TAG.sequence))
     .map(({ content }) => {
       const fields = new DerReader(content);
-      const label = LABELS.get(fields.next(TAG.oid).content.toHex());
-      return { label, value: stringOf(fields.next()) };
+      const label = ATTRIBUTE_LABELS_BY_OID.get(fields.next(TAG.oid).content.toHex());
+      return { label, value: decodeAsn1String(fields.next()) };
     }).filter(({ label }) => label !== undefined);
   const common = attributes.filter(({ label }) => label === "CN");
   const text = attributes.map(({ label, value }) => `${label}=${value ?? "?"}`).join(", ");
@@ -45,11 +45,11 @@ export function latin1Of(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
 }
 
-function stringOf({ tag, content }: DerElement): string | null {
-  if (tag === BMP_STRING) return decode(UTF_16, content);
+function decodeAsn1String({ tag, content }: DerElement): string | null {
+  if (tag === BMP_STRING_TAG) return decode(UTF_16_DECODER, content);
   // Some programs write UTF-8 into this type, and OpenSSL writes Latin-1.
-  if (tag === TELETEX_STRING) return decode(UTF_8, content) ?? latin1Of(content);
-  return ASCII_COMPATIBLE.includes(tag) ? decode(UTF_8, content) : null;
+  if (tag === TELETEX_STRING_TAG) return decode(UTF_8_DECODER, content) ?? latin1Of(content);
+  return ASCII_COMPATIBLE_STRING_TAGS.includes(tag) ? decode(UTF_8_DECODER, content) : null;
 }
 
 function decode(decoder: TextDecoder, bytes: Uint8Array): string | null {
@@ -60,15 +60,15 @@ function decode(decoder: TextDecoder, bytes: Uint8Array): string | null {
   }
 }
 
-const UTF_8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-const UTF_16 = new TextDecoder("utf-16be", { fatal: true, ignoreBOM: true });
-const TELETEX_STRING = 0x14;
-const BMP_STRING = 0x1e;
+const UTF_8_DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const UTF_16_DECODER = new TextDecoder("utf-16be", { fatal: true, ignoreBOM: true });
+const TELETEX_STRING_TAG = 0x14;
+const BMP_STRING_TAG = 0x1e;
 /** UTF8String, NumericString, PrintableString, IA5String and VisibleString. */
-const ASCII_COMPATIBLE = [0x0c, 0x12, 0x13, 0x16, 0x1a];
+const ASCII_COMPATIBLE_STRING_TAGS = [0x0c, 0x12, 0x13, 0x16, 0x1a];
 
 /** The short labels of name attributes, keyed by the object identifier in hex. */
-const LABELS: ReadonlyMap<string, string> = new Map([
+const ATTRIBUTE_LABELS_BY_OID: ReadonlyMap<string, string> = new Map([
   ["550403", "CN"],
   ["550406", "C"],
   ["550407", "L"],

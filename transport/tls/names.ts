@@ -7,9 +7,13 @@ import type { DerElement } from "./der.ts";
 import { latin1Of, printable } from "./distinguished_name.ts";
 
 /** Returns the host names and addresses of a certificate, for a message. */
-export function hostsOf({ names }: Certificate): string[] {
+export function certificateHosts({ names }: Certificate): string[] {
   return names.flatMap(({ tag, content }) =>
-    tag === DNS ? [printable(dnsOf(content))] : tag === IP ? [addressOf(content)] : []
+    tag === DNS_NAME_TAG
+      ? [printable(decodeDnsName(content))]
+      : tag === IP_ADDRESS_TAG
+      ? [formatIpAddress(content)]
+      : []
   );
 }
 
@@ -17,21 +21,25 @@ export function hostsOf({ names }: Certificate): string[] {
  * Returns the host of a URL in the form that certificates use: without IPv6 brackets or a trailing
  * dot.
  */
-export function hostOf(url: string | URL): string {
+export function bareHostOfUrl(url: string | URL): string {
   return new URL(url).hostname.replace(/^\[|\]$|\.$/g, "");
 }
 
 /**
- * Whether a certificate is valid for `host`, which must come from {@linkcode hostOf}. A wildcard
+ * Whether a certificate is valid for `host`, which must come from {@linkcode bareHostOfUrl}. A wildcard
  * stands for the whole first label, before at least two others (RFC 9525, section 6.3). The common
  * name does not count.
  */
 export function isValidForHost({ names }: Certificate, host: string): boolean {
   if (isIP(host) !== 0) {
-    return names.some(({ tag, content }) => tag === IP && addressOf(content) === host);
+    return names.some(({ tag, content }) =>
+      tag === IP_ADDRESS_TAG && formatIpAddress(content) === host
+    );
   }
   const wildcard = host.split(".").length > 2 ? host.replace(/^[^.]+/, "*") : host;
-  return names.some(({ tag, content }) => tag === DNS && [host, wildcard].includes(dnsOf(content)));
+  return names.some(({ tag, content }) =>
+    tag === DNS_NAME_TAG && [host, wildcard].includes(decodeDnsName(content))
+  );
 }
 
 /**
@@ -42,13 +50,15 @@ export function isValidForHost({ names }: Certificate, host: string): boolean {
 export function nameConstraintsAllow(authority: Certificate, certificate: Certificate): boolean {
   const { permitted, excluded } = authority;
   // The subject counts as a directory name.
-  const names = [...certificate.names, { tag: DIRECTORY, content: new Uint8Array() }];
-  if (names.length * (permitted.length + excluded.length) > COMPARISONS_MAX) return false;
+  const names = [...certificate.names, { tag: DIRECTORY_NAME_TAG, content: new Uint8Array() }];
+  if (names.length * (permitted.length + excluded.length) > CONSTRAINT_COMPARISONS_MAX) {
+    return false;
+  }
   return names.every(({ tag, content }) => {
     const inside = subtreesOfType(permitted, tag);
     const outside = subtreesOfType(excluded, tag);
     if (inside.length + outside.length === 0) return true;
-    const form = NAME_TYPES.get(tag & NAME_TYPE_BITS);
+    const form = CONSTRAINT_MATCHERS_BY_TAG.get(tag & TAG_NUMBER_MASK);
     if (form === undefined || tag !== form.tag || !form.isValid(content)) return false;
     return (inside.length === 0 || inside.some((base) => form.isWithin(content, base))) &&
       !outside.some((base) => form.mayOverlap(content, base));
@@ -56,12 +66,12 @@ export function nameConstraintsAllow(authority: Certificate, certificate: Certif
 }
 
 function subtreesOfType(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
-  return subtrees.filter((each) => (each.tag & NAME_TYPE_BITS) === (tag & NAME_TYPE_BITS))
+  return subtrees.filter((each) => (each.tag & TAG_NUMBER_MASK) === (tag & TAG_NUMBER_MASK))
     .map(({ content }) => content);
 }
 
 /** A type of name, DNS or IP, for which name constraints can be evaluated. */
-interface NameType {
+interface NameConstraintMatcher {
   readonly tag: number;
   isValid(name: Uint8Array): boolean;
   /** Whether every host that the name stands for is in the subtree. */
@@ -71,8 +81,8 @@ interface NameType {
 }
 
 function isInDomain(name: Uint8Array, base: Uint8Array): boolean {
-  const host = dnsOf(name);
-  const domain = dnsOf(base);
+  const host = decodeDnsName(name);
+  const domain = decodeDnsName(base);
   return domain === "" || host === domain ||
     host.endsWith(domain.startsWith(".") ? domain : `.${domain}`);
 }
@@ -82,32 +92,33 @@ function isInNetwork(address: Uint8Array, base: Uint8Array): boolean {
     address.every((byte, at) => ((byte ^ base[at]!) & base[address.length + at]!) === 0);
 }
 
-function dnsOf(bytes: Uint8Array): string {
+function decodeDnsName(bytes: Uint8Array): string {
   return latin1Of(bytes).toLowerCase();
 }
 
-function addressOf(bytes: Uint8Array): string {
+function formatIpAddress(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   if (bytes.length !== 16) return "?";
-  return hostOf(`http://[${bytes.toHex().match(/.{4}/g)!.join(":")}]`);
+  return bareHostOfUrl(`http://[${bytes.toHex().match(/.{4}/g)!.join(":")}]`);
 }
 
 /** The tags of a GeneralName. */
-const DNS = 0x82;
-const DIRECTORY = 0xa4;
-const IP = 0x87;
-const NAME_TYPE_BITS = 0x1f;
+const DNS_NAME_TAG = 0x82;
+const DIRECTORY_NAME_TAG = 0xa4;
+const IP_ADDRESS_TAG = 0x87;
+const TAG_NUMBER_MASK = 0x1f;
 
-const NAME_TYPES: ReadonlyMap<number, NameType> = new Map([
-  [DNS & NAME_TYPE_BITS, {
-    tag: DNS,
-    isValid: (name) => name.length <= 253 && dnsOf(name).split(".").every((label) => label !== ""),
+const CONSTRAINT_MATCHERS_BY_TAG: ReadonlyMap<number, NameConstraintMatcher> = new Map([
+  [DNS_NAME_TAG & TAG_NUMBER_MASK, {
+    tag: DNS_NAME_TAG,
+    isValid: (name) =>
+      name.length <= 253 && decodeDnsName(name).split(".").every((label) => label !== ""),
     isWithin: isInDomain,
     mayOverlap: (name, base) =>
-      isInDomain(name, base) || dnsOf(name) === dnsOf(base).replace(/^[^.]+/, "*"),
+      isInDomain(name, base) || decodeDnsName(name) === decodeDnsName(base).replace(/^[^.]+/, "*"),
   }],
-  [IP & NAME_TYPE_BITS, {
-    tag: IP,
+  [IP_ADDRESS_TAG & TAG_NUMBER_MASK, {
+    tag: IP_ADDRESS_TAG,
     isValid: ({ length }) => length === 4 || length === 16,
     isWithin: isInNetwork,
     mayOverlap: (name, base) =>
@@ -116,4 +127,4 @@ const NAME_TYPES: ReadonlyMap<number, NameType> = new Map([
 ]);
 
 /** The most comparisons of names with constraints, for one certificate and one CA. */
-const COMPARISONS_MAX = 20_000;
+const CONSTRAINT_COMPARISONS_MAX = 20_000;

@@ -2,7 +2,7 @@
 // to the configured CA at its end, too.
 
 import { type Certificate, isSelfIssued } from "./certificate.ts";
-import { hostsOf, isValidForHost, nameConstraintsAllow } from "./names.ts";
+import { certificateHosts, isValidForHost, nameConstraintsAllow } from "./names.ts";
 
 /**
  * A certificate chain: the peer's certificate, then its issuers up to a configured CA. The peer's
@@ -34,7 +34,7 @@ export function faultOfPath(
   { role, nowMs }: { readonly role: Role; readonly nowMs: number },
 ): string | null {
   return faultOfDates(path, nowMs) ?? faultOfIssuers(path) ?? faultOfUsage(path, role) ??
-    faultOfHost(path[0], role) ?? faultOfConstraints(path) ?? faultOfExtensions(path);
+    faultOfHost(path[0], role) ?? faultOfNameConstraints(path) ?? faultOfExtensions(path);
 }
 
 /**
@@ -46,8 +46,8 @@ export function faultOfDates(path: Path, nowMs: number): string | null {
   if (wrong === undefined) return null;
   const which = wrong === path[0] ? "The certificate" : `Its CA "${wrong.subject.text}"`;
   return nowMs > wrong.expiresMs
-    ? `${which} expired at ${timeOf(wrong.expiresMs)}`
-    : `${which} is not valid before ${timeOf(wrong.startsMs)}`;
+    ? `${which} expired at ${formatIsoTime(wrong.expiresMs)}`
+    : `${which} is not valid before ${formatIsoTime(wrong.startsMs)}`;
 }
 
 /** Whether a certificate is valid at a time. */
@@ -64,7 +64,7 @@ function faultOfIssuers([leaf, ...issuers]: Path): string | null {
     if (!(issuer.isAuthority ?? (at === issuers.length - 1 && isLegacyAuthority(issuer)))) {
       return `Its issuer ${name} is not a CA`;
     }
-    if (!allowsKey(issuer, KEY_CERT_SIGN)) {
+    if (!allowsAnyKeyUsage(issuer, KEY_CERT_SIGN)) {
       return `The key usage of its CA ${name} lacks keyCertSign`;
     }
     if (issuers.slice(0, at).filter((each) => !isSelfIssued(each)).length > issuer.pathLengthMax) {
@@ -83,28 +83,28 @@ function isLegacyAuthority(certificate: Certificate): boolean {
 }
 
 function faultOfUsage(path: Path, { kind }: Role): string | null {
-  const { purpose, keyUsage, words } = USAGES[kind];
+  const { purpose, keyUsage, words } = REQUIRED_USAGES_BY_ROLE[kind];
   const lacking = path.find(({ purposes }) => purposes?.includes(purpose) === false);
   if (lacking === path[0]) return `Its extended key usage lacks ${words}`;
   if (lacking !== undefined) {
     return `The extended key usage of its CA "${lacking.subject.text}" lacks ${words}`;
   }
-  return allowsKey(path[0], keyUsage) ? null : "Its key usage lacks digitalSignature";
+  return allowsAnyKeyUsage(path[0], keyUsage) ? null : "Its key usage lacks digitalSignature";
 }
 
-function allowsKey({ keyUsage }: Certificate, anyOf: number): boolean {
+function allowsAnyKeyUsage({ keyUsage }: Certificate, anyOf: number): boolean {
   return keyUsage === null || (keyUsage & anyOf) !== 0;
 }
 
 function faultOfHost(leaf: Certificate, role: Role): string | null {
   if (role.kind === "client") return null;
-  const hosts = hostsOf(leaf);
+  const hosts = certificateHosts(leaf);
   if (hosts.length === 0) return "It has no host among its subject alternative names";
   if (role.host === null || isValidForHost(leaf, role.host)) return null;
   return `It is for ${hosts.slice(0, 20).join(", ")}, but the URL has ${role.host}`;
 }
 
-function faultOfConstraints(path: Path): string | null {
+function faultOfNameConstraints(path: Path): string | null {
   const strict = path.find((authority, at) =>
     path.slice(0, at).some((each) =>
       (each === path[0] || !isSelfIssued(each)) && !nameConstraintsAllow(authority, each)
@@ -117,7 +117,9 @@ function faultOfConstraints(path: Path): string | null {
 
 function faultOfExtensions(path: Path): string | null {
   const wrong = path.find(({ unknownCritical }, at) =>
-    unknownCritical.some((id) => at === 0 || at < path.length - 1 || !POLICIES.includes(id))
+    unknownCritical.some((id) =>
+      at === 0 || at < path.length - 1 || !POLICY_EXTENSION_OIDS.includes(id)
+    )
   );
   if (wrong === undefined) return null;
   return `${
@@ -126,7 +128,7 @@ function faultOfExtensions(path: Path): string | null {
     "that nodes do not support; issue a certificate in which that extension is not critical";
 }
 
-function timeOf(atMs: number): string {
+function formatIsoTime(atMs: number): string {
   return new Date(atMs).toISOString().replace(".000", "");
 }
 
@@ -137,7 +139,7 @@ const KEY_AGREEMENT = 0x08;
 const KEY_CERT_SIGN = 0x04;
 
 /** The extended key usage of each role, and the key usages of which OpenSSL demands one. */
-const USAGES = {
+const REQUIRED_USAGES_BY_ROLE = {
   server: {
     purpose: "2b06010505070301",
     keyUsage: DIGITAL_SIGNATURE | KEY_ENCIPHERMENT | KEY_AGREEMENT,
@@ -154,4 +156,4 @@ const USAGES = {
  * The object identifiers of the policy extensions. They are ignored on the configured CA, even if
  * critical.
  */
-const POLICIES = ["551d20", "551d21", "551d24", "551d36"];
+const POLICY_EXTENSION_OIDS = ["551d20", "551d21", "551d24", "551d36"];

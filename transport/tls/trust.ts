@@ -16,7 +16,7 @@
 
 import { createHash } from "node:crypto";
 import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
-import { hostsOf } from "./names.ts";
+import { certificateHosts } from "./names.ts";
 import { faultOfFormat, faultOfPath, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
 
@@ -39,7 +39,7 @@ export interface PresentedCertificates {
 }
 
 /** The most accepted certificate chains that one `CertificateVerifier` caches. */
-export const DECISIONS_MAX = 4_096;
+export const CACHED_DECISIONS_MAX = 4_096;
 
 /** A cached decision, and the period in which all certificates of its chain are valid. */
 interface CachedDecision {
@@ -92,7 +92,7 @@ export class CertificateVerifier {
     if (chain.length === 0) {
       return { kind: "refused", reason: "Send a certificate of X.509 version 3" };
     }
-    const key = digestOf(chain, role);
+    const key = chainCacheKey(chain, role);
     let known = this.#accepted.get(key);
     this.#accepted.delete(key);
     if (known === undefined || !(known.startsMs <= nowMs && nowMs <= known.expiresMs)) {
@@ -100,13 +100,13 @@ export class CertificateVerifier {
       if (typeof path === "string") return { kind: "refused", reason: path };
       const [{ subject: { commonName } }] = path;
       known = {
-        decision: { kind: "accepted", commonName, hasHost: hostsOf(path[0]).length > 0 },
+        decision: { kind: "accepted", commonName, hasHost: certificateHosts(path[0]).length > 0 },
         startsMs: Math.max(...path.map(({ startsMs }) => startsMs)),
         expiresMs: Math.min(...path.map(({ expiresMs }) => expiresMs)),
       };
     }
     this.#accepted.set(key, known);
-    if (this.#accepted.size > DECISIONS_MAX) {
+    if (this.#accepted.size > CACHED_DECISIONS_MAX) {
       this.#accepted.delete(this.#accepted.keys().next().value!);
     }
     return known.decision;
@@ -137,7 +137,7 @@ export function parseCertificates(all: readonly Uint8Array[]): Certificate[] {
   return all.flatMap((der) => parseCertificate(der) ?? []);
 }
 
-function digestOf(chain: readonly Uint8Array[], role: Role): string {
+function chainCacheKey(chain: readonly Uint8Array[], role: Role): string {
   const hash = createHash("sha256").update(JSON.stringify([role, chain.map((der) => der.length)]));
   for (const der of chain) hash.update(der);
   return hash.digest("base64");

@@ -4,10 +4,10 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { NodeAnswer } from "@raftkv/core/api";
 import { AccessPage } from "./access/access_page.tsx";
-import { type Commit, hasCode, read, send } from "./api/store.ts";
+import { type Commit, hasCode, readStale, send } from "./api/store.ts";
 import { switchToken, token } from "./api/token.ts";
 import { ChangesPage } from "./changes/changes_page.tsx";
-import { type Cluster, clusterOf } from "./cluster/cluster.ts";
+import { type Cluster, clusterFromPoll } from "./cluster/cluster.ts";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
 import { Summary } from "./cluster/summary.tsx";
 import { KeysPage } from "./keys/keys_page.tsx";
@@ -50,7 +50,7 @@ export function App(): JSX.Element {
           <img src="ui/icon.svg" alt="" />RaftKV <small>{nodeId}</small>
         </h1>
         <nav hidden={refusal !== undefined}>
-          {pagesFor(node).map(([name, title]) => (
+          {permittedPages(node).map(([name, title]) => (
             <a key={name} href={`#${name}`} aria-current={name === page && "page"}>{title}</a>
           ))}
         </nav>
@@ -64,7 +64,7 @@ export function App(): JSX.Element {
         <Account name={refusal ? undefined : node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
-        {!("toHex" in Uint8Array.prototype) && <OldBrowser />}
+        {!("toHex" in Uint8Array.prototype) && <OldBrowserNotice />}
         {refusal && <SignIn refusal={refusal.message} />}
         {!refusal && !node && <Summary cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
@@ -83,7 +83,7 @@ export function App(): JSX.Element {
   );
 }
 
-function OldBrowser(): JSX.Element {
+function OldBrowserNotice(): JSX.Element {
   return (
     <p class="notice bad" role="alert">
       Update this browser: without <code>Uint8Array.toHex</code>, it cannot show or edit bytes.
@@ -108,7 +108,7 @@ function Account({ name }: { readonly name: string | undefined }): JSX.Element {
   );
 }
 
-function pagesFor(node: NodeAnswer | undefined): [name: string, title: string][] {
+function permittedPages(node: NodeAnswer | undefined): [name: string, title: string][] {
   const mayManage = node?.permissions.rights.includes("tokens");
   return Object.entries(PAGES).filter(([name]) => name !== "access" || mayManage);
 }
@@ -117,9 +117,9 @@ async function loadCluster(previous?: Cluster): Promise<Cluster> {
   const [status, members] = await Promise.all([
     send("status", { timeout: 700 }),
     // A node that has lost its state refuses reads, and still has a status.
-    read("members", { timeout: 700 }).catch(() => null),
+    readStale("members", { timeout: 700 }).catch(() => null),
   ]);
-  return clusterOf({ status, members, atMs: performance.now() }, previous);
+  return clusterFromPoll({ status, members, atMs: performance.now() }, previous);
 }
 
 function useRoute(): Route {

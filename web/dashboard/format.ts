@@ -20,24 +20,24 @@ export function countWithNoun(count: number, one: string, many = `${one}s`): str
 }
 
 /** Formats a duration in the largest unit that it fills at least twice: "90 s", "3 min". */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"]] as const;
   const [unitMs, unit] = units.find(([each]) => ms >= 2 * each) ?? [1_000, "s"];
   return `${formatInteger(Math.max(0, Math.round(ms / unitMs)))} ${unit}`;
 }
 
 /** Joins names with commas and "and". */
-export function listed(names: readonly string[]): string {
+export function formatList(names: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(names);
 }
 
 /** Formats a number of bytes in the largest binary unit that it fills, up to GiB: "1.5 KiB". */
-export function size(bytes: number): string {
+export function formatByteSize(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;
   return `${formatMeasurement(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
 }
 
 /** Truncates a text to `length` characters and adds an ellipsis, if it is longer than that. */
-export function shortened(text: string, length: number): string {
+export function truncateWithEllipsis(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length).toWellFormed()}…`;
 }

@@ -2,7 +2,7 @@
 // only what the node will allow.
 
 /** Returns whether `key` starts with one of the prefixes. `key` may itself be a prefix. */
-export function covers(prefixes: readonly string[], key: string): boolean {
+export function isUnderAnyPrefix(prefixes: readonly string[], key: string): boolean {
   return prefixes.some((prefix) => key.startsWith(prefix));
 }
 
@@ -10,8 +10,8 @@ export function covers(prefixes: readonly string[], key: string): boolean {
  * Returns the permitted prefixes within `prefix`, sorted and without overlap. If all of it is
  * permitted, that is `prefix` itself.
  */
-export function coveredParts(prefixes: readonly string[], prefix: string): string[] {
-  if (covers(prefixes, prefix)) return [prefix];
+export function permittedPrefixesWithin(prefixes: readonly string[], prefix: string): string[] {
+  if (isUnderAnyPrefix(prefixes, prefix)) return [prefix];
   const below = prefixes.filter((each) => each.startsWith(prefix)).sort();
-  return below.filter((each, at) => !covers(below.slice(0, at), each));
+  return below.filter((each, at) => !isUnderAnyPrefix(below.slice(0, at), each));
 }

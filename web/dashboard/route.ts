@@ -13,7 +13,7 @@ export const PAGES = {
 } as const;
 
 /** The characters at which folders can end, besides the usual slash. */
-export const DELIMITERS = [":", "."] as const;
+export const EXTRA_FOLDER_DELIMITERS = [":", "."] as const;
 
 /** The page and its parameters, as the URL fragment encodes them. */
 export interface Route {
@@ -30,7 +30,7 @@ export interface Route {
   /** Set if the search is case-sensitive. */
   readonly match?: "case" | undefined;
   /** The character that separates folders in keys; a slash if undefined. */
-  readonly delimiter?: typeof DELIMITERS[number] | undefined;
+  readonly delimiter?: typeof EXTRA_FOLDER_DELIMITERS[number] | undefined;
   /** The cursor for paging forward: the list continues after this item. */
   readonly after?: string | undefined;
   /** The cursor for paging back: the list ends before this item. */
@@ -44,7 +44,7 @@ export interface Route {
 }
 
 /** The parameters of a URL query string. */
-export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
+export type QueryParameters = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Parses a URL fragment. Invalid or missing parameters get their defaults. */
 export function parseRoute(fragment: string): Route {
@@ -61,7 +61,7 @@ export function parseRoute(fragment: string): Route {
     key: text("key"),
     search: text("search"),
     match: text("match") === "case" ? "case" : undefined,
-    delimiter: DELIMITERS.find((each) => each === text("delimiter")),
+    delimiter: EXTRA_FOLDER_DELIMITERS.find((each) => each === text("delimiter")),
     after: text("after"),
     before: text("before"),
     sort: text("sort") === "size" ? "size" : undefined,
@@ -84,7 +84,7 @@ export function hrefOfKey(key: string, delimiter?: Route["delimiter"]): string {
  * Returns a query string with its leading `?`, omitting undefined and empty fields; "" if none is
  * left.
  */
-export function queryOf(fields: Fields): string {
+export function queryOf(fields: QueryParameters): string {
   const given = Object.entries(fields).filter(([, value = ""]) => value !== "");
   const query = new URLSearchParams(given.map(([name, value]) => [name, `${value}`]));
   return given.length === 0 ? "" : `?${query}`.replaceAll("%2F", "/");

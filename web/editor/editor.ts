@@ -30,7 +30,7 @@ import {
   placeholder,
 } from "@codemirror/view";
 import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_editor.ts";
-import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
+import { ERROR_LINE_EXTENSION, findSyntaxError, setErrorLineEffect } from "./mistakes.ts";
 import { THEME } from "./theme.ts";
 
 const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const;
@@ -51,7 +51,7 @@ const KEYS = keymap.of([
  * Chromium would keep the colours of the selection in inline styles, which the content security
  * policy forbids.
  */
-const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
+const REPLACE_SELECTION_HANDLER = EditorView.domEventHandlers({
   beforeinput({ inputType, data, cancelable }, view) {
     const isTyped = inputType === "insertText" && data !== null && cancelable;
     if (!isTyped || view.state.selection.main.empty) return false;
@@ -89,15 +89,15 @@ export function createEditor(
   function checkSoon(): void {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      const mistake = mistakeIn(view.state.doc, shown!.syntax);
-      view.dispatch({ effects: markMistake.of(mistake) });
+      const mistake = findSyntaxError(view.state.doc, shown!.syntax);
+      view.dispatch({ effects: setErrorLineEffect.of(mistake) });
       onChecked(mistake);
     }, CHECK_DELAY_MS);
   }
 
   const fixed: Extension = [
     [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), SEARCH],
-    [EditorView.lineWrapping, KEYS, TYPING_OVER_SELECTION, MISTAKE_MARK, THEME],
+    [EditorView.lineWrapping, KEYS, REPLACE_SELECTION_HANDLER, ERROR_LINE_EXTENSION, THEME],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
       if (!docChanged) return;

@@ -4,7 +4,7 @@ import { type Extension, StateEffect, StateField, type Text } from "@codemirror/
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
 import { printParseErrorCode, visit } from "jsonc-parser";
 import { parseAllDocuments } from "yaml";
-import type { Mistake, Syntax } from "../dashboard/keys/code_editor.ts";
+import type { Syntax, SyntaxErrorInfo } from "../dashboard/keys/code_editor.ts";
 
 /** Longer YAML texts are not checked, because parsing them would delay typing. */
 const YAML_LENGTH_MAX = 200_000;
@@ -12,7 +12,7 @@ const YAML_LENGTH_MAX = 200_000;
 type ErrorAtOffset = readonly [offset: number, message: string];
 
 /** Returns the first syntax error; null if there is none, or if the text is empty or not checked. */
-export function mistakeIn(doc: Text, syntax: Syntax): Mistake | null {
+export function findSyntaxError(doc: Text, syntax: Syntax): SyntaxErrorInfo | null {
   if (syntax === "plain" || doc.length === 0) return null;
   const found = (syntax === "json" ? findJsonError : findYamlError)(doc.toString());
   return found && { line: doc.lineAt(Math.min(found[0], doc.length)).number, message: found[1] };
@@ -45,17 +45,21 @@ function findYamlError(text: string): ErrorAtOffset | null {
  * The CodeMirror effect that highlights the line of a syntax error, or with null removes the
  * highlight.
  */
-export const markMistake = StateEffect.define<Mistake | null>();
+export const setErrorLineEffect = StateEffect.define<SyntaxErrorInfo | null>();
 
-const LINE = Decoration.line({ class: "mistake" });
+const ERROR_LINE_DECORATION = Decoration.line({ class: "mistake" });
 
-/** The CodeMirror extension that highlights the line set by `markMistake`. */
-export const MISTAKE_MARK: Extension = StateField.define<DecorationSet>({
+/** The CodeMirror extension that highlights the line set by `setErrorLineEffect`. */
+export const ERROR_LINE_EXTENSION: Extension = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update(marks, { changes, effects, newDoc }) {
-    const mistake: Mistake | null | undefined = effects.find((each) => each.is(markMistake))?.value;
+    const mistake: SyntaxErrorInfo | null | undefined = effects.find((each) =>
+      each.is(setErrorLineEffect)
+    )?.value;
     if (mistake === undefined) return marks.map(changes);
-    return Decoration.set(mistake === null ? [] : LINE.range(newDoc.line(mistake.line).from));
+    return Decoration.set(
+      mistake === null ? [] : ERROR_LINE_DECORATION.range(newDoc.line(mistake.line).from),
+    );
   },
   provide: (field) => EditorView.decorations.from(field),
 });

@@ -9,7 +9,7 @@ const tint = (colour: string, percent: number) =>
   `color-mix(in srgb, ${colour} ${percent}%, transparent)`;
 const RED = "light-dark(#b42318, #ff9d94)";
 
-const CONTROL = {
+const FORM_CONTROL_STYLE = {
   padding: ".25rem .6rem",
   border: "1px solid var(--edge)",
   borderRadius: "6px",
@@ -40,7 +40,7 @@ export const THEME: Extension = [
     ".cm-panel.cm-search [name=close]": { color: "inherit", padding: ".25rem .5rem" },
     // Hides the button that selects all matches, which would need multiple cursors.
     ".cm-search [name=select]": { display: "none" },
-    ".cm-button, .cm-textfield": CONTROL,
+    ".cm-button, .cm-textfield": FORM_CONTROL_STYLE,
   }),
   syntaxHighlighting(HighlightStyle.define([
     { tag: tags.propertyName, color: "var(--accent)" },

@@ -1,7 +1,7 @@
 // The parts of the page that a lesson leaves out until it has explained them. The nodes, their values
 // and their messages are always there.
 
-const PARTS = [
+const HIDEABLE_PAGE_PARTS = [
   // The client with its latest request. It fits beside three nodes at most.
   "client",
   // The question mark after a value that is not committed.
@@ -29,10 +29,10 @@ const PARTS = [
 ] as const;
 
 /** A panel, control or label of the page that a lesson can hide. */
-export type Part = typeof PARTS[number];
+export type HideablePagePart = typeof HIDEABLE_PAGE_PARTS[number];
 
 /** The parts of the page that are currently visible. */
-export type VisibleParts = ReadonlySet<Part>;
+export type VisibleParts = ReadonlySet<HideablePagePart>;
 
 /** Every part of the page, as the sandbox shows it. */
-export const ALL_PARTS: VisibleParts = new Set(PARTS);
+export const ALL_PARTS: VisibleParts = new Set(HIDEABLE_PAGE_PARTS);

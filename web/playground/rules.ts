@@ -2,17 +2,17 @@
 // their code into `rules.json`, and fails if either is missing.
 
 /** The file in `core/raft/` and the function that keep each rule. */
-export const RULE_FUNCTIONS = {
+export const SOURCE_FUNCTION_BY_RULE = {
   "E-1": ["election.ts", "grantVote"],
   "E-2": ["ids.ts", "isUpToDate"],
   "E-3": ["election.ts", "becomePreCandidate"],
   "E-5": ["election.ts", "hasActiveLeader"],
-  "E-7": ["term_check.ts", "enterTerm"],
+  "E-7": ["term_check.ts", "onLaterTermMessage"],
   "E-8": ["roles.ts", "onLeaderContact"],
   "E-9": ["election.ts", "countVotes"],
   "E-11": ["election.ts", "onLeaderDisconnected"],
   "E-12": ["timing/step_down.ts", "isQuorumActive"],
-  "E-13": ["timing/slow_disk.ts", "diskFaultOf"],
+  "E-13": ["timing/slow_disk.ts", "diskReasonToStepDown"],
   "E-15": ["timing/campaign.ts", "isBetterCandidate"],
   "R-1": ["leader.ts", "becomeLeader"],
   "R-2": ["follower.ts", "onAppendRequest"],
@@ -21,8 +21,8 @@ export const RULE_FUNCTIONS = {
   "C-1": ["leader.ts", "maybeCommit"],
   "C-2": ["leader.ts", "maybeCommit"],
   "C-3": ["follower.ts", "onHeartbeatRequest"],
-  "D-1": ["outbox.ts", "needsDisk"],
-  "D-3": ["outbox.ts", "isContentDurable"],
+  "D-1": ["outbox.ts", "mustWaitForDisk"],
+  "D-3": ["outbox.ts", "isGrantOrAckDurable"],
   "S-1": ["snapshot/snapshot_transfer.ts", "startSnapshotTransfer"],
   "S-5": ["snapshot/snapshot_transfer.ts", "onInstalled"],
   "S-10": ["snapshot/snapshot_demand.ts", "compactLog"],
@@ -34,7 +34,7 @@ export const RULE_FUNCTIONS = {
 } as const;
 
 /** The number of a rule. */
-export type RuleId = keyof typeof RULE_FUNCTIONS;
+export type RuleId = keyof typeof SOURCE_FUNCTION_BY_RULE;
 
 /** The content of `rules.json`. */
 export interface RuleBook {

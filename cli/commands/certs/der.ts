@@ -1,7 +1,7 @@
 // Writes the values of a certificate in DER (X.690).
 
 /** Encodes a DER value: the tag, the length, and the concatenated `parts`. */
-export function tagged(
+export function encodeTagged(
   tag: number,
   ...parts: readonly Iterable<number>[]
 ): Uint8Array<ArrayBuffer> {
@@ -13,20 +13,20 @@ export function tagged(
 
 /** Encodes a SEQUENCE. */
 export function sequence(...parts: readonly Iterable<number>[]): Uint8Array<ArrayBuffer> {
-  return tagged(0x30, ...parts);
+  return encodeTagged(0x30, ...parts);
 }
 
 /** Encodes an OBJECT IDENTIFIER, such as `2.5.4.3`, whose numbers are below 16,384. */
 export function oid(text: string): Uint8Array {
   const [first = 0, second = 0, ...others] = text.split(".").map(Number);
   const rest = others.flatMap((arc) => arc < 0x80 ? [arc] : [0x80 | arc >> 7, arc & 0x7f]);
-  return tagged(0x06, [40 * first + second], rest);
+  return encodeTagged(0x06, [40 * first + second], rest);
 }
 
 /** Encodes a time as RFC 5280, section 4.1.2.5 asks. */
-export function time(atMs: number): Uint8Array {
+export function encodeTime(atMs: number): Uint8Array {
   const text = new Date(atMs).toISOString().replace(/[-:T]|\.\d+/g, "");
-  return text < "2050" ? tagged(0x17, utf8(text.slice(2))) : tagged(0x18, utf8(text));
+  return text < "2050" ? encodeTagged(0x17, utf8(text.slice(2))) : encodeTagged(0x18, utf8(text));
 }
 
 /** Returns the bytes of a text. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { existsSync } from "@std/fs/exists";
 import { readCertificates } from "@raftkv/server/credentials";
 import { UsageError } from "../../failures.ts";
-import { authorityName, createAuthority, issue, type KeyPair, type Subject } from "./x509.ts";
+import { authorityName, type CertAndKey, createAuthority, issue, type Subject } from "./x509.ts";
 
 /**
  * Parses the nodes and clients of a command line.
@@ -24,7 +24,7 @@ export function parseSubjects(
   if (days > 3_650) throw new UsageError(`Cannot read --days: Expected at most 3650: ${days}`);
   const local = ["n1", "n2", "n3"].map((name) => `${name}=localhost`);
   const subjects = [
-    ...(nodes.length + clients.length === 0 ? local : nodes).map(parseNode),
+    ...(nodes.length + clients.length === 0 ? local : nodes).map(parseNodeSubject),
     ...clients.map((name) => ({ name, hosts: [] })),
   ];
   const taken = new Set(["ca"]);
@@ -39,7 +39,7 @@ export function parseSubjects(
   return subjects.map((subject) => ({ ...subject, days }));
 }
 
-function parseNode(text: string): Omit<Subject, "days"> {
+function parseNodeSubject(text: string): Omit<Subject, "days"> {
   const [, name = "", list = ""] = /^([^=]*)=(.{1,4096})$/.exec(text) ?? [];
   // A certificate has no place for the zone of an IPv6 address.
   const hosts = list.split(",").map((host) => host.trim().toLowerCase().replace(/^\[(.*)\]$/, "$1"))
@@ -68,10 +68,10 @@ export function writeCredentials(
 ): Record<"written" | "kept", readonly string[]> {
   const has = (name: string) => existsSync(join(directory, name));
   const files = new Map<string, string | null>();
-  const add = (name: string, pair: KeyPair | null) =>
+  const add = (name: string, pair: CertAndKey | null) =>
     files.set(`${name}.key`, pair?.key ?? null).set(`${name}.crt`, pair?.cert ?? null);
   const isNew = !has("ca.crt") && !has("ca.key");
-  const authority = isNew ? createAuthority() : readPair(directory, "ca");
+  const authority = isNew ? createAuthority() : readCertAndKey(directory, "ca");
   const issuer = `CN=${authorityName(authority.key)}`;
   if (new X509Certificate(authority.cert).subject !== issuer) {
     throw new UsageError(
@@ -91,7 +91,7 @@ export function writeCredentials(
     const { name } = subject;
     const keeps = !renews && has(`${name}.crt`);
     const made = issue(authority.key, subject);
-    if (keeps && namesIn(readPair(directory, name)) !== namesIn(made)) {
+    if (keeps && issuerAndAltNames(readCertAndKey(directory, name)) !== issuerAndAltNames(made)) {
       throw new UsageError(
         `Cannot keep ${name}.crt: It has other hosts or another CA; use --renew`,
       );
@@ -99,7 +99,9 @@ export function writeCredentials(
     add(name, keeps ? null : made);
   }
   Deno.mkdirSync(directory, { recursive: true });
-  for (const [name, text] of files) if (text !== null) writeWhole(join(directory, name), text);
+  for (const [name, text] of files) {
+    if (text !== null) writeFileAtomically(join(directory, name), text);
+  }
   const { written = [], kept = [] } = Object.groupBy(
     files.keys(),
     (name) => files.get(name) === null ? "kept" : "written",
@@ -107,12 +109,12 @@ export function writeCredentials(
   return { written, kept };
 }
 
-function namesIn({ cert }: KeyPair): string {
+function issuerAndAltNames({ cert }: CertAndKey): string {
   const { issuer, subjectAltName } = new X509Certificate(cert);
   return `${issuer} ${subjectAltName}`;
 }
 
-function readPair(directory: string, name: string): KeyPair {
+function readCertAndKey(directory: string, name: string): CertAndKey {
   const file = (source: string) => ({ path: join(directory, source), source });
   return readCertificates({ cert: file(`${name}.crt`), key: file(`${name}.key`), ca: null });
 }
@@ -121,7 +123,7 @@ function readPair(directory: string, name: string): KeyPair {
  * Writes a file atomically, so that a node never reads a partial one. Only certificates are
  * world-readable.
  */
-function writeWhole(path: string, text: string): void {
+function writeFileAtomically(path: string, text: string): void {
   const unfinished = `${path}.${crypto.randomUUID()}`;
   writeFileSync(unfinished, text, { mode: path.endsWith(".crt") ? 0o644 : 0o600, flush: true });
   Deno.renameSync(unfinished, path);

@@ -2,10 +2,10 @@
 
 import { createHash, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
 import { isIP } from "node:net";
-import { oid, sequence, tagged, time, utf8 } from "./der.ts";
+import { encodeTagged, encodeTime, oid, sequence, utf8 } from "./der.ts";
 
 /** A certificate and its private key, in PEM. */
-export interface KeyPair {
+export interface CertAndKey {
   readonly cert: string;
   readonly key: string;
 }
@@ -22,28 +22,31 @@ export interface Subject {
 }
 
 /** Creates a certificate authority for ten years. */
-export function createAuthority(): KeyPair {
+export function createAuthority(): CertAndKey {
   const key = newKey();
   const extensions = [
-    extension(BASIC_CONSTRAINTS, sequence(TRUE), TRUE),
+    extension(BASIC_CONSTRAINTS, sequence(DER_TRUE), DER_TRUE),
     // Key usage: signing certificates and revocation lists.
-    extension(KEY_USAGE, tagged(0x03, [1, 0x06]), TRUE),
+    extension(KEY_USAGE, encodeTagged(0x03, [1, 0x06]), DER_TRUE),
   ];
-  return { key, cert: certify(key, { name: authorityName(key), key, days: 3_650, extensions }) };
+  return {
+    key,
+    cert: buildSignedCertificate(key, { name: authorityName(key), key, days: 3_650, extensions }),
+  };
 }
 
 /** Issues a certificate with the key of an authority that {@linkcode createAuthority} made. */
-export function issue(authorityKey: string, { name, hosts, days }: Subject): KeyPair {
+export function issue(authorityKey: string, { name, hosts, days }: Subject): CertAndKey {
   const key = newKey();
   const isNode = hosts.length > 0;
   const extensions = [
-    extension(BASIC_CONSTRAINTS, sequence(), TRUE),
+    extension(BASIC_CONSTRAINTS, sequence(), DER_TRUE),
     // Key usage: digital signatures, for handshakes.
-    extension(KEY_USAGE, tagged(0x03, [7, 0x80]), TRUE),
+    extension(KEY_USAGE, encodeTagged(0x03, [7, 0x80]), DER_TRUE),
     extension(EXTENDED_KEY_USAGE, sequence(isNode ? SERVER_AUTH : [], CLIENT_AUTH)),
     isNode ? extension(ALTERNATIVE_NAMES, sequence(...hosts.map(generalName))) : [],
   ];
-  return { key, cert: certify(authorityKey, { name, key, days, extensions }) };
+  return { key, cert: buildSignedCertificate(authorityKey, { name, key, days, extensions }) };
 }
 
 /**
@@ -54,7 +57,7 @@ export function authorityName(key: string): string {
   return `RaftKV CA ${keyIdOf(key).toHex().slice(0, 8)}`;
 }
 
-function certify(
+function buildSignedCertificate(
   authorityKey: string,
   { name, key, days, extensions }: Omit<Subject, "hosts"> & {
     readonly key: string;
@@ -63,23 +66,23 @@ function certify(
 ): string {
   const content = sequence(
     VERSION_3,
-    tagged(0x02, [1], crypto.getRandomValues(new Uint8Array(16))),
+    encodeTagged(0x02, [1], crypto.getRandomValues(new Uint8Array(16))),
     ECDSA_WITH_SHA256,
     distinguishedName(authorityName(authorityKey)),
     // The clock of another host may be behind.
-    sequence(time(Date.now() - DAY_MS), time(Date.now() + days * DAY_MS)),
+    sequence(encodeTime(Date.now() - DAY_MS), encodeTime(Date.now() + days * DAY_MS)),
     distinguishedName(name),
     publicKeyOf(key),
-    tagged(
+    encodeTagged(
       0xa3,
       sequence(
         ...extensions,
-        extension(SUBJECT_KEY_ID, tagged(0x04, keyIdOf(key))),
-        extension(AUTHORITY_KEY_ID, sequence(tagged(0x80, keyIdOf(authorityKey)))),
+        extension(SUBJECT_KEY_ID, encodeTagged(0x04, keyIdOf(key))),
+        extension(AUTHORITY_KEY_ID, sequence(encodeTagged(0x80, keyIdOf(authorityKey)))),
       ),
     ),
   );
-  const signature = tagged(0x03, [0], sign("sha256", content, authorityKey));
+  const signature = encodeTagged(0x03, [0], sign("sha256", content, authorityKey));
   const lines = sequence(content, ECDSA_WITH_SHA256, signature).toBase64().match(/.{1,64}/g)!;
   return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }
@@ -98,24 +101,24 @@ function keyIdOf(key: string): Uint8Array {
 }
 
 function distinguishedName(name: string): Uint8Array {
-  return sequence(tagged(0x31, sequence(COMMON_NAME, tagged(0x0c, utf8(name)))));
+  return sequence(encodeTagged(0x31, sequence(COMMON_NAME, encodeTagged(0x0c, utf8(name)))));
 }
 
 function extension(id: Uint8Array, value: Uint8Array, critical: Iterable<number> = []): Uint8Array {
-  return sequence(id, critical, tagged(0x04, value));
+  return sequence(id, critical, encodeTagged(0x04, value));
 }
 
 function generalName(host: string): Uint8Array {
-  if (isIP(host) === 0) return tagged(0x82, utf8(host));
-  if (isIP(host) === 4) return tagged(0x87, host.split(".").map(Number));
+  if (isIP(host) === 0) return encodeTagged(0x82, utf8(host));
+  if (isIP(host) === 4) return encodeTagged(0x87, host.split(".").map(Number));
   const [left = "", right = ""] = new URL(`http://[${host}]`).hostname.slice(1, -1).split("::")
     .map((half) => half.split(":").map((group) => group.padStart(4, "0")).join(""));
-  return tagged(0x87, Uint8Array.fromHex(left + right.padStart(32 - left.length, "0")));
+  return encodeTagged(0x87, Uint8Array.fromHex(left + right.padStart(32 - left.length, "0")));
 }
 
 const DAY_MS = 86_400_000;
-const TRUE = tagged(0x01, [0xff]);
-const VERSION_3 = tagged(0xa0, tagged(0x02, [2]));
+const DER_TRUE = encodeTagged(0x01, [0xff]);
+const VERSION_3 = encodeTagged(0xa0, encodeTagged(0x02, [2]));
 const ECDSA_WITH_SHA256 = sequence(oid("1.2.840.10045.4.3.2"));
 const COMMON_NAME = oid("2.5.4.3");
 const SUBJECT_KEY_ID = oid("2.5.29.14");

@@ -1,8 +1,8 @@
 // Runs a node in its own process.
 
-import { loadingFlagsOf } from "../../loading_flags.ts";
+import { pickModuleLoadingFlags } from "../../loading_flags.ts";
 import { denoArguments } from "../../own_process.ts";
-import { nodeInvocation } from "../../program.ts";
+import { nodeCommandLine } from "../../program.ts";
 
 /** The exit status of a process. */
 export interface ExitStatus {
@@ -42,14 +42,14 @@ export const CREDENTIAL_VARIABLES: readonly string[] = [
 ];
 
 /** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
-export function spawnerOf(script: string): SpawnNode {
+export function createNodeSpawner(script: string): SpawnNode {
   return ({ dataDir, args }) => {
     // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
     const credentialFiles = CREDENTIAL_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
-    const loadingFlags = loadingFlagsOf(denoArguments());
+    const loadingFlags = pickModuleLoadingFlags(denoArguments());
     const node = { dataDir, backupDir, credentialFiles, loadingFlags, args };
-    const { executable, args: all } = nodeInvocation(script, node);
+    const { executable, args: all } = nodeCommandLine(script, node);
     const child = new Deno.Command(executable, {
       args: [...all],
       // Nothing is written to this pipe. When this process ends, even by a crash, the node sees the

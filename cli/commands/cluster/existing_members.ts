@@ -4,7 +4,7 @@ import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Configuration, nameOf } from "@raftkv/core/raft";
 import { dumpDirectory } from "@raftkv/storage/inspect";
 import { UsageError } from "../../failures.ts";
-import { nodesBelow } from "./node_directories.ts";
+import { listNodeDirectories } from "./node_directories.ts";
 import type { Invocation } from "../../command.ts";
 import type { ClusterPlan } from "./plan.ts";
 
@@ -21,7 +21,7 @@ export async function fitToMembers(
   { flags, output }: Invocation<never, "nodes">,
 ): Promise<ClusterPlan> {
   const { nodes, dataDir } = plan;
-  const existing = nodesBelow(dataDir);
+  const existing = listNodeDirectories(dataDir);
   const planned = nodes.map(({ id }) => id);
   const omitted = existing.filter((id) => !planned.includes(id));
   if (omitted.length > 0) {
@@ -32,7 +32,7 @@ export async function fitToMembers(
   const added = planned.filter((id) => !existing.includes(id));
   const existingNode = nodes.find(({ id }) => existing.includes(id));
   if (added.length === 0 || existingNode === undefined) return plan;
-  const configurations = await Array.fromAsync(configurationsIn(existingNode.dataDir));
+  const configurations = await Array.fromAsync(readStoredConfigurations(existingNode.dataDir));
   const known = new Set<string>(
     configurations.flatMap(({ members }) => members.map(({ id }) => nameOf(id))),
   );
@@ -53,7 +53,7 @@ export async function fitToMembers(
   );
 }
 
-async function* configurationsIn(path: string): AsyncGenerator<Configuration> {
+async function* readStoredConfigurations(path: string): AsyncGenerator<Configuration> {
   for await (const item of dumpDirectory(path)) {
     if (item.kind === "snapshot" && item.report.meta !== null) yield item.report.meta.configuration;
     if (item.kind !== "record" || item.record.kind !== "entry") continue;

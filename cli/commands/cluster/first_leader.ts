@@ -7,10 +7,10 @@ import { clientTransport } from "../../connect/client_transport.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeSeconds } from "../../parse/units.ts";
 import type { PlannedNode } from "./plan.ts";
-import type { After, ClusterEvent } from "./supervisor.ts";
+import type { ClusterEvent, StartTimer } from "./supervisor.ts";
 
 /** The result of waiting for a local cluster's first leader. */
-export interface Readiness {
+export interface FirstLeaderResult {
   /** The leader. Its URL may be undefined if it is a member that `raftkv cluster` did not start. */
   readonly leader: Omit<LeaderAnswer, "url"> & { readonly url: string | undefined };
   /** Whether a node has asked for a token. */
@@ -18,17 +18,17 @@ export interface Readiness {
 }
 
 /** Enough time for several elections. */
-const LEADER_MS_MAX = 60_000;
+const LEADER_WAIT_MS_MAX = 60_000;
 
 /**
  * Waits until a local cluster has a leader. It asks the nodes, or reads the leader from their logs
  * if a request would need credentials.
  */
-export class FirstLeader implements AsyncDisposable {
+export class FirstLeaderWaiter implements AsyncDisposable {
   readonly #nodes: readonly PlannedNode[];
-  readonly #after: After;
+  readonly #after: StartTimer;
   readonly #owned = new AsyncDisposableStack();
-  readonly #logged = Promise.withResolvers<Readiness["leader"]>();
+  readonly #logged = Promise.withResolvers<FirstLeaderResult["leader"]>();
   /**
    * The ids of the nodes that have started. Only these are asked, because another cluster may be
    * listening on the port of any other node.
@@ -39,7 +39,7 @@ export class FirstLeader implements AsyncDisposable {
   /** The reasons why members cannot be reached, by id. */
   readonly #unreachable = new Map<string, string>();
 
-  constructor(nodes: readonly PlannedNode[], after: After) {
+  constructor(nodes: readonly PlannedNode[], after: StartTimer) {
     this.#nodes = nodes;
     this.#after = after;
   }
@@ -67,9 +67,9 @@ export class FirstLeader implements AsyncDisposable {
    *
    * @throws {CommandFailure} with the known problems, if none is elected in time
    */
-  wait(): Promise<Readiness> {
+  wait(): Promise<FirstLeaderResult> {
     const timeout = Promise.withResolvers<never>();
-    this.#owned.defer(this.#after(LEADER_MS_MAX, () => timeout.reject(this.#failure())));
+    this.#owned.defer(this.#after(LEADER_WAIT_MS_MAX, () => timeout.reject(this.#failure())));
     return Promise.race([this.#find(), timeout.promise]);
   }
 
@@ -77,7 +77,7 @@ export class FirstLeader implements AsyncDisposable {
     return this.#owned.disposeAsync();
   }
 
-  async #find(): Promise<Readiness> {
+  async #find(): Promise<FirstLeaderResult> {
     const endpoints = this.#nodes.filter(({ id }) => this.#running.has(id)).map(({ url }) => url);
     const isPlain = endpoints.some((url) => url.startsWith("http:"));
     try {
@@ -93,13 +93,13 @@ export class FirstLeader implements AsyncDisposable {
     const silent = { env: () => undefined, onHint() {}, onAllRefused() {} };
     const transport = clientTransport({ endpoints, ...silent });
     const client = this.#owned.use(connect({ endpoints, discover: false, ...transport }));
-    return client.leader({ timeoutMs: LEADER_MS_MAX });
+    return client.leader({ timeoutMs: LEADER_WAIT_MS_MAX });
   }
 
   #failure(): CommandFailure {
     const problems = new Map([...this.#unreachable, ...this.#faults]);
     const message = [
-      `No leader was elected within ${describeSeconds(LEADER_MS_MAX)}`,
+      `No leader was elected within ${describeSeconds(LEADER_WAIT_MS_MAX)}`,
       ...Array.from(problems, ([id, reason]) => `${id}: ${reason}`),
     ].join("; ");
     return new CommandFailure(message, { code: "no_leader" });

@@ -8,13 +8,13 @@ import { UsageError } from "../../failures.ts";
  * Returns the names of the subdirectories of `path` that contain a write-ahead log; empty if `path`
  * cannot be read.
  */
-export function nodesBelow(path: string): readonly string[] {
-  return namesIn(path).filter((name) => hasLog(`${path}/${name}`)).sort();
+export function listNodeDirectories(path: string): readonly string[] {
+  return listDirectoryNames(path).filter((name) => hasLog(`${path}/${name}`)).sort();
 }
 
 /** Whether a directory contains a segment file of a write-ahead log. */
 export function hasLog(path: string): boolean {
-  return namesIn(path).some((name) => /^wal-.*\.log$/.test(name));
+  return listDirectoryNames(path).some((name) => /^wal-.*\.log$/.test(name));
 }
 
 /**
@@ -24,8 +24,8 @@ export function hasLog(path: string): boolean {
  *
  * @throws {UsageError} with both paths
  */
-export function checkNotInProject(path: string, { projectDirectory }: CliContext): void {
-  const hasData = (path: string) => hasLog(path) || nodesBelow(path).length > 0;
+export function checkDataNotLeftInProject(path: string, { projectDirectory }: CliContext): void {
+  const hasData = (path: string) => hasLog(path) || listNodeDirectories(path).length > 0;
   const { isAbsolute, join, resolve } = nodePath();
   if (projectDirectory === undefined || isAbsolute(path) || hasData(path)) return;
   const other = join(projectDirectory, path);
@@ -36,7 +36,7 @@ export function checkNotInProject(path: string, { projectDirectory }: CliContext
   );
 }
 
-function namesIn(path: string): readonly string[] {
+function listDirectoryNames(path: string): readonly string[] {
   try {
     return Array.from(Deno.readDirSync(path), ({ name }) => name);
   } catch {

@@ -15,7 +15,7 @@ import { priorityPrefix } from "../../terminal/priority.ts";
  * The maximum number of lines queued for a slow reader before `debug` lines are dropped. Lines of
  * other levels are dropped at twice this number.
  */
-const WAITING_MAX = 10_000;
+const QUEUED_LINES_MAX = 10_000;
 
 type Settings = Pick<EventLogOptions, "level" | "node">;
 
@@ -67,7 +67,7 @@ export class NodeLog {
   #write(line: LogLine): void {
     const { output, context: { stdout } } = this.#invocation;
     const { report, level, node } = line;
-    if (this.#waiting >= (level === "debug" ? WAITING_MAX : 2 * WAITING_MAX)) return;
+    if (this.#waiting >= (level === "debug" ? QUEUED_LINES_MAX : 2 * QUEUED_LINES_MAX)) return;
     const time = new Date();
     const json = { ...report, time: time.toISOString(), level, node };
     const text = formatLine(line, stdout.keepsTime === true ? null : time);

@@ -1,14 +1,19 @@
 // Reads the JSON log lines of a node. The tests of earlier releases import this module by its path.
 
-import { LEVELS, type NodeReport } from "@raftkv/server/log/internal";
+import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log/internal";
 
-export { describeReport, LEVELS, type NodeReport, reportOf } from "@raftkv/server/log/internal";
+export {
+  describeReport,
+  eventToReport,
+  LEVEL_BY_EVENT,
+  type NodeReport,
+} from "@raftkv/server/log/internal";
 
 /** Parses a JSON log line; returns null for any other text. */
 export function parseReport(line: string): NodeReport | null {
   try {
     const report = JSON.parse(line);
-    return Object.hasOwn(LEVELS, report?.event) ? report : null;
+    return Object.hasOwn(LEVEL_BY_EVENT, report?.event) ? report : null;
   } catch {
     // Not JSON: for example a line of a debugger.
     return null;

@@ -1,6 +1,6 @@
 // Plans the nodes of a local cluster: their ids, ports and directories.
 
-import type { ReadVariable } from "../../connect/proxies.ts";
+import type { ReadEnvVariable } from "../../connect/proxies.ts";
 import { UsageError } from "../../failures.ts";
 
 /** A node that `raftkv cluster` will start. */
@@ -26,11 +26,11 @@ export interface ClusterFlags {
   readonly data?: string | undefined;
   readonly corsOrigins?: readonly string[];
   /** Reads the environment, which the nodes inherit. */
-  readonly env?: ReadVariable;
+  readonly env?: ReadEnvVariable;
 }
 
 /** The default of `raftkv cluster --data`. */
-export const DATA_DEFAULT = "./data";
+export const DATA_DIR_DEFAULT = "./data";
 
 const NODES_DEFAULT = 3;
 const NODES_MAX = 9;
@@ -55,7 +55,7 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   const requiresTls = env("RAFTKV_TLS_CERT") !== undefined && env("RAFTKV_TLS_MODE") !== "optional";
   // The nodes inherit `RAFTKV_ADVERTISE`, but several nodes cannot have the same URL.
   const overridesUrl = env("RAFTKV_ADVERTISE") !== undefined && ports.length > 1;
-  const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
+  const dataDir = (flags.data ?? DATA_DIR_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
   const members = ports.map((port, index) => ({
     id: `n${index + 1}`,
     listen: `${HOST}:${port}`,
@@ -89,7 +89,7 @@ export function hasDefaultUrls({ nodes }: ClusterPlan): boolean {
     nodes.every(({ url }, index) => url === `http://${HOST}:${PORT_FIRST + index}`);
 }
 
-function checkNoJoin(env: ReadVariable): void {
+function checkNoJoin(env: ReadEnvVariable): void {
   const name = ["RAFTKV_JOIN", "RAFTKV_REPLACES"].find((each) => env(each) !== undefined);
   if (name === undefined) return;
   throw new UsageError(
@@ -99,7 +99,7 @@ function checkNoJoin(env: ReadVariable): void {
 }
 
 function portsOf({ nodes, ports }: ClusterFlags): readonly number[] {
-  const count = nodes === undefined ? undefined : parseCount(nodes);
+  const count = nodes === undefined ? undefined : parseNodeCount(nodes);
   if (ports === undefined) {
     return Array.from({ length: count ?? NODES_DEFAULT }, (_, index) => PORT_FIRST + index);
   }
@@ -116,7 +116,7 @@ function portsOf({ nodes, ports }: ClusterFlags): readonly number[] {
   return list;
 }
 
-function parseCount(text: string): number {
+function parseNodeCount(text: string): number {
   const count = /^\d$/.test(text) ? Number(text) : 0;
   if (count >= 1 && count <= NODES_MAX) return count;
   throw new UsageError(`Cannot read --nodes: Expected a number from 1 to ${NODES_MAX}: "${text}"`);

@@ -1,11 +1,11 @@
 // Prints the events of a local cluster, each with the id of its node. Text output omits duplicates.
 
 import { nameOf } from "@raftkv/core/raft";
-import { describeReport, isTentative, type NodeReport } from "@raftkv/server/log/internal";
+import { describeReport, isTentativeFailure, type NodeReport } from "@raftkv/server/log/internal";
 import { describeSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
-import type { Readiness } from "./first_leader.ts";
+import type { FirstLeaderResult } from "./first_leader.ts";
 import { type ClusterPlan, hasDefaultUrls, type PlannedNode } from "./plan.ts";
 import { shellsOf } from "./shells.ts";
 import type { ClusterEvent } from "./supervisor.ts";
@@ -25,7 +25,7 @@ export class ClusterPrinter {
 
   constructor(output: Output, nodes: readonly PlannedNode[]) {
     this.#output = output;
-    this.#paintNode = nodePainter(output.style, nodes);
+    this.#paintNode = createNodeIdColorizer(output.style, nodes);
   }
 
   /**
@@ -33,7 +33,7 @@ export class ClusterPrinter {
    * routine ones.
    */
   event(event: ClusterEvent): void {
-    if (this.#output.isJson) return this.#write(JSON.stringify(jsonOf(event)));
+    if (this.#output.isJson) return this.#write(JSON.stringify(jsonOfClusterEvent(event)));
     const text = this.#describe(event);
     if (text !== null) this.#write(`${this.#paintNode(event.node)} | ${text}`);
   }
@@ -87,7 +87,7 @@ export class ClusterPrinter {
       case "peer_unreachable":
         return false;
       default:
-        return !isTentative(report);
+        return !isTentativeFailure(report);
     }
   }
 
@@ -101,7 +101,7 @@ export class ClusterPrinter {
 /** Returns the message that is printed when the cluster is up. */
 export function describeCluster(
   plan: ClusterPlan,
-  { leader, needsToken, style }: Readiness & { readonly style: Style },
+  { leader, needsToken, style }: FirstLeaderResult & { readonly style: Style },
 ): string {
   const { nodes, dataDir } = plan;
   const endpoints = nodes.map(({ url }) => url.replace("http://", "")).join(",");
@@ -111,7 +111,7 @@ export function describeCluster(
     "",
     ...nodes.map(({ id, url }) => `  ${id}  ${url}${id === nameOf(leader.id) ? "  leader" : ""}`),
     "",
-    ...describeAccess(nodes, { needsToken }),
+    ...describeHowToConnect(nodes, { needsToken }),
     "",
     ...hasDefaultUrls(plan) ? [] : SHELLS.flatMap(({ label, assign }) => [
       `For raftkv in another terminal${label}:`,
@@ -125,9 +125,9 @@ export function describeCluster(
 }
 
 /** Returns example requests for the user to try, or says which credentials requests need. */
-function describeAccess(
+function describeHowToConnect(
   nodes: readonly PlannedNode[],
-  { needsToken }: Pick<Readiness, "needsToken">,
+  { needsToken }: Pick<FirstLeaderResult, "needsToken">,
 ): readonly string[] {
   if (nodes.some(({ url }) => url.startsWith("https:"))) {
     return [
@@ -152,13 +152,16 @@ function describeAccess(
   return [...requests, browser];
 }
 
-function jsonOf(event: ClusterEvent): unknown {
+function jsonOfClusterEvent(event: ClusterEvent): unknown {
   if (event.kind === "report") return { node: event.node, ...event.report };
   const { kind, ...rest } = event;
   return { event: kind, ...rest };
 }
 
-function nodePainter(style: Style, nodes: readonly PlannedNode[]): (node: string) => string {
+function createNodeIdColorizer(
+  style: Style,
+  nodes: readonly PlannedNode[],
+): (node: string) => string {
   const paints = [style.cyan, style.yellow, style.green];
   const painted = new Map(nodes.map(({ id }, index) => {
     const paint = paints[index % paints.length] ?? style.bold;

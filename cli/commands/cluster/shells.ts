@@ -1,7 +1,7 @@
 // Shell-specific syntax for the example commands that `raftkv cluster` prints.
 
 /** How one shell spells the example commands: calling curl, quoting JSON, and setting a variable. */
-export interface Shell {
+export interface ShellSyntax {
   /**
    * A suffix for headings, such as ` (cmd)`; empty if the operating system has only one usual
    * shell.
@@ -13,25 +13,25 @@ export interface Shell {
 }
 
 /** Returns the usual shells of a system. */
-export function shellsOf(os: typeof Deno.build.os): readonly Shell[] {
+export function shellsOf(os: typeof Deno.build.os): readonly ShellSyntax[] {
   return os === "windows" ? [CMD, POWERSHELL] : [POSIX];
 }
 
-const POSIX: Shell = {
+const POSIX: ShellSyntax = {
   label: "",
   curl: "curl",
   quote: (json) => `'${json}'`,
   assign: (name, value) => `export ${name}=${value}`,
 };
 
-const CMD: Shell = {
+const CMD: ShellSyntax = {
   label: " (cmd)",
   curl: "curl",
   quote: JSON.stringify,
   assign: (name, value) => `set ${name}=${value}`,
 };
 
-const POWERSHELL: Shell = {
+const POWERSHELL: ShellSyntax = {
   label: " (PowerShell)",
   // In version 5, `curl` is another command. After `--%`, every version leaves the quotes alone.
   curl: "curl.exe --%",

@@ -25,12 +25,12 @@ export type ClusterEvent =
   | { readonly kind: "killed"; readonly node: string };
 
 /** Calls back after a delay; returns a function that cancels the timer. */
-export type After = (delayMs: number, callback: () => void) => () => void;
+export type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
 export interface SupervisorOptions {
   readonly nodes: readonly PlannedNode[];
   readonly spawn: SpawnNode;
-  readonly after: After;
+  readonly after: StartTimer;
   readonly onEvent: (event: ClusterEvent) => void;
 }
 
@@ -39,8 +39,8 @@ export class ClusterFailed extends Error {
   override readonly name = "ClusterFailed";
 }
 
-const RESTART_MS_FIRST = 500;
-const RESTART_MS_MAX = 10_000;
+const RESTART_DELAY_MS_FIRST = 500;
+const RESTART_DELAY_MS_MAX = 10_000;
 /** After a node has run this long, its restart delay is reset to the shortest one. */
 const BACKOFF_RESET_MS = 30_000;
 /** The time that a node has to transfer its leadership and close its files. */
@@ -178,7 +178,7 @@ export class Supervisor {
 
   #onDeath(slot: SupervisedNode, end: ExitStatus): void {
     const { id } = slot.node;
-    const reason = slot.reason ?? describeEnd(end);
+    const reason = slot.reason ?? describeExitStatus(end);
     if (PERMANENT_EXIT_CODES.includes(end.code)) {
       return this.#leaveDown(slot, { code: end.code, reason });
     }
@@ -186,7 +186,7 @@ export class Supervisor {
       this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
       return;
     }
-    const restartMs = Math.min(RESTART_MS_MAX, RESTART_MS_FIRST * 2 ** slot.crashes);
+    const restartMs = Math.min(RESTART_DELAY_MS_MAX, RESTART_DELAY_MS_FIRST * 2 ** slot.crashes);
     slot.crashes += 1;
     this.#options.onEvent({ kind: "died", node: id, reason, restartMs });
     slot.cancelTimer = this.#options.after(restartMs, () => {
@@ -222,6 +222,6 @@ export class Supervisor {
 }
 
 /** Describes an exit status in a few words. */
-function describeEnd({ code, signal }: ExitStatus): string {
+function describeExitStatus({ code, signal }: ExitStatus): string {
   return signal === null ? `its process ended with code ${code}` : `its process got ${signal}`;
 }

@@ -1,7 +1,7 @@
 // Generates completion scripts from the tree of commands. Each script follows the typed words down
 // the tree, skipping flags and their values, and offers what the command at that place accepts.
 
-import { type Command, flagsOf, walk } from "../../command.ts";
+import { type Command, flagsOf, walkCommands } from "../../command.ts";
 import type { Flag } from "../../flag.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";
 
@@ -17,7 +17,7 @@ export interface CommandNode {
 export async function commandNodesOf(
   commands: readonly Command[],
 ): Promise<readonly CommandNode[]> {
-  const nodes = await Array.fromAsync(walk(commands), async ({ path, command }) => ({
+  const nodes = await Array.fromAsync(walkCommands(commands), async ({ path, command }) => ({
     path: `raftkv ${path}`,
     subcommands: command.subcommands ?? [],
     flags: await flagsOf(command),
@@ -32,7 +32,7 @@ export function bash(nodes: readonly CommandNode[]): string {
   # COMP_WORDS would split a URL at its colons. The dot stands in for an empty last word.
   read -a typed <<< "\${COMP_LINE:0:COMP_POINT}."
   set -- "\${typed[@]:1:\${#typed[@]}-2}"
-${selectOffers(nodes, (word) => word)}
+${candidateSelectionScript(nodes, (word) => word)}
   COMPREPLY=($(compgen -W "\${offers[*]}" -- "$current"))
 }
 complete -o default -F _raftkv raftkv
@@ -45,7 +45,7 @@ export function zsh(nodes: readonly CommandNode[]): string {
 _raftkv() {
   local current="$PREFIX"
   set -- "\${(@)words[2,CURRENT-1]}"
-${selectOffers(nodes, (word, summary) => quoted(`${word}:${summary}`))}
+${candidateSelectionScript(nodes, (word, summary) => quoted(`${word}:${summary}`))}
   if (( $#offers )); then _describe raftkv offers; else _files; fi
 }
 # In a directory of $fpath this file is the function itself, at the first TAB.
@@ -54,7 +54,7 @@ if [[ "$funcstack[1]" == _raftkv ]]; then _raftkv "$@"; else compdef _raftkv raf
 }
 
 /** Returns code for bash and zsh that sets `offers` from the words in `$@` and `$current`. */
-function selectOffers(
+function candidateSelectionScript(
   nodes: readonly CommandNode[],
   offer: (word: string, summary: string) => string,
 ): string {

@@ -5,12 +5,12 @@ import { printable, printableKey } from "../../terminal/printable.ts";
 import type { Row } from "./rows.ts";
 
 /** The titles of the columns. */
-export const HEADING: string = columns("MEMORY", "KEYS", "NAME");
+export const HEADING: string = alignColumns("MEMORY", "KEYS", "NAME");
 
 /** Formats a row, indented by its depth. The count column is empty for a single key. */
-export function lineOf(row: Row): string {
+export function formatRow(row: Row): string {
   const count = "key" in row ? "" : row.count.toLocaleString("en");
-  return columns(sizeText(row.memoryBytes), count, "  ".repeat(row.depth) + nameOf(row));
+  return alignColumns(sizeText(row.memoryBytes), count, "  ".repeat(row.depth) + nameOf(row));
 }
 
 /** Formats a number of bytes in the largest unit that it reaches, up to GiB: `8.6 MiB`. */
@@ -30,6 +30,6 @@ function nameOf(row: Row): string {
   return isOfDeno ? printableKey(prefix.slice(0, -1)) : printable(prefix);
 }
 
-function columns(memory: string, count: string, name: string): string {
+function alignColumns(memory: string, count: string, name: string): string {
   return `${memory.padStart(10)}  ${count.padStart(10)}  ${name}`;
 }

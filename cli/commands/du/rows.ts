@@ -24,7 +24,7 @@ export type Row =
   };
 
 /** The folder to list, and the maximum number of entries to show for it. */
-export interface Listing extends ReadOptions {
+export interface FolderListOptions extends ReadOptions {
   readonly prefix: string;
   readonly limit: number;
 }
@@ -40,19 +40,22 @@ const PAGE_ROWS = 500;
  * Yields the row of a folder, and then its largest entries. A subfolder with more than half of the
  * top folder's memory is expanded too.
  */
-export async function* largestRows(client: Client, listing: Listing): AsyncGenerator<Row> {
+export async function* largestRows(
+  client: Client,
+  listing: FolderListOptions,
+): AsyncGenerator<Row> {
   const read = (prefix: string) => client.sizes({ ...listing, prefix, collapse: true });
   const top = await read(listing.prefix);
   if (top.count === 0) return;
-  yield { prefix: listing.prefix, ...sizesOf(top), depth: 0 };
+  yield { prefix: listing.prefix, ...sizesWithDefaults(top), depth: 0 };
   yield* inside(listing.prefix, top, 1);
 
   async function* inside(prefix: string, folder: typeof top, depth: number): AsyncGenerator<Row> {
-    const rows = rowsOf(folder, depth).sort((a, b) => b.memoryBytes - a.memoryBytes);
+    const rows = rowsOfFolderPage(folder, depth).sort((a, b) => b.memoryBytes - a.memoryBytes);
     for (const row of rows) {
       yield row;
       const isLarge = row.memoryBytes > top.memoryBytes / 2;
-      if ("prefix" in row && isLarge && depth < DEPTH_MAX && isRequestable(row.prefix)) {
+      if ("prefix" in row && isLarge && depth < DEPTH_MAX && isValidRequestPrefix(row.prefix)) {
         yield* inside(row.prefix, await read(row.prefix), depth + 1);
       }
     }
@@ -70,12 +73,12 @@ export async function* largestRows(client: Client, listing: Listing): AsyncGener
 }
 
 /** Yields the entries of a folder at one revision, in the order of their names. */
-export async function* rowsByName(client: Client, listing: Listing): AsyncGenerator<Row> {
+export async function* rowsByName(client: Client, listing: FolderListOptions): AsyncGenerator<Row> {
   const wanted = { ...listing, collapse: true, details: true, sizes: true };
   let position = {};
   for (let left = listing.limit; left > 0;) {
     const page = await client.folder({ ...wanted, ...position, limit: Math.min(PAGE_ROWS, left) });
-    const rows = rowsOf(page, 0);
+    const rows = rowsOfFolderPage(page, 0);
     yield* rows.sort((a, b) => compareKeys(nameOf(a), nameOf(b)));
     if (page.next === null) return;
     left -= rows.length;
@@ -83,17 +86,17 @@ export async function* rowsByName(client: Client, listing: Listing): AsyncGenera
   }
 }
 
-function rowsOf(
+function rowsOfFolderPage(
   { folders, items }: Pick<Awaited<ReturnType<Client["folder"]>>, "folders" | "items">,
   depth: number,
 ): Exclude<Row, { readonly restOf: string }>[] {
   return [
-    ...folders.map((folder) => ({ prefix: folder.prefix, ...sizesOf(folder), depth })),
-    ...items.map((item) => ({ key: item.key, ...sizesOf(item), depth })),
+    ...folders.map((folder) => ({ prefix: folder.prefix, ...sizesWithDefaults(folder), depth })),
+    ...items.map((item) => ({ key: item.key, ...sizesWithDefaults(item), depth })),
   ];
 }
 
-function sizesOf({ count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<Sizes>): Sizes {
+function sizesWithDefaults({ count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<Sizes>): Sizes {
   return { count, sizeBytes, memoryBytes };
 }
 
@@ -102,6 +105,6 @@ function nameOf(row: { readonly prefix: string } | { readonly key: string }): st
 }
 
 /** Whether a request can name a prefix. Keys of etcd and Deno KV may be longer, or not UTF-8. */
-function isRequestable(prefix: string): boolean {
+function isValidRequestPrefix(prefix: string): boolean {
   return prefix.isWellFormed() && Buffer.byteLength(prefix) <= LIMITS.keyBytesMax;
 }

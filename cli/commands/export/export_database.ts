@@ -4,17 +4,17 @@ import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
-import { counted, describeSeconds } from "../../parse/units.ts";
-import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
+import { countWithNoun, describeSeconds } from "../../parse/units.ts";
+import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
 import { copy, copyFailure } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Target } from "../../deno_kv/entry.ts";
 import { writeFileTarget } from "../../deno_kv/file_target.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
-import { ServerPaths } from "../../deno_kv/server_paths.ts";
+import { KvConnectServerTransport } from "../../deno_kv/server_paths.ts";
 
 /** The largest value of Deno KV. */
 const VALUE_BYTES_MAX = 65_536;
-const NOTHING = "nothing was written";
+const NOTHING_WRITTEN_MESSAGE = "nothing was written";
 
 /** Exports a Deno KV database of the cluster to a new SQLite file, or to the server at a URL. */
 export async function exportDatabase(
@@ -32,24 +32,26 @@ export async function exportDatabase(
   const startedMs = performance.now();
   using stop = stopSignal(context);
   const { signal } = stop;
-  await using source = new RemoteDatabase(clusterPaths(invocation, database));
+  await using source = new RemoteDatabase(openClusterTransport(invocation, database));
   const copyTo = (target: Target | null, stateAtFailure: string) =>
-    copy(source, { target: sizeChecked(target), stderr: context.stderr, signal })
+    copy(source, { target: withValueSizeCheck(target), stderr: context.stderr, signal })
       .catch((error) => Promise.reject(copyFailure(error, stateAtFailure)));
   let exported: number;
   if (isServerUrl(location)) {
-    await using server = new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }));
+    await using server = new RemoteDatabase(
+      new KvConnectServerTransport(invocation, { url: location, signal }),
+    );
     // A server cannot take writes back, so a first pass checks all values.
-    await copyTo(null, NOTHING);
+    await copyTo(null, NOTHING_WRITTEN_MESSAGE);
     const target: Target = { store: (entries) => output.track(server.store(entries)) };
     exported = await copyTo(target, "the export is incomplete");
   } else {
-    exported = await writeFileTarget(location, (file) => copyTo(file, NOTHING));
+    exported = await writeFileTarget(location, (file) => copyTo(file, NOTHING_WRITTEN_MESSAGE));
   }
   const elapsedMs = Math.round(performance.now() - startedMs);
   await output.result({
     json: { exported, database, elapsedMs },
-    text: `wrote ${counted(exported, "key")} of database ${database} to ${location} in ${
+    text: `wrote ${countWithNoun(exported, "key")} of database ${database} to ${location} in ${
       describeSeconds(elapsedMs)
     }`,
   });
@@ -57,7 +59,7 @@ export async function exportDatabase(
   return EXIT.ok;
 }
 
-function sizeChecked(target: Target | null): Target {
+function withValueSizeCheck(target: Target | null): Target {
   return {
     store(entries) {
       entries.forEach(checkSize);

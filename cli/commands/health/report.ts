@@ -3,8 +3,8 @@
 
 import type { HealthAnswer } from "@raftkv/core/api";
 import type { Finding } from "@raftkv/core/api/findings";
-import { type Split, splitsIn } from "./splits.ts";
-import { type Survey, type UnresponsiveEndpoint, viewsIn } from "./survey.ts";
+import { findSplitBrains, type SplitBrain } from "./splits.ts";
+import { respondingNodeViews, type Survey, type UnresponsiveEndpoint } from "./survey.ts";
 import { findingsIn, mergeFindings, type WriteRefusal, writeRefusalOf } from "./views.ts";
 
 /**
@@ -29,13 +29,13 @@ export interface HealthReport {
    * warnings.
    */
   readonly findings: readonly Finding[];
-  readonly splits: readonly Split[];
+  readonly splits: readonly SplitBrain[];
 }
 
 /** Builds the health report from the responses that {@linkcode survey} has collected. */
 export function buildHealthReport({ given, found }: Survey): HealthReport {
-  const views = [...viewsIn(given), ...found];
-  const splits = splitsIn(views);
+  const views = [...respondingNodeViews(given), ...found];
+  const splits = findSplitBrains(views);
   const nodes = given.map((result): NodeHealth => {
     if ("error" in result) return result;
     const own = findingsIn(result, views);

@@ -3,10 +3,10 @@
 
 import type { Finding } from "@raftkv/core/api/findings";
 import { groupByStore } from "@raftkv/core/identity/internal";
-import { storeOf, type View } from "./views.ts";
+import { type HealthAndStatus, storeIdentityOf } from "./views.ts";
 
 /** The health and status that the node at `endpoint` has reported. */
-export interface NodeView extends View {
+export interface NodeView extends HealthAndStatus {
   readonly endpoint: string;
   /**
    * Whether the node served a linearizable read, still in the same term, after all nodes had been
@@ -21,33 +21,37 @@ export interface NodeView extends View {
 }
 
 /** One side of a split: the nodes of one store, or the nodes that follow one leader. */
-type Side = readonly NodeView[];
+type SplitBrainSide = readonly NodeView[];
 
 /** A split brain: groups of nodes that accept writes independently of each other. */
-export interface Split {
+export interface SplitBrain {
   readonly kind: "stores" | "leaders";
-  readonly sides: readonly Side[];
+  readonly sides: readonly SplitBrainSide[];
   /** The endpoints that the remedy says to stop; empty if the operator must choose a side. */
   readonly toStop: readonly string[];
   readonly finding: Finding;
 }
 
 /** Returns each split brain that the nodes' responses prove. */
-export function splitsIn(views: readonly NodeView[]): readonly Split[] {
-  const stores = storesIn(views);
-  const leaders = rivalLeadersIn(views.filter(({ isLeaderConfirmed }) => isLeaderConfirmed));
-  return [...stores.length > 1 ? [splitOfStores(stores)] : [], ...leaders.map(splitOfLeaders)];
+export function findSplitBrains(views: readonly NodeView[]): readonly SplitBrain[] {
+  const stores = groupNodesByStore(views);
+  const leaders = groupNodesByRivalLeader(
+    views.filter(({ isLeaderConfirmed }) => isLeaderConfirmed),
+  );
+  return [...stores.length > 1 ? [buildStoreSplit(stores)] : [], ...leaders.map(buildLeaderSplit)];
 }
 
 /**
  * For each store whose nodes name different leaders, returns the nodes grouped by leader. This
  * alone proves no split, because it also happens during an election.
  */
-export function rivalLeadersIn(views: readonly NodeView[]): readonly (readonly Side[])[] {
+export function groupNodesByRivalLeader(
+  views: readonly NodeView[],
+): readonly (readonly SplitBrainSide[])[] {
   // A copy of a member has its id, and may even have its term.
   const leaderOf = ({ status, lacksWrites = false }: NodeView) =>
     `${status?.leaderId} ${status?.term} ${lacksWrites}`;
-  return storesIn(views.filter(isServing))
+  return groupNodesByStore(views.filter(isServing))
     .map((store) => [...Map.groupBy(store, leaderOf).values()])
     .filter((sides) => sides.length > 1);
 }
@@ -61,7 +65,8 @@ export function leadersWithSameIdAndTerm(
   views: readonly NodeView[],
 ): readonly NodeView[] {
   const { nodeId, term } = view.status ?? {};
-  const store = storesIn(views.filter(isServing)).find((side) => side.includes(view)) ?? [];
+  const store = groupNodesByStore(views.filter(isServing)).find((side) => side.includes(view)) ??
+    [];
   return store.filter(({ status }) =>
     status!.nodeId === nodeId && status!.leaderId === nodeId && status!.term === term
   );
@@ -81,18 +86,18 @@ function ownStatusOf({ status }: NodeView) {
   return status?.nodes.find(({ id }) => id === status.nodeId);
 }
 
-function storesIn(views: readonly NodeView[]): readonly Side[] {
+function groupNodesByStore(views: readonly NodeView[]): readonly SplitBrainSide[] {
   // A node that waits to join has no store.
-  return groupByStore(views.filter(({ health }) => health.reason !== "joining"), storeOf);
+  return groupByStore(views.filter(({ health }) => health.reason !== "joining"), storeIdentityOf);
 }
 
 function isServing({ status, lacksQuorum }: NodeView): boolean {
   return status !== undefined && status.leaderId !== null && lacksQuorum !== true;
 }
 
-function splitOfStores(sides: readonly Side[]): Split {
+function buildStoreSplit(sides: readonly SplitBrainSide[]): SplitBrain {
   const described = sides.map((side) => {
-    const { clusterId, storeId } = storeOf(side[0]!);
+    const { clusterId, storeId } = storeIdentityOf(side[0]!);
     return `${storeId ? `store ${storeId}` : `cluster ${clusterId}`} at ${describeSide(side)}`;
   });
   const toStop = nodesAtOthersAddresses(sides).map(({ endpoint }) => endpoint);
@@ -104,15 +109,20 @@ function splitOfStores(sides: readonly Side[]): Split {
     : "If the endpoints are wrong, correct them. Otherwise choose one store, stop the nodes of " +
       "the others, and keep their data directories.";
   const problem = `The nodes belong to ${sides.length} stores: ${described.join("; ")}.`;
-  return { kind: "stores", sides, toStop, finding: { ...CRITICAL, problem, remedy } };
+  return {
+    kind: "stores",
+    sides,
+    toStop,
+    finding: { ...CRITICAL_MEMBER_FINDING_BASE, problem, remedy },
+  };
 }
 
 /**
  * Returns the nodes that occupy the addresses of another store's members. The result is empty
  * unless exactly one serving store lists the URLs of all other nodes as its own members.
  */
-function nodesAtOthersAddresses(sides: readonly Side[]): Side {
-  const othersOf = (side: Side) => sides.filter((other) => other !== side).flat();
+function nodesAtOthersAddresses(sides: readonly SplitBrainSide[]): SplitBrainSide {
+  const othersOf = (side: SplitBrainSide) => sides.filter((other) => other !== side).flat();
   const owners = sides.filter((side) => {
     const members = side.filter(isServing).flatMap(({ status }) => status?.nodes ?? []);
     const urls = new Set(members.map(({ url }) => url));
@@ -121,7 +131,7 @@ function nodesAtOthersAddresses(sides: readonly Side[]): Side {
   return owners.length === 1 ? othersOf(owners[0]!) : [];
 }
 
-function splitOfLeaders(sides: readonly Side[]): Split {
+function buildLeaderSplit(sides: readonly SplitBrainSide[]): SplitBrain {
   const described = sides.map((side) => {
     const { leaderId, term } = side[0]!.status!;
     return `${leaderId} in term ${term} for ${describeSide(side)}`;
@@ -129,10 +139,15 @@ function splitOfLeaders(sides: readonly Side[]): Split {
   const problem = `${sides.length} leaders each confirm a quorum: ${described.join("; ")}.`;
   const remedy = "Save each side with raftkv snapshot save FILE --node URL. Then stop the side " +
     "with a removed member or a copy of a data directory, and keep its files.";
-  return { kind: "leaders", sides, toStop: [], finding: { ...CRITICAL, problem, remedy } };
+  return {
+    kind: "leaders",
+    sides,
+    toStop: [],
+    finding: { ...CRITICAL_MEMBER_FINDING_BASE, problem, remedy },
+  };
 }
 
-function describeSide(side: Side): string {
+function describeSide(side: SplitBrainSide): string {
   const endpoints = side.map(({ endpoint }) => endpoint).join(", ");
   const revisions = side.flatMap((view) => ownStatusOf(view)?.revision ?? []);
   if (revisions.length === 0) return endpoints;
@@ -140,4 +155,4 @@ function describeSide(side: Side): string {
   return `${endpoints} (revision ${Math.max(...revisions)}${state})`;
 }
 
-const CRITICAL = { kind: "member", level: "critical" } as const;
+const CRITICAL_MEMBER_FINDING_BASE = { kind: "member", level: "critical" } as const;

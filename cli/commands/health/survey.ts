@@ -2,13 +2,13 @@
 
 import { type Client, KvError } from "@raftkv/client";
 import {
+  groupNodesByRivalLeader,
   leadersWithSameIdAndTerm,
   type NodeView,
   ownRevisionOf,
   ownUrlOf,
-  rivalLeadersIn,
 } from "./splits.ts";
-import type { View } from "./views.ts";
+import type { HealthAndStatus } from "./views.ts";
 
 /** An endpoint that did not respond, and the reason. */
 export interface UnresponsiveEndpoint {
@@ -31,9 +31,9 @@ export interface Survey {
  * Runs `request` once for each endpoint, with a client for that endpoint only. A `KvError` counts
  * as no response.
  */
-export type RequestEach = (
+export type RequestEachEndpoint = (
   endpoints: readonly string[],
-  request: (client: Client) => Promise<View>,
+  request: (client: Client) => Promise<HealthAndStatus>,
 ) => Promise<readonly (NodeView | UnresponsiveEndpoint)[]>;
 
 /** The timeout for probing a member that is not among the endpoints, and is probably down. */
@@ -45,18 +45,20 @@ const PROBE_MS_MAX = 500;
  */
 export async function survey(
   endpoints: readonly string[],
-  requestEach: RequestEach,
+  requestEach: RequestEachEndpoint,
 ): Promise<Survey> {
-  const given = await requestEach(endpoints, examine);
-  const probe = (client: Client) => examine(client, { timeoutMs: PROBE_MS_MAX });
-  const found = viewsIn(await requestEach(unreachableMemberUrlsIn(given), probe));
-  const views = [...viewsIn(given), ...found];
-  const opposed = rivalLeadersIn(views).flat(2);
+  const given = await requestEach(endpoints, fetchHealthAndStatus);
+  const probe = (client: Client) => fetchHealthAndStatus(client, { timeoutMs: PROBE_MS_MAX });
+  const found = respondingNodeViews(await requestEach(unreachableMemberUrlsIn(given), probe));
+  const views = [...respondingNodeViews(given), ...found];
+  const opposed = groupNodesByRivalLeader(views).flat(2);
   const rivals = views.filter((view) =>
     opposed.includes(view) || leadersWithSameIdAndTerm(view, views).length > 1
   );
   // These reads begin after all leaders were seen, so one that an election has deposed fails its read.
-  const later = viewsIn(await requestEach(rivals.map(({ endpoint }) => endpoint), readQuorum));
+  const later = respondingNodeViews(
+    await requestEach(rivals.map(({ endpoint }) => endpoint), fetchViewAfterQuorumRead),
+  );
   const withQuorum = (view: NodeView): NodeView => {
     const { status } = later.find(({ endpoint }) => endpoint === view.endpoint) ?? {};
     const isConfirmed = status !== undefined && status.term === view.status?.term;
@@ -74,7 +76,7 @@ export async function survey(
 }
 
 /** Returns the views of the nodes that have responded. */
-export function viewsIn(results: Survey["given"]): readonly NodeView[] {
+export function respondingNodeViews(results: Survey["given"]): readonly NodeView[] {
   return results.flatMap((result) => "error" in result ? [] : [result]);
 }
 
@@ -83,7 +85,7 @@ export function viewsIn(results: Survey["given"]): readonly NodeView[] {
  * endpoint.
  */
 export function withoutUnusedEndpoints(responses: Survey): Survey {
-  const views = viewsIn(responses.given);
+  const views = respondingNodeViews(responses.given);
   const responded = new Set(views.map(({ health }) => health.nodeId));
   const isComplete = views.length > 0 &&
     views.every(({ status }) => status?.nodes.every(({ id }) => responded.has(id)));
@@ -91,14 +93,17 @@ export function withoutUnusedEndpoints(responses: Survey): Survey {
 }
 
 function unreachableMemberUrlsIn(given: Survey["given"]): readonly string[] {
-  const views = viewsIn(given);
+  const views = respondingNodeViews(given);
   const asked = new Set([...given.map(({ endpoint }) => endpoint), ...views.map(ownUrlOf)]);
   const missed = views.flatMap(({ status }) => status?.nodes ?? [])
     .filter(({ reachable, url }) => !reachable && /^https?:/.test(url));
   return [...new Set(missed.map(({ url }) => url)).difference(asked)];
 }
 
-async function examine(client: Client, first: { readonly timeoutMs?: number } = {}): Promise<View> {
+async function fetchHealthAndStatus(
+  client: Client,
+  first: { readonly timeoutMs?: number } = {},
+): Promise<HealthAndStatus> {
   const health = await client.health(first);
   // A node that waits to join has no status yet.
   if (health.reason === "joining") return { health };
@@ -117,7 +122,7 @@ async function examine(client: Client, first: { readonly timeoutMs?: number } = 
 }
 
 /** Returns a view with the status after a linearizable read, or without one if the read fails. */
-async function readQuorum(client: Client): Promise<View> {
+async function fetchViewAfterQuorumRead(client: Client): Promise<HealthAndStatus> {
   const health = await client.health();
   return await hasQuorum(client) ? { health, status: await client.status() } : { health };
 }

@@ -3,11 +3,11 @@
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
-import { nameSetting } from "@raftkv/core/api/setting-names/internal";
+import { describeSettingNames } from "@raftkv/core/api/setting-names/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 
 /** The health and cluster status that one node has reported. */
-export interface View {
+export interface HealthAndStatus {
   readonly health: HealthAnswer;
   /** The cluster status; absent if the request for it failed, or the node has not joined yet. */
   readonly status?: ClusterStatusAnswer;
@@ -21,7 +21,7 @@ export interface View {
  * Returns the ids of a node's cluster and store. Earlier releases report the store id only in the
  * status.
  */
-export function storeOf({ health, status }: View): StoreIdentity {
+export function storeIdentityOf({ health, status }: HealthAndStatus): StoreIdentity {
   return { clusterId: health.clusterId, storeId: health.storeId ?? status?.storeId };
 }
 
@@ -29,7 +29,10 @@ export function storeOf({ health, status }: View): StoreIdentity {
 export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full" | "timeout";
 
 /** Returns the reason why a put through a node would fail; undefined if no view shows one. */
-export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal | undefined {
+export function writeRefusalOf(
+  view: HealthAndStatus,
+  all: readonly HealthAndStatus[],
+): WriteRefusal | undefined {
   // Prefer the status, which was requested after the health.
   const { leaderId } = view.status ?? view.health;
   if (leaderId === null || view.lacksQuorum === true) return "no_leader";
@@ -40,7 +43,7 @@ export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal |
 }
 
 /** Whether the leader's disk is full, or full disks leave it no majority. */
-function lacksDiskSpace(views: readonly View[], leaderId: string): boolean {
+function lacksDiskSpace(views: readonly HealthAndStatus[], leaderId: string): boolean {
   // Without a token, the endpoints are all that is known of the members.
   const reports = views.flatMap(({ health, status }) => [
     { id: health.nodeId, role: health.role, reachable: true, isFull: health.shortOfRoom },
@@ -62,7 +65,10 @@ function lacksDiskSpace(views: readonly View[], leaderId: string): boolean {
  * Returns the findings from one node's status. A member that this node cannot reach, but another
  * node can, is reported as a broken link rather than as down.
  */
-export function findingsIn(view: View, all: readonly View[]): readonly Finding[] {
+export function findingsIn(
+  view: HealthAndStatus,
+  all: readonly HealthAndStatus[],
+): readonly Finding[] {
   const { status } = view;
   if (status === undefined) return [];
   const statuses = viewsOfStore(view, all).flatMap((each) => each.status ?? []);
@@ -78,7 +84,7 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
     if (node.reachable || node.waitsFor !== undefined || seen === undefined) return node;
     const own = status.nodes.find(({ id }) => id === status.nodeId);
     const ends = [{ id: status.nodeId, url: own?.url }, node] as const;
-    const link = cutLink(ends, hasLeader ? "warning" : "critical");
+    const link = brokenLinkFinding(ends, hasLeader ? "warning" : "critical");
     links.push({ ...link, ...node.silentSince && { since: node.silentSince } });
     // The clock skew in `seen` is relative to another node, so it does not apply here.
     return { ...seen, clockSkewMs: 0 };
@@ -108,19 +114,26 @@ function withBetterStartTime(one: Finding, other: Finding): Finding {
   return (a.isExact ? a.ageMs < b.ageMs : a.ageMs > b.ageMs) ? one : other;
 }
 
-function viewsOfStore(view: View, all: readonly View[]): readonly View[] {
+function viewsOfStore(
+  view: HealthAndStatus,
+  all: readonly HealthAndStatus[],
+): readonly HealthAndStatus[] {
   return all.filter((other) =>
-    other.health.reason !== "joining" && !isOtherStore(storeOf(other), storeOf(view))
+    other.health.reason !== "joining" &&
+    !isOtherStore(storeIdentityOf(other), storeIdentityOf(view))
   );
 }
 
 /** One end of a link, with its advertised URL if the status has it. */
-interface End {
+interface LinkEndpoint {
   readonly id: string;
   readonly url: string | undefined;
 }
 
-function cutLink([a, b]: readonly [End, End], level: Finding["level"]): Finding {
+function brokenLinkFinding(
+  [a, b]: readonly [LinkEndpoint, LinkEndpoint],
+  level: Finding["level"],
+): Finding {
   // The member with the smaller id dials.
   const [dialer, { id, url = "" }] = a.id < b.id ? [a, b] : [b, a];
   return {
@@ -129,7 +142,7 @@ function cutLink([a, b]: readonly [End, End], level: Finding["level"]): Finding 
     problem: `The link between ${dialer.id} and ${id} is down, although both run.`,
     remedy: `${dialer.id} dials the advertised URL ${url}`.trimEnd() +
       `. If that does not lead to ${id}, restart it with the right ${
-        nameSetting("--advertise")
+        describeSettingNames("--advertise")
       }. ` +
       "Else check the network and the firewall between them, and their logs for a refusal.",
   };

@@ -2,14 +2,14 @@
 
 import { Batch, type BatchLimits } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
-import type { PlacedPair } from "../../sources/input.ts";
+import type { PairWithPosition } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 
 /** Stores key-value pairs atomically, at one revision. No key occurs twice among them. */
 export type PairWriter = (pairs: readonly Pair[]) => Promise<unknown>;
 
 /** A pair, with the number of pairs before it in the input. */
-export interface NumberedPair extends PlacedPair {
+export interface NumberedPair extends PairWithPosition {
   readonly before: number;
 }
 
@@ -20,7 +20,7 @@ export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
  * The limits of a batch. Each unit that `sizeOf` counts takes at most three bytes, so a batch fits
  * in a request of 1.5 MiB.
  */
-const IMPORT_BATCH: BatchLimits<NumberedPair> = {
+const IMPORT_BATCH_LIMITS: BatchLimits<NumberedPair> = {
   itemsMax: BATCH_PAIRS_MAX,
   sizeMax: 400_000,
   // The key counts twice, because JSON may escape a character as six bytes.
@@ -32,7 +32,7 @@ export class PairBatch extends Batch<NumberedPair> {
   readonly #keys = new Set<string>();
 
   constructor(first: NumberedPair) {
-    super(IMPORT_BATCH);
+    super(IMPORT_BATCH_LIMITS);
     this.maybeAdd(first);
   }
 

@@ -4,19 +4,19 @@ import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { reasonWithoutFullStop } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
-import { printableKey, shortened, shownPair } from "../../terminal/printable.ts";
+import { countWithNoun } from "../../parse/units.ts";
+import { formatPairForSink, printableKey, shortened } from "../../terminal/printable.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { needsEtcdApi } from "./etcd_only_pairs.ts";
 import { ImportSizes } from "./sizes.ts";
-import { explainFailure } from "./failure.ts";
+import { toImportCommandFailure } from "./failure.ts";
 import type { Input } from "../../sources/input.ts";
-import { describeLeased } from "../../sources/pair.ts";
-import { refusalOf } from "../../sources/stored_form.ts";
+import { describeSkippedLeasedKeys } from "../../sources/pair.ts";
+import { whyNodeWouldRejectPair } from "../../sources/stored_form.ts";
 
 const KEYS_SHOWN = 10;
 /** The length at which a key is truncated in a note. */
-const KEY_COLUMNS = 80;
+const SHOWN_KEY_LENGTH_MAX = 80;
 
 /**
  * Reads the whole input, and prints what an import would store. The cluster is asked only for
@@ -43,31 +43,35 @@ export async function dryRun(
         continue;
       }
       if (counts.count++ < KEYS_SHOWN) {
-        const line = shownPair({ key: pair.key, raw: pair.value }, stdout);
+        const line = formatPairForSink({ key: pair.key, raw: pair.value }, stdout);
         first.push(shortened(line, stdout.columns));
       }
       sizes.add(pair);
-      const reason = needsEtcdApi(pair, format) ? null : refusalOf(pair);
+      const reason = needsEtcdApi(pair, format) ? null : whyNodeWouldRejectPair(pair);
       if (reason !== null && counts.refused++ < KEYS_SHOWN) {
-        refusals.push(`would stop at ${shown(pair.key)} of line ${pair.line}: ${reason}`);
+        refusals.push(
+          `would stop at ${shortPrintableKey(pair.key)} of line ${pair.line}: ${reason}`,
+        );
       }
     }
   } catch (error) {
-    throw explainFailure({ before: 0, pair: undefined, error }, { signal, isDry: true });
+    throw toImportCommandFailure({ before: 0, pair: undefined, error }, { signal, isDry: true });
   }
   const { count, leased, refused } = counts;
   if (count > KEYS_SHOWN) first.push("…");
-  const text = `would store ${counted(count, "pair")}, read as ${format}${describeLeased(leased)}`;
+  const text = `would store ${countWithNoun(count, "pair")}, read as ${format}${
+    describeSkippedLeasedKeys(leased)
+  }`;
   await output.result({
     json: { count, leased, format, notes, warning },
     text: [...first, text].join("\n"),
   });
   if (refused > KEYS_SHOWN) {
-    refusals.push(`would also stop at ${counted(refused - KEYS_SHOWN, "more key")}`);
+    refusals.push(`would also stop at ${countWithNoun(refused - KEYS_SHOWN, "more key")}`);
   }
   await output.warn([
     ...refusals,
-    ...count === 0 ? [] : await askCluster(invocation, { sizes, signal, compacts: false }),
+    ...count === 0 ? [] : await fetchImportWarnings(invocation, { sizes, signal, compacts: false }),
   ]);
   return EXIT.ok;
 }
@@ -76,7 +80,7 @@ export async function dryRun(
  * Asks the cluster what the import would replace, and whether the token, the quota and the history
  * allow it. Returns warnings about that, or one that says why it could not check.
  */
-export async function askCluster(
+export async function fetchImportWarnings(
   invocation: Invocation,
   { sizes, signal, compacts }: {
     readonly sizes: ImportSizes;
@@ -100,7 +104,9 @@ export async function askCluster(
     const forbidden = check.forbiddenAmong(sizes.keys());
     return [
       replaced,
-      forbidden === null ? null : `would stop at ${shown(forbidden)}: The token may not write it`,
+      forbidden === null
+        ? null
+        : `would stop at ${shortPrintableKey(forbidden)}: The token may not write it`,
       check.quotaWarning(footprint),
       await check.predictHistoryLoss(compacts ? "compacts" : footprint),
     ].filter((note) => note !== null);
@@ -111,15 +117,18 @@ export async function askCluster(
 }
 
 function describeReplaced(keys: readonly string[]): string | null {
-  return keys.length === 0 ? null : `would replace ${describeValues(keys)}`;
+  return keys.length === 0 ? null : `would replace ${describeCountAndKeys(keys)}`;
 }
 
 /** Returns a text such as `2 values: a, b`, with at most the first ten keys. */
-export function describeValues(keys: readonly string[]): string {
-  const names = [...keys.slice(0, KEYS_SHOWN).map(shown), ...keys.length > KEYS_SHOWN ? ["…"] : []];
-  return `${counted(keys.length, "value")}: ${names.join(", ")}`;
+export function describeCountAndKeys(keys: readonly string[]): string {
+  const names = [
+    ...keys.slice(0, KEYS_SHOWN).map(shortPrintableKey),
+    ...keys.length > KEYS_SHOWN ? ["…"] : [],
+  ];
+  return `${countWithNoun(keys.length, "value")}: ${names.join(", ")}`;
 }
 
-function shown(key: string): string {
-  return shortened(printableKey(key), KEY_COLUMNS);
+function shortPrintableKey(key: string): string {
+  return shortened(printableKey(key), SHOWN_KEY_LENGTH_MAX);
 }

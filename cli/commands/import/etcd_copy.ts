@@ -4,15 +4,15 @@ import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bul
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { hasUnknownOutcome } from "../../failures.ts";
 import type { ImportCounts } from "./stop_report.ts";
-import { type EtcdSource, sizeOf } from "../../etcd/source.ts";
+import { etcdPairBytes, type EtcdSource } from "../../etcd/source.ts";
 import { commandFailureOf, describeKey, type EtcdTarget } from "../../etcd/target.ts";
 
 /** The limits of a transaction. */
-const BATCH: BatchLimits<EtcdPair> = {
+const TXN_BATCH_LIMITS: BatchLimits<EtcdPair> = {
   itemsMax: 128,
   sizeMax: 1_048_576,
   // A long key is a batch of its own, so that its failure names it.
-  sizeOf: (pair) => pair.key.length > 2_048 ? Infinity : sizeOf(pair),
+  sizeOf: (pair) => pair.key.length > 2_048 ? Infinity : etcdPairBytes(pair),
 };
 const LEASES_AT_ONCE = 16;
 
@@ -44,7 +44,7 @@ export class EtcdCopy implements ImportCounts {
     // import.
     const leased: EtcdPair[] = [];
     const unleased = this.#unleased({ revision, skip, leased });
-    for await (const batch of batchesOfStream(unleased, BATCH)) {
+    for await (const batch of batchesOfStream(unleased, TXN_BATCH_LIMITS)) {
       await this.#store(batch);
       this.done += batch.length;
     }
@@ -99,10 +99,12 @@ export class EtcdCopy implements ImportCounts {
     }
     await this.#target.grant(lease, seconds);
     this.leases += 1;
-    for (const batch of batchesOf(pairs.filter((pair) => !isClaim(pair)), BATCH)) {
+    for (
+      const batch of batchesOf(pairs.filter((pair) => !isLockOrElectionKey(pair)), TXN_BATCH_LIMITS)
+    ) {
       await this.#store(batch);
     }
-    return pairs.filter(isClaim);
+    return pairs.filter(isLockOrElectionKey);
   }
 
   async #store(batch: readonly EtcdPair[]): Promise<void> {
@@ -121,7 +123,7 @@ export class EtcdCopy implements ImportCounts {
  * Whether a key looks like that of a lock or an election. etcd's clients end such a key with the id
  * of its lease.
  */
-function isClaim({ key, lease }: EtcdPair): boolean {
+function isLockOrElectionKey({ key, lease }: EtcdPair): boolean {
   const name = new TextDecoder().decode(key);
   return name.endsWith(lease.toString(16)) || name.endsWith(`${lease}`);
 }

@@ -9,7 +9,7 @@ import type { Format, Pair } from "../../sources/pair.ts";
  * The largest JSON of a value that is sent through the native API. It leaves space for the key in
  * the request.
  */
-const JSON_BYTES_MAX = 1_500_000;
+const NATIVE_VALUE_JSON_BYTES_MAX = 1_500_000;
 
 /** Whether an import writes a pair through etcd's API. Only exports of stores have such pairs. */
 export function needsEtcdApi(pair: Pair, format: Format): boolean {
@@ -31,6 +31,7 @@ export function asEtcdOnlyPair({ key: name, value: raw }: Pair): EtcdPair | null
   if (key === null || !text.isWellFormed()) return null;
   const value = raw.encoding === undefined ? encoder.encode(text) : raw.bytes;
   const fits = name.isWellFormed() && key.length <= LIMITS.keyBytesMax &&
-    value.length <= LIMITS.valueBytesMax && encoder.encode(raw.json).length <= JSON_BYTES_MAX;
+    value.length <= LIMITS.valueBytesMax &&
+    encoder.encode(raw.json).length <= NATIVE_VALUE_JSON_BYTES_MAX;
   return fits ? null : { key: bytesOf(key), value, createRevision: 0, lease: 0 };
 }

@@ -35,7 +35,7 @@ export async function openSource(
 }
 
 /** Returns the error for a failed import. It names the place in the input, and says how to continue. */
-export function explainFailure(
+export function toImportCommandFailure(
   { before, pair, error }: ImportFailure,
   { stored = 0, unknown = 0, signal, isDry = false }: {
     readonly isDry?: boolean;

@@ -5,15 +5,15 @@ import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { hasUnknownOutcome, UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
-import { counted, countIn, describeSeconds } from "../../parse/units.ts";
+import { countWithNoun, describeSeconds, parseCountFlag } from "../../parse/units.ts";
 import { describeStop, type ImportCounts } from "./stop_report.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
-import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
+import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
 import { copy, copyFailure } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Source, type Target } from "../../deno_kv/entry.ts";
 import { openFileSource } from "../../deno_kv/file_source.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
-import { ServerPaths } from "../../deno_kv/server_paths.ts";
+import { KvConnectServerTransport } from "../../deno_kv/server_paths.ts";
 
 const KEYS_SHOWN = 10;
 
@@ -31,15 +31,15 @@ export async function importDatabase(
   const startedMs = performance.now();
   using stop = stopSignal(context);
   const { signal } = stop;
-  await using cluster = new RemoteDatabase(clusterPaths(invocation, database));
+  await using cluster = new RemoteDatabase(openClusterTransport(invocation, database));
   await using client = connectFor(invocation, { isLong: true });
   const check = isDry ? null : await UndoCheck.begin(invocation, client);
   const target: Target = {
     store: (entries) => output.track(cluster.store(entries)).then(() => check?.onProgress()),
   };
-  const tally = new ImportTally(isDry ? null : target, countIn(flags, "skip") ?? 0);
+  const tally = new CountingImportTarget(isDry ? null : target, parseCountFlag(flags, "skip") ?? 0);
   await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
-    ? new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }))
+    ? new RemoteDatabase(new KvConnectServerTransport(invocation, { url: location, signal }))
     : await openFileSource(location);
   try {
     await copy(source, { target: tally, stderr: context.stderr, signal });
@@ -49,11 +49,11 @@ export async function importDatabase(
   const { stored, expired, firstKeys } = tally;
   const { queued = 0 } = source;
   const elapsedMs = Math.round(performance.now() - startedMs);
-  const what = `${counted(stored, "key")} in database ${database}`;
+  const what = `${countWithNoun(stored, "key")} in database ${database}`;
   const summary = [
     isDry ? `would store ${what}` : `stored ${what} in ${describeSeconds(elapsedMs)}`,
-    ...expired > 0 ? [`skipped ${counted(expired, "expired key")}`] : [],
-    ...queued > 0 ? [`left ${counted(queued, "queue message")} behind`] : [],
+    ...expired > 0 ? [`skipped ${countWithNoun(expired, "expired key")}`] : [],
+    ...queued > 0 ? [`left ${countWithNoun(queued, "queue message")} behind`] : [],
   ].join("; ");
   await output.result({
     json: {
@@ -74,7 +74,7 @@ export async function importDatabase(
 }
 
 /** Passes on the entries that are neither skipped nor expired, and counts them. */
-class ImportTally implements Target, ImportCounts {
+class CountingImportTarget implements Target, ImportCounts {
   /** The number of entries that are stored, skipped or expired. */
   done = 0;
   stored = 0;

@@ -3,19 +3,24 @@
 import { type Client, KvError } from "@raftkv/client";
 import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import type { Invocation } from "../../command.ts";
-import type { EtcdOption } from "../../etcd/location.ts";
+import type { EtcdFlagName } from "../../etcd/location.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
-import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/units.ts";
+import {
+  countWithNoun,
+  describeSeconds,
+  parseCountFlag,
+  parseDurationMsFlag,
+} from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { confirmWarning } from "../../terminal/confirm.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { copyFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeStop } from "./stop_report.ts";
-import type { CallLimits } from "../../etcd/calls.ts";
-import { askCluster, describeValues } from "./dry_run.ts";
+import type { CallTimeoutAndSignal } from "../../etcd/calls.ts";
+import { describeCountAndKeys, fetchImportWarnings } from "./dry_run.ts";
 import { ImportSizes } from "./sizes.ts";
 import { EtcdCopy } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
@@ -25,7 +30,7 @@ import { describeKey, EtcdTarget } from "../../etcd/target.ts";
 const KEYS_SHOWN = 10;
 
 /** The keys to read from etcd: all at `revision`, except for the first `skip` keys without a lease. */
-interface SourcePart {
+interface EtcdKeySelection {
   readonly source: EtcdSource;
   readonly revision: number;
   readonly skip: number;
@@ -33,7 +38,7 @@ interface SourcePart {
 
 /** Imports the etcd at a URL. */
 export async function importEtcd(
-  invocation: Invocation<"dry-run" | "yes", "database" | "skip" | EtcdOption>,
+  invocation: Invocation<"dry-run" | "yes", "database" | "skip" | EtcdFlagName>,
   url: string,
 ): Promise<ExitCode> {
   const { flags, context } = invocation;
@@ -41,23 +46,23 @@ export async function importEtcd(
     throw new UsageError(`Cannot use --database: "${url}" is not a Deno KV database`);
   }
   using stop = stopSignal(context);
-  const timeoutMs = durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const timeoutMs = parseDurationMsFlag(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const limits = { timeoutMs, signal: stop.signal };
   using source = new EtcdSource(invocation, { url, ...limits });
   if (flags.has("dry-run")) {
-    await show(invocation, { source, signal: stop.signal }).catch((error) => {
+    await showDryRun(invocation, { source, signal: stop.signal }).catch((error) => {
       throw copyFailure(error, "nothing was stored");
     });
-  } else await store(invocation, { source, limits });
+  } else await copyEtcdIntoCluster(invocation, { source, limits });
   return EXIT.ok;
 }
 
-async function store(
+async function copyEtcdIntoCluster(
   invocation: Invocation<"yes", "skip">,
-  { source, limits }: { readonly source: EtcdSource; readonly limits: CallLimits },
+  { source, limits }: { readonly source: EtcdSource; readonly limits: CallTimeoutAndSignal },
 ): Promise<void> {
   const { flags, context, output } = invocation;
-  const skip = countIn(flags, "skip") ?? 0;
+  const skip = parseCountFlag(flags, "skip") ?? 0;
   await using client = connectFor(invocation, { isLong: true });
   using target = new EtcdTarget(invocation, limits);
   const bar = new ProgressBar(context.stderr);
@@ -79,13 +84,15 @@ async function store(
     replaced = await replacedKeys(client, { source, revision: first.revision, skip });
     if (replaced === null) await output.note("could not check which values the import replaces");
     else if (replaced.length > 0) {
-      await output.note(`the import replaces ${describeValues(replaced)}`);
+      await output.note(`the import replaces ${describeCountAndKeys(replaced)}`);
     }
     const check = await UndoCheck.begin(invocation, client);
     const subject = "An import from etcd compacts the history.";
     const warning = await check.predictHistoryLoss("compacts");
     await confirmWarning(invocation, { subject, warning, signal: limits.signal });
-    await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
+    await output.track(client.raiseRevision(first.revision + 1, limits)).catch(
+      rethrowWithCompactAdvice,
+    );
     await copy.run(first.revision, skip);
     last = await source.head();
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
@@ -101,28 +108,34 @@ async function store(
   const counts = { stored, replaced: replaced?.length, leases, expired };
   await output.result({
     json: { ...counts, revision, missed, format: "etcd", elapsedMs: elapsedMs() },
-    text: `stored ${counted(stored, "key")} and ${counted(leases, "lease")} of etcd's revision ` +
+    text:
+      `stored ${countWithNoun(stored, "key")} and ${
+        countWithNoun(leases, "lease")
+      } of etcd's revision ` +
       `${revision} in ${describeSeconds(elapsedMs())}` +
-      (expired > 0 ? `; skipped ${counted(expired, "key")} whose lease has ended` : ""),
+      (expired > 0 ? `; skipped ${countWithNoun(expired, "key")} whose lease has ended` : ""),
   });
   if (missed > 0) {
     await output.note(
-      `etcd has ${counted(missed, "newer revision")}: those changes are not imported`,
+      `etcd has ${countWithNoun(missed, "newer revision")}: those changes are not imported`,
     );
   }
 }
 
 /** Returns the keys of an import that the cluster has already; null if the token may not read them. */
-async function replacedKeys(client: Client, part: SourcePart): Promise<readonly string[] | null> {
+async function replacedKeys(
+  client: Client,
+  part: EtcdKeySelection,
+): Promise<readonly string[] | null> {
   // If the cluster is empty, nothing is replaced, and etcd need not be read an extra time.
   if (await client.count({ prefix: "" }).catch(nullIfRefused) === 0) return [];
-  const { sizes } = await survey(part);
+  const { sizes } = await scanEtcdKeys(part);
   const { footprint, existing } = await sizes.measure(client);
   return footprint === null ? null : existing;
 }
 
 /** Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values. */
-async function survey({ source, revision, skip }: SourcePart) {
+async function scanEtcdKeys({ source, revision, skip }: EtcdKeySelection) {
   const firstKeys: string[] = [];
   const leases = new Set<number | bigint>();
   const sizes = new ImportSizes();
@@ -136,7 +149,7 @@ async function survey({ source, revision, skip }: SourcePart) {
   return { firstKeys, leases, sizes };
 }
 
-function explainHistory(error: unknown): never {
+function rethrowWithCompactAdvice(error: unknown): never {
   if (!(error instanceof KvError) || error.code !== "range_too_large") throw error;
   throw new KvError("The cluster has too much history: run raftkv compact first", error);
 }
@@ -145,15 +158,15 @@ function ignoreCompacted(error: unknown): void {
   if (!(error instanceof KvError) || error.code !== "compacted") throw error;
 }
 
-async function show(
+async function showDryRun(
   invocation: Invocation<never, "skip">,
   { source, signal }: { readonly source: EtcdSource; readonly signal: AbortSignal },
 ): Promise<void> {
   const { flags, output } = invocation;
-  const skip = countIn(flags, "skip") ?? 0;
+  const skip = parseCountFlag(flags, "skip") ?? 0;
   const { revision, count } = await source.head();
-  const { firstKeys, leases, sizes } = await survey({ source, revision, skip });
-  const what = `${counted(count, "key")} and ${counted(leases.size, "lease")}`;
+  const { firstKeys, leases, sizes } = await scanEtcdKeys({ source, revision, skip });
+  const what = `${countWithNoun(count, "key")} and ${countWithNoun(leases.size, "lease")}`;
   await output.result({
     json: { count, leases: leases.size, revision, format: "etcd" },
     text: [
@@ -162,5 +175,5 @@ async function show(
       `would store ${what} of etcd's revision ${revision}`,
     ].join("\n"),
   });
-  await output.warn(await askCluster(invocation, { sizes, signal, compacts: true }));
+  await output.warn(await fetchImportWarnings(invocation, { sizes, signal, compacts: true }));
 }

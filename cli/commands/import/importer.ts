@@ -5,7 +5,7 @@
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { hasUnknownOutcome } from "../../failures.ts";
 import { type NumberedPair, PairBatch, type PairWriter } from "./batch.ts";
-import type { PlacedPair } from "../../sources/input.ts";
+import type { PairWithPosition } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 import type { ImportCounts } from "./stop_report.ts";
 
@@ -18,7 +18,7 @@ export const IMPORT_CONCURRENCY: number = 16;
  * The maximum total size of the transactions in flight. With more, the leader's heartbeats would be
  * late.
  */
-export const IMPORT_BYTES: number = 2_097_152;
+export const IN_FLIGHT_BYTES_MAX: number = 2_097_152;
 
 /**
  * How long an incomplete batch waits for more pairs before it is sent, as when the input is a slow
@@ -46,7 +46,7 @@ export interface ImportFailure {
 }
 
 export interface ImportOptions {
-  readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
+  readonly pairs: AsyncIterable<PairWithPosition> | Iterable<PairWithPosition>;
   /** Returns the writer of a pair. Only pairs of the same writer share a transaction. */
   readonly writerOf: (pair: Pair) => PairWriter;
   /** Runs a callback after a delay, unless the returned function is called first. */
@@ -66,7 +66,7 @@ export interface ImportOptions {
  *
  * @param onReplaced Called after each write with the number of its keys that had a value.
  */
-export function writerFor(kv: Kv, onReplaced?: (count: number) => void): PairWriter {
+export function createNativePairWriter(kv: Kv, onReplaced?: (count: number) => void): PairWriter {
   return async (pairs) => {
     // A single pair is sent as a put, whose error names the key or value rather than an operation.
     const { results } = pairs.length === 1
@@ -160,7 +160,7 @@ class BatchSender {
     const { concurrency = IMPORT_CONCURRENCY } = this.#options;
     const others = [...this.#inFlight.keys()];
     const size = others.reduce((sum, other) => sum + other.size, batch.size);
-    return others.length === 0 || (others.length < concurrency && size <= IMPORT_BYTES &&
+    return others.length === 0 || (others.length < concurrency && size <= IN_FLIGHT_BYTES_MAX &&
       !others.some((other) => other.sharesKeyWith(batch)));
   }
 

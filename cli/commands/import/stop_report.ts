@@ -1,6 +1,6 @@
 // Says what an import has stored when it ends early, whatever its source.
 
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 
 /** The final counts of an import that stopped early, once no request is in flight. */
 export interface ImportCounts {
@@ -23,9 +23,9 @@ export interface ImportCounts {
  */
 export function describeStop({ done, stored, unknown }: ImportCounts, past?: number): string {
   const clauses = [];
-  if (done > 0) clauses.push(`${counted(done, "key")} done`);
-  if (stored !== done) clauses.push(`this run stored ${counted(stored, "key")}`);
-  if (unknown > 0) clauses.push(`the outcome of ${counted(unknown, "key")} is unknown`);
+  if (done > 0) clauses.push(`${countWithNoun(done, "key")} done`);
+  if (stored !== done) clauses.push(`this run stored ${countWithNoun(stored, "key")}`);
+  if (unknown > 0) clauses.push(`the outcome of ${countWithNoun(unknown, "key")} is unknown`);
   if (clauses.length === 0) clauses.push("nothing was stored");
   const resume = `continue with --skip ${done}`;
   const leaveOut = `leave it out with --skip ${past}`;

@@ -5,7 +5,7 @@ import { isOtherStore } from "@raftkv/core/identity/internal";
 import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
-import { countIn } from "../../parse/units.ts";
+import { parseCountFlag } from "../../parse/units.ts";
 
 /** A membership change to request, and how to recognize that it has taken effect. */
 export interface MemberChange {
@@ -37,7 +37,7 @@ const ALREADY_MADE_ERROR_CODES: ReadonlySet<string> = new Set([
   "nothing_to_change",
 ]);
 
-const PAUSE_MS = 100;
+const MEMBERS_POLL_MS = 100;
 
 /**
  * Requests a membership change. If the outcome is unknown and the change was not in effect before,
@@ -67,7 +67,7 @@ export async function changeMembers(
     if (!isNew && !mayBeMade) throw error;
     const others = error.outcome === "unknown" ? before.members.map(({ url }) => url) : [];
     const endpoints = [...given, ...others];
-    const response = await settledMembers(invocation, endpoints);
+    const response = await waitForStableMembers(invocation, endpoints);
     if (response === null || isOtherStore(before, response) || !isMade(response, before)) {
       throw error;
     }
@@ -80,12 +80,12 @@ export function withExpectedIndex(
   invocation: Invocation<never, "expected-index">,
   body: MembersBody,
 ): MembersBody {
-  const expectedIndex = countIn(invocation.flags, "expected-index");
+  const expectedIndex = parseCountFlag(invocation.flags, "expected-index");
   return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
 }
 
 /** Returns the members once no change is in progress; null if no node tells in time. */
-async function settledMembers(
+async function waitForStableMembers(
   invocation: Invocation,
   endpoints: readonly string[],
 ): Promise<MembersAnswer | null> {
@@ -96,7 +96,7 @@ async function settledMembers(
     while (performance.now() < endMs) {
       const response = await client.members();
       if (response.committed && !response.joint) return response;
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      await new Promise((resolve) => setTimeout(resolve, MEMBERS_POLL_MS));
     }
   } catch (error) {
     if (!(error instanceof KvError)) throw error;

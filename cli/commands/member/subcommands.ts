@@ -10,7 +10,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { changeMembers, withExpectedIndex } from "./change.ts";
 import { waitForPromotion } from "./wait_for_promotion.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 
 /** Lists the members. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
@@ -65,7 +65,7 @@ export async function remove(
       members.every((each) => each.id !== memberNamed(id, before.members)?.id),
     mayBeMadeByNode: false,
   });
-  const voters = count(response);
+  const voters = describeVoterCount(response);
   const text = `removed ${id}; ${voters} ${voters === "1 voter" ? "is" : "are"} left`;
   await invocation.output.result({ json: response, text });
   return EXIT.ok;
@@ -83,7 +83,7 @@ export async function promote(
     : (await changeMembers(invocation, { request, isMade, mayBeMadeByNode: false })).response;
   await invocation.output.result({
     json: response,
-    text: `${id} votes; ${count(response)} in all`,
+    text: `${id} votes; ${describeVoterCount(response)} in all`,
   });
   return EXIT.ok;
 }
@@ -118,11 +118,11 @@ async function addOrReplaceMember(
     request,
     mayBeMadeByNode: true,
     isMade: (response, before) => {
-      const found = memberAt(url, response);
+      const found = newestMemberWithUrl(url, response);
       return found !== undefined && isAsRequested(found, response, before);
     },
   });
-  const found = memberAt(url, response);
+  const found = newestMemberWithUrl(url, response);
   if (found === undefined) {
     throw new Error(`The member at ${url} was added, but has since been removed`);
   }
@@ -134,7 +134,10 @@ async function addOrReplaceMember(
   const willVote = found.role !== "learner";
   if (flags.has("wait") && willVote) {
     const after = await waitForPromotion(invocation, { id, request: null, endpoints });
-    await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
+    await output.result({
+      json: { id, ...after },
+      text: `${id} votes; ${describeVoterCount(after)} in all`,
+    });
     return EXIT.ok;
   }
   // The asked node may be the learner that has just left.
@@ -159,14 +162,14 @@ async function addOrReplaceMember(
  * Returns the newest member with this URL, preferring one that does not vote yet. The new member
  * may already have started and become a voter.
  */
-function memberAt(url: string, { members }: MembersAnswer): MemberJson | undefined {
+function newestMemberWithUrl(url: string, { members }: MembersAnswer): MemberJson | undefined {
   const here = members.filter((member) => member.url === new URL(url).origin);
   return here.find(({ role }) => role === "candidate" || role === "learner") ?? here.at(-1);
 }
 
-function count({ members }: MembersAnswer): string {
+function describeVoterCount({ members }: MembersAnswer): string {
   const voters = members.filter(({ role }) => role === "voter").length;
-  return counted(voters, "voter");
+  return countWithNoun(voters, "voter");
 }
 
 async function parseUrl(invocation: Invocation, address: string): Promise<string> {

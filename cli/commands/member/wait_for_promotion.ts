@@ -52,7 +52,7 @@ export async function waitForPromotion(
     }
     const progress = member.waitsFor === "quota"
       ? "waiting for a quota that fits the store"
-      : await progressOf(client, member.id);
+      : await describeCatchUpProgress(client, member.id);
     await show(`${id}: ${progress}`);
     if (performance.now() - startMs >= limitMs) {
       await show("");
@@ -60,7 +60,7 @@ export async function waitForPromotion(
       const message = `${id} is not a voter yet: ${progress}${cause}; it stays a learner`;
       throw new CommandFailure(message, { code: "not_caught_up" });
     }
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    await new Promise((resolve) => setTimeout(resolve, PROMOTION_POLL_MS));
   }
 }
 
@@ -92,7 +92,7 @@ async function requestPromotion(
   }
 }
 
-async function progressOf(client: Kv, id: string): Promise<string> {
+async function describeCatchUpProgress(client: Kv, id: string): Promise<string> {
   const { nodes } = await client.status();
   const own = nodes.find((node) => node.id === id);
   if (own?.reachable !== true) return "waiting for the node to start";
@@ -102,4 +102,4 @@ async function progressOf(client: Kv, id: string): Promise<string> {
   return `catching up, ${percent}% of ${target.toLocaleString("en-US")} entries`;
 }
 
-const PAUSE_MS = 300;
+const PROMOTION_POLL_MS = 300;

@@ -3,23 +3,23 @@
 import type { KvConnectClient } from "@raftkv/client/kv-connect";
 
 /** Creates a client with a token, or with none. */
-export type OpenClient = (token: string | undefined) => KvConnectClient;
+export type ClientFactory = (token: string | undefined) => KvConnectClient;
 
 /** The number of clients beyond which those without a request are closed. */
 export const CLIENTS_KEPT: number = 64;
 
-interface Pooled {
+interface PooledClient {
   readonly client: KvConnectClient;
   users: number;
 }
 
 /** An LRU cache of cluster clients, one for each token. */
 export class ClientPool {
-  readonly #open: OpenClient;
+  readonly #open: ClientFactory;
   /** The clients, least recently used first. */
-  readonly #byToken = new Map<string | undefined, Pooled>();
+  readonly #byToken = new Map<string | undefined, PooledClient>();
 
-  constructor(open: OpenClient) {
+  constructor(open: ClientFactory) {
     this.#open = open;
   }
 

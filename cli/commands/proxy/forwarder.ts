@@ -23,7 +23,7 @@ import {
 import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
 
-const STOPPING = "The proxy is stopping.";
+const STOPPING_MESSAGE = "The proxy is stopping.";
 /**
  * The total size of the large requests that the proxy holds at a time. It rejects further ones, and
  * their programs retry them.
@@ -47,7 +47,7 @@ export class Forwarder {
 
   /** Returns the response to a request; never rejects. */
   async handle(request: HttpRequest): Promise<HttpResponse> {
-    if (this.#isClosing) return failureResponse(new ApiError("stopping", STOPPING));
+    if (this.#isClosing) return failureResponse(new ApiError("stopping", STOPPING_MESSAGE));
     if (request.path === "/livez") return textResponse(200, "ok\n");
     const route = parseRoute(request);
     if (route instanceof ApiError) return failureResponse(route);
@@ -86,19 +86,19 @@ export class Forwarder {
     const { operation, database, token } = route;
     // Copy the body, because retries may outlast the listener's buffer.
     const message = new Uint8Array(body);
-    if (operation === "watch") return success("octet-stream", await this.#watch(route, message));
+    if (operation === "watch") return okResponse("octet-stream", await this.#watch(route, message));
     using held = this.#clients.acquire(token);
     switch (operation) {
       case "snapshot_read":
-        if (decoded(SNAPSHOT_READ, message)?.ranges?.some(({ limit = 0 }) => limit > 10)) {
+        if (decodeOrNull(SNAPSHOT_READ, message)?.ranges?.some(({ limit = 0 }) => limit > 10)) {
           await awaitRoom?.();
         }
-        return success("x-protobuf", await held.client.read(database, message));
+        return okResponse("x-protobuf", await held.client.read(database, message));
       case "atomic_write":
         return await this.#write(held.client, { database, message, sendHead });
       case "metadata": {
         const metadata = await held.client.metadata(database, message);
-        return success(
+        return okResponse(
           "json",
           JSON.stringify(withProxyUrls(metadata, `http://${headers.get("host")}/deno/${database}`)),
         );
@@ -120,18 +120,18 @@ export class Forwarder {
     },
   ): Promise<HttpResponse> {
     const isHeadFirst = sendHead !== undefined &&
-      !isRepeatable(decoded(ATOMIC_WRITE, message) ?? {});
+      !isRepeatable(decodeOrNull(ATOMIC_WRITE, message) ?? {});
     if (isHeadFirst) {
       await client.dryRun(database, message);
-      await sendHead(success("x-protobuf", null));
+      await sendHead(okResponse("x-protobuf", null));
     }
     try {
-      return success("x-protobuf", await client.write(database, message));
+      return okResponse("x-protobuf", await client.write(database, message));
     } catch (error) {
       const failure = this.#failureToSend(error, "unknown");
       if (isHeadFirst || failure.code === "timeout") this.#onUnavailable(failure.message);
       return isHeadFirst
-        ? success("x-protobuf", lateFailureOf(failure.outcome))
+        ? okResponse("x-protobuf", lateFailureOf(failure.outcome))
         : failureResponse(failure);
     }
   }
@@ -178,13 +178,13 @@ export class Forwarder {
   #failureToSend(error: unknown, outcome: Outcome): Failure {
     if (error instanceof KvError || error instanceof ApiError) return error;
     return this.#isClosing
-      ? new ApiError("stopping", STOPPING, outcome)
+      ? new ApiError("stopping", STOPPING_MESSAGE, outcome)
       : new ApiError("internal", reasonOf(error), outcome);
   }
 }
 
 /** Decodes a message. Returns null if it is malformed, in which case the node will report why. */
-function decoded<Message>(codec: MessageCodec<Message>, bytes: Uint8Array): Message | null {
+function decodeOrNull<Message>(codec: MessageCodec<Message>, bytes: Uint8Array): Message | null {
   try {
     return codec.decode(bytes);
   } catch {
@@ -192,7 +192,7 @@ function decoded<Message>(codec: MessageCodec<Message>, bytes: Uint8Array): Mess
   }
 }
 
-function success(subtype: string, body: HttpResponse["body"]): HttpResponse {
+function okResponse(subtype: string, body: HttpResponse["body"]): HttpResponse {
   return { status: 200, headers: { "content-type": `application/${subtype}` }, body };
 }
 
@@ -214,12 +214,14 @@ interface Route {
   readonly token: string | undefined;
 }
 
-const PATH = /^(?:\/deno\/([^/]+)(?:\/(snapshot_read|atomic_write|watch))?)?\/?$/;
+const KV_CONNECT_PATH_PATTERN =
+  /^(?:\/deno\/([^/]+)(?:\/(snapshot_read|atomic_write|watch))?)?\/?$/;
 
 /** Returns the route of a request, or the reason why it has none. */
 function parseRoute({ method, path, headers, failure }: HttpRequest): Route | ApiError {
   if (failure !== null) return failure;
-  const [matched, database = "default", operation = "metadata"] = PATH.exec(path) ?? [];
+  const [matched, database = "default", operation = "metadata"] =
+    KV_CONNECT_PATH_PATTERN.exec(path) ?? [];
   if (matched === undefined || method !== "POST") {
     return new ApiError("route_not_found", "This proxy serves Deno.openKv at / and /deno/NAME.");
   }
@@ -241,7 +243,7 @@ export interface Failure extends KvErrorDetail {
  * The HTTP status that replaces a 5xx status for an error that is not retryable, so that the
  * program does not retry.
  */
-const FAILED_DEPENDENCY = 424;
+const HTTP_FAILED_DEPENDENCY = 424;
 
 /**
  * Returns the plain-text response for a failure. KV Connect clients retry after any 5xx status, so
@@ -252,8 +254,8 @@ export function failureResponse({ code, message, retryable, outcome }: Failure):
     return textResponse(409, `The write may have been applied: ${message}`);
   }
   if (retryable) return textResponse(503, message);
-  const status = code in FAILURES ? FAILURES[code as FailureCode].status : FAILED_DEPENDENCY;
-  return textResponse(status < 500 ? status : FAILED_DEPENDENCY, message);
+  const status = code in FAILURES ? FAILURES[code as FailureCode].status : HTTP_FAILED_DEPENDENCY;
+  return textResponse(status < 500 ? status : HTTP_FAILED_DEPENDENCY, message);
 }
 
 /** Returns a response in plain text. */

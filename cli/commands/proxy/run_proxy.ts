@@ -8,10 +8,10 @@ import type { Invocation } from "../../command.ts";
 import { endpointsOf } from "../../connect/connection.ts";
 import { credentialsOf } from "../../connect/credentials.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { asUsage, UsageError } from "../../failures.ts";
-import { anyAborted, stopSignal } from "../../stop_signal.ts";
-import { durationMsIn } from "../../parse/units.ts";
-import { ClientPool, type OpenClient } from "./client_pool.ts";
+import { UsageError, withTypeErrorsAsUsage } from "../../failures.ts";
+import { stopSignal, waitForAnyAbort } from "../../stop_signal.ts";
+import { parseDurationMsFlag } from "../../parse/units.ts";
+import { type ClientFactory, ClientPool } from "./client_pool.ts";
 import { Forwarder } from "./forwarder.ts";
 
 /**
@@ -39,10 +39,10 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   if (flags.get("token-file") !== undefined) {
     throw new UsageError("Cannot use --token-file: Give the program DENO_KV_ACCESS_TOKEN");
   }
-  const note = throttledNotes(invocation);
-  const open = openerOf(invocation, note);
+  const note = createThrottledNotePrinter(invocation);
+  const open = createClientFactory(invocation, note);
   // Open a client now, so that an invalid endpoint fails the command rather than each request.
-  await asUsage(() => open(undefined)).close();
+  await withTypeErrorsAsUsage(() => open(undefined)).close();
   const forwarder = new Forwarder(new ClientPool(open), note);
   using stop = stopSignal(context);
   const listener = listenPlain(address, (request) => forwarder.handle(request));
@@ -58,7 +58,7 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
     if (!isLoopback(address.host)) {
       await output.note("other machines can reach the databases through this port, without TLS");
     }
-    await anyAborted(stop.signal);
+    await waitForAnyAbort(stop.signal);
   } finally {
     await forwarder.close(DRAIN_MS_MAX);
     await listener.close();
@@ -66,9 +66,9 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   return EXIT.ok;
 }
 
-function openerOf(invocation: Invocation, note: (text: string) => void): OpenClient {
+function createClientFactory(invocation: Invocation, note: (text: string) => void): ClientFactory {
   const endpoints = endpointsOf(invocation);
-  const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const { tls } = credentialsOf(invocation);
   return (token) => {
     const transport = clientTransport({
@@ -83,7 +83,7 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
   };
 }
 
-function throttledNotes({ output }: Invocation): (text: string) => void {
+function createThrottledNotePrinter({ output }: Invocation): (text: string) => void {
   const reminder = new LogThrottle();
   return (text) => {
     if (reminder.isDue(performance.now())) void output.note(text);

@@ -7,10 +7,10 @@ import type { Client, MirrorState } from "@raftkv/client";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import type { Invocation } from "../../command.ts";
 import { credentialPathsOf } from "../../connect/credentials.ts";
-import { matcherOf } from "../../sources/exclusion.ts";
+import { createExcludeMatcher } from "../../sources/exclusion.ts";
 import { realPathOrNull } from "../../sources/folder.ts";
 import { REVISION_LEAP } from "../snapshot/new_cluster.ts";
-import type { Target } from "./plan.ts";
+import type { TargetFolder } from "./plan.ts";
 
 /** Whether a path leads to the root of the file system. */
 export function isRoot(folder: string): boolean {
@@ -25,14 +25,14 @@ export function isRoot(folder: string): boolean {
 export function protectedFileMatcher(
   invocation: Invocation<never, "exclude">,
   folder: string,
-): Target["isProtected"] {
+): TargetFolder["isProtected"] {
   const root = resolve(folder);
   // On Windows a path may have either slash, and any case.
   const patterns = invocation.flags.all("exclude").map((each) => each.replaceAll(sep, "/"))
     .filter((each) =>
       each[root.length] === "/" && relative(root, each.slice(0, root.length)) === ""
     );
-  const isNamed = matcherOf(patterns.map((each) => each.slice(root.length)));
+  const isNamed = createExcludeMatcher(patterns.map((each) => each.slice(root.length)));
   const paths = credentialPathsOf(invocation).concat(invocation.context.env("DENO_CERT") ?? []);
   return (name, found) => isNamed(name) || paths.some((path) => isSameFile(path, found));
 }

@@ -18,17 +18,19 @@ export interface WantedFile {
 
 /** Returns the content of the file for a key. */
 export function contentOf(wanted: WantedFile): Uint8Array {
-  return isJson(wanted) ? new TextEncoder().encode(`${wanted.raw.json}\n`) : wanted.raw.bytes;
+  return isWrittenAsJson(wanted)
+    ? new TextEncoder().encode(`${wanted.raw.json}\n`)
+    : wanted.raw.bytes;
 }
 
 /** Whether a regular file has the value already. JSON may differ in its white space. */
-export function hasContent(
+export function fileHasWantedContent(
   { path, size }: { path: string; size: number },
   wanted: WantedFile,
 ): boolean {
   const { name, raw } = wanted;
   try {
-    if (isJson(wanted)) {
+    if (isWrittenAsJson(wanted)) {
       return storedFormOf(readValue(path, { name, size })).json === storedFormOf(raw).json;
     }
     const { bytes } = raw;
@@ -45,10 +47,10 @@ export function hasContent(
  * Whether a `.json` file would get a quoted string that itself looks like a JSON document. That is
  * probably a mistake, as after `put --file`.
  */
-export function isQuotedJson(wanted: WantedFile): boolean {
-  return isJson(wanted) && /^"(?: |\\[nrt])*[[{]/.test(wanted.raw.json);
+export function isDoubleEncodedJson(wanted: WantedFile): boolean {
+  return isWrittenAsJson(wanted) && /^"(?: |\\[nrt])*[[{]/.test(wanted.raw.json);
 }
 
-function isJson({ name, raw, isRaw }: WantedFile): boolean {
+function isWrittenAsJson({ name, raw, isRaw }: WantedFile): boolean {
   return isJsonName(name) && raw.encoding === undefined && !(isRaw && raw.json.startsWith('"'));
 }

@@ -1,17 +1,17 @@
 // Checks whether the name of a key is safe to use as a path within a folder.
 
-import { withItsFolders } from "../../sources/folder.ts";
+import { pathAndAncestorFolders } from "../../sources/folder.ts";
 import { sizeOfText } from "../../sources/stored_form.ts";
 
 /** The maximum length of one path component on common file systems. */
-const PART_BYTES_MAX = 255;
+const PATH_COMPONENT_BYTES_MAX = 255;
 
 /**
  * Path components that are unsafe on Windows: those with a separator, a stream marker or another
  * reserved character, those with an ending that Windows drops, and 8.3 short names, which may stand
  * for a hidden file.
  */
-const WINDOWS_SPECIAL = /[\\:*?"<>|\p{Cc}]|[. ]$|~\d/u;
+const WINDOWS_UNSAFE_NAME_PATTERN = /[\\:*?"<>|\p{Cc}]|[. ]$|~\d/u;
 const WINDOWS_DEVICE = /^(?:con|conin\$|conout\$|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i;
 
 /** Whether one part of a path is hidden. HFS+ ignores some invisible characters before the full stop. */
@@ -20,7 +20,7 @@ export function isHidden(part: string): boolean {
 }
 
 /** Returns why a slash-separated name cannot be used as the path of a file; null if it can. */
-export function refusalOfName(name: string, os: string = Deno.build.os): string | null {
+export function whyFileNameIsUnsafe(name: string, os: string = Deno.build.os): string | null {
   const parts = name.split("/");
   if (name.startsWith("/")) return "its name begins with a slash, which PREFIX may lack";
   if (parts.includes("")) return "its name has an empty part";
@@ -28,8 +28,11 @@ export function refusalOfName(name: string, os: string = Deno.build.os): string 
   if (parts.some(isHidden)) return "its name is hidden";
   if (!name.isWellFormed()) return "its name is not UTF-8";
   if (name.includes("\0")) return "its name has a NUL";
-  if (parts.some((part) => sizeOfText(part) > PART_BYTES_MAX)) return "its name is too long";
-  const isSpecial = (part: string) => WINDOWS_SPECIAL.test(part) || WINDOWS_DEVICE.test(part);
+  if (parts.some((part) => sizeOfText(part) > PATH_COMPONENT_BYTES_MAX)) {
+    return "its name is too long";
+  }
+  const isSpecial = (part: string) =>
+    WINDOWS_UNSAFE_NAME_PATTERN.test(part) || WINDOWS_DEVICE.test(part);
   return os === "windows" && parts.some(isSpecial) ? "its name is special on Windows" : null;
 }
 
@@ -42,6 +45,6 @@ export function foldedName(name: string): string {
 }
 
 /** Returns `a` and `a/b` for `a/b/c`. */
-export function foldersOf(name: string): string[] {
-  return withItsFolders(name).slice(0, -1).map((folder) => folder.slice(0, -1));
+export function ancestorFoldersOf(name: string): string[] {
+  return pathAndAncestorFolders(name).slice(0, -1).map((folder) => folder.slice(0, -1));
 }

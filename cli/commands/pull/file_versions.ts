@@ -6,7 +6,7 @@ import { join } from "node:path";
 export type FileVersions = ReadonlyMap<string, string>;
 
 /** Returns the versions of those files that exist. */
-export function versionsOf(folder: string, names: Iterable<string>): FileVersions {
+export function readFileVersions(folder: string, names: Iterable<string>): FileVersions {
   const versions = new Map<string, string>();
   for (const name of new Set(names)) {
     try {

@@ -2,23 +2,23 @@
 
 import { retryPauseMs } from "../../pause.ts";
 
-/** If changes never pause, `follow` acts anyway after this many settle periods. */
+/** If changes never pause, `actOnStateChanges` acts anyway after this many settle periods. */
 const SETTLE_PERIODS_MAX = 10;
 
-/** The part of a mirror that `follow` needs: the current state, and the stream of later states. */
+/** The part of a mirror that `actOnStateChanges` needs: the current state, and the stream of later states. */
 export interface StateSource<State> {
   readonly state: State;
   states(): AsyncIterator<State>;
 }
 
-/** The action that `follow` runs for each state, and its timing. */
+/** The action that `actOnStateChanges` runs for each state, and its timing. */
 export interface FollowOptions<State> {
   /** Acts on a state, and resolves to whether that succeeded. */
   readonly act: (state: State) => Promise<boolean>;
   readonly settleMs: number;
   /** Resolves after a time, or as soon as the signal is aborted. */
   readonly pause: (durationMs: number, signal: AbortSignal) => Promise<void>;
-  /** Ends `follow` after the current action. The same signal must also end the mirror's `states()`. */
+  /** Ends `actOnStateChanges` after the current action. The same signal must also end the mirror's `states()`. */
   readonly signal: AbortSignal;
 }
 
@@ -27,7 +27,7 @@ export interface FollowOptions<State> {
  * failed call is retried after a growing pause, or sooner after a change, because the change may
  * fix the failure.
  */
-export async function follow<State>(
+export async function actOnStateChanges<State>(
   mirror: StateSource<State>,
   { act, settleMs, pause, signal }: FollowOptions<State>,
 ): Promise<void> {

@@ -3,11 +3,11 @@
 
 import { join } from "node:path";
 import type { IsExcluded } from "../../sources/exclusion.ts";
-import { hasContent, type WantedFile } from "./file_content.ts";
-import { foldedName, foldersOf, isHidden, refusalOfName } from "./file_name.ts";
+import { fileHasWantedContent, type WantedFile } from "./file_content.ts";
+import { ancestorFoldersOf, foldedName, isHidden, whyFileNameIsUnsafe } from "./file_name.ts";
 
 /** The folder that a pull writes to, and the rules for which files it may touch. */
-export interface Target {
+export interface TargetFolder {
   readonly folder: string;
   readonly isExcluded: IsExcluded;
   readonly mayDelete: boolean;
@@ -18,7 +18,7 @@ export interface Target {
 }
 
 /** A file to create or to replace. */
-export interface Write extends WantedFile {
+export interface PlannedFileWrite extends WantedFile {
   /** The existing file that this write replaces; null if there is none. */
   readonly old: Deno.FileInfo | null;
   /** The deepest existing folder on the file's path; empty for the target folder itself. */
@@ -27,7 +27,7 @@ export interface Write extends WantedFile {
 
 /** The differences between a folder and a prefix. All names are paths in the folder, with slashes. */
 export interface PullPlan {
-  readonly writes: readonly Write[];
+  readonly writes: readonly PlannedFileWrite[];
   /** The regular files to delete. */
   readonly deletions: readonly string[];
   /**
@@ -51,23 +51,23 @@ export interface PullPlan {
  *
  * @throws {Error} if a folder cannot be read
  */
-export function planPull(keys: readonly WantedFile[], target: Target): PullPlan {
+export function planPull(keys: readonly WantedFile[], target: TargetFolder): PullPlan {
   const skipped: { name: string; reason: string }[] = [];
-  const collisions = new NameCollisions(target);
+  const collisions = new NameCollisionDetector(target);
   const usable = keys.filter(({ name }) => !target.isExcluded(name)).filter(({ name }) => {
-    const reason = refusalOfName(name) ?? collisions.add(name);
+    const reason = whyFileNameIsUnsafe(name) ?? collisions.add(name);
     if (reason !== null) skipped.push({ name, reason });
     return reason === null;
   });
-  const disk = new Disk(target);
+  const disk = new TargetFolderCache(target);
   const names = new Set(keys.map(({ name }) => name));
   const deletions = new Set(
     target.mayDelete
       ? disk.listing.files.filter((name) => !names.has(name) && !collisions.isAlias(name))
       : [],
   );
-  const keyFolders = new Set(usable.flatMap(({ name }) => foldersOf(name)));
-  const writes: Write[] = [];
+  const keyFolders = new Set(usable.flatMap(({ name }) => ancestorFoldersOf(name)));
+  const writes: PlannedFileWrite[] = [];
   const blockingPaths = new Set<string>();
   const folders = new Set([""]);
   const files: string[] = [];
@@ -87,7 +87,7 @@ export function planPull(keys: readonly WantedFile[], target: Target): PullPlan 
     folders.add(nearestFolder);
     for (const blockingPath of location.blockingPaths) blockingPaths.add(blockingPath);
     const path = join(target.folder, name);
-    const isEqual = old !== null && hasContent({ path, size: old.size }, wanted);
+    const isEqual = old !== null && fileHasWantedContent({ path, size: old.size }, wanted);
     if (!isEqual) writes.push({ ...wanted, old, nearestFolder });
   }
   return {
@@ -104,19 +104,19 @@ export function planPull(keys: readonly WantedFile[], target: Target): PullPlan 
  * Detects names of keys or folders that differ only in case or Unicode form, and so collide on a
  * case-insensitive file system.
  */
-class NameCollisions {
+class NameCollisionDetector {
   /** The first spelling of each folded name. */
   readonly #first = new Map<string, string>();
-  readonly #target: Target;
+  readonly #target: TargetFolder;
   #ignoresCase: boolean | undefined;
 
-  constructor(target: Target) {
+  constructor(target: TargetFolder) {
     this.#target = target;
   }
 
   /** Adds a name, or returns the reason why it collides with an earlier one. */
   add(name: string): string | null {
-    const paths = [...foldersOf(name), name];
+    const paths = [...ancestorFoldersOf(name), name];
     if (paths.some((path) => this.isAlias(path))) {
       return "the file system cannot tell its name from that of another key";
     }
@@ -132,12 +132,12 @@ class NameCollisions {
 }
 
 /** Where a key's file goes and what is there now, or the reason why it cannot be written. */
-type Location =
+type FilePlacement =
   | { readonly reason: string }
-  | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "blockingPaths">;
+  | Pick<PlannedFileWrite, "old" | "nearestFolder"> & Pick<PullPlan, "blockingPaths">;
 
 /** All entries of the target folder, grouped by whether a pull may delete them. */
-interface Listing {
+interface FolderListing {
   /** The regular files that are not hidden, excluded or protected. */
   readonly files: string[];
   /** The folders that were read, each listed after its subfolders. */
@@ -147,22 +147,22 @@ interface Listing {
 }
 
 /** A cached view of the files that are currently in the target folder. */
-class Disk {
-  readonly #target: Target;
+class TargetFolderCache {
+  readonly #target: TargetFolder;
   readonly #found = new Map<string, Deno.FileInfo | null>();
-  #listing: Listing | undefined;
+  #listing: FolderListing | undefined;
 
-  constructor(target: Target) {
+  constructor(target: TargetFolder) {
     this.#target = target;
   }
 
-  get listing(): Listing {
+  get listing(): FolderListing {
     return this.#listing ??= this.#list("", { files: [], folders: [], others: [] });
   }
 
-  locationOf(name: string, deletions: ReadonlySet<string>): Location {
+  locationOf(name: string, deletions: ReadonlySet<string>): FilePlacement {
     let nearestFolder = "";
-    for (const folder of foldersOf(name)) {
+    for (const folder of ancestorFoldersOf(name)) {
       const found = this.#find(folder);
       if (found === null) return { old: null, nearestFolder, blockingPaths: [] };
       if (deletions.has(folder)) return { old: null, nearestFolder, blockingPaths: [folder] };
@@ -197,7 +197,7 @@ class Disk {
     return this.#found.get(name) ?? null;
   }
 
-  #list(folder: string, listing: Listing): Listing {
+  #list(folder: string, listing: FolderListing): FolderListing {
     // A dry run does not create the target.
     if (this.#find(folder) === null) return listing;
     const entries = [...Deno.readDirSync(join(this.#target.folder, folder))];

@@ -3,21 +3,21 @@
 import { existsSync } from "node:fs";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
-import { checkDeletions } from "../../parse/deletion_flags.ts";
+import { checkDeletionLimit } from "../../parse/deletion_flags.ts";
 import type { pause } from "../../pause.ts";
-import { namesOf } from "../../terminal/names.ts";
+import { formatNameList } from "../../terminal/names.ts";
 import { printable, printableKey } from "../../terminal/printable.ts";
-import { isQuotedJson, type WantedFile } from "./file_content.ts";
-import { areSame, type FileVersions, versionsOf } from "./file_versions.ts";
-import { WorkFiles } from "./work_files.ts";
-import { planPull, type PullPlan, type Target } from "./plan.ts";
+import { isDoubleEncodedJson, type WantedFile } from "./file_content.ts";
+import { areSame, type FileVersions, readFileVersions } from "./file_versions.ts";
+import { StagingAndMarkerFiles } from "./work_files.ts";
+import { planPull, type PullPlan, type TargetFolder } from "./plan.ts";
 import { writePlan } from "./write.ts";
 
 /** A reload command that runs for this long causes a warning. */
-const SLOW_COMMAND_MS = 30_000;
+const SLOW_RELOAD_WARNING_MS = 30_000;
 
 /** The arguments and flags of `raftkv pull`. */
-export interface PullGoal extends Omit<Target, "ignoresCase"> {
+export interface PullOptions extends Omit<TargetFolder, "ignoresCase"> {
   readonly prefix: string;
   readonly deletionsMax: number;
   readonly isDry: boolean;
@@ -27,7 +27,7 @@ export interface PullGoal extends Omit<Target, "ignoresCase"> {
 }
 
 /** The keys of the prefix at one revision. */
-export interface Snapshot {
+export interface KeysAtRevision {
   readonly revision: number;
   readonly keys: readonly WantedFile[];
 }
@@ -40,10 +40,10 @@ export class Puller {
   /** Whether the next pull deletes the files that have no key. */
   mayDelete: boolean;
   readonly #invocation: Invocation;
-  readonly #goal: PullGoal;
+  readonly #goal: PullOptions;
   readonly #signal: AbortSignal;
   readonly #pause: typeof pause;
-  readonly #own: WorkFiles;
+  readonly #own: StagingAndMarkerFiles;
   /** The notes of the last pull, which the next one does not repeat. */
   #notes = new Set<string>();
   #isFirst = true;
@@ -57,7 +57,7 @@ export class Puller {
 
   constructor(
     invocation: Invocation,
-    options: { goal: PullGoal; signal: AbortSignal; pause: typeof pause },
+    options: { goal: PullOptions; signal: AbortSignal; pause: typeof pause },
   ) {
     const { goal, signal } = options;
     this.mayDelete = goal.mayDelete;
@@ -65,7 +65,7 @@ export class Puller {
     this.#goal = goal;
     this.#signal = signal;
     this.#pause = options.pause;
-    this.#own = new WorkFiles(goal);
+    this.#own = new StagingAndMarkerFiles(goal);
   }
 
   /**
@@ -74,21 +74,21 @@ export class Puller {
    *
    * @throws {CommandFailure} if the files cannot or may not change, or the command fails
    */
-  async pull({ revision, keys: all }: Snapshot): Promise<number> {
+  async pull({ revision, keys: all }: KeysAtRevision): Promise<number> {
     const { prefix, folder, command, deletionsMax, isDry, isRaw } = this.#goal;
     // Consul stores a folder as an empty key.
     const keys = all.filter(({ name, raw }) => !(prefix + name).endsWith("/") || raw.json !== '""')
       .map((key) => ({ ...key, isRaw }));
     const plan = this.#plan(keys);
     const hasCommand = command.length > 0;
-    const loaded = this.#loaded ??= versionsOf(folder, hasCommand ? plan.files : []);
+    const loaded = this.#loaded ??= readFileVersions(folder, hasCommand ? plan.files : []);
     await this.#warn(plan, keys);
     if (plan.files.length === 0 && this.mayDelete) {
-      const message = `Cannot use --delete: ${namesOf([prefix])} has no keys to write`;
+      const message = `Cannot use --delete: ${formatNameList([prefix])} has no keys to write`;
       throw new CommandFailure(`${message}; nothing was changed`, { code: "empty_source" });
     }
     if (isDry) await this.#report(plan, revision);
-    checkDeletions(plan.deletions, { deletionsMax, unit: "file" });
+    checkDeletionLimit(plan.deletions, { deletionsMax, unit: "file" });
     if (isDry) return plan.skipped.length;
     const hasChanges = plan.writes.length + plan.deletions.length > 0;
     if (hasChanges) {
@@ -126,8 +126,8 @@ export class Puller {
   async #warn({ skipped, writes }: PullPlan, keys: readonly WantedFile[]): Promise<void> {
     const { prefix } = this.#goal;
     const keysOf = (some: readonly { name: string }[]) =>
-      namesOf(some.map(({ name }) => prefix + name));
-    const quoted = writes.filter(isQuotedJson);
+      formatNameList(some.map(({ name }) => prefix + name));
+    const quoted = writes.filter(isDoubleEncodedJson);
     const notes = [
       ...Array.from(
         Map.groupBy(skipped, ({ reason }) => reason),
@@ -136,7 +136,7 @@ export class Puller {
       quoted.length > 0 &&
       "a .json file gets a text in quotes; pull with --raw, or store JSON with --value-json: " +
         keysOf(quoted),
-      keys.length === 0 && !this.mayDelete && `${namesOf([prefix])} has no keys`,
+      keys.length === 0 && !this.mayDelete && `${formatNameList([prefix])} has no keys`,
     ].filter((note) => note !== false);
     for (const note of notes) if (!this.#notes.has(note)) await this.#invocation.output.note(note);
     this.#notes = new Set(notes);
@@ -160,7 +160,7 @@ export class Puller {
 
   async #reload({ files }: PullPlan, loaded: FileVersions): Promise<void> {
     const { folder, command } = this.#goal;
-    const present = versionsOf(folder, [...loaded.keys(), ...files]);
+    const present = readFileVersions(folder, [...loaded.keys(), ...files]);
     this.#isReloadDue ||= this.#own.isReloadPending || !areSame(loaded, present);
     if (!this.#isReloadDue) return;
     await this.#own.markReload();
@@ -182,11 +182,11 @@ export class Puller {
   }
 
   async #noteIfSlow(ended: AbortSignal): Promise<void> {
-    await this.#pause(SLOW_COMMAND_MS, ended);
+    await this.#pause(SLOW_RELOAD_WARNING_MS, ended);
     if (ended.aborted) return;
     const name = printable(this.#goal.command[0]!);
     await this.#invocation.output.warn([
-      `${name} still runs after ${SLOW_COMMAND_MS / 1_000} s; no file changes until it ends`,
+      `${name} still runs after ${SLOW_RELOAD_WARNING_MS / 1_000} s; no file changes until it ends`,
     ]);
   }
 }

@@ -6,15 +6,15 @@ import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { asksToDelete } from "../../parse/deletion_flags.ts";
-import { programIn } from "../../parse/program_line.ts";
-import { counted, countIn, durationMsIn } from "../../parse/units.ts";
+import { programAfterDashes } from "../../parse/program_line.ts";
+import { countWithNoun, parseCountFlag, parseDurationMsFlag } from "../../parse/units.ts";
 import { pause } from "../../pause.ts";
-import { matcherOf } from "../../sources/exclusion.ts";
+import { createExcludeMatcher } from "../../sources/exclusion.ts";
 import { stopSignal } from "../../stop_signal.ts";
-import { connectWaiting } from "../../waiting_client.ts";
+import { connectOutageTolerant } from "../../waiting_client.ts";
 import { isRoot, protectedFileMatcher, StoreReplacementDetector } from "./deletion_guards.ts";
-import { follow } from "./follow.ts";
-import { Puller, type PullGoal, type Snapshot } from "./puller.ts";
+import { actOnStateChanges } from "./follow.ts";
+import { type KeysAtRevision, Puller, type PullOptions } from "./puller.ts";
 
 const SETTLE_MS_DEFAULT = 500;
 
@@ -28,7 +28,7 @@ type PullInvocation = Invocation<
 >;
 
 /** What a running `raftkv pull` needs, with or without `--watch`. */
-interface PullRun {
+interface PullContext {
   readonly prefix: string;
   readonly puller: Puller;
   readonly signal: AbortSignal;
@@ -36,7 +36,7 @@ interface PullRun {
 
 /** Runs `raftkv pull`. */
 export async function pull(invocation: PullInvocation): Promise<ExitCode> {
-  const goal = goalOf(invocation);
+  const goal = parsePullOptions(invocation);
   using stop = stopSignal(invocation.context);
   const { signal } = stop;
   const puller = new Puller(invocation, { goal, signal, pause });
@@ -45,9 +45,9 @@ export async function pull(invocation: PullInvocation): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-function goalOf(invocation: PullInvocation): PullGoal {
+function parsePullOptions(invocation: PullInvocation): PullOptions {
   const { flags, positionals: [prefix = "", folder = ""] } = invocation;
-  const command = programIn(invocation, ["PREFIX", "FOLDER"]);
+  const command = programAfterDashes(invocation, ["PREFIX", "FOLDER"]);
   // An empty argument, as from an unset shell variable, must mean neither the whole store nor the
   // current folder.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
@@ -66,18 +66,18 @@ function goalOf(invocation: PullInvocation): PullGoal {
     folder,
     command,
     mayDelete: asksToDelete(flags, prefix),
-    deletionsMax: countIn(flags, "max-delete") ?? Infinity,
-    isExcluded: matcherOf(flags.all("exclude")),
+    deletionsMax: parseCountFlag(flags, "max-delete") ?? Infinity,
+    isExcluded: createExcludeMatcher(flags.all("exclude")),
     isProtected: protectedFileMatcher(invocation, folder),
     isDry: flags.has("dry-run"),
     isRaw: flags.has("raw"),
   };
 }
 
-async function pullOnce(invocation: PullInvocation, pulling: PullRun): Promise<void> {
+async function pullOnce(invocation: PullInvocation, pulling: PullContext): Promise<void> {
   const skipped = await pulling.puller.pull(await readOnce(invocation, pulling));
   if (skipped === 0) return;
-  const message = `Cannot write ${counted(skipped, "key")}; rename or --exclude each`;
+  const message = `Cannot write ${countWithNoun(skipped, "key")}; rename or --exclude each`;
   throw new CommandFailure(message, { code: "invalid_key" });
 }
 
@@ -85,7 +85,10 @@ async function pullOnce(invocation: PullInvocation, pulling: PullRun): Promise<v
  * Reads the prefix with a list. Unlike a mirror, a list includes every write that was acknowledged
  * before it, and has a timeout.
  */
-async function readOnce(invocation: Invocation, { prefix, signal }: PullRun): Promise<Snapshot> {
+async function readOnce(
+  invocation: Invocation,
+  { prefix, signal }: PullContext,
+): Promise<KeysAtRevision> {
   await using client = connectFor(invocation);
   const { revision } = await client.listPage({ prefix, limit: 1, signal });
   const keys = await Array.fromAsync(
@@ -97,10 +100,10 @@ async function readOnce(invocation: Invocation, { prefix, signal }: PullRun): Pr
 
 async function keepPulling(
   invocation: PullInvocation,
-  { prefix, puller, signal }: PullRun,
+  { prefix, puller, signal }: PullContext,
 ): Promise<void> {
-  const settleMs = durationMsIn(invocation.flags, "settle") ?? SETTLE_MS_DEFAULT;
-  await using waiting = connectWaiting(invocation);
+  const settleMs = parseDurationMsFlag(invocation.flags, "settle") ?? SETTLE_MS_DEFAULT;
+  await using waiting = connectOutageTolerant(invocation);
   const replacement = new StoreReplacementDetector(waiting.client);
   let lastFailure: string | null = null;
   const act = async (state: MirrorState) => {
@@ -111,7 +114,7 @@ async function keepPulling(
           new CommandFailure(STORE_REPLACED_MESSAGE, { code: "empty_source" }),
         );
       }
-      await puller.pull(snapshotOf(state));
+      await puller.pull(keysOfMirrorState(state));
       lastFailure = null;
     } catch (error) {
       // Each attempt stages its files under new names, so drop those to recognize a repeated error.
@@ -123,13 +126,13 @@ async function keepPulling(
   };
   try {
     await using mirror = await waiting.client.mirror(prefix, { signal });
-    await follow(mirror, { act, settleMs, pause, signal });
+    await actOnStateChanges(mirror, { act, settleMs, pause, signal });
   } catch (error) {
     if (!signal.aborted) throw error;
   }
 }
 
-function snapshotOf(state: MirrorState): Snapshot {
+function keysOfMirrorState(state: MirrorState): KeysAtRevision {
   const keys = Array.from(state.keys(), (name) => ({ name, raw: state.entry(name)!.raw }));
   return { revision: state.revision, keys };
 }

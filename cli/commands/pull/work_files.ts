@@ -10,7 +10,7 @@ import { syncDirectory } from "@raftkv/storage";
  * says that the reload command still has to run. Their names include a hash of the prefix, so that
  * pulls of different prefixes do not collide.
  */
-export class WorkFiles {
+export class StagingAndMarkerFiles {
   readonly #folder: string;
   readonly #stem: string;
   readonly #mark: string;

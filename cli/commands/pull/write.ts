@@ -6,17 +6,17 @@ import { dirname, join } from "node:path";
 import { syncDirectory } from "@raftkv/storage";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 import { EXIT } from "../../exit_code.ts";
-import { namesOf } from "../../terminal/names.ts";
+import { formatNameList } from "../../terminal/names.ts";
 import { printable } from "../../terminal/printable.ts";
 import { contentOf } from "./file_content.ts";
-import { foldersOf } from "./file_name.ts";
-import type { WorkFiles } from "./work_files.ts";
-import type { PullPlan, Write } from "./plan.ts";
+import { ancestorFoldersOf } from "./file_name.ts";
+import type { StagingAndMarkerFiles } from "./work_files.ts";
+import type { PlannedFileWrite, PullPlan } from "./plan.ts";
 
 /** The options of {@linkcode writePlan}. */
 export interface WriteOptions {
   readonly folder: string;
-  readonly own: WorkFiles;
+  readonly own: StagingAndMarkerFiles;
   /** Whether a reload command must run after the change. */
   readonly hasCommand: boolean;
   /** Aborts the staging of files. Once the renames have begun, it has no effect. */
@@ -37,32 +37,34 @@ export async function writePlan(plan: PullPlan, options: WriteOptions): Promise<
       await work();
     } catch (error) {
       const message = `Cannot ${action} "${join(folder, name)}": ${reasonOf(error)}`;
-      throw new CommandFailure(`${printable(message)}; nothing was changed`, { code: CODE });
+      throw new CommandFailure(`${printable(message)}; nothing was changed`, {
+        code: WRITE_ERROR_CODE,
+      });
     }
   };
   try {
     for (const write of plan.writes) {
       const path = own.stagedPath(write.nearestFolder);
-      await prepare("write", write.name, () => stage(write, { path, staged }));
+      await prepare("write", write.name, () => writeStagedFile(write, { path, staged }));
     }
     for (const parent of new Set([...plan.deletions, ...plan.blockingPaths].map(parentOf))) {
       await prepare("delete in", parent, () => checkWritable(own.stagedPath(parent)));
     }
     await prepare("write in", "", async () => void (hasCommand && await own.markReload()));
-    await commit(plan, { folder, staged });
+    await applyRenamesAndDeletions(plan, { folder, staged });
   } finally {
     for (const path of staged.values()) rmSync(path, { force: true });
   }
 }
 
-const CODE = "file_not_writable";
+const WRITE_ERROR_CODE = "file_not_writable";
 
 function parentOf(name: string): string {
-  return foldersOf(name).at(-1) ?? "";
+  return ancestorFoldersOf(name).at(-1) ?? "";
 }
 
-async function stage(
-  write: Write,
+async function writeStagedFile(
+  write: PlannedFileWrite,
   { path, staged }: { readonly path: string; readonly staged: Map<string, string> },
 ): Promise<void> {
   const { old } = write;
@@ -74,12 +76,12 @@ async function stage(
   for (let written = 0; written < content.length;) {
     written += await file.write(content.subarray(written));
   }
-  if (old !== null && Deno.build.os !== "windows") await copyAccess(old, path);
+  if (old !== null && Deno.build.os !== "windows") await copyOwnerAndMode(old, path);
   await file.sync();
 }
 
 /** Gives a file the mode of another, and its owner and group as far as this user may. */
-async function copyAccess({ uid, gid, mode }: Deno.FileInfo, path: string): Promise<void> {
+async function copyOwnerAndMode({ uid, gid, mode }: Deno.FileInfo, path: string): Promise<void> {
   const succeeds = (change: Promise<void>) => change.then(() => true, () => false);
   const hasOwner = await succeeds(Deno.chown(path, uid, gid));
   const hasGroup = hasOwner || await succeeds(Deno.chown(path, null, gid));
@@ -99,7 +101,7 @@ async function checkWritable(path: string): Promise<void> {
  * Renames and deletes all files in one synchronous step, so that the folder mixes two revisions
  * only briefly.
  */
-async function commit(
+async function applyRenamesAndDeletions(
   { blockingPaths, deletions }: PullPlan,
   { folder, staged }: { readonly folder: string; readonly staged: Map<string, string> },
 ): Promise<void> {
@@ -109,7 +111,7 @@ async function commit(
     const path = join(folder, name);
     try {
       work(path);
-      for (const parent of foldersOf(name)) changed.add(parent);
+      for (const parent of ancestorFoldersOf(name)) changed.add(parent);
     } catch (error) {
       failures.push({ path, error });
     }
@@ -135,15 +137,15 @@ async function commit(
   }
   if (failures.length === 0) return;
   const causes = Array.from(
-    Map.groupBy(failures, ({ error }) => causeOf(error)),
-    ([cause, some]) => `${namesOf(some.map(({ path }) => path))}: ${cause}`,
+    Map.groupBy(failures, ({ error }) => describeOsError(error)),
+    ([cause, some]) => `${formatNameList(some.map(({ path }) => path))}: ${cause}`,
   );
   const message = `Cannot change ${causes.join("; ")}; other files may have changed`;
-  throw new CommandFailure(message, { code: CODE, exitCode: EXIT.unknown });
+  throw new CommandFailure(message, { code: WRITE_ERROR_CODE, exitCode: EXIT.unknown });
 }
 
 /** Returns the operating system's error message, without the call and the paths that Deno appends. */
-function causeOf(error: unknown): string {
+function describeOsError(error: unknown): string {
   const cause = printable(reasonOf(error).replace(/(?<=\(os error \d+\)).*/s, ""));
   return (error as NodeJS.ErrnoException).code === "EBUSY"
     ? `${cause}: mount its folder instead of the file`

@@ -1,19 +1,19 @@
 // `raftkv queue retry` and `raftkv queue discard`.
 
 import {
-  type ChangeOptions,
   discardFailed,
-  failedEntry,
   type FailedMessageCounts,
-  type FailedSelection,
+  type FailedMessageSelection,
   type QueueStore,
+  readFailedMessageEntry,
   retryFailed,
+  type RetryOrDiscardOptions,
 } from "@raftkv/denokv/queues/internal";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop, UsageError } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printable } from "../../terminal/printable.ts";
@@ -21,22 +21,22 @@ import { withProgress } from "../../terminal/progress.ts";
 import { queueStoreOf, requireQueue } from "./store.ts";
 
 /** The failed messages that the command line selects, and their number. */
-type Selected = FailedSelection & { readonly count: number };
+type SelectedFailedMessages = FailedMessageSelection & { readonly count: number };
 
 /** Retries failed messages. It fails if one of them cannot be retried. */
 export async function retry(invocation: Invocation<"all">): Promise<ExitCode> {
   const { output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
-  const selected = await select(invocation, store);
-  const { changed, gone, unreadable } = await apply(invocation, {
+  const selected = await selectFailedMessages(invocation, store);
+  const { changed, gone, unreadable } = await runChangeWithProgress(invocation, {
     total: selected.count,
     work: (options) => retryFailed(store, selected, { ...options, dateMs: Date.now() }),
   });
-  const text = `retried ${counted(changed, "message")}`;
+  const text = `retried ${countWithNoun(changed, "message")}`;
   await output.result({ json: { retried: changed, gone, unreadable }, text });
   if (unreadable === 0) return EXIT.ok;
-  await output.note(`left ${counted(unreadable, "message")} that no listener can read`);
+  await output.note(`left ${countWithNoun(unreadable, "message")} that no listener can read`);
   return EXIT.failed;
 }
 
@@ -45,26 +45,27 @@ export async function discard(invocation: Invocation<"all" | "yes">): Promise<Ex
   const { output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
-  const selected = await select(invocation, store);
-  const explanation = `This deletes ${counted(selected.count, "failed message")} of the queue ` +
+  const selected = await selectFailedMessages(invocation, store);
+  const explanation =
+    `This deletes ${countWithNoun(selected.count, "failed message")} of the queue ` +
     `${selected.database}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
   if (selected.count > 0) {
     await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
   }
-  const { changed, gone } = await apply(invocation, {
+  const { changed, gone } = await runChangeWithProgress(invocation, {
     total: selected.count,
     work: (options) => discardFailed(store, selected, options),
   });
-  const text = `discarded ${counted(changed, "message")}`;
+  const text = `discarded ${countWithNoun(changed, "message")}`;
   await output.result({ json: { discarded: changed, gone }, text });
   return EXIT.ok;
 }
 
 /** Reads the arguments, and checks that each id names a failed message. */
-async function select(
+async function selectFailedMessages(
   { positionals, flags }: Invocation<"all">,
   store: QueueStore,
-): Promise<Selected> {
+): Promise<SelectedFailedMessages> {
   const database = positionals[0]!;
   const ids = [...new Set(positionals.slice(1))];
   if (flags.has("all") === ids.length > 0) {
@@ -73,7 +74,7 @@ async function select(
   const { failed, revision } = await requireQueue(store, database);
   if (flags.has("all")) return { database, revision, count: failed };
   for (const id of ids) {
-    if (await failedEntry(store, { database, id }) !== null) continue;
+    if (await readFailedMessageEntry(store, { database, id }) !== null) continue;
     throw new CommandFailure(
       `No such failed message: ${printable(id)}; raftkv queue show ${database} lists them`,
       { code: "message_not_found", exitCode: EXIT.notFound },
@@ -86,11 +87,11 @@ async function select(
  * Runs a retry or discard with a progress bar. If it stops partway, the error says how many
  * messages are done.
  */
-async function apply(
+async function runChangeWithProgress(
   { context, output }: Invocation,
   { total, work }: {
     readonly total: number;
-    work(options: ChangeOptions): Promise<FailedMessageCounts>;
+    work(options: RetryOrDiscardOptions): Promise<FailedMessageCounts>;
   },
 ): Promise<FailedMessageCounts> {
   using stop = stopSignal(context);
@@ -110,7 +111,7 @@ async function apply(
   if (handled.gone > 0) {
     await output.note(
       `skipped ${
-        counted(handled.gone, "message")
+        countWithNoun(handled.gone, "message")
       } that expired or that someone else already handled`,
     );
   }

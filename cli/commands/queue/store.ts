@@ -2,7 +2,7 @@
 
 import type { Client } from "@raftkv/client";
 import { isDatabaseName } from "@raftkv/core/api";
-import { type QueueState, queueState, type QueueStore } from "@raftkv/denokv/queues/internal";
+import { type QueueState, type QueueStore, readQueueState } from "@raftkv/denokv/queues/internal";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { printableJson } from "../../terminal/printable.ts";
@@ -35,7 +35,7 @@ export async function requireQueue(store: QueueStore, database: string): Promise
     const given = printableJson(database);
     throw new UsageError(`Cannot read DATABASE: Expected a name from raftkv queue list: ${given}`);
   }
-  const state = await queueState(store, database, { dateMs: Date.now() });
+  const state = await readQueueState(store, database, { dateMs: Date.now() });
   if (state !== null) return state;
   throw new CommandFailure(`No such queue: ${database}; raftkv queue list shows the queues`, {
     code: "queue_not_found",

@@ -2,17 +2,17 @@
 
 import { describeAge } from "@raftkv/core/api";
 import {
-  failedPage,
   listQueues,
   oldestWaiting,
   type QueueMessage,
   type QueueState,
   type QueueStore,
+  readFailedMessagePage,
 } from "@raftkv/denokv/queues/internal";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { counted, countIn } from "../../parse/units.ts";
+import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { printable } from "../../terminal/printable.ts";
 import { tableLines } from "../../terminal/table.ts";
 import { queueStoreOf, requireQueue } from "./store.ts";
@@ -27,7 +27,10 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
   const { read: readable } = (await client.describeNode()).permissions;
   const queues = await listQueues(queueStoreOf(client), { readable, dateMs: Date.now() });
   const none = readable.includes("") ? "no queues" : "no queues that this token may read";
-  await output.result({ json: queues, text: queues.length === 0 ? none : tableOf(queues) });
+  await output.result({
+    json: queues,
+    text: queues.length === 0 ? none : formatQueueTable(queues),
+  });
   const failing = queues.find(({ failed }) => failed > 0);
   if (failing !== undefined) {
     await output.note(`raftkv queue show ${failing.database} prints the errors of failed messages`);
@@ -41,15 +44,15 @@ export async function show(
   database: string,
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
-  const limit = countIn(flags, "limit") ?? LIMIT_DEFAULT;
+  const limit = parseCountFlag(flags, "limit") ?? LIMIT_DEFAULT;
   await using client = connectFor(invocation);
   const store = queueStoreOf(client);
   const state = await requireQueue(store, database);
   const oldest = await oldestWaiting(store, database, { dateMs: Date.now() });
-  const failedMessages = await newestFailed(store, database, { limit });
+  const failedMessages = await readNewestFailedMessages(store, database, { limit });
   const paragraphs = [
-    tableOf([state]),
-    ...oldest === null ? [] : [describeOldest(oldest)],
+    formatQueueTable([state]),
+    ...oldest === null ? [] : [describeOldestReadyMessage(oldest)],
     ...failedMessages.map(describeFailed),
   ];
   await output.result({
@@ -67,7 +70,7 @@ export async function show(
   return EXIT.ok;
 }
 
-async function newestFailed(
+async function readNewestFailedMessages(
   store: QueueStore,
   database: string,
   { limit }: { readonly limit: number },
@@ -76,7 +79,7 @@ async function newestFailed(
   let after: string | undefined;
   while (all.length < limit) {
     const page = { limit: Math.min(PAGE_MESSAGES, limit - all.length), after };
-    const { messages, next } = await failedPage(store, database, page);
+    const { messages, next } = await readFailedMessagePage(store, database, page);
     all.push(...messages);
     if (next === null) break;
     after = next;
@@ -84,10 +87,10 @@ async function newestFailed(
   return all;
 }
 
-function tableOf(queues: readonly QueueState[]): string {
+function formatQueueTable(queues: readonly QueueState[]): string {
   const figures = ["READY", "OLDEST", "RUNNING", "DELAYED", "FAILED"];
   const rows = queues.map(({ database, ready, readySinceMs, running, delayed, failed }) =>
-    [database, ready, ageOf(readySinceMs), running, delayed, failed].map(String)
+    [database, ready, describeAgeSince(readySinceMs), running, delayed, failed].map(String)
   );
   return tableLines([
     { title: "DATABASE", align: "left" },
@@ -95,19 +98,19 @@ function tableOf(queues: readonly QueueState[]): string {
   ], rows).join("\n");
 }
 
-function describeOldest({ timeMs, value }: QueueMessage): string {
-  return `the oldest ready message has waited for ${ageOf(timeMs)}\n  value: ${value}`;
+function describeOldestReadyMessage({ timeMs, value }: QueueMessage): string {
+  return `the oldest ready message has waited for ${describeAgeSince(timeMs)}\n  value: ${value}`;
 }
 
 function describeFailed({ id, timeMs, attempts, error, value }: QueueMessage): string {
-  const when = timeMs === null ? "" : ` ${ageOf(timeMs)} ago`;
+  const when = timeMs === null ? "" : ` ${describeAgeSince(timeMs)} ago`;
   return [
-    `${printable(id)}  failed${when}, after ${counted(attempts, "attempt")}`,
+    `${printable(id)}  failed${when}, after ${countWithNoun(attempts, "attempt")}`,
     `  error: ${printable(error ?? "unknown")}`,
     `  value: ${value}`,
   ].join("\n");
 }
 
-function ageOf(timeMs: number | null): string {
+function describeAgeSince(timeMs: number | null): string {
   return timeMs === null ? "-" : describeAge(Math.max(0, Date.now() - timeMs));
 }

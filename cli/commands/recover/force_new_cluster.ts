@@ -9,36 +9,39 @@ import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect"
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { describeExpectedStart, describeOwner } from "../wal/dump_lines.ts";
-import { customMachineFailure, rebuildFrom, type Rebuilt } from "./rebuild.ts";
-import { counted } from "../../parse/units.ts";
+import { describeDirectoryOwner, describeExpectedStart } from "../wal/dump_lines.ts";
+import { customMachineFailure, rebuildFrom, type RebuiltClusterData } from "./rebuild.ts";
+import { countWithNoun } from "../../parse/units.ts";
 
 /** Explains the consequences, asks for confirmation, and recovers. */
 export async function forceNewCluster(
   invocation: Invocation<"force-new-cluster" | "yes", "advertise" | "data" | "id">,
 ): Promise<ExitCode> {
-  const settings = settingsOf(invocation);
+  const settings = parseRecoveryFlags(invocation);
   const { directory } = settings;
   const verifier = () => new KvStateMachine().verifier();
   const found = await inspectDirectory(directory, { verifier });
   if (found.outlook.kind === "refused") throw found.outlook.error;
   const isOfProgram = found.snapshots.some((each) => each.condition === "sound" && !each.isDecoded);
   if (isOfProgram) throw customMachineFailure();
-  const id = idIn(found, settings.id);
-  await confirm(invocation, { explanation: explain(found), word: id });
+  const id = resolveMemberId(found, settings.id);
+  await confirm(invocation, { explanation: describeRecoveryRisks(found), word: id });
   const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
   const nowMs = Date.now();
-  let rebuilt: Rebuilt | null = null;
+  let rebuilt: RebuiltClusterData | null = null;
   const rescue = await recoverAsNewCluster(directory, {
     nodeId: id,
     verifier,
     rebuild: async (store) => {
-      const member = memberFrom({ ...settings, id }, recoveredMembers(store.recovered) ?? []);
+      const member = memberWithResolvedUrl(
+        { ...settings, id },
+        recoveredMembers(store.recovered) ?? [],
+      );
       rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
       return rebuilt.initialData;
     },
   });
-  await report(invocation, {
+  await printRecoveryResult(invocation, {
     rebuilt: rebuilt!,
     before: rescue.before.clusterId,
     kept: rescue.kept,
@@ -50,7 +53,7 @@ export async function forceNewCluster(
  * Returns the id of the member that owns the directory, if `name` matches that member or is null.
  * Otherwise returns `name`.
  */
-function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
+function resolveMemberId({ identity }: DirectoryReport, name: NodeId | null): NodeId {
   const owner = identity?.nodeId;
   if (owner !== undefined && hasName(owner, name ?? owner)) return owner;
   if (name === null) throw new UsageError("Cannot recover: The directory has no member's data");
@@ -58,9 +61,9 @@ function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
 }
 
 /** Returns the explanation that is shown before the confirmation prompt. */
-function explain(report: DirectoryReport): string {
+function describeRecoveryRisks(report: DirectoryReport): string {
   return [
-    describeOwner(report),
+    describeDirectoryOwner(report),
     ...describeExpectedStart(report.outlook),
     "",
     "This member will be the only voter of a new cluster.",
@@ -80,7 +83,7 @@ interface Settings {
   readonly url: string | null;
 }
 
-function settingsOf(
+function parseRecoveryFlags(
   { flags }: Invocation<"force-new-cluster", "advertise" | "data" | "id">,
 ): Settings {
   const directory = flags.get("data");
@@ -104,16 +107,19 @@ function settingsOf(
 }
 
 /** Returns the member with the URL in its directory, unless `--advertise` gives one. */
-function memberFrom({ id, url }: Settings & { id: NodeId }, known: readonly Member[]): Member {
+function memberWithResolvedUrl(
+  { id, url }: Settings & { id: NodeId },
+  known: readonly Member[],
+): Member {
   const address = url ?? known.find((member) => member.id === id)?.url;
   if (address !== undefined) return { id, url: address };
   throw new UsageError("Missing --advertise: The directory does not contain the URL of the member");
 }
 
-async function report(
+async function printRecoveryResult(
   { output }: Invocation,
   { rebuilt, before, kept }: {
-    readonly rebuilt: Rebuilt;
+    readonly rebuilt: RebuiltClusterData;
     readonly before: string;
     readonly kept: readonly string[];
   },
@@ -132,7 +138,7 @@ async function report(
     },
     text: [
       `node ${identity.nodeId} is the only voter of the new cluster ${identity.clusterId}`,
-      `${counted(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
+      `${countWithNoun(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
       `${trace.index} of term ${trace.term}`,
       `the last revision kept is ${lastRevision}; later writes may be gone, even acknowledged ones`,
       "keep the other old members stopped until their data is moved aside: new clients that reach " +

@@ -2,7 +2,7 @@
 
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
-import { isProgramMachineEntry } from "@raftkv/core/internal";
+import { isCustomMachineEntry } from "@raftkv/core/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import {
@@ -19,10 +19,10 @@ import {
 import type { InitialData } from "@raftkv/storage/recover";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { newPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";
+import { newClusterSnapshotPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";
 
 /** The initial data of the new cluster. */
-export interface Rebuilt {
+export interface RebuiltClusterData {
   /** The snapshot and log with which the new data directory is created. */
   readonly initialData: Omit<InitialData, "sequence">;
   /** The state machine with the recovered keys. */
@@ -43,12 +43,12 @@ export async function rebuildFrom(
     readonly member: Member;
     readonly nowMs: number;
   },
-): Promise<Rebuilt> {
+): Promise<RebuiltClusterData> {
   const { snapshot, base, entries, hardState } = store.recovered;
   checkNoCorruption(store.recovered);
-  if (store.recovered.entries.some(isProgramMachineEntry)) throw customMachineFailure();
+  if (store.recovered.entries.some(isCustomMachineEntry)) throw customMachineFailure();
   const machine = new KvStateMachine();
-  if (snapshot !== null) await restore(machine, { store, snapshot });
+  if (snapshot !== null) await loadSnapshotIntoMachine(machine, { store, snapshot });
   const from = snapshot?.last ?? base;
   for (const entry of entries) {
     if (entry.index > from.index && entry.kind === "command") machine.apply(entry);
@@ -60,7 +60,7 @@ export async function rebuildFrom(
     const message = "Cannot recover from this member: Its log is empty";
     throw new CommandFailure(message, { code: "empty_log" });
   }
-  const point = newPoint(
+  const point = newClusterSnapshotPoint(
     { last: { index, term }, configuration: configurationOf([member]) },
     [member],
   );
@@ -112,7 +112,7 @@ function checkNoCorruption(recovered: DurableState): void {
   throw new CommandFailure(`Cannot recover from this member: ${what}`, options);
 }
 
-async function restore(
+async function loadSnapshotIntoMachine(
   machine: KvStateMachine,
   { store, snapshot }: { readonly store: Storage; readonly snapshot: SnapshotMeta },
 ): Promise<void> {

@@ -5,7 +5,7 @@ import { reasonOf, UsageError } from "../../failures.ts";
 import { pause } from "../../pause.ts";
 import type { RegisteredKey } from "./registered_key.ts";
 
-const PAUSE_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 2_000;
 const FAILURES_TO_DEREGISTER = 3;
 
@@ -23,7 +23,7 @@ interface Check {
  *
  * @throws {UsageError} if it cannot be checked
  */
-export function parseCheck(text: string | undefined): URL | null {
+export function parseCheckUrl(text: string | undefined): URL | null {
   if (text === undefined) return null;
   const url = URL.parse(text);
   if (url?.protocol === "http:" || url?.protocol === "https:") return url;
@@ -41,7 +41,7 @@ export async function checkUntil(
   end: AbortSignal,
   { url, registeredKey, tell, wait = pause }: Check,
 ): Promise<void> {
-  for (let failures = 0; !end.aborted; await wait(PAUSE_MS, end)) {
+  for (let failures = 0; !end.aborted; await wait(CHECK_INTERVAL_MS, end)) {
     try {
       await probe(url, AbortSignal.any([end, AbortSignal.timeout(TIMEOUT_MS)]));
       if (failures >= FAILURES_TO_DEREGISTER) tell("the check passes");
@@ -49,7 +49,7 @@ export async function checkUntil(
       registeredKey.setServing(true);
     } catch (error) {
       if (end.aborted || ++failures < FAILURES_TO_DEREGISTER) continue;
-      tell(`the key is not registered while the check fails: ${causeOf(error)}`);
+      tell(`the key is not registered while the check fails: ${describeProbeFailure(error)}`);
       registeredKey.setServing(false);
     }
   }
@@ -59,7 +59,7 @@ export async function checkUntil(
  * Returns the cause of a failed probe without the URL and local port that `fetch` adds, so that a
  * lasting failure always has the same text.
  */
-function causeOf(error: unknown): string {
+function describeProbeFailure(error: unknown): string {
   const cause = error instanceof Error ? error.cause ?? error : error;
   return reasonOf(cause).split("): ").at(-1)!;
 }

@@ -4,7 +4,7 @@ import type { RoleJson } from "@raftkv/core/api";
 import { printable } from "../../terminal/printable.ts";
 
 /** Returns a warning for each permission that the old role had and its replacement lacks. */
-export function lossNotes(old: RoleJson, role: RoleJson): string[] {
+export function lostPermissionWarnings(old: RoleJson, role: RoleJson): string[] {
   const lostPrefixes = (mode: "read" | "write") =>
     old[mode].filter((prefix) => !role[mode].some((kept) => prefix.startsWith(kept)))
       .map((prefix) => `--${mode} ${printable(prefix) || "'*'"}`);
@@ -18,7 +18,7 @@ export function lossNotes(old: RoleJson, role: RoleJson): string[] {
  * Returns a warning for each prefix that does not end in a slash, and so may match other keys than
  * intended.
  */
-export function prefixNotes({ read, write }: RoleJson): string[] {
+export function missingSlashWarnings({ read, write }: RoleJson): string[] {
   // The name of a lock or an election has its slashes encoded.
   const isFolder = (prefix: string) => /^$|\/$|^raftkv\/.*%2F$/.test(prefix);
   const others = [...new Set([...read, ...write])].filter((prefix) => !isFolder(prefix));

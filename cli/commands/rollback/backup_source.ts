@@ -5,10 +5,10 @@ import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { escapeBytes } from "@raftkv/core/codec";
 import {
+  backupGroupsForRollback,
+  backupsOfPreviousStore,
   mayBeBackupOf,
-  predecessorOf,
   type StoreIdentity,
-  storesToRollBackFrom,
 } from "@raftkv/core/identity/internal";
 import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
 import type { StoreBackups } from "@raftkv/server/backup-files";
@@ -25,9 +25,9 @@ import {
   allCorruptFailure,
   BackupChecker,
   describeStores,
+  listBackupsByStore,
+  requireNamedStore,
   severalStoresFailure,
-  storeAmong,
-  storesIn,
 } from "../snapshot/backup_directory.ts";
 
 /** The keys of a prefix at one revision of a backup. */
@@ -75,19 +75,21 @@ export async function backupSource(
   const running = { clusterId, storeId };
   const checker = new BackupChecker(invocation);
   const name = invocation.flags.get("store");
-  for await (const { from, others } of candidatesFor(path, { point, running, name, checker })) {
+  for await (
+    const { from, others } of findCandidateBackups(path, { point, running, name, checker })
+  ) {
     const { summary: { header }, machine } = await loadStoreBackup(invocation.context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
       ? point.revision >= header.revision
       : point.timeMs >= header.takenAtMs;
-    const revision = isAfterEnd ? header.revision : revisionIn(view, point);
+    const revision = isAfterEnd ? header.revision : resolveRevisionInBackup(view, point);
     if (revision === undefined) continue;
     // A store that began anew after a loss has the same cluster id, and gives the same ids to other leases.
     const isOwn = mayBeBackupOf(running, { ...header.identity, storeId: machine.storeId }) &&
       header.revision <= (await client.revisionAt({})).revision;
     const timeMs = isAfterEnd ? header.takenAtMs : view.times.timeOf(revision);
-    const entries = entriesOf(view, { prefix, revision, isOwn });
+    const entries = readPrefixAtRevision(view, { prefix, revision, isOwn });
     if (others.length > 0) {
       await invocation.output.note(
         `passed over the backups of other stores; choose one with --store\n${
@@ -110,7 +112,7 @@ export async function backupSource(
  *
  * @throws {CommandFailure} if all are corrupt, or the operator must choose a store
  */
-async function* candidatesFor(
+async function* findCandidateBackups(
   path: string,
   { point, running, name, checker }: {
     readonly point: AbsoluteRevisionOrTime;
@@ -127,9 +129,11 @@ async function* candidatesFor(
     }
     return yield { from: path, others: [] };
   }
-  const all = await storesIn(path);
-  const own = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
-  const earlier = name === undefined ? predecessorOf(own, all) : [];
+  const all = await listBackupsByStore(path);
+  const own = name === undefined
+    ? backupGroupsForRollback(all, running)
+    : [requireNamedStore(all, name)];
+  const earlier = name === undefined ? backupsOfPreviousStore(own, all) : [];
   let hasIntact = false;
   for (const stores of [own, earlier]) {
     const others = name === undefined ? all.filter((store) => !stores.includes(store)) : [];
@@ -164,7 +168,7 @@ async function* intactBackupsAround(
   if (before !== null) yield before.path;
 }
 
-function revisionIn(
+function resolveRevisionInBackup(
   { times, compactRevision }: KvView,
   point: AbsoluteRevisionOrTime,
 ): number | undefined {
@@ -173,7 +177,7 @@ function revisionIn(
 }
 
 /** @param range `isOwn`: whether the backup is of the running cluster, whose lease ids it then shares. */
-function* entriesOf(
+function* readPrefixAtRevision(
   view: KvView,
   { prefix, revision, isOwn }: { prefix: string; revision: number; isOwn: boolean },
 ): Generator<PastEntry> {
@@ -185,14 +189,14 @@ function* entriesOf(
     const page = view.range({ start, end: prefixEnd(start), revision, ...size, ...place });
     for (const record of page.records) {
       const lease = record.lease === undefined ? undefined : isOwn ? `${record.lease}` : null;
-      yield { key: escapeBytes(record.key), raw: rawOf(record), lease };
+      yield { key: escapeBytes(record.key), raw: rawValueOfRecord(record), lease };
     }
     after = page.next;
   }
 }
 
 /** Returns a value as a node sends it. */
-function rawOf({ value, encoding }: KvRecord): RawValue {
+function rawValueOfRecord({ value, encoding }: KvRecord): RawValue {
   if (encoding === "bytes") return new RawValue(`"${value.toBase64()}"`, "base64");
   const text = decoder.decode(value);
   return new RawValue(encoding === "text" ? JSON.stringify(text) : text);

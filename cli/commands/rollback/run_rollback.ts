@@ -13,17 +13,17 @@ import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
-import { prefixIn } from "../../parse/keys.ts";
-import { describeTime, revisionAt, revisionOrTimeIn } from "../../parse/revision_or_time.ts";
-import { counted } from "../../parse/units.ts";
+import { resolvePrefixArgument } from "../../parse/keys.ts";
+import { describeTime, parseRevisionOrTimeFlag, revisionAt } from "../../parse/revision_or_time.ts";
+import { countWithNoun } from "../../parse/units.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { measureRollback, transactionsOf } from "../../bulk/footprints.ts";
+import { countRollbackTransactions, measureRollback } from "../../bulk/footprints.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { runInterruptible } from "../../bulk/interruptible.ts";
-import { NOT_ATOMIC, reportChange } from "../../bulk/report.ts";
-import { lineToPaste } from "../../bulk/rollback_line.ts";
+import { NOT_ATOMIC_WARNING, reportChange } from "../../bulk/report.ts";
+import { pasteableRollbackLine } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
 interface Target {
@@ -42,7 +42,7 @@ interface Target {
 }
 
 /** A rollback that is ready to be carried out. */
-interface Planned {
+interface PlannedRollback {
   readonly prefix: string;
   readonly target: Target;
   readonly plan: RollbackPlan;
@@ -66,10 +66,12 @@ export async function rollback(
   const leased = plan.skipped.filter(({ reason }) => reason === "leased").length;
   if (leased > 0) {
     await output.note(
-      `skipping ${counted(leased, "key")} with a lease; if none is a lock, add --include-leased`,
+      `skipping ${
+        countWithNoun(leased, "key")
+      } with a lease; if none is a lock, add --include-leased`,
     );
   }
-  if (transactionsOf(plan.changes) > 1) await output.note(NOT_ATOMIC);
+  if (countRollbackTransactions(plan.changes) > 1) await output.note(NOT_ATOMIC_WARNING);
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
   const check = await UndoCheck.begin(invocation, client);
@@ -81,7 +83,7 @@ export async function rollback(
       json: { ...source, restored: 0, changes, skipped: plan.skipped },
       text: describePlan(planned, Infinity),
     });
-    failIfForbidden(plan.skipped);
+    throwIfLeasesForbidden(plan.skipped);
     return EXIT.ok;
   }
   const explanation = describePlan(planned, SHOWN_KEYS) +
@@ -103,18 +105,18 @@ export async function rollback(
     json: { ...source, restored, skipped, revision },
     text: [
       ...skipped.map(describeSkipped),
-      `rolled back ${counted(restored, "key")} and skipped ${skipped.length}, ` +
+      `rolled back ${countWithNoun(restored, "key")} and skipped ${skipped.length}, ` +
       `at revision ${revision}`,
     ].join("\n"),
   });
-  const kept = undoable === false ? 0 : restoredWithLease(plan, skipped);
+  const kept = undoable === false ? 0 : countRestoredLeasedKeys(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
   if (kept > 0) {
     await output.note(
-      `a rollback like that skips the ${counted(kept, "restored key")} with a lease`,
+      `a rollback like that skips the ${countWithNoun(kept, "restored key")} with a lease`,
     );
   }
-  failIfForbidden(skipped);
+  throwIfLeasesForbidden(skipped);
   return EXIT.ok;
 }
 
@@ -122,17 +124,20 @@ export async function rollback(
  * Throws if keys were skipped because the token may not use their leases. Another token could
  * restore them.
  */
-function failIfForbidden(skipped: readonly SkippedKey[]): void {
+function throwIfLeasesForbidden(skipped: readonly SkippedKey[]): void {
   const { length } = skipped.filter(({ reason }) => reason === "lease_forbidden");
   if (length === 0) return;
   throw new CommandFailure(
-    `Cannot restore ${counted(length, "key")} with a lease: ` +
+    `Cannot restore ${countWithNoun(length, "key")} with a lease: ` +
       "Use a token that may read and write all keys of the lease",
     { code: "permission_denied" },
   );
 }
 
-function restoredWithLease({ changes }: RollbackPlan, skipped: readonly SkippedKey[]): number {
+function countRestoredLeasedKeys(
+  { changes }: RollbackPlan,
+  skipped: readonly SkippedKey[],
+): number {
   const unwritten = new Set(skipped.map(({ key }) => key));
   return changes.filter(({ key, past }) => past?.lease && !unwritten.has(key)).length;
 }
@@ -160,12 +165,12 @@ async function planOf(
   invocation: Invocation<"include-leased", "from" | "store" | "to" | "until">,
   client: Client,
   argument: string,
-): Promise<Planned> {
+): Promise<PlannedRollback> {
   const { flags, context } = invocation;
-  const when = revisionOrTimeIn(flags, "to");
-  const last = revisionOrTimeIn(flags, "until");
+  const when = parseRevisionOrTimeFlag(flags, "to");
+  const last = parseRevisionOrTimeFlag(flags, "until");
   const path = flags.get("from");
-  const prefix = await prefixIn(client, argument, { isWrite: true });
+  const prefix = await resolvePrefixArgument(client, argument, { isWrite: true });
   const target: Target = path !== undefined
     ? await (await import("./backup_source.ts"))
       .backupSource({ invocation, client }, { path, prefix, when })
@@ -191,12 +196,15 @@ async function planOf(
 async function apply(
   invocation: Invocation<"include-leased">,
   client: Client,
-  { prefix, target: { revision: to, from }, plan, mayResume }: Planned & {
+  { prefix, target: { revision: to, from }, plan, mayResume }: PlannedRollback & {
     readonly mayResume: boolean;
   },
 ): Promise<RollbackResult> {
   const includeLeased = invocation.flags.has("include-leased");
-  const resume = lineToPaste({ prefix, to, until: plan.until, from, includeLeased }, invocation);
+  const resume = pasteableRollbackLine(
+    { prefix, to, until: plan.until, from, includeLeased },
+    invocation,
+  );
   // The plan has the values, but a second run would read them from a history that this one compacts.
   await invocation.output.note(
     mayResume
@@ -214,7 +222,7 @@ async function apply(
 /** The number of changes that are listed before the confirmation prompt. */
 const SHOWN_KEYS = 20;
 
-function describePlan({ prefix, target, plan }: Planned, shown: number): string {
+function describePlan({ prefix, target, plan }: PlannedRollback, shown: number): string {
   const { changes, skipped } = plan;
   const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
   const keys = prefix === "" ? "all keys" : printableKey(prefix);

@@ -30,12 +30,14 @@ export function exitFailureOf(
   sources: ConfigSources | null,
 ): UsageError | CommandFailure {
   if (error instanceof UsageError) return error;
-  const setting = sources === null ? "" : describeSetting(error, sources);
-  const message = explainDevicePath(reasonOf(error)) + setting;
+  const setting = sources === null ? "" : describeSettingAtFault(error, sources);
+  const message = replaceAllowAllAdvice(reasonOf(error)) + setting;
   if (error instanceof ConfigError) return new UsageError(message);
   if (error instanceof IdentityMismatchError) {
     const { expected, found } = error;
-    if (expected.nodeId !== found.nodeId) return new UsageError(wrongId(expected, found) + setting);
+    if (expected.nodeId !== found.nodeId) {
+      return new UsageError(describeNodeIdMismatch(expected, found) + setting);
+    }
   }
   const kinds = [
     { types: [LostLogError, LogSetBackError, RunsTwiceError], code: "lost", exitCode: EXIT.lost },
@@ -48,8 +50,8 @@ export function exitFailureOf(
 }
 
 /** Returns a clause with the source and value of the setting at fault, unless the error has both. */
-function describeSetting(error: unknown, sources: ConfigSources): string {
-  const blamed = blamedSource(error);
+function describeSettingAtFault(error: unknown, sources: ConfigSources): string {
+  const blamed = settingSourceAtFault(error);
   // A file that is wrong as a whole has no settings to read.
   if (blamed === null || blamed === sources.file?.path) return "";
   const reader = new SettingReader(sources, NODE_SETTINGS);
@@ -65,7 +67,7 @@ function describeSetting(error: unknown, sources: ConfigSources): string {
 }
 
 /** Returns the source or the flag of the setting that has caused an error; null if none has. */
-function blamedSource(error: unknown): string | null {
+function settingSourceAtFault(error: unknown): string | null {
   if (error instanceof ConfigError) return error.source;
   if (error instanceof JoinRefusedError) return "--join";
   if (error instanceof IdentityMismatchError) {
@@ -82,7 +84,7 @@ function blamedSource(error: unknown): string | null {
  * Replaces Deno's advice to pass `--allow-all`, which cannot help because a node revokes some
  * permissions itself.
  */
-function explainDevicePath(message: string): string {
+function replaceAllowAllAdvice(message: string): string {
   return message.replace(
     /, run again with the --allow-all flag/,
     ": Deno opens /dev, /proc and /sys only with all permissions, and a node drops some of them; " +
@@ -93,7 +95,10 @@ function explainDevicePath(message: string): string {
 /**
  * Explains a wrong `--id`: after a member was replaced, its host may still be set to the old id.
  */
-function wrongId(given: { readonly nodeId: string }, found: { readonly nodeId: string }): string {
+function describeNodeIdMismatch(
+  given: { readonly nodeId: string },
+  found: { readonly nodeId: string },
+): string {
   return `Cannot start as ${given.nodeId}: The data directory belongs to ${found.nodeId}; leave out ` +
     "--id to use the id in the directory";
 }

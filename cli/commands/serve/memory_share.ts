@@ -4,7 +4,7 @@ import { parseSize } from "@raftkv/server/config/internal";
 import type { Invocation } from "../../command.ts";
 import { UsageError } from "../../failures.ts";
 
-const VARIABLE = "RAFTKV_MEMORY_SHARE";
+const MEMORY_SHARE_VARIABLE = "RAFTKV_MEMORY_SHARE";
 
 /** The memory limits that the process has detected. */
 export interface FoundMemory {
@@ -26,8 +26,8 @@ export function memoryShareOf(
   { limitBytes, machineBytes }: FoundMemory,
 ): number {
   const flag = flags.get("memory-share");
-  const source = flag === undefined ? VARIABLE : "--memory-share";
-  const text = flag ?? context.env(VARIABLE);
+  const source = flag === undefined ? MEMORY_SHARE_VARIABLE : "--memory-share";
+  const text = flag ?? context.env(MEMORY_SHARE_VARIABLE);
   if (text === undefined) return limitBytes;
   const bytes = parseSize(text);
   if (bytes !== null) return bytes;

@@ -10,7 +10,7 @@ import { BackupDamagedError } from "@raftkv/storage/backup";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 import { checkBackupFile, fileFailure } from "./backup_file.ts";
 
 /**
@@ -18,7 +18,7 @@ import { checkBackupFile, fileFailure } from "./backup_file.ts";
  *
  * @throws {UsageError} if there is neither
  */
-export function directoryOf({ context }: Invocation, given: string | undefined): string {
+export function resolveBackupDirectory({ context }: Invocation, given: string | undefined): string {
   const directory = given ?? context.env("RAFTKV_BACKUP_DIR");
   if (directory === undefined) throw new UsageError("Missing DIR: The --backup-dir of a node");
   return directory;
@@ -29,12 +29,12 @@ export function directoryOf({ context }: Invocation, given: string | undefined):
  *
  * @throws {CommandFailure} if it has none
  */
-export async function storesIn(directory: string): Promise<readonly StoreBackups[]> {
+export async function listBackupsByStore(directory: string): Promise<readonly StoreBackups[]> {
   const backups = await listScheduled(directory).catch((error) => {
     throw fileFailure(error, `Cannot read "${directory}"`);
   });
   if (backups.length > 0) return storesOf(backups);
-  throw noBackup(`No scheduled backup in "${directory}": Name the --backup-dir of a node`);
+  throw noBackupFailure(`No scheduled backup in "${directory}": Name the --backup-dir of a node`);
 }
 
 /**
@@ -42,14 +42,14 @@ export async function storesIn(directory: string): Promise<readonly StoreBackups
  *
  * @throws {CommandFailure} if there is none
  */
-export function storeAmong(stores: readonly StoreBackups[], name: string): StoreBackups {
+export function requireNamedStore(stores: readonly StoreBackups[], name: string): StoreBackups {
   const store = stores.find((each) => each.name === name);
   if (store !== undefined) return store;
   const names = stores.map((each) => each.name).join(", ");
-  throw noBackup(`No backup of the store "${name}": The directory has backups of ${names}`);
+  throw noBackupFailure(`No backup of the store "${name}": The directory has backups of ${names}`);
 }
 
-function noBackup(message: string): CommandFailure {
+function noBackupFailure(message: string): CommandFailure {
   return new CommandFailure(message, { code: "no_backup", exitCode: EXIT.notFound });
 }
 
@@ -59,14 +59,16 @@ function noBackup(message: string): CommandFailure {
  */
 export function describeStores(stores: readonly StoreBackups[]): string {
   return stores.map(({ name, backups, latest }) => {
-    const times = backups.map(timeOf).sort();
-    return `  ${name}: ${counted(backups.length, "backup")} from ${times[0]} to ${times.at(-1)}, ` +
+    const times = backups.map(formatBackupTime).sort();
+    return `  ${name}: ${countWithNoun(backups.length, "backup")} from ${times[0]} to ${
+      times.at(-1)
+    }, ` +
       `up to revision ${latest.revision}`;
   }).join("\n");
 }
 
 /** Returns the time of a backup, to the second. */
-export function timeOf({ takenAtMs }: ScheduledBackup): string {
+export function formatBackupTime({ takenAtMs }: ScheduledBackup): string {
   return new Date(takenAtMs).toISOString().replace(".000", "");
 }
 

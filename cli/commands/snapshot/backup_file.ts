@@ -4,7 +4,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import type { BackupSummary } from "@raftkv/storage/backup";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
-import { checkBackup, describeNewer } from "./check_backup.ts";
+import { checkBackup, describeUndecodableParts } from "./check_backup.ts";
 import { type OpaqueMachineState, storeOrCustomMachineRestorer } from "./saved_machine.ts";
 
 /** A backup in memory. */
@@ -36,7 +36,7 @@ export async function loadBackupFrom(
   if (backup.kind === "decoded") return { summary: backup.summary, machine };
   throw new CommandFailure(
     `Cannot read backup "${name}": Its checksum is right, but only a newer release reads ` +
-      describeNewer(backup),
+      describeUndecodableParts(backup),
     { code: "newer_release" },
   );
 }

@@ -19,14 +19,14 @@ export type Chunks = AsyncIterable<Uint8Array>;
 type Checksums = Pick<BackupSummary, "digest" | "sha256">;
 
 /** An intact backup from a newer release. This release cannot decode its state, or even its header. */
-export type NewerBackup =
+export type NewerReleaseBackup =
   | { readonly kind: "newer_state"; readonly version: number; readonly summary: BackupSummary }
   | { readonly kind: "newer_header"; readonly version: number; readonly summary: Checksums };
 
 /** A backup that is complete and unchanged. */
 export type CheckedBackup =
   | { readonly kind: "decoded"; readonly summary: BackupSummary }
-  | NewerBackup;
+  | NewerReleaseBackup;
 
 /** The name of a backup in errors, and the decoder of its state. */
 interface CheckOptions {
@@ -69,7 +69,7 @@ export async function checkBackup(chunks: Chunks, options: CheckOptions): Promis
 }
 
 /** Names the parts of a backup that this release cannot decode. */
-export function describeNewer({ kind, version }: NewerBackup): string {
+export function describeUndecodableParts({ kind, version }: NewerReleaseBackup): string {
   return kind === "newer_state"
     ? `its state (cluster version ${version})`
     : `its header (format ${version}) and its state`;

@@ -9,11 +9,11 @@ import {
   allCorruptFailure,
   BackupChecker,
   describeStores,
-  directoryOf,
+  formatBackupTime,
+  listBackupsByStore,
+  requireNamedStore,
+  resolveBackupDirectory,
   severalStoresFailure,
-  storeAmong,
-  storesIn,
-  timeOf,
 } from "./backup_directory.ts";
 
 /** Prints a line for each backup, store by store; with `--latest`, only the path of the one to restore. */
@@ -22,10 +22,10 @@ export async function list(
   given?: string,
 ): Promise<ExitCode> {
   const { flags } = invocation;
-  const directory = directoryOf(invocation, given);
-  const all = await storesIn(directory);
+  const directory = resolveBackupDirectory(invocation, given);
+  const all = await listBackupsByStore(directory);
   const name = flags.get("store");
-  const stores = name === undefined ? all : [storeAmong(all, name)];
+  const stores = name === undefined ? all : [requireNamedStore(all, name)];
   if (flags.has("latest")) await printLatest(invocation, { directory, stores });
   else await printAll(invocation, stores);
   return EXIT.ok;
@@ -48,7 +48,9 @@ async function printLatest(
 
 async function printAll({ output }: Invocation, stores: readonly StoreBackups[]): Promise<void> {
   const backups = stores.flatMap((store) => store.backups);
-  const rows = backups.map((backup) => [timeOf(backup), `${backup.revision}`, backup.path]);
+  const rows = backups.map((
+    backup,
+  ) => [formatBackupTime(backup), `${backup.revision}`, backup.path]);
   await output.result({
     json: backups,
     text: await textTable(["TAKEN", "REVISION", "FILE"], rows),

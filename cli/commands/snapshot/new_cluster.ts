@@ -55,7 +55,7 @@ export async function restoreBackup(
   const meta = await createDataDirectory(directory, {
     ...disk,
     identity: { clusterId, nodeId: id },
-    point: newPoint(header.point, members),
+    point: newClusterSnapshotPoint(header.point, members),
     stateVersion: machine.version,
     slices: verifiedSlices(machine.snapshot(), machine),
   });
@@ -63,7 +63,10 @@ export async function restoreBackup(
 }
 
 /** Returns the position before the new cluster's first log entry, with `members` as its voters. */
-export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): SnapshotPoint {
+export function newClusterSnapshotPoint(
+  { last }: SnapshotPoint,
+  members: readonly Member[],
+): SnapshotPoint {
   const index = last.index + INDEX_LEAP as LogIndex;
   return { last: { index, term: last.term }, configuration: configurationOf(members) };
 }

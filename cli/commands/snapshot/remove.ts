@@ -4,10 +4,14 @@ import { removeBackup, type StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { fileFailure } from "./backup_file.ts";
-import { directoryOf, storeAmong, storesIn } from "./backup_directory.ts";
+import {
+  listBackupsByStore,
+  requireNamedStore,
+  resolveBackupDirectory,
+} from "./backup_directory.ts";
 
 /** Deletes the backups of one store, after the user has agreed. */
 export async function remove(
@@ -15,16 +19,16 @@ export async function remove(
   given?: string,
 ): Promise<ExitCode> {
   const { flags, output } = invocation;
-  const directory = directoryOf(invocation, given);
+  const directory = resolveBackupDirectory(invocation, given);
   const name = flags.get("store");
   if (name === undefined) {
     throw new UsageError(`Missing --store: Choose one from raftkv snapshot list ${directory}`);
   }
-  const stores = await storesIn(directory);
-  const store = storeAmong(stores, name);
-  if (!flags.has("force")) checkHasEnded(store, stores);
+  const stores = await listBackupsByStore(directory);
+  const store = requireNamedStore(stores, name);
+  if (!flags.has("force")) checkStoreIsSuperseded(store, stores);
   const { backups } = store;
-  const what = `${counted(backups.length, "backup")} of the store ${name}`;
+  const what = `${countWithNoun(backups.length, "backup")} of the store ${name}`;
   const explanation = `This deletes ${what} from ${directory}, up to revision ` +
     `${backups.at(-1)!.revision}. It cannot be undone.`;
   await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
@@ -43,7 +47,7 @@ export async function remove(
  *
  * @throws {CommandFailure} if none has
  */
-function checkHasEnded(store: StoreBackups, stores: readonly StoreBackups[]): void {
+function checkStoreIsSuperseded(store: StoreBackups, stores: readonly StoreBackups[]): void {
   if (stores.some((other) => other !== store && other.endMs >= store.endMs)) return;
   const message = `Cannot delete the backups of ${store.name}: No other store has a later backup ` +
     "here, so this one may still run or be the one to restore; add --force if you are sure";

@@ -14,12 +14,12 @@ import {
 } from "./backup_file.ts";
 import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
 import { OpaqueMachineState } from "./saved_machine.ts";
-import { counted, countIn } from "../../parse/units.ts";
+import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 
-type RestoreOption = "data" | "id" | "cluster" | "cluster-name" | "token" | "bump-revision";
+type RestoreFlagName = "data" | "id" | "cluster" | "cluster-name" | "token" | "bump-revision";
 
 /** The largest `--bump-revision`. It leaves most of the safe integers for writes and later restores. */
-const LEAP_MAX = 1e14;
+const REVISION_BUMP_MAX = 1e14;
 
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
@@ -40,15 +40,15 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
 
 /** Runs `raftkv snapshot restore`, which creates the data directory of one member from a backup. */
 export async function restore(
-  invocation: Invocation<never, RestoreOption>,
+  invocation: Invocation<never, RestoreFlagName>,
   path: string,
 ): Promise<ExitCode> {
   const { output } = invocation;
-  const settings = settingsOf(invocation);
+  const settings = parseRestoreFlags(invocation);
   const { id, members, directory } = settings;
   const backup = await loadBackup(invocation.context, path);
   const { summary, machine } = backup;
-  const warnings = warningsOf(backup);
+  const warnings = dataLossWarnings(backup);
   const { header } = summary;
   const { clusterId, meta } = await restoreBackup(backup, settings);
   const { index } = meta.last;
@@ -80,7 +80,7 @@ function contentOf(
   machine: LoadedBackup["machine"],
 ): { readonly json: object; readonly text: string } {
   if (!(machine instanceof OpaqueMachineState)) {
-    return { json: { keys: machine.size }, text: counted(machine.size, "key") };
+    return { json: { keys: machine.size }, text: countWithNoun(machine.size, "key") };
   }
   const { machineVersion } = machine;
   return {
@@ -90,7 +90,7 @@ function contentOf(
 }
 
 /** Returns warnings about what a cluster loses by going back to this backup. */
-function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly string[] {
+function dataLossWarnings({ summary: { header }, machine }: LoadedBackup): readonly string[] {
   const takenAt = new Date(header.takenAtMs).toISOString();
   return [
     `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
@@ -104,10 +104,10 @@ function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly st
   ];
 }
 
-function settingsOf(
-  { flags, context }: Invocation<never, RestoreOption>,
+function parseRestoreFlags(
+  { flags, context }: Invocation<never, RestoreFlagName>,
 ) {
-  const setting = (name: RestoreOption) => flags.get(name) ?? context.env(variableOf(name));
+  const setting = (name: RestoreFlagName) => flags.get(name) ?? context.env(variableOf(name));
   const directory = setting("data");
   const id = parseNodeId(setting("id") ?? "");
   const list = setting("cluster");
@@ -121,8 +121,10 @@ function settingsOf(
   if (!members.some((member) => member.id === id)) {
     throw new UsageError(`Cannot use --cluster: The list does not include this node: "${id}"`);
   }
-  const leap = countIn(flags, "bump-revision", { min: REVISION_LEAP }) ?? REVISION_LEAP;
-  if (leap > LEAP_MAX) throw new UsageError(`Cannot use --bump-revision: It is above ${LEAP_MAX}`);
+  const leap = parseCountFlag(flags, "bump-revision", { min: REVISION_LEAP }) ?? REVISION_LEAP;
+  if (leap > REVISION_BUMP_MAX) {
+    throw new UsageError(`Cannot use --bump-revision: It is above ${REVISION_BUMP_MAX}`);
+  }
   const token = flags.get("cluster-name") ?? flags.get("token") ?? "";
   return { directory, id, members, token, leap };
 }

@@ -11,23 +11,29 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { fileFailure, jsonOfBackup, STALE_WARNING } from "./backup_file.ts";
-import { checkBackup, type CheckedBackup, type Chunks, describeNewer } from "./check_backup.ts";
+import {
+  checkBackup,
+  type CheckedBackup,
+  type Chunks,
+  describeUndecodableParts,
+} from "./check_backup.ts";
 import { storeOrCustomMachineRestorer } from "./saved_machine.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation<"stale">, path: string): Promise<ExitCode> {
   const { output, context } = invocation;
-  const target = await targetOf(output.streams.strict.stdout, path);
+  const target = await chooseBackupTarget(output.streams.strict.stdout, path);
   await using client = connectFor(invocation, { isInOrder: true });
   const isStale = invocation.flags.has("stale");
   const body = await client.backup(isStale ? { consistency: "stale" } : {}).catch((error) => {
-    const lacksMajority = !isStale && error instanceof KvError && NO_MAJORITY.includes(error.code);
+    const lacksMajority = !isStale && error instanceof KvError &&
+      NO_MAJORITY_ERROR_CODES.includes(error.code);
     const hint = lacksMajority ? "\nIf a majority is down, --stale saves what one node has." : "";
     throw failure(`No node sent a backup: ${reasonOf(error)}${hint}`, "no_backup");
   });
   const backup = await receive(context, body, target);
-  const report = reportOf(backup, target);
+  const report = savedBackupReport(backup, target);
   const { text } = report;
   const json = { file: path, ...report.json };
   // A device may be standard output, where a report would become a part of the backup.
@@ -38,13 +44,13 @@ export async function save(invocation: Invocation<"stale">, path: string): Promi
   if (backup.kind !== "decoded") {
     await output.note(
       `a newer release wrote the backup: its checksum is right, but this release could not check ` +
-        `${describeNewer(backup)}; inspect and restore it with the release of the nodes`,
+        `${describeUndecodableParts(backup)}; inspect and restore it with the release of the nodes`,
     );
   }
   return EXIT.ok;
 }
 
-function reportOf(
+function savedBackupReport(
   { kind, summary }: CheckedBackup,
   { name }: Target,
 ): { json: object; text: string } {
@@ -68,7 +74,7 @@ function reportOf(
   };
 }
 
-const NO_MAJORITY: readonly KvErrorCode[] = ["no_leader", "timeout"];
+const NO_MAJORITY_ERROR_CODES: readonly KvErrorCode[] = ["no_leader", "timeout"];
 
 /** A node that sends nothing for this long during a backup has failed. */
 const IDLE_MS_MAX = 30_000;
@@ -87,13 +93,14 @@ interface Target {
  * Chooses how to write the backup to `path`. A regular file is replaced, a symbolic link is
  * followed, and a pipe or a device is written to in place.
  */
-async function targetOf(stdout: Sink, path: string): Promise<Target> {
+async function chooseBackupTarget(stdout: Sink, path: string): Promise<Target> {
   if (path === "-") {
     if (stdout.isTerminal) {
       throw new UsageError("Cannot write a backup to a terminal: Pipe it, or name a file");
     }
     const name = "standard output";
-    const write = (chunks: Chunks) => verify(copied(chunks, (bytes) => stdout.write(bytes)), name);
+    const write = (chunks: Chunks) =>
+      verify(teeChunks(chunks, (bytes) => stdout.write(bytes)), name);
     return { kind: "stream", name, write };
   }
   const found = await Deno.stat(path).catch(() => null);
@@ -121,10 +128,10 @@ async function writeDevice(chunks: Chunks, path: string): Promise<CheckedBackup>
   const write = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
   };
-  return await verify(copied(chunks, write), path);
+  return await verify(teeChunks(chunks, write), path);
 }
 
-async function* copied(chunks: Chunks, write: (bytes: Uint8Array) => Promise<void>): Chunks {
+async function* teeChunks(chunks: Chunks, write: (bytes: Uint8Array) => Promise<void>): Chunks {
   for await (const chunk of chunks) {
     await write(chunk);
     yield chunk;

@@ -4,11 +4,11 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import {
   encodeMachineSnapshot,
+  formatStateHash,
   isMachineSnapshot,
   MACHINE_MAGIC_BYTES,
   type MachineSnapshot,
   machineSnapshotReader,
-  stateHashOf,
   VERSIONS,
 } from "@raftkv/core/internal";
 import type { StateRestorer } from "@raftkv/core/replica";
@@ -38,7 +38,7 @@ export class OpaqueMachineState {
   }
 
   get stateHash(): string {
-    return stateHashOf(this.#snapshot.head);
+    return formatStateHash(this.#snapshot.head);
   }
 
   get storeId(): string | null {

@@ -1,15 +1,15 @@
 // Plans a sync, as a rollback whose target state is the entries of the source.
 
 import type { Client, RollbackChange, SkipReason } from "@raftkv/client";
-import { Batch, type BatchLimits, type Write } from "@raftkv/client/bulk/internal";
+import { Batch, type BatchLimits, type RollbackWrite } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import type { Sink } from "../../context.ts";
-import { OPERATION_BYTES, sizeOfText } from "../../sources/stored_form.ts";
+import { OPERATION_OVERHEAD_BYTES, sizeOfText } from "../../sources/stored_form.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import type { Source } from "./source.ts";
 
 /** The source that a sync makes the prefix match, and whether it may delete keys to do so. */
-export interface SyncGoal {
+export interface SyncOptions {
   readonly source: Source;
   readonly mayDelete: boolean;
 }
@@ -21,7 +21,7 @@ export interface Skipped {
 }
 
 /** The differences between a prefix and a source. */
-export interface SyncPlan extends SyncGoal {
+export interface SyncPlan extends SyncOptions {
   /** The revision at which the prefix was read. */
   readonly revision: number;
   /** The writes, in order of their keys. */
@@ -41,11 +41,12 @@ export interface SyncPlan extends SyncGoal {
 }
 
 /** The limits of one request, in which each write also has a comparison of its key. */
-export const TRANSACTION: BatchLimits<Write> = {
+export const TRANSACTION_LIMITS: BatchLimits<RollbackWrite> = {
   itemsMax: LIMITS.commitOperationsMax,
   sizeMax: LIMITS.requestBytesMax,
   sizeOf: ({ key, past }) =>
-    OPERATION_BYTES + 2 * sizeOfText(JSON.stringify(key)) + sizeOfText(past?.raw.json ?? ""),
+    OPERATION_OVERHEAD_BYTES + 2 * sizeOfText(JSON.stringify(key)) +
+    sizeOfText(past?.raw.json ?? ""),
 };
 
 /**
@@ -54,7 +55,7 @@ export const TRANSACTION: BatchLimits<Write> = {
  * @param options `stderr` receives the progress.
  */
 export async function planSync(
-  { source, mayDelete }: SyncGoal,
+  { source, mayDelete }: SyncOptions,
   { client, stderr }: { readonly client: Client; readonly stderr: Sink },
 ): Promise<SyncPlan> {
   const { prefix, entries } = source;
@@ -74,7 +75,7 @@ export async function planSync(
     ...plan.skipped,
     ...Array.from(leftOut, (key) => ({ key, reason: "left_out" as const })),
   ];
-  const transaction = new Batch(TRANSACTION);
+  const transaction = new Batch(TRANSACTION_LIMITS);
   return {
     source,
     mayDelete,
@@ -84,13 +85,13 @@ export async function planSync(
     extra: mayDelete ? [] : deletions.filter((key) => !leftOut.has(key)),
     extraSkipped: mayDelete ? [] : spared.map(({ key }) => key).filter((key) => !wanted.has(key)),
     isAtomic: changes.every((change) => transaction.maybeAdd(change)) &&
-      transaction.size <= TRANSACTION.sizeMax,
+      transaction.size <= TRANSACTION_LIMITS.sizeMax,
     hasDifference: changes.length > 0 || skippedFiles.length > 0,
   };
 }
 
 /** Returns the puts and the deletions of a plan. */
-export function partsOf(
+export function splitPutsAndDeletions(
   { changes }: SyncPlan,
 ): Record<"puts" | "deletions", readonly RollbackChange[]> {
   return {

@@ -2,10 +2,10 @@
 
 import type { Client, RollbackChange } from "@raftkv/client";
 import { type ChangeEstimate, measureRollback } from "../../bulk/footprints.ts";
-import { NOT_ATOMIC } from "../../bulk/report.ts";
+import { NOT_ATOMIC_WARNING } from "../../bulk/report.ts";
 import type { UndoCheck } from "../../bulk/undo_check.ts";
 import { printableKey } from "../../terminal/printable.ts";
-import { partsOf, type SyncPlan } from "./plan.ts";
+import { splitPutsAndDeletions, type SyncPlan } from "./plan.ts";
 import { emptyFolderWarning } from "./warnings.ts";
 
 /**
@@ -21,7 +21,8 @@ export interface SyncPrediction {
   readonly phases: readonly (readonly RollbackChange[])[];
 }
 
-const DELETES_FIRST = "the quota has no room for the new keys beside the old ones, so the " +
+const DELETES_FIRST_WARNING =
+  "the quota has no room for the new keys beside the old ones, so the " +
   "deletions come first: for a short time, clients see neither the old nor the new keys";
 
 /**
@@ -35,7 +36,7 @@ export async function predictSync(
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
   if (footprint !== null && plan.isAtomic) footprint.revisions = 1;
-  const { puts, deletions } = partsOf(plan);
+  const { puts, deletions } = splitPutsAndDeletions(plan);
   const hasPhases = !plan.isAtomic && puts.length > 0 && deletions.length > 0;
   // If the store stayed full, the puts would fail after the deletions.
   const deletesFirst = hasPhases && !check.fillsStore(footprint) &&
@@ -48,8 +49,8 @@ export async function predictSync(
     : null;
   const warnings = [
     emptyFolderWarning(plan.source.emptyFolders, deletions),
-    plan.isAtomic ? null : NOT_ATOMIC,
-    deletesFirst ? DELETES_FIRST : null,
+    plan.isAtomic ? null : NOT_ATOMIC_WARNING,
+    deletesFirst ? DELETES_FIRST_WARNING : null,
     check.quotaWarning(footprint),
     await check.predictHistoryLoss(footprint),
   ].filter((warning) => warning !== null);

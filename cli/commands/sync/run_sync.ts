@@ -6,14 +6,14 @@ import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { asksToDelete, checkDeletions } from "../../parse/deletion_flags.ts";
-import { counted, countIn } from "../../parse/units.ts";
-import { canAnswer, confirm } from "../../terminal/confirm.ts";
+import { asksToDelete, checkDeletionLimit } from "../../parse/deletion_flags.ts";
+import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
+import { canPrompt, confirm } from "../../terminal/confirm.ts";
 import { predictSync } from "./prediction.ts";
-import { partsOf, planSync, type SyncGoal } from "./plan.ts";
-import { describeSkipped, extraWarnings, showPlan, unchangedKeysJsonOf } from "./show.ts";
+import { planSync, splitPutsAndDeletions, type SyncOptions } from "./plan.ts";
+import { describeSkipped, extraKeyWarnings, showPlan, unchangedKeysJsonOf } from "./show.ts";
 import { readSource } from "./source.ts";
-import { undoWarning } from "./undo.ts";
+import { undoRevertsOthersWarning } from "./undo.ts";
 import { SyncWriter } from "./write.ts";
 
 type SyncInvocation = Invocation<
@@ -24,8 +24,8 @@ type SyncInvocation = Invocation<
 /** Runs `raftkv sync`. */
 export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const { flags, output, context: { stderr } } = invocation;
-  const deletionsMax = countIn(flags, "max-delete") ?? Infinity;
-  const goal = await goalOf(invocation);
+  const deletionsMax = parseCountFlag(flags, "max-delete") ?? Infinity;
+  const goal = await readSyncOptions(invocation);
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const plan = await planSync(goal, { client, stderr });
   const shown = await showPlan(invocation, { client, plan });
@@ -35,15 +35,15 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const isDry = flags.has("dry-run") || flags.has("check");
   const warnings = [
     ...goal.source.warnings,
-    ...extraWarnings(invocation, plan),
+    ...extraKeyWarnings(invocation, plan),
     isDry ? prediction?.refusal?.reason : null,
     ...prediction?.warnings ?? [],
   ].filter((warning) => typeof warning === "string");
   for (const warning of warnings) await output.note(warning);
-  const { deletions } = partsOf(plan);
+  const { deletions } = splitPutsAndDeletions(plan);
   // A dry run fails too, so that a change which exceeds `--max-delete` is caught in review, before
   // it is merged.
-  checkDeletions(deletions.map(({ key }) => key), { deletionsMax, unit: "key" });
+  checkDeletionLimit(deletions.map(({ key }) => key), { deletionsMax, unit: "key" });
   if (isDry || prediction === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
     return flags.has("check") && plan.hasDifference ? EXIT.failed : EXIT.ok;
@@ -51,9 +51,9 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const { refusal, phases, measured } = prediction;
   if (refusal !== null) throw new CommandFailure(`Nothing was changed: ${refusal.reason}`, refusal);
   // A script continues, unless it would delete without --yes.
-  if (canAnswer(invocation) || deletions.length > 0) {
+  if (canPrompt(invocation) || deletions.length > 0) {
     await confirm(invocation, {
-      explanation: `This changes ${counted(plan.changes.length, "key")}.`,
+      explanation: `This changes ${countWithNoun(plan.changes.length, "key")}.`,
     });
   }
 
@@ -63,7 +63,10 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const synced = await writer.write(phases);
   const { written, to, until, hasOtherWriter, last } = synced;
   for (
-    const late of [...extraWarnings(invocation, last), await undoWarning(client, { plan, synced })]
+    const late of [
+      ...extraKeyWarnings(invocation, last),
+      await undoRevertsOthersWarning(client, { plan, synced }),
+    ]
   ) {
     if (late === null || warnings.includes(late)) continue;
     warnings.push(late);
@@ -77,13 +80,15 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     json: { ...shown, ...unchangedKeysJsonOf(last), warnings, written, revision: until },
     text: [
       ...last.skipped.slice(plan.skipped.length).map(describeSkipped),
-      `changed ${counted(written, "key")} ${plan.isAtomic ? "at" : "up to"} revision ${until}`,
+      `changed ${countWithNoun(written, "key")} ${
+        plan.isAtomic ? "at" : "up to"
+      } revision ${until}`,
     ].join("\n"),
   });
   return EXIT.ok;
 }
 
-async function goalOf(invocation: SyncInvocation): Promise<SyncGoal> {
+async function readSyncOptions(invocation: SyncInvocation): Promise<SyncOptions> {
   const { flags, positionals: [path = "", prefix = ""] } = invocation;
   const mayDelete = asksToDelete(flags, prefix);
   const source = await readSource(invocation, { path, prefix });

@@ -4,18 +4,18 @@ import { type Client, type RawValue, type RollbackChange, SKIP_REASONS } from "@
 import type { Invocation } from "../../command.ts";
 import type { Sink } from "../../context.ts";
 import { endsInSeparator } from "../../parse/deletion_flags.ts";
-import { counted } from "../../parse/units.ts";
-import { namesOf } from "../../terminal/names.ts";
+import { countWithNoun } from "../../parse/units.ts";
+import { formatNameList } from "../../terminal/names.ts";
 import { changedLinesOf } from "../../terminal/changed_lines.ts";
 import { differenceLines } from "../../terminal/difference.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import type { Skipped, SyncPlan } from "./plan.ts";
 
-const SIGNS = { create: ["+"], update: ["-", "+"], delete: ["-"] } as const;
-const REASONS = { ...SKIP_REASONS, left_out: "its file is hidden or excluded" };
+const DIFF_SIGNS_BY_KIND = { create: ["+"], update: ["-", "+"], delete: ["-"] } as const;
+const SYNC_SKIP_REASONS = { ...SKIP_REASONS, left_out: "its file is hidden or excluded" };
 
 /** A change, with its values if they are to be shown. */
-interface Shown extends Pick<RollbackChange, "key" | "kind"> {
+interface ShownChange extends Pick<RollbackChange, "key" | "kind"> {
   readonly before: RawValue | undefined;
   readonly after: RawValue | undefined;
 }
@@ -30,18 +30,23 @@ export async function showPlan(
 ): Promise<object> {
   const { source: { prefix }, changes, skipped, isAtomic, revision } = plan;
   const old = flags.has("show-values") ? await oldValuesOf(client, plan) : null;
-  const shown = changes.map(({ key, kind, past }): Shown => (
+  const shown = changes.map(({ key, kind, past }): ShownChange => (
     { key, kind, before: old?.get(key), after: old === null ? undefined : past?.raw }
   ));
   if (output.isJson) {
     const listed = shown.map(({ key, kind, before, after }) => (
-      { key, kind, before: before && jsonOf(before), after: after && jsonOf(after) }
+      {
+        key,
+        kind,
+        before: before && wrapRawValueForJson(before),
+        after: after && wrapRawValueForJson(after),
+      }
     ));
     return { changes: listed, ...unchangedKeysJsonOf(plan), atomic: isAtomic, revision };
   }
   const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
   await output.write([
-    ...shown.flatMap((change) => linesOf(change, context.stdout)),
+    ...shown.flatMap((change) => formatChangeLines(change, context.stdout)),
     ...skipped.map(describeSkipped),
     `${prefix === "" ? "all keys" : printableKey(prefix)}: ${count("create")} to create, ` +
     `${count("update")} to update, ${count("delete")} to delete, ${skipped.length} to skip`,
@@ -51,11 +56,14 @@ export async function showPlan(
 
 /** Returns the line of a key that the sync leaves alone. */
 export function describeSkipped({ key, reason }: Skipped): string {
-  return `skip ${printableKey(key)}: ${REASONS[reason]}`;
+  return `skip ${printableKey(key)}: ${SYNC_SKIP_REASONS[reason]}`;
 }
 
-function linesOf({ key, kind, before, after }: Shown, sink: Sink): readonly string[] {
-  const signs = SIGNS[kind].map((sign) => `${sign} ${printableKey(key)}`);
+function formatChangeLines(
+  { key, kind, before, after }: ShownChange,
+  sink: Sink,
+): readonly string[] {
+  const signs = DIFF_SIGNS_BY_KIND[kind].map((sign) => `${sign} ${printableKey(key)}`);
   if (before === undefined && after === undefined) return signs;
   const changed = before && after ? changedLinesOf(before, after) : null;
   if (changed !== null) return [...signs, ...changed];
@@ -66,7 +74,7 @@ function linesOf({ key, kind, before, after }: Shown, sink: Sink): readonly stri
  * Wraps a value like an entry from the client, so that `responseJson` prints it with all its
  * digits.
  */
-function jsonOf(raw: RawValue): object {
+function wrapRawValueForJson(raw: RawValue): object {
   return Object.defineProperty({ value: null, encoding: raw.encoding }, "raw", { value: raw });
 }
 
@@ -83,7 +91,7 @@ async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, 
 }
 
 /** Returns the warnings about the keys that the source lacks, and that stay without `--delete`. */
-export function extraWarnings(
+export function extraKeyWarnings(
   { output }: Invocation,
   { source, extra, extraSkipped }: SyncPlan,
 ): string[] {
@@ -91,10 +99,10 @@ export function extraWarnings(
   if (!endsInSeparator(source.prefix)) return [];
   return Object.entries({ delete: extra, skip: extraSkipped }).flatMap(([effect, keys]) => {
     const warning = `the source lacks ${
-      counted(keys.length, "key")
+      countWithNoun(keys.length, "key")
     }, which --delete would ${effect}`;
     // JSON has a field with all of the names.
-    return keys.length === 0 ? [] : output.isJson ? warning : `${warning}: ${namesOf(keys)}`;
+    return keys.length === 0 ? [] : output.isJson ? warning : `${warning}: ${formatNameList(keys)}`;
   });
 }
 

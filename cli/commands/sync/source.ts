@@ -5,14 +5,14 @@ import { compareKeys } from "@raftkv/client/bulk/internal";
 import type { Invocation } from "../../command.ts";
 import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
-import { type IsExcluded, matcherOf } from "../../sources/exclusion.ts";
-import { type Folder, readFolder, withItsFolders } from "../../sources/folder.ts";
-import { formatAmong, FORMATS, isYamlName } from "../../sources/pair.ts";
-import { refusalOf, storedFormOf } from "../../sources/stored_form.ts";
-import { namesOf } from "../../terminal/names.ts";
+import { countWithNoun } from "../../parse/units.ts";
+import { createExcludeMatcher, type IsExcluded } from "../../sources/exclusion.ts";
+import { type FolderContents, pathAndAncestorFolders, readFolder } from "../../sources/folder.ts";
+import { FORMATS, isYamlName, parseFormatFlag } from "../../sources/pair.ts";
+import { storedFormOf, whyNodeWouldRejectPair } from "../../sources/stored_form.ts";
+import { formatNameList } from "../../terminal/names.ts";
 import { openSource } from "../import/failure.ts";
-import { guessWarning, sourceWarnings, yamlWarnings } from "./warnings.ts";
+import { guessedFormatWarning, sourceWarnings, yamlWarnings } from "./warnings.ts";
 
 /** The keys and values that `raftkv sync` has read from a file or folder. */
 export interface Source {
@@ -28,9 +28,9 @@ export interface Source {
 }
 
 /** The estimated memory that planning takes for each key, including garbage. */
-const PLAN_BYTES_PER_KEY = 800;
+const PLAN_MEMORY_BYTES_PER_KEY = 800;
 
-type Contents = Folder & { readonly warnings: readonly string[] };
+type Contents = FolderContents & { readonly warnings: readonly string[] };
 
 /**
  * Reads the whole source.
@@ -45,11 +45,11 @@ export async function readSource(
   if (isFolder && invocation.flags.get("format") !== undefined) {
     throw new UsageError(`Cannot use --format: "${path}" is a folder, in which each file is a key`);
   }
-  const isExcluded = matcherOf(invocation.flags.all("exclude"));
+  const isExcluded = createExcludeMatcher(invocation.flags.all("exclude"));
   const { values, leftOut, empty, warnings } = isFolder
     ? await contentsOfFolder(path, isExcluded)
     : await contentsOfFile(invocation, { path, isExcluded });
-  const entries = Array.from(values, ([name, value]) => entryOf(prefix + name, value))
+  const entries = Array.from(values, ([name, value]) => toValidatedEntry(prefix + name, value))
     .sort((a, b) => compareKeys(a.key, b.key));
   const unread = new Set(leftOut);
   return {
@@ -59,16 +59,16 @@ export async function readSource(
     warnings: [...warnings, ...sourceWarnings({ prefix, entries, leftOut })],
     leavesOut: (key) => {
       const name = key.slice(prefix.length);
-      return isExcluded(name) || withItsFolders(name).some((each) => unread.has(each));
+      return isExcluded(name) || pathAndAncestorFolders(name).some((each) => unread.has(each));
     },
   };
 }
 
-function entryOf(key: string, value: RawValue): PastEntry {
+function toValidatedEntry(key: string, value: RawValue): PastEntry {
   const raw = storedFormOf(value);
-  const reason = refusalOf({ key, value: raw });
+  const reason = whyNodeWouldRejectPair({ key, value: raw });
   if (reason === null) return { key, raw };
-  const message = `Cannot store ${namesOf([key])}: ${reason}; nothing was changed`;
+  const message = `Cannot store ${formatNameList([key])}: ${reason}; nothing was changed`;
   throw new CommandFailure(message, { code: "bad_line" });
 }
 
@@ -82,7 +82,7 @@ async function contentsOfFile(
   { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
 ): Promise<Contents> {
   // Detection could take YAML with commas for CSV, and --delete would then delete the right keys.
-  const given = formatAmong(FORMATS, flags.get("format")) ??
+  const given = parseFormatFlag(FORMATS, flags.get("format")) ??
     (isYamlName(path) ? "yaml" : undefined);
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);
   if (isServerUrl(path)) throw noFile;
@@ -99,7 +99,7 @@ async function contentsOfFile(
     const input = await openInput(content, {
       format: given,
       path,
-      bytesPerPair: PLAN_BYTES_PER_KEY,
+      bytesPerPair: PLAN_MEMORY_BYTES_PER_KEY,
     });
     for await (const { pair } of input.pairs) {
       if (isExcluded(pair.key)) leftOut.add(pair.key);
@@ -108,8 +108,8 @@ async function contentsOfFile(
     }
     const warnings = [
       ...input.notes ?? [],
-      input.warning ?? (given === undefined ? guessWarning(path, input.format) : undefined),
-      leased > 0 ? `left out ${counted(leased, "key")} that had a lease` : undefined,
+      input.warning ?? (given === undefined ? guessedFormatWarning(path, input.format) : undefined),
+      leased > 0 ? `left out ${countWithNoun(leased, "key")} that had a lease` : undefined,
     ].filter((warning) => warning !== undefined);
     return { values, leftOut: [...leftOut], empty: [], warnings };
   } catch (error) {

@@ -3,14 +3,14 @@
 import type { Client } from "@raftkv/client";
 import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { SyncPlan } from "./plan.ts";
-import { namesOf } from "../../terminal/names.ts";
+import { formatNameList } from "../../terminal/names.ts";
 import type { SyncResult } from "./write.ts";
 
 /**
  * Returns a warning if undoing the sync would also revert writes by other clients; null if it would
  * not, if the undo cannot be planned, or with `hasOtherWriter`, when no undo is offered.
  */
-export async function undoWarning(
+export async function undoRevertsOthersWarning(
   client: Client,
   { plan, synced: { to, until, last, hasOtherWriter } }: { plan: SyncPlan; synced: SyncResult },
 ): Promise<string | null> {
@@ -24,5 +24,5 @@ export async function undoWarning(
   const own = new Set(plan.changes.map(({ key }) => key));
   const others = undo?.changes.map(({ key }) => key).filter((key) => !own.has(key)) ?? [];
   if (others.length === 0) return null;
-  return `the undo would also take back what others wrote meanwhile: ${namesOf(others)}`;
+  return `the undo would also take back what others wrote meanwhile: ${formatNameList(others)}`;
 }

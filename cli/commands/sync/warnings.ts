@@ -3,13 +3,13 @@
 import type { PastEntry, RawValue, RollbackChange } from "@raftkv/client";
 import { isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { endsInSeparator } from "../../parse/deletion_flags.ts";
-import { counted } from "../../parse/units.ts";
-import { withItsFolders } from "../../sources/folder.ts";
+import { countWithNoun } from "../../parse/units.ts";
+import { pathAndAncestorFolders } from "../../sources/folder.ts";
 import { type Format, isYamlName } from "../../sources/pair.ts";
-import { NAMES_SHOWN, namesOf } from "../../terminal/names.ts";
+import { formatNameList, NAMES_SHOWN } from "../../terminal/names.ts";
 
 /** The file names that confirm a detected format. */
-const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
+const FILE_NAME_PATTERNS_BY_FORMAT: Partial<Record<Format, RegExp>> = {
   json: /\.json$/i,
   // A pipe usually comes from an export.
   raftkv: /^-$|\.(?:jsonl|ndjson)$/i,
@@ -19,8 +19,8 @@ const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
 };
 
 /** Returns the warning about a detected format, unless the name of the file confirms it. */
-export function guessWarning(path: string, format: Format): string | undefined {
-  if (NAMES_OF_FORMATS[format]?.test(path) === true) return undefined;
+export function guessedFormatWarning(path: string, format: Format): string | undefined {
+  if (FILE_NAME_PATTERNS_BY_FORMAT[format]?.test(path) === true) return undefined;
   return `the format is guessed to be ${format}: name it with --format, or sync a folder to ` +
     "store whole files";
 }
@@ -39,14 +39,20 @@ export function sourceWarnings(
   const unseen = keys.filter(isHiddenFromPrograms);
   return [
     leftOut.length > 0 &&
-    `left out ${counted(leftOut.length, "hidden or excluded name")}: ${namesOf(leftOut)}`,
+    `left out ${countWithNoun(leftOut.length, "hidden or excluded name")}: ${
+      formatNameList(leftOut)
+    }`,
     !hasFolder &&
     "PREFIX does not end in /, : or a full stop, so these keys have no folder of their own",
     doubled.length > 0 &&
-    `${counted(doubled.length, "key")} would have the prefix twice, as from an export of it: ` +
-      namesOf(doubled),
+    `${
+        countWithNoun(doubled.length, "key")
+      } would have the prefix twice, as from an export of it: ` +
+      formatNameList(doubled),
     unseen.length > 0 &&
-    `programs of Deno KV cannot see ${counted(unseen.length, "key")}: ${namesOf(unseen)}`,
+    `programs of Deno KV cannot see ${countWithNoun(unseen.length, "key")}: ${
+      formatNameList(unseen)
+    }`,
   ].filter((warning) => warning !== false);
 }
 
@@ -60,11 +66,11 @@ export async function yamlWarnings(files: ReadonlyMap<string, RawValue>): Promis
   const { syntaxFaultOf } = await import("../../sources/yaml_syntax.ts");
   const warnings = texts.flatMap(([name, { json }]) => {
     const fault = syntaxFaultOf(JSON.parse(json));
-    return fault === null ? [] : `${namesOf([name])}, line ${fault.line}: ${fault.reason}`;
+    return fault === null ? [] : `${formatNameList([name])}, line ${fault.line}: ${fault.reason}`;
   });
   const more = warnings.length - NAMES_SHOWN;
   if (more <= 0) return warnings;
-  return [...warnings.slice(0, NAMES_SHOWN), `invalid YAML in ${counted(more, "more file")}`];
+  return [...warnings.slice(0, NAMES_SHOWN), `invalid YAML in ${countWithNoun(more, "more file")}`];
 }
 
 /** Returns the warning about empty folders whose keys would be deleted; null if there are none. */
@@ -73,9 +79,9 @@ export function emptyFolderWarning(
   deletions: readonly RollbackChange[],
 ): string | null {
   if (folders.length === 0) return null;
-  const affected = new Set(deletions.flatMap(({ key }) => withItsFolders(key)));
+  const affected = new Set(deletions.flatMap(({ key }) => pathAndAncestorFolders(key)));
   const emptied = folders.filter((folder) => affected.has(folder));
   if (emptied.length === 0) return null;
   return "this deletes the keys of an empty folder, which may be a submodule that was not " +
-    `checked out: ${namesOf(emptied)}`;
+    `checked out: ${formatNameList(emptied)}`;
 }

@@ -14,17 +14,17 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
-import { Batch, batchesOf, ROLLBACK_BATCH } from "@raftkv/client/bulk/internal";
+import { Batch, batchesOf, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import { runInterruptible } from "../../bulk/interruptible.ts";
 import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../../failures.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import type { SyncPrediction } from "./prediction.ts";
-import { planSync, type SyncPlan, TRANSACTION } from "./plan.ts";
+import { planSync, type SyncPlan, TRANSACTION_LIMITS } from "./plan.ts";
 
 /** The result of a successful sync. */
 export interface SyncResult {
@@ -98,7 +98,7 @@ export class SyncWriter {
       name: "sync",
       total,
       advice: `run it again, or roll back to revision ${to}`,
-      work: (options) => this.#writeRounds(phases.flatMap(roundsOf), options),
+      work: (options) => this.#writeRounds(phases.flatMap(splitIntoWriteRounds), options),
     });
     if (end instanceof CommandFailure) throw end;
     const last = await this.#planAgain([]);
@@ -176,7 +176,7 @@ export class SyncWriter {
    * source as fit.
    */
   async #comparesOfKeys({ source, changes, skipped, revision }: SyncPlan): Promise<Compare[]> {
-    const transaction = new Batch(TRANSACTION);
+    const transaction = new Batch(TRANSACTION_LIMITS);
     for (const change of changes) transaction.maybeAdd(change);
     const differing = new Set([...changes, ...skipped].map(({ key }) => key));
     const unchanged = source.entries.filter(({ key }) =>
@@ -248,7 +248,9 @@ export class SyncWriter {
   }
 
   #summary(): string {
-    return `The sync changed ${this.#written} of ${counted(this.#plan.changes.length, "key")}`;
+    return `The sync changed ${this.#written} of ${
+      countWithNoun(this.#plan.changes.length, "key")
+    }`;
   }
 }
 
@@ -256,11 +258,14 @@ export class SyncWriter {
  * The number of transactions between two checks for conflicts. It is small because a transaction
  * with conflicts is halved repeatedly, down to single keys.
  */
-const ROUND_TRANSACTIONS = 8;
+const TRANSACTIONS_PER_ROUND = 8;
 
-function roundsOf(phase: readonly RollbackChange[]): RollbackChange[][] {
-  const limits = { itemsMax: ROUND_TRANSACTIONS, sizeMax: Infinity, sizeOf: () => 0 };
-  return Array.from(batchesOf(batchesOf(phase, ROLLBACK_BATCH), limits), (round) => round.flat());
+function splitIntoWriteRounds(phase: readonly RollbackChange[]): RollbackChange[][] {
+  const limits = { itemsMax: TRANSACTIONS_PER_ROUND, sizeMax: Infinity, sizeOf: () => 0 };
+  return Array.from(
+    batchesOf(batchesOf(phase, ROLLBACK_BATCH_LIMITS), limits),
+    (round) => round.flat(),
+  );
 }
 
 /** The error codes that mean that a transaction cannot compare the whole prefix. */

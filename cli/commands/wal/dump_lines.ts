@@ -11,13 +11,13 @@ import type {
 } from "@raftkv/storage/inspect";
 import { contentOf, describeEntry } from "./entry_lines.ts";
 import type { Sink } from "../../context.ts";
-import { counted } from "../../parse/units.ts";
+import { countWithNoun } from "../../parse/units.ts";
 
 /** Returns a snapshot, segment or record as JSON. */
 export function jsonOfItem(item: DumpItem): unknown {
   if (item.kind !== "record") return { kind: item.kind, ...item.report };
   const { name, offsetBytes, record, isWhole } = item;
-  return { kind: record.kind, file: name, offsetBytes, isWhole, ...fieldsOf(record) };
+  return { kind: record.kind, file: name, offsetBytes, isWhole, ...jsonFieldsOfRecord(record) };
 }
 
 /** Returns a snapshot, segment or record as a line. */
@@ -36,7 +36,7 @@ export function describeSnapshot(report: SnapshotReport): string {
     : report.reason;
   const content = meta === null
     ? ""
-    : `  up to ${position(meta.last)}, voters ${meta.configuration.voters.join(",")}, ` +
+    : `  up to ${describeLogPosition(meta.last)}, voters ${meta.configuration.voters.join(",")}, ` +
       `digest of the state ${meta.digest}`;
   return `${name}  ${condition}  ${sizeBytes} bytes${content}${
     reason === null ? "" : `  ${reason}`
@@ -47,10 +47,10 @@ export function describeSnapshot(report: SnapshotReport): string {
 export function describeSegment({ name, sizeBytes, condition, content, damage }: SegmentReport) {
   const inside = content === null
     ? ""
-    : `  ${counted(content.entryCount, "entry", "entries")} after ${
-      position(content.previous)
+    : `  ${countWithNoun(content.entryCount, "entry", "entries")} after ${
+      describeLogPosition(content.previous)
     } up to ` +
-      `${position(content.last)}, ${describeHardState(content.hardState)}` +
+      `${describeLogPosition(content.last)}, ${describeHardState(content.hardState)}` +
       `${content.isSealed ? ", sealed" : ""}${content.startsAnew ? ", starts anew" : ""}`;
   const wrong = damage === null ? "" : `  at byte ${damage.offsetBytes}: ${damage.reason}`;
   return `${name}  ${condition}  ${sizeBytes} bytes${inside}${wrong}`;
@@ -72,21 +72,23 @@ export function describeExpectedStart(outlook: OpenForecast): readonly string[] 
       return [`A node would refuse to start: ${outlook.error.message}`];
     case "opens": {
       const { base, last, lost, isStateLost, snapshot, hardState, mends } = outlook;
-      const from = snapshot === null ? "" : `the snapshot up to ${position(snapshot.last)} and `;
+      const from = snapshot === null
+        ? ""
+        : `the snapshot up to ${describeLogPosition(snapshot.last)} and `;
       return [
         ...mends.map((mend) => `A node would repair it: ${mend}`),
-        ...describeLost(lost),
+        ...describeCorruptEntries(lost),
         ...(isStateLost
           ? [`No intact snapshot up to its log: the node would wait for a snapshot from the leader`]
           : []),
-        `A node would start with ${from}the log after ${position(base)} up to ` +
-        `${position(last)}, ${describeHardState(hardState)}`,
+        `A node would start with ${from}the log after ${describeLogPosition(base)} up to ` +
+        `${describeLogPosition(last)}, ${describeHardState(hardState)}`,
       ];
     }
   }
 }
 
-function describeLost(lost: readonly LogPosition[]): readonly string[] {
+function describeCorruptEntries(lost: readonly LogPosition[]): readonly string[] {
   const [first] = lost;
   if (first === undefined) return [];
   const which = lost.length === 1
@@ -96,13 +98,13 @@ function describeLost(lost: readonly LogPosition[]): readonly string[] {
 }
 
 /** Returns the path of a data directory, with the node and cluster that it belongs to. */
-export function describeOwner({ path, identity }: DirectoryReport): string {
+export function describeDirectoryOwner({ path, identity }: DirectoryReport): string {
   return identity === null
     ? path
     : `${path}: node ${identity.nodeId} of cluster ${identity.clusterId}`;
 }
 
-function fieldsOf(record: LogRecord): object {
+function jsonFieldsOfRecord(record: LogRecord): object {
   switch (record.kind) {
     case "entry":
     case "repair": {
@@ -128,7 +130,7 @@ function describeRecord(record: LogRecord, sink: Sink): string {
     case "hard_state":
       return `hard state  ${describeHardState(record.hardState)}`;
     case "commit":
-      return `commit  the log ends with ${position(record.commit.last)}, ` +
+      return `commit  the log ends with ${describeLogPosition(record.commit.last)}, ` +
         `durable up to byte ${record.commit.durableBytes}`;
     case "seal":
       return "seal  another segment follows";
@@ -141,6 +143,6 @@ function describeHardState(hardState: HardState | null): string {
   return `term ${term}${votedFor === null ? "" : `, voted for ${votedFor}`}`;
 }
 
-function position({ index, term }: LogPosition): string {
+function describeLogPosition({ index, term }: LogPosition): string {
   return index === 0 ? "the beginning" : `${index} of term ${term}`;
 }

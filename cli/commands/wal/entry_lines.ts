@@ -7,7 +7,7 @@ import { describeBytes } from "../../terminal/binary.ts";
 import { printable, shortened } from "../../terminal/printable.ts";
 
 /** Returns the decoded content of an entry, or its bytes if they cannot be decoded. */
-export function contentOf({ kind, payload }: Entry): Plain {
+export function contentOf({ kind, payload }: Entry): JsonValue {
   if (kind === "noop") return null;
   try {
     if (kind !== "command") return toJson(decodeConfiguration(payload));
@@ -32,7 +32,7 @@ const VALUE_CHARACTERS_MAX = 60;
  * Formats decoded content in one line. An object is shown as its `kind`, followed by `name=value`
  * for each other field.
  */
-function describeContent(content: Plain, isTerminal: boolean): string {
+function describeContent(content: JsonValue, isTerminal: boolean): string {
   if (typeof content === "string") return quote(content);
   if (content === null || typeof content !== "object") return String(content);
   if (Array.isArray(content)) {
@@ -49,7 +49,7 @@ function describeContent(content: Plain, isTerminal: boolean): string {
   return [...(typeof kind === "string" ? [kind] : []), ...rest].join(" ");
 }
 
-function describeField(field: Plain, isTerminal: boolean): string {
+function describeField(field: JsonValue, isTerminal: boolean): string {
   const isNested = field !== null && typeof field === "object" && !Array.isArray(field);
   const text = describeContent(field, isTerminal);
   return isNested ? `{${text}}` : text;
@@ -62,17 +62,19 @@ function quote(text: string): string {
 }
 
 /** A JSON value. */
-export type Plain = null | boolean | number | string | Plain[] | { [name: string]: Plain };
+export type JsonValue = null | boolean | number | string | JsonValue[] | {
+  [name: string]: JsonValue;
+};
 
 /**
  * A decoded command as JSON. Byte strings (keys) become text; bytes become text, or base64 in an
  * object if they are not UTF-8.
  */
-function toJson(value: unknown): Plain {
+function toJson(value: unknown): JsonValue {
   if (value === null || typeof value === "number" || typeof value === "boolean") return value;
   if (typeof value === "string") return textOfByteString(value);
   if (typeof value === "bigint") return value.toString();
-  if (value instanceof Uint8Array) return plainOfBytes(value);
+  if (value instanceof Uint8Array) return bytesToTextOrBase64(value);
   if (Array.isArray(value)) return value.map(toJson);
   if (typeof value !== "object") return null;
   const fields = Object.entries(value).filter(([, field]) => field !== undefined);
@@ -83,14 +85,14 @@ function toJson(value: unknown): Plain {
  * Decodes a byte string (one character per byte) as UTF-8. It is safe to apply to every string,
  * because those that are not byte strings, such as the names of kinds, are ASCII.
  */
-function textOfByteString(text: string): Plain {
+function textOfByteString(text: string): JsonValue {
   for (let at = 0; at < text.length; at++) {
     if (text.charCodeAt(at) > 0xff) return text;
   }
-  return plainOfBytes(bytesOf(text));
+  return bytesToTextOrBase64(bytesOf(text));
 }
 
-function plainOfBytes(bytes: Uint8Array): Plain {
+function bytesToTextOrBase64(bytes: Uint8Array): JsonValue {
   try {
     return decoder.decode(bytes);
   } catch {

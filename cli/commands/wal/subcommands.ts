@@ -11,12 +11,12 @@ import {
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
-import { hasLog, nodesBelow } from "../cluster/node_directories.ts";
+import { hasLog, listNodeDirectories } from "../cluster/node_directories.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import {
+  describeDirectoryOwner,
   describeExpectedStart,
   describeItem,
-  describeOwner,
   describeSegment,
   describeSnapshot,
   jsonOfExpectedStart,
@@ -27,7 +27,7 @@ const verifier = () => new KvStateMachine().verifier();
 
 /** Prints the records of a data directory. */
 export async function dump({ output, context }: Invocation, path: string): Promise<ExitCode> {
-  checkIsOfOneNode(path);
+  checkIsSingleNodeDirectory(path);
   let isDamaged = false;
   for await (const item of dumpDirectory(path, { verifier })) {
     if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
@@ -42,7 +42,7 @@ export async function dump({ output, context }: Invocation, path: string): Promi
 
 /** Checks the files of a data directory. */
 export async function verify({ output, context }: Invocation, path: string): Promise<ExitCode> {
-  checkIsOfOneNode(path);
+  checkIsSingleNodeDirectory(path);
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
   const onProgress = ({ bytesRead, bytesTotal }: ReadProgress) => {
@@ -50,11 +50,11 @@ export async function verify({ output, context }: Invocation, path: string): Pro
     const elapsedMs = performance.now() - startedMs;
     painter.paint({ count, unit: "MB", bytes: bytesRead, bytesTotal, elapsedMs });
   };
-  const report = await withFence(await inspectDirectory(path, { onProgress, verifier }));
+  const report = await withRefusalIfFenced(await inspectDirectory(path, { onProgress, verifier }));
   await painter.clear();
   await output.result({
     json: { ...report, outlook: jsonOfExpectedStart(report.outlook) },
-    text: describe(report),
+    text: describeDirectoryReport(report),
   });
   return report.isDamaged ? EXIT.damaged : EXIT.ok;
 }
@@ -63,7 +63,7 @@ export async function verify({ output, context }: Invocation, path: string): Pro
  * If the directory is fenced, changes the report to say that a node would refuse to start, even if
  * the files are intact.
  */
-async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
+async function withRefusalIfFenced(report: DirectoryReport): Promise<DirectoryReport> {
   const reason = report.identity && await readFence(report.path, report.identity.clusterId);
   return reason === null
     ? report
@@ -74,8 +74,8 @@ async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
  * Refuses the parent directory of several nodes' data directories, which would otherwise be
  * reported as empty and intact.
  */
-function checkIsOfOneNode(path: string): void {
-  const below = hasLog(path) ? [] : nodesBelow(path);
+function checkIsSingleNodeDirectory(path: string): void {
+  const below = hasLog(path) ? [] : listNodeDirectories(path);
   if (below.length === 0) return;
   throw new UsageError(
     `Cannot read "${path}": It holds no node's data; name a directory below it: ${
@@ -86,11 +86,11 @@ function checkIsOfOneNode(path: string): void {
 
 const BYTES_PER_MB = 1_000_000;
 
-function describe(report: DirectoryReport): string {
+function describeDirectoryReport(report: DirectoryReport): string {
   const { segments, snapshots, otherNames, outlook, isDamaged } = report;
   const isNewer = [...snapshots, ...segments].some(({ condition }) => condition === "newer");
   return [
-    describeOwner(report),
+    describeDirectoryOwner(report),
     ...snapshots.map(describeSnapshot),
     ...segments.map(describeSegment),
     ...otherNames.map((name) => `${name}  not checked`),

@@ -6,7 +6,7 @@ import { KvError, type Timers } from "@raftkv/client";
  * An interruptible sleep: `wait` resolves after a delay, or early when `ring` is called. Once the
  * signal is aborted, every wait resolves at once.
  */
-export class Alarm {
+export class InterruptibleSleep {
   readonly #timers: Timers;
   readonly #ended: AbortSignal | undefined;
   #end: (() => void) | undefined;

@@ -8,7 +8,7 @@
 import type { Mutation } from "@raftkv/core/kv-connect";
 import { encodeKey } from "../key_codec.ts";
 import { encodeValue } from "../value_codec.ts";
-import { type Message, set } from "./layout.ts";
+import { type Message, setMutation } from "./layout.ts";
 import type { QueueWriter } from "./queue_writer.ts";
 
 const BACKOFF_SCHEDULE_DEFAULT = [100, 1_000, 5_000, 30_000, 60_000];
@@ -26,12 +26,12 @@ export function backoffMsOf(message: Message): number | undefined {
  * Whether a message must be claimed alone: it has only one attempt left, and an earlier listener died
  * with it, so it may be the cause. The reaper marks a message as failed only if it was claimed alone.
  */
-export function needsOwnClaim(message: Message): boolean {
+export function mustBeClaimedAlone(message: Message): boolean {
   return (message.losses ?? 0) > 0 && backoffMsOf(message) === undefined;
 }
 
 /** Returns a copy of a message with its count of failed attempts increased by one. */
-export function withFailure(message: Message): Message {
+export function withFailedAttemptCounted(message: Message): Message {
   return { ...message, attempts: (message.attempts ?? 0) + 1 };
 }
 
@@ -43,7 +43,7 @@ export async function giveUpMutations(writer: QueueWriter, message: Message): Pr
   const { keysIfUndelivered = [] } = message;
   const value = await encodeValue(message.value);
   return [
-    ...keysIfUndelivered.map((key) => set(encodeKey(key), value)),
+    ...keysIfUndelivered.map((key) => setMutation(encodeKey(key), value)),
     writer.failed(await encodeValue(message)),
   ];
 }

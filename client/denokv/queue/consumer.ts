@@ -11,25 +11,25 @@ import { LogThrottle } from "@raftkv/core/reminder/internal";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
-import { MAX, refusal } from "../refusal.ts";
-import { Alarm, isQuotaExceeded, isTransient, RETRY_MS } from "./alarm.ts";
-import { needsOwnClaim } from "./attempts.ts";
-import { Deliveries } from "./deliveries.ts";
+import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
+import { InterruptibleSleep, isQuotaExceeded, isTransient, RETRY_MS } from "./alarm.ts";
+import { mustBeClaimedAlone } from "./attempts.ts";
+import { DeliveryRunner } from "./deliveries.ts";
 import type { WaitingMessage } from "./delivery.ts";
 import type { Claim } from "./held_claim.ts";
 import {
-  copy,
-  delayedAt,
-  exists,
-  keyIn,
-  leaseValue,
-  messageOf,
+  copyMutation,
+  decodeQueueMessage,
+  encodeLeaseTerms,
+  encodeQueueKey,
+  keyExistsCheck,
   queueEntriesIn,
   type QueueEntry,
-  rangeIn,
+  queueFolderRange,
   remove,
-  set,
+  setMutation,
   SIGNAL_KEY,
+  splitDelayedRange,
   timeMsOf,
 } from "./layout.ts";
 import { WRITE_BYTES_MAX } from "./outbox.ts";
@@ -52,12 +52,12 @@ const LEASE_MS_MIN = 100;
  * The greatest number of messages in one claim. To end a claim, a reaper needs a check for each
  * message and one for the lease.
  */
-const CLAIM_MESSAGES_MAX = MAX.checks - 1;
+const CLAIM_MESSAGES_MAX = KV_LIMITS.checks - 1;
 /**
  * The backoff stops growing after this many conflicts, so that a consumer that often loses is not
  * starved.
  */
-const CONFLICTS_COUNTED_MAX = 3;
+const CONFLICT_BACKOFF_STEPS_MAX = 3;
 
 /** Implements one `listenQueue` call: claims due messages, and passes them to the handler. */
 export class Consumer {
@@ -68,10 +68,10 @@ export class Consumer {
   readonly #stopped = new AbortController();
   /** Aborted when the consumer no longer waits for its running handlers. */
   readonly #closed = new AbortController();
-  readonly #signalled: Alarm;
-  readonly #progressed: Alarm;
-  readonly #pause: Alarm;
-  readonly #deliveries: Deliveries;
+  readonly #signalled: InterruptibleSleep;
+  readonly #progressed: InterruptibleSleep;
+  readonly #pause: InterruptibleSleep;
+  readonly #deliveries: DeliveryRunner;
   readonly #reaper: Reaper;
   #isSignalled = false;
   /**
@@ -89,12 +89,12 @@ export class Consumer {
   constructor(context: ConsumerContext) {
     const { connection: { timers }, options, handler } = context;
     const { concurrency = CONCURRENCY_DEFAULT, leaseMs = LEASE_MS_DEFAULT } = options;
-    if (typeof handler !== "function") throw refusal("handler");
+    if (typeof handler !== "function") throw invalidRequestError("handler");
     if (!Number.isInteger(concurrency) || concurrency < 1) {
-      throw refusal("concurrency", `received ${concurrency}`);
+      throw invalidRequestError("concurrency", `received ${concurrency}`);
     }
     if (!Number.isFinite(leaseMs) || leaseMs < LEASE_MS_MIN) {
-      throw refusal("leaseMs", `received ${leaseMs}`);
+      throw invalidRequestError("leaseMs", `received ${leaseMs}`);
     }
     const reminder = new LogThrottle();
     const log = (error: unknown) => {
@@ -109,11 +109,11 @@ export class Consumer {
     this.#context = context;
     this.#concurrency = concurrency;
     this.#leaseMs = leaseMs;
-    this.#signalled = new Alarm(timers, stopped);
-    this.#pause = new Alarm(timers, stopped);
-    this.#progressed = new Alarm(timers);
+    this.#signalled = new InterruptibleSleep(timers, stopped);
+    this.#pause = new InterruptibleSleep(timers, stopped);
+    this.#progressed = new InterruptibleSleep(timers);
     const onProgress = () => this.#progressed.ring();
-    this.#deliveries = new Deliveries({ ...context, leaseMs, closing, onError, onProgress });
+    this.#deliveries = new DeliveryRunner({ ...context, leaseMs, closing, onError, onProgress });
     const isOwn = (key: string) => this.#deliveries.holds(key);
     this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn, onError });
   }
@@ -195,12 +195,12 @@ export class Consumer {
     // After a conflict, read more of the queue and claim a random part of it, which other consumers
     // are less likely to choose.
     const limit = Math.min(countMax, Math.max(this.#freeSlots, count) * 4 ** this.#conflicts);
-    const { due, later } = delayedAt(connection.dateMs());
+    const { due, later } = splitDelayedRange(connection.dateMs());
     const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
-      { ...rangeIn("ready"), limit },
+      { ...queueFolderRange("ready"), limit },
       { ...due, limit },
       { ...later, limit: 1, keysOnly: true },
-      { ...rangeIn("leases"), limit: 1, keysOnly: true },
+      { ...queueFolderRange("leases"), limit: 1, keysOnly: true },
     ])).map(queueEntriesIn);
     if (leases.length > 0) this.#reaper.onLeases();
     const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(byTime);
@@ -232,12 +232,12 @@ export class Consumer {
     // The claim is named after its first message. Only one claim can take this version of that
     // message, so the name is unique.
     const name = [...decodeKey(first.key).slice(3), toHex(first.versionstamp)].join("-");
-    const value = await leaseValue({ leaseMs: this.#leaseMs, usesAttempt: true });
-    const lease = { name, key: keyIn("leases", name), value };
+    const value = await encodeLeaseTerms({ leaseMs: this.#leaseMs, usesAttempt: true });
+    const lease = { name, key: encodeQueueKey("leases", name), value };
     const messages = waiting.map(({ entry, message }, at) => ({
       entry,
       message,
-      key: keyIn("running", name, `${at}`.padStart(2, "0")),
+      key: encodeQueueKey("running", name, `${at}`.padStart(2, "0")),
     }));
     const sentMs = connection.timers.nowMs();
     let isClaimed = false;
@@ -245,8 +245,8 @@ export class Consumer {
       const { status, versionstamp = "" } = await connection.write({
         checks: waiting.map(({ entry: { key, versionstamp } }) => ({ key, versionstamp })),
         mutations: [
-          ...messages.flatMap(({ entry, key }) => [remove(entry.key), copy(entry, key)]),
-          set(lease.key, lease.value),
+          ...messages.flatMap(({ entry, key }) => [remove(entry.key), copyMutation(entry, key)]),
+          setMutation(lease.key, lease.value),
         ],
       });
       isClaimed = status === STATUS.success;
@@ -261,7 +261,7 @@ export class Consumer {
       if (!isQuotaExceeded(error) || isClaimed) throw error;
       return await this.#deliverUnclaimed(waiting);
     }
-    this.#conflicts = Math.min(this.#conflicts + 1, CONFLICTS_COUNTED_MAX);
+    this.#conflicts = Math.min(this.#conflicts + 1, CONFLICT_BACKOFF_STEPS_MAX);
     await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
   }
 
@@ -275,8 +275,8 @@ export class Consumer {
     if (sentMs - claim.sentMs <= this.#leaseMs / 2) return this.#deliveries.begin(claim);
     const { key, value } = claim.lease;
     const { status } = await connection.write({
-      checks: [exists(key)],
-      mutations: [set(key, value)],
+      checks: [keyExistsCheck(key)],
+      mutations: [setMutation(key, value)],
     });
     if (status === STATUS.success) this.#deliveries.begin({ ...claim, sentMs });
   }
@@ -301,12 +301,12 @@ export class Consumer {
   }
 }
 
-/** Decodes entries, and returns the leading ones that may be claimed together (see `needsOwnClaim`). */
+/** Decodes entries, and returns the leading ones that may be claimed together (see `mustBeClaimedAlone`). */
 function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMessage[] {
   const waiting: WaitingMessage[] = [];
   for (const entry of entries) {
-    const message = messageOf(entry);
-    if (needsOwnClaim(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
+    const message = decodeQueueMessage(entry);
+    if (mustBeClaimedAlone(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
     waiting.push({ entry, message });
   }
   return waiting;

@@ -6,15 +6,23 @@ import type { Mutation } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery } from "../deno_kv.ts";
 import { encodeValue } from "../value_codec.ts";
-import { backoffMsOf, giveUpMutations, withFailure } from "./attempts.ts";
+import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
 import { Delivery, type WaitingMessage } from "./delivery.ts";
-import { type Claim, type ClaimLease, type HeldClaim, lostMessage } from "./held_claim.ts";
+import { type Claim, type ClaimLease, claimLostError, type HeldClaim } from "./held_claim.ts";
 import { HeldClaims } from "./held_claims.ts";
-import { copy, exists, leaseValue, messageOf, type QueueEntry, remove, set } from "./layout.ts";
+import {
+  copyMutation,
+  decodeQueueMessage,
+  encodeLeaseTerms,
+  keyExistsCheck,
+  type QueueEntry,
+  remove,
+  setMutation,
+} from "./layout.ts";
 import { type Change, type ChangeOutcome, Outbox } from "./outbox.ts";
-import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
+import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
-export interface DeliveriesContext {
+export interface DeliveryRunnerContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
@@ -37,16 +45,16 @@ type Result =
 const ERROR_LENGTH_MAX = 1_000;
 
 /** Runs the handlers of one consumer, and writes their results to the store. */
-export class Deliveries {
+export class DeliveryRunner {
   /** The number of results and other changes that are still being written to the store. */
   unwritten = 0;
-  readonly #context: DeliveriesContext;
+  readonly #context: DeliveryRunnerContext;
   readonly #outbox: Outbox;
   readonly #claims: HeldClaims;
   readonly #running = new Set<Delivery>();
   #isOver = false;
 
-  constructor(context: DeliveriesContext) {
+  constructor(context: DeliveryRunnerContext) {
     const { connection, leaseMs, closing } = context;
     this.#context = context;
     this.#outbox = new Outbox(connection, closing);
@@ -134,8 +142,8 @@ export class Deliveries {
 
   /** Returns the change that marks a lease so that its expiry uses up no attempt of its messages. */
   async #excuseLeaseChange({ key }: ClaimLease): Promise<Change> {
-    const value = await leaseValue({ leaseMs: this.#context.leaseMs, usesAttempt: false });
-    return { check: exists(key), mutations: [set(key, value)] };
+    const value = await encodeLeaseTerms({ leaseMs: this.#context.leaseMs, usesAttempt: false });
+    return { check: keyExistsCheck(key), mutations: [setMutation(key, value)] };
   }
 
   async #deliver(
@@ -157,13 +165,13 @@ export class Deliveries {
       if (handler.length >= 2) await handler(message.value as never, delivery.context);
       else await (handler as (value: never) => unknown)(message.value as never);
     } catch (thrown) {
-      error = textOf(thrown);
+      error = truncatedErrorText(thrown);
       if (delivery.loss === undefined || thrown !== delivery.loss) onError(thrown);
     }
     this.#running.delete(delivery);
     claimed?.held.deliveries.delete(claimed.key);
-    if (delivery.isInterrupted) error ??= textOf(delivery.loss);
-    const isExcused = closing.aborted || claimed?.held.isCutOff || wasCutOff(delivery);
+    if (delivery.isInterrupted) error ??= truncatedErrorText(delivery.loss);
+    const isExcused = closing.aborted || claimed?.held.isCutOff || wasClaimLostToOutage(delivery);
     if (!this.#isOver) {
       if (error === undefined) onResult({ kind: "handled" });
       else onResult(isExcused ? { kind: "excused" } : { kind: "failed", error });
@@ -175,7 +183,7 @@ export class Deliveries {
   #reportLoss({ loss, isInterrupted }: Delivery, outcome: ChangeOutcome): void {
     const { onError, closing } = this.#context;
     if (closing.aborted) return;
-    if (isInterrupted || outcome === "dropped") onError(loss ?? lostMessage("deleted"));
+    if (isInterrupted || outcome === "dropped") onError(loss ?? claimLostError("deleted"));
   }
 
   async #write(
@@ -201,24 +209,26 @@ export class Deliveries {
   async #mutationsAfter(entry: QueueEntry, result: Result): Promise<readonly Mutation[]> {
     const { writer } = this.#context;
     if (result.kind !== "failed") {
-      return result.kind === "handled" ? [] : [copy(entry, entry.key), SIGNAL];
+      return result.kind === "handled"
+        ? []
+        : [copyMutation(entry, entry.key), WAKE_CONSUMERS_MUTATION];
     }
     // The handler may have changed its copy of the value.
-    const message = messageOf(entry);
-    const failed = withFailure(message);
+    const message = decodeQueueMessage(entry);
+    const failed = withFailedAttemptCounted(message);
     const delayMs = backoffMsOf(message);
     if (delayMs === undefined) {
       return await giveUpMutations(writer, { ...failed, error: result.error });
     }
-    return [writer.waiting(await encodeValue(failed), delayMs), SIGNAL];
+    return [writer.waiting(await encodeValue(failed), delayMs), WAKE_CONSUMERS_MUTATION];
   }
 }
 
-function wasCutOff({ loss }: Delivery): boolean {
+function wasClaimLostToOutage({ loss }: Delivery): boolean {
   return loss instanceof ClaimLostError && loss.kind === "unreachable";
 }
 
-function textOf(error: unknown): string {
+function truncatedErrorText(error: unknown): string {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
   return text.slice(0, ERROR_LENGTH_MAX);
 }

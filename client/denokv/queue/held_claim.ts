@@ -4,7 +4,7 @@
 import { ClaimLostError, type Timers } from "@raftkv/client";
 import type { KvValue } from "@raftkv/core/kv-connect";
 import type { Delivery, WaitingMessage } from "./delivery.ts";
-import { type QueueEntry, set } from "./layout.ts";
+import { type QueueEntry, setMutation } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
 import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
@@ -34,11 +34,11 @@ export interface HeldClaimContext {
   readonly leaseMs: number;
 }
 
-const WHAT = "claim of a message";
+const CLAIM_NAME_IN_ERRORS = "claim of a message";
 
 /** Creates the error that tells a handler that the claim of its message was lost. */
-export function lostMessage(kind: ClaimLostError["kind"], cause?: unknown): ClaimLostError {
-  return new ClaimLostError(WHAT, kind, cause);
+export function claimLostError(kind: ClaimLostError["kind"], cause?: unknown): ClaimLostError {
+  return new ClaimLostError(CLAIM_NAME_IN_ERRORS, kind, cause);
 }
 
 /**
@@ -88,7 +88,7 @@ export class HeldClaim {
     if (this.#isRenewing) return;
     this.#isRenewing = true;
     try {
-      await outbox.send({ mutations: [set(this.lease.key, this.lease.value)] });
+      await outbox.send({ mutations: [setMutation(this.lease.key, this.lease.value)] });
       this.expireIfOverdue();
       this.#failure = undefined;
       this.#unconfirmedIntervals -= intervals;
@@ -117,7 +117,7 @@ export class HeldClaim {
     for (const [key, delivery] of this.deliveries) {
       const versionstamp = versionstamps.get(key);
       if (versionstamp === this.#versionstamp) continue;
-      delivery.lose(lostMessage(versionstamp === undefined ? "deleted" : "overwritten"));
+      delivery.lose(claimLostError(versionstamp === undefined ? "deleted" : "overwritten"));
     }
   }
 
@@ -138,7 +138,7 @@ export class HeldClaim {
 
   #expire(): void {
     const cause = this.#context.waitReason() ?? this.#failure;
-    const loss = this.isCutOff ? lostMessage("unreachable", cause) : lostMessage("paused");
+    const loss = this.isCutOff ? claimLostError("unreachable", cause) : claimLostError("paused");
     for (const delivery of this.deliveries.values()) delivery.lose(loss);
   }
 }

@@ -1,10 +1,10 @@
 // The claims that a consumer holds: renews them, and checks that the store still has their messages.
 
 import type { Connection } from "../connection.ts";
-import { MAX } from "../refusal.ts";
-import { Alarm } from "./alarm.ts";
+import { KV_LIMITS } from "../refusal.ts";
+import { InterruptibleSleep } from "./alarm.ts";
 import { type Claim, HeldClaim } from "./held_claim.ts";
-import { queueEntriesIn, rangeIn } from "./layout.ts";
+import { queueEntriesIn, queueFolderRange } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
 import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
@@ -20,14 +20,14 @@ export interface HeldClaimsContext {
  * The longest interval between two reads that check whether the claimed messages still exist. It
  * polls because a watch would take a connection for every ten messages.
  */
-const CHECK_MS_MAX = 500;
+const CLAIM_CHECK_INTERVAL_MS_MAX = 500;
 
 /** Renews the claims that one consumer holds, and checks periodically that they still exist. */
 export class HeldClaims {
   readonly #context: HeldClaimsContext;
   /** The claims by the keys of their leases. */
   readonly #claims = new Map<string, HeldClaim>();
-  readonly #wakeups = new Set<Alarm>();
+  readonly #wakeups = new Set<InterruptibleSleep>();
 
   constructor(context: HeldClaimsContext) {
     this.#context = context;
@@ -62,7 +62,7 @@ export class HeldClaims {
     const beatMs = this.#context.leaseMs / RENEWALS_PER_LEASE;
     void this.#repeat(beatMs, () => this.#claims.forEach((held) => void held.renew()));
     let earlier = new Set<HeldClaim>();
-    void this.#repeat(Math.min(beatMs, CHECK_MS_MAX), () => {
+    void this.#repeat(Math.min(beatMs, CLAIM_CHECK_INTERVAL_MS_MAX), () => {
       // Only check claims that existed at the previous check, so that a short claim costs no read.
       const lasting = this.all().filter((held) => earlier.has(held) && held.deliveries.size > 0);
       earlier = new Set(this.all());
@@ -73,8 +73,8 @@ export class HeldClaims {
   /** Runs work every `pauseMs` while there are claims, until the consumer is closed. */
   async #repeat(pauseMs: number, work: () => void | Promise<void>): Promise<void> {
     const { connection: { timers }, closing } = this.#context;
-    const wakeup = new Alarm(timers, closing);
-    const pause = new Alarm(timers, closing);
+    const wakeup = new InterruptibleSleep(timers, closing);
+    const pause = new InterruptibleSleep(timers, closing);
     this.#wakeups.add(wakeup);
     for (;;) {
       if (this.#claims.size === 0) await wakeup.wait();
@@ -85,11 +85,11 @@ export class HeldClaims {
   }
 
   async #check(claims: readonly HeldClaim[]): Promise<void> {
-    for (let at = 0; at < claims.length; at += MAX.ranges) {
-      const some = claims.slice(at, at + MAX.ranges);
+    for (let at = 0; at < claims.length; at += KV_LIMITS.ranges) {
+      const some = claims.slice(at, at + KV_LIMITS.ranges);
       const ranges = some.map(({ lease }) => ({
-        ...rangeIn("running", lease.name),
-        limit: MAX.checks,
+        ...queueFolderRange("running", lease.name),
+        limit: KV_LIMITS.checks,
         keysOnly: true,
       }));
       // A failed read can be ignored: the lease's expiry reveals an outage, and the write of each

@@ -25,7 +25,13 @@ import type { KvKey } from "../deno_kv.ts";
 import { decodeKey, encodeKey } from "../key_codec.ts";
 import type { Bounds } from "../key_range.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
-import { type Folder, QUEUE, SIGNAL_PART, timePart, UNREADABLE } from "./names.ts";
+import {
+  formatTimeKeyPart,
+  QUEUE_ROOT_KEY_PART,
+  type QueueKeyCategory,
+  SIGNAL_PART,
+  UNREADABLE_ERROR_PREFIX,
+} from "./names.ts";
 
 /** A message as it is stored. */
 export interface Message {
@@ -51,9 +57,9 @@ export interface Message {
 export type QueueEntry = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
 /** The key that every enqueue writes. Consumers watch it to learn of new messages. */
-export const SIGNAL_KEY: string = encodeKey([QUEUE, SIGNAL_PART]);
+export const SIGNAL_KEY: string = encodeKey([QUEUE_ROOT_KEY_PART, SIGNAL_PART]);
 /** The range that contains all keys of the queue. */
-export const QUEUE_RANGE: Bounds = below(encodeKey([QUEUE]));
+export const QUEUE_RANGE: Bounds = rangeUnderPrefix(encodeKey([QUEUE_ROOT_KEY_PART]));
 
 /**
  * Whether a range contains the whole queue, whose keys a list or count must then hide. A range
@@ -64,21 +70,23 @@ export function spansQueue({ start, end }: Bounds): boolean {
 }
 
 /** Returns an encoded key of the queue. */
-export function keyIn(folder: Folder, ...parts: readonly string[]): string {
-  return encodeKey([QUEUE, folder, ...parts]);
+export function encodeQueueKey(folder: QueueKeyCategory, ...parts: readonly string[]): string {
+  return encodeKey([QUEUE_ROOT_KEY_PART, folder, ...parts]);
 }
 
 /** Returns the range of all keys below a key of the queue. */
-export function rangeIn(folder: Folder, ...parts: readonly string[]): Bounds {
-  return below(keyIn(folder, ...parts));
+export function queueFolderRange(folder: QueueKeyCategory, ...parts: readonly string[]): Bounds {
+  return rangeUnderPrefix(encodeQueueKey(folder, ...parts));
 }
 
 /**
  * Splits the key range of the delayed messages into those that are due at a time, and the later ones.
  */
-export function delayedAt(dateMs: number): { readonly due: Bounds; readonly later: Bounds } {
-  const { start, end } = rangeIn("delayed");
-  const border = keyIn("delayed", timePart(dateMs + 1));
+export function splitDelayedRange(
+  dateMs: number,
+): { readonly due: Bounds; readonly later: Bounds } {
+  const { start, end } = queueFolderRange("delayed");
+  const border = encodeQueueKey("delayed", formatTimeKeyPart(dateMs + 1));
   return { due: { start, end: border }, later: { start: border, end } };
 }
 
@@ -99,20 +107,20 @@ export function queueEntriesIn(
  * Decodes the message in an entry. If this runtime cannot decode it, returns a message with the raw
  * bytes as its value, an `error`, and no retries.
  */
-export function messageOf({ value, encoding }: QueueEntry): Message {
+export function decodeQueueMessage({ value, encoding }: QueueEntry): Message {
   try {
     const message = decodeValue(value, encoding);
     if ("value" in Object(message)) return message as Message;
     return {
       value: message,
       backoffSchedule: [],
-      error: `${UNREADABLE}: It has another form`,
+      error: `${UNREADABLE_ERROR_PREFIX}: It has another form`,
     };
   } catch (error) {
     return {
       value: new Uint8Array(value),
       backoffSchedule: [],
-      error: `${UNREADABLE}: ${error}`,
+      error: `${UNREADABLE_ERROR_PREFIX}: ${error}`,
     };
   }
 }
@@ -129,29 +137,29 @@ export interface LeaseTerms {
  * Encodes the value of a lease key: `leaseMs` as a string if `usesAttempt`, and otherwise as a number.
  * Earlier releases read both forms. They always write a number, and do not rewrite it when they close.
  */
-export async function leaseValue({ leaseMs, usesAttempt }: LeaseTerms): Promise<KvValue> {
+export async function encodeLeaseTerms({ leaseMs, usesAttempt }: LeaseTerms): Promise<KvValue> {
   return await encodeValue(usesAttempt ? `${leaseMs}` : leaseMs);
 }
 
 /** Decodes the value of a lease key. */
-export function leaseTermsOf({ value, encoding }: QueueEntry): LeaseTerms {
+export function decodeLeaseTerms({ value, encoding }: QueueEntry): LeaseTerms {
   const length = decodeValue(value, encoding);
   return { leaseMs: Number(length), usesAttempt: typeof length === "string" };
 }
 
 /** Returns the check that a key exists. It is used to confirm that no reaper has deleted a lease. */
-export function exists(key: string): Check {
+export function keyExistsCheck(key: string): Check {
   return { key, versionstamp: "", relation: RELATIONS.indexOf("!=") };
 }
 
 /** Returns the mutation that sets a key. */
-export function set(key: string, value: KvValue): Mutation {
+export function setMutation(key: string, value: KvValue): Mutation {
   return { mutationType: MUTATION_TYPE.set, key, value };
 }
 
 /** Returns the mutation that copies the value of an entry to a key. */
-export function copy({ value: data, encoding }: QueueEntry, key: string): Mutation {
-  return set(key, { data, encoding });
+export function copyMutation({ value: data, encoding }: QueueEntry, key: string): Mutation {
+  return setMutation(key, { data, encoding });
 }
 
 /** Returns the mutation that deletes a key. */
@@ -159,6 +167,6 @@ export function remove(key: string): Mutation {
   return { mutationType: MUTATION_TYPE.delete, key };
 }
 
-function below(prefix: string): Bounds {
+function rangeUnderPrefix(prefix: string): Bounds {
   return { start: `${prefix}\0`, end: `${prefix}\xff` };
 }

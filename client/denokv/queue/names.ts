@@ -2,18 +2,18 @@
 // `layout.ts` explains the keys.
 
 /** The first part of all keys of the queue. */
-export const QUEUE = "raftkv:queue";
+export const QUEUE_ROOT_KEY_PART = "raftkv:queue";
 
 /** The second part of the signal key, which consumers watch to learn of new messages. */
 export const SIGNAL_PART = "signal";
 
 /** The second part of a queue's key, which gives the state of a message or marks a lease. */
-export type Folder = "ready" | "delayed" | "running" | "leases" | "failed";
+export type QueueKeyCategory = "ready" | "delayed" | "running" | "leases" | "failed";
 
 /** The beginning of the stored error of a message that a consumer could not decode. */
-export const UNREADABLE = "Cannot read the message";
+export const UNREADABLE_ERROR_PREFIX = "Cannot read the message";
 
 /** Formats a time as an ISO 8601 key part, so that keys sort by time. */
-export function timePart(dateMs: number): string {
+export function formatTimeKeyPart(dateMs: number): string {
   return new Date(Math.ceil(dateMs)).toISOString();
 }

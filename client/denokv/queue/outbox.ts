@@ -9,8 +9,8 @@
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
-import { MAX } from "../refusal.ts";
-import { Alarm, isTransient, RETRY_MS } from "./alarm.ts";
+import { KV_LIMITS } from "../refusal.ts";
+import { InterruptibleSleep, isTransient, RETRY_MS } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface Change {
@@ -25,7 +25,7 @@ export interface Change {
  */
 export type ChangeOutcome = "applied" | "dropped" | "unknown";
 
-interface Pending extends Change {
+interface PendingChange extends Change {
   readonly resolve: (outcome: ChangeOutcome) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -40,15 +40,15 @@ export const WRITE_BYTES_MAX = 524_288;
 export class Outbox {
   readonly #connection: Connection;
   readonly #closing: AbortSignal;
-  readonly #pause: Alarm;
-  readonly #waiting: Pending[] = [];
+  readonly #pause: InterruptibleSleep;
+  readonly #waiting: PendingChange[] = [];
   #isSending = false;
 
   /** @param closing Stops the retries when it is aborted. */
   constructor(connection: Connection, closing: AbortSignal) {
     this.#connection = connection;
     this.#closing = closing;
-    this.#pause = new Alarm(connection.timers, closing);
+    this.#pause = new InterruptibleSleep(connection.timers, closing);
   }
 
   /**
@@ -67,12 +67,12 @@ export class Outbox {
 
   async #sendAll(): Promise<void> {
     while (this.#waiting.length > 0) {
-      await this.#write(this.#waiting.splice(0, fittingCount(this.#waiting)));
+      await this.#write(this.#waiting.splice(0, countChangesFittingOneWrite(this.#waiting)));
     }
     this.#isSending = false;
   }
 
-  async #write(batch: readonly Pending[]): Promise<void> {
+  async #write(batch: readonly PendingChange[]): Promise<void> {
     let ifCheckFails: ChangeOutcome = "dropped";
     while (batch.length > 0) {
       try {
@@ -101,7 +101,7 @@ export class Outbox {
    * Splits a batch that the store refused, until the offending changes are found. Those are
    * rejected, and the others written.
    */
-  async #isolate(batch: readonly Pending[], error: unknown): Promise<void> {
+  async #isolate(batch: readonly PendingChange[], error: unknown): Promise<void> {
     if (batch.length === 1) return batch[0]!.reject(error);
     await this.#write(batch.slice(0, batch.length >> 1));
     await this.#write(batch.slice(batch.length >> 1));
@@ -109,7 +109,7 @@ export class Outbox {
 }
 
 /** Returns how many of the first changes fit into one write; at least one. */
-function fittingCount(changes: readonly Change[]): number {
+function countChangesFittingOneWrite(changes: readonly Change[]): number {
   let checks = 0;
   let count = 0;
   let sizeBytes = 0;
@@ -119,7 +119,7 @@ function fittingCount(changes: readonly Change[]): number {
     for (const { key = "", value } of mutations) {
       sizeBytes += key.length + (value?.data?.length ?? 0);
     }
-    return checks > MAX.checks || count > MAX.mutations || sizeBytes > WRITE_BYTES_MAX;
+    return checks > KV_LIMITS.checks || count > KV_LIMITS.mutations || sizeBytes > WRITE_BYTES_MAX;
   });
   return firstExcess < 0 ? changes.length : Math.max(1, firstExcess);
 }

@@ -2,12 +2,12 @@
 
 import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvEnqueueOptions } from "../deno_kv.ts";
-import { MAX, refusal } from "../refusal.ts";
-import { keyIn, type Message, set, SIGNAL_KEY } from "./layout.ts";
-import { type Folder, timePart } from "./names.ts";
+import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
+import { encodeQueueKey, type Message, setMutation, SIGNAL_KEY } from "./layout.ts";
+import { formatTimeKeyPart, type QueueKeyCategory } from "./names.ts";
 
 /** The mutation that wakes the consumers. Every write that adds a waiting message includes it. */
-export const SIGNAL: Mutation = set(SIGNAL_KEY, {
+export const WAKE_CONSUMERS_MUTATION: Mutation = setMutation(SIGNAL_KEY, {
   data: new Uint8Array(),
   encoding: ENCODING.bytes,
 });
@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const DELAY_MS_MAX = 30 * DAY_MS;
 const BACKOFF_MS_MAX = 3_600_000;
 /** How long a message that has failed for good is kept before it expires. */
-const FAILED_MS = 7 * DAY_MS;
+const FAILED_MESSAGE_RETENTION_MS = 7 * DAY_MS;
 
 /**
  * Builds the mutations that add queue messages, under unique keys that keep one client's messages
@@ -40,13 +40,16 @@ export class QueueWriter {
 
   /** Returns the mutation that stores an encoded message as `failed`, with an expiry. */
   failed(value: KvValue): Mutation {
-    const expireAtMs = Math.ceil(this.#dateMs() + FAILED_MS);
+    const expireAtMs = Math.ceil(this.#dateMs() + FAILED_MESSAGE_RETENTION_MS);
     return { ...this.#append("failed", { value, delayMs: 0 }), expireAtMs };
   }
 
-  #append(folder: Folder, { value, delayMs }: { value: KvValue; delayMs: number }): Mutation {
+  #append(
+    folder: QueueKeyCategory,
+    { value, delayMs }: { value: KvValue; delayMs: number },
+  ): Mutation {
     const serial = (this.#serial++).toString(36).padStart(8, "0");
-    const key = keyIn(folder, timePart(this.#dateMs() + delayMs), serial);
+    const key = encodeQueueKey(folder, formatTimeKeyPart(this.#dateMs() + delayMs), serial);
     return { mutationType: MUTATION_TYPE.setVersionstampedKey, key, value };
   }
 }
@@ -56,12 +59,14 @@ export class QueueWriter {
  *
  * @throws {TypeError} if an option is out of range
  */
-export function parseMessage(value: unknown, options: KvEnqueueOptions): Message {
+export function parseEnqueueArguments(value: unknown, options: KvEnqueueOptions): Message {
   const { delay = 0, backoffSchedule, keysIfUndelivered = [] } = options;
-  if (typeof delay !== "number" || Number.isNaN(delay)) throw refusal("delayType");
-  if (delay < 0) throw refusal("delayNegative", `received ${delay}`);
-  if (delay > DELAY_MS_MAX) throw refusal("delaySize", `received ${delay}`);
-  if (keysIfUndelivered.length > MAX.undeliveredKeys) throw refusal("undeliveredKeys");
+  if (typeof delay !== "number" || Number.isNaN(delay)) throw invalidRequestError("delayType");
+  if (delay < 0) throw invalidRequestError("delayNegative", `received ${delay}`);
+  if (delay > DELAY_MS_MAX) throw invalidRequestError("delaySize", `received ${delay}`);
+  if (keysIfUndelivered.length > KV_LIMITS.undeliveredKeys) {
+    throw invalidRequestError("undeliveredKeys");
+  }
   if (backoffSchedule !== undefined) checkBackoffs(backoffSchedule);
   return {
     value,
@@ -71,7 +76,9 @@ export function parseMessage(value: unknown, options: KvEnqueueOptions): Message
 }
 
 function checkBackoffs(schedule: readonly number[]): void {
-  if (!Array.isArray(schedule) || schedule.length > MAX.backoffs) throw refusal("backoffs");
+  if (!Array.isArray(schedule) || schedule.length > KV_LIMITS.backoffs) {
+    throw invalidRequestError("backoffs");
+  }
   const at = schedule.findIndex((ms) =>
     !(typeof ms === "number" && ms >= 0 && ms <= BACKOFF_MS_MAX)
   );

@@ -9,20 +9,20 @@ import { KvError } from "@raftkv/client";
 import { type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { decodeKey } from "../key_codec.ts";
-import { MAX } from "../refusal.ts";
+import { KV_LIMITS } from "../refusal.ts";
 import { encodeValue } from "../value_codec.ts";
-import { Alarm, isQuotaExceeded, isTransient } from "./alarm.ts";
-import { backoffMsOf, giveUpMutations, withFailure } from "./attempts.ts";
+import { InterruptibleSleep, isQuotaExceeded, isTransient } from "./alarm.ts";
+import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
 import {
-  leaseTermsOf,
+  decodeLeaseTerms,
+  decodeQueueMessage,
   type Message,
-  messageOf,
   queueEntriesIn,
   type QueueEntry,
-  rangeIn,
+  queueFolderRange,
   remove,
 } from "./layout.ts";
-import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
+import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
 export interface ReaperContext {
   readonly connection: Connection;
@@ -39,22 +39,23 @@ export interface ReaperContext {
  * How many times a consumer renews a lease, and a reaper checks the leases, within one lease length.
  */
 export const RENEWALS_PER_LEASE = 4;
-const LOSS_DELAY_MS_MAX = 3_600_000;
-const LOSS_ERROR = "Lost the claim of a message: Its listener has died, hangs or is cut off";
+const LOST_CLAIM_RETRY_DELAY_MS_MAX = 3_600_000;
+const CLAIM_LOST_ERROR_TEXT =
+  "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
 /**
  * Finds the claims of dead consumers and releases their messages. It polls the leases while any exist.
  */
 export class Reaper {
   readonly #context: ReaperContext;
-  readonly #wanted: Alarm;
+  readonly #wanted: InterruptibleSleep;
   #isWanted = false;
   /** How long each lease has been seen without a renewal, by its key and versionstamp. */
   #unrenewedMs = new Map<string, number>();
 
   constructor(context: ReaperContext) {
     this.#context = context;
-    this.#wanted = new Alarm(context.connection.timers, context.stopped);
+    this.#wanted = new InterruptibleSleep(context.connection.timers, context.stopped);
   }
 
   /** Tells the reaper that leases exist, so that it starts to poll them. */
@@ -66,7 +67,7 @@ export class Reaper {
   /** Runs until the consumer stops. */
   async run(): Promise<void> {
     const { connection, leaseMs, stopped } = this.#context;
-    const pause = new Alarm(connection.timers, stopped);
+    const pause = new InterruptibleSleep(connection.timers, stopped);
     const pauseMs = leaseMs / RENEWALS_PER_LEASE;
     for (;;) {
       if (!this.#isWanted) await this.#wanted.wait();
@@ -86,9 +87,11 @@ export class Reaper {
   async #sweep(pauseMs: number): Promise<void> {
     const { connection, isOwn } = this.#context;
     const unrenewedMs = new Map<string, number>();
-    let range = rangeIn("leases");
+    let range = queueFolderRange("leases");
     for (let isLast = false; !isLast;) {
-      const leases = queueEntriesIn((await connection.read([{ ...range, limit: MAX.entries }]))[0]);
+      const leases = queueEntriesIn(
+        (await connection.read([{ ...range, limit: KV_LIMITS.entries }]))[0],
+      );
       for (const lease of leases) {
         this.#isWanted = true;
         range = { ...range, start: `${lease.key}\0` };
@@ -96,9 +99,9 @@ export class Reaper {
         const version = lease.key + lease.versionstamp;
         const silentMs = (this.#unrenewedMs.get(version) ?? -pauseMs) + pauseMs;
         unrenewedMs.set(version, silentMs);
-        if (silentMs >= leaseTermsOf(lease).leaseMs) await this.#reap(lease);
+        if (silentMs >= decodeLeaseTerms(lease).leaseMs) await this.#reap(lease);
       }
-      isLast = leases.length < MAX.entries;
+      isLast = leases.length < KV_LIMITS.entries;
     }
     this.#unrenewedMs = unrenewedMs;
   }
@@ -109,13 +112,13 @@ export class Reaper {
    */
   async #reap(lease: QueueEntry): Promise<void> {
     const { connection } = this.#context;
-    const range = rangeIn("running", String(decodeKey(lease.key)[2]));
+    const range = queueFolderRange("running", String(decodeKey(lease.key)[2]));
     const running = queueEntriesIn(
-      (await connection.read([{ ...range, limit: MAX.checks - 1 }]))[0],
+      (await connection.read([{ ...range, limit: KV_LIMITS.checks - 1 }]))[0],
     );
     const ended = [lease, ...running];
-    const messages = running.map(messageOf);
-    const { usesAttempt } = leaseTermsOf(lease);
+    const messages = running.map(decodeQueueMessage);
+    const { usesAttempt } = decodeLeaseTerms(lease);
     const [first] = messages;
     const isShared = messages.length > 1;
     if (usesAttempt && first !== undefined && !isShared && backoffMsOf(first) === undefined) {
@@ -124,7 +127,7 @@ export class Reaper {
     const returned = messages.map((message) =>
       this.#requeueMutation(message, { usesAttempt, isShared })
     );
-    await this.#replace(ended, [...await Promise.all(returned), SIGNAL]);
+    await this.#replace(ended, [...await Promise.all(returned), WAKE_CONSUMERS_MUTATION]);
   }
 
   /** Deletes entries and applies mutations, if no entry has changed. Returns whether it did. */
@@ -139,8 +142,8 @@ export class Reaper {
   async #giveUp(ended: readonly QueueEntry[], message: Message): Promise<void> {
     const { writer, onError } = this.#context;
     const failed = {
-      error: LOSS_ERROR,
-      ...withFailure(message),
+      error: CLAIM_LOST_ERROR_TEXT,
+      ...withFailedAttemptCounted(message),
       losses: (message.losses ?? 0) + 1,
     };
     try {
@@ -169,8 +172,10 @@ export class Reaper {
     const backoffMs = backoffMsOf(message);
     const { losses = 0 } = message;
     const growth = backoffMs === undefined ? losses + 1 : losses;
-    const spreadMs = isShared ? Math.min(1_000 * (4 ** growth - 1), LOSS_DELAY_MS_MAX) : 0;
-    const counted = backoffMs === undefined ? message : withFailure(message);
+    const spreadMs = isShared
+      ? Math.min(1_000 * (4 ** growth - 1), LOST_CLAIM_RETRY_DELAY_MS_MAX)
+      : 0;
+    const counted = backoffMs === undefined ? message : withFailedAttemptCounted(message);
     const value = await encodeValue({ ...counted, losses: losses + 1 });
     return writer.waiting(value, (backoffMs ?? 0) + connection.random() * spreadMs);
   }

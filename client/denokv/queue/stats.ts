@@ -3,14 +3,20 @@
 import type { KvEntry } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import type { KvFailedMessage, KvQueueStats } from "../deno_kv.ts";
-import { keyEntryOf } from "../entry.ts";
-import { delayedAt, messageOf, queueEntriesIn, rangeIn, timeMsOf } from "./layout.ts";
+import { decodeKeyAndVersionstamp } from "../entry.ts";
+import {
+  decodeQueueMessage,
+  queueEntriesIn,
+  queueFolderRange,
+  splitDelayedRange,
+  timeMsOf,
+} from "./layout.ts";
 
 /** Counts the messages at one revision. */
-export async function statsOf(connection: Connection): Promise<KvQueueStats> {
-  const { due, later } = delayedAt(connection.dateMs());
-  const waiting = [rangeIn("ready"), due];
-  const counted = [...waiting, later, rangeIn("running"), rangeIn("failed")];
+export async function readQueueStats(connection: Connection): Promise<KvQueueStats> {
+  const { due, later } = splitDelayedRange(connection.dateMs());
+  const waiting = [queueFolderRange("ready"), due];
+  const counted = [...waiting, later, queueFolderRange("running"), queueFolderRange("failed")];
   const ranges = await connection.read([
     ...counted.map((range) => ({ ...range, limit: 1, countOnly: true })),
     ...waiting.map((range) => ({ ...range, limit: 1, keysOnly: true })),
@@ -25,6 +31,12 @@ export async function statsOf(connection: Connection): Promise<KvQueueStats> {
 /** Decodes an entry of the failed messages. */
 export function failedMessageOf(entry: KvEntry): KvFailedMessage<unknown> {
   const stored = queueEntriesIn({ values: [entry] })[0]!;
-  const { value, attempts = 0, error = "" } = messageOf(stored);
-  return { ...keyEntryOf(entry), value, attempts, error, failedAt: new Date(timeMsOf(stored)) };
+  const { value, attempts = 0, error = "" } = decodeQueueMessage(stored);
+  return {
+    ...decodeKeyAndVersionstamp(entry),
+    value,
+    attempts,
+    error,
+    failedAt: new Date(timeMsOf(stored)),
+  };
 }

@@ -27,26 +27,28 @@ export function applyArithmetic(
     if (before === undefined) return operand;
     return before?.type === "KvU64"
       ? { type: "KvU64", value: U64_OPERATIONS[kind](before.value, operand.value) }
-      : typeMismatch(`Failed to perform '${kind}' mutation on a non-U64 value in the database`);
+      : typeMismatchFault(
+        `Failed to perform '${kind}' mutation on a non-U64 value in the database`,
+      );
   }
   if (kind !== "sum") {
-    return typeMismatch(`Failed to perform '${kind}' mutation on a non-U64 operand`);
+    return typeMismatchFault(`Failed to perform '${kind}' mutation on a non-U64 operand`);
   }
   const [min, max] = [mutation.min, mutation.max].map((bound) =>
     bound === null ? undefined : decodeNumeric(bound)
   );
   if (operand === null || min === null || max === null) {
-    return typeMismatch("Some of the parameters are not valid V8 values");
+    return typeMismatchFault("Some of the parameters are not valid V8 values");
   }
   if ([min, max].some((bound) => bound !== undefined && bound.type !== operand.type)) {
-    return typeMismatch("Min/max parameters have different types than the operand");
+    return typeMismatchFault("Min/max parameters have different types than the operand");
   }
   if (before === undefined) return operand;
-  if (before === null) return typeMismatch("unsupported value type");
+  if (before === null) return typeMismatchFault("unsupported value type");
   const isBounded = min !== undefined || max !== undefined || clamps;
   const sum = add(before, operand);
   if (sum === null || (sum.type === "KvU64" && isBounded)) {
-    return typeMismatch(`Cannot sum ${before.type} with ${operand.type}`);
+    return typeMismatchFault(`Cannot sum ${before.type} with ${operand.type}`);
   }
   const raised = min !== undefined && sum.value < min.value ? min : sum;
   const result = max !== undefined && raised.value > max.value ? max : raised;
@@ -71,7 +73,7 @@ function add(a: Numeric, b: Numeric): Numeric | null {
     : null;
 }
 
-function typeMismatch(message: string): MutationFault {
+function typeMismatchFault(message: string): MutationFault {
   return { reason: "not_an_integer", message };
 }
 

@@ -26,10 +26,10 @@ export function executeAtomicWrite(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
 ): TxnResponse | RefusalReason {
-  if (!checks.every((check) => checkHolds(state, check))) {
+  if (!checks.every((check) => revisionCheckPasses(state, check))) {
     const results = checks.map((
       check,
-    ) => ({ kind: "commit", succeeded: checkHolds(state, check), results: [] } as const));
+    ) => ({ kind: "commit", succeeded: revisionCheckPasses(state, check), results: [] } as const));
     return { kind: "committed", revision: state.revision, succeeded: false, results };
   }
   const plan = new MutationPlan(state);
@@ -43,16 +43,19 @@ export function executeAtomicWrite(
  * Dry run of an atomic write: returns why its mutations would be refused now. Null if they would
  * not, or if a check fails.
  */
-export function faultOfAtomicWrite(
+export function dryRunAtomicWrite(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
 ): MutationFault | null {
-  return checks.every((check) => checkHolds(state, check))
+  return checks.every((check) => revisionCheckPasses(state, check))
     ? new MutationPlan(state).addAll(mutations)
     : null;
 }
 
-function checkHolds({ records }: KvState, { key, relation, revision }: RevisionCheck): boolean {
+function revisionCheckPasses(
+  { records }: KvState,
+  { key, relation, revision }: RevisionCheck,
+): boolean {
   return evaluateCompare(records, {
     start: key,
     end: keyAfter(key),

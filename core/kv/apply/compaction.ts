@@ -13,7 +13,7 @@ import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { REVISIONS_SLACK } from "../memory/retention_prediction.ts";
+import { REVISION_LIMIT_SLACK_FACTOR } from "../memory/retention_prediction.ts";
 import { historyBytesMaxOf } from "../memory/quota.ts";
 import { memoryUsageOf } from "../memory/usage.ts";
 
@@ -45,7 +45,7 @@ export const DEFAULT_RETENTION_POLICY: RetentionPolicy = {
  * Each revision and each changed key is one step. Most entries add less work than this, so the
  * sweep catches up.
  */
-const SWEEP_STEPS: number = 64;
+const SWEEP_STEPS_PER_ENTRY: number = 64;
 
 /**
  * How many steps of the sweep run after one of the leader's own commands, such as `maintain`. They
@@ -57,11 +57,11 @@ const SWEEP_STEPS_AFTER_LEADER_COMMAND: number = 1_024;
  * Returns how many steps of freeing compacted versions to run after an entry. From version 3 on,
  * that is at least twice the keys that the entry changed, so the sweep cannot fall behind.
  */
-export function sweepStepsOf(
+export function sweepStepsAfterEntry(
   { version }: KvState,
   { isOwn, changes }: { readonly isOwn: boolean; readonly changes: number },
 ): number {
-  const steps = isOwn ? SWEEP_STEPS_AFTER_LEADER_COMMAND : SWEEP_STEPS;
+  const steps = isOwn ? SWEEP_STEPS_AFTER_LEADER_COMMAND : SWEEP_STEPS_PER_ENTRY;
   return version < STATE_VERSIONS.deadlines ? steps : Math.max(steps, 2 * changes);
 }
 
@@ -74,7 +74,8 @@ export function recordRevisionTime(state: KvState): void {
   const { marks, clock: { nowMs: timeMs }, revision } = state;
   const last = marks.at(-1);
   if (
-    last !== undefined && (timeMs - last.timeMs < MARK_INTERVAL_MS || revision === last.revision)
+    last !== undefined &&
+    (timeMs - last.timeMs < REVISION_TIME_MARK_INTERVAL_MS || revision === last.revision)
   ) return;
   state.marks = [...marks, { revision, timeMs }];
 }
@@ -90,7 +91,7 @@ export function archiveVersion(state: KvState, key: Key, record: StoredRecord | 
 }
 
 /** Returns the state at a later revision and without history. */
-export function withoutHistory(state: KvState, revision: number): KvState {
+export function stateWithoutHistoryAt(state: KvState, revision: number): KvState {
   const later = {
     ...state,
     history: new History(state.arena),
@@ -102,7 +103,7 @@ export function withoutHistory(state: KvState, revision: number): KvState {
     sweptRevision: revision,
     sweptKey: KEY_FIRST,
   };
-  raiseResumeFloor(later);
+  raiseWatchResumeFloor(later);
   return later;
 }
 
@@ -116,7 +117,7 @@ export function compact(state: KvState, revision: number): void {
  * Forbids watches to resume from any revision that is compacted by now, and clears the table of
  * compacted deletions. Every compaction calls this, except the leader's automatic one.
  */
-export function raiseResumeFloor(state: KvState): void {
+export function raiseWatchResumeFloor(state: KvState): void {
   if (state.version < STATE_VERSIONS.resumableWatches) return;
   state.resumeFloor = state.compactRevision + 1;
   state.deletions = new CompactedDeletions();
@@ -126,7 +127,7 @@ export function raiseResumeFloor(state: KvState): void {
  * Frees the old versions that compaction has made unreadable, oldest first, in at most `stepsMax`
  * steps.
  */
-export function sweep(state: KvState, stepsMax: number): void {
+export function sweepCompactedVersions(state: KvState, stepsMax: number): void {
   const { changes, history, records } = state;
   let left = stepsMax;
   while (left > 0 && state.sweptRevision < state.compactRevision) {
@@ -154,14 +155,16 @@ export function sweep(state: KvState, stepsMax: number): void {
 }
 
 /** Returns the revision to which the leader should compact now, or null. */
-export function compactionDue(
+export function dueCompactionRevision(
   state: KvState,
   now: { readonly policy: RetentionPolicy; readonly time: LeaderTime },
 ): number | null {
   const { policy, time } = now;
   const { revision, compactRevision, marks, clock } = state;
   const kept = revision - compactRevision;
-  const byCount = kept > policy.revisionsMax * REVISIONS_SLACK ? revision - policy.revisionsMax : 0;
+  const byCount = kept > policy.revisionsMax * REVISION_LIMIT_SLACK_FACTOR
+    ? revision - policy.revisionsMax
+    : 0;
   const oldMs = clock.at(time) - policy.ageMsMax;
   // etcd clients watch from the revision that they last read, so the events of the current revision
   // are kept even in an idle store.
@@ -184,7 +187,7 @@ export function compactionDue(
  *
  * @param now `idleMs` is the time since the last entry.
  */
-export function agingRevisionOf(
+export function watchRefreshRevisionOf(
   state: KvState,
   now: { readonly policy: RetentionPolicy; readonly idleMs: number; readonly quotaBytes: number },
 ): number {
@@ -194,8 +197,9 @@ export function agingRevisionOf(
   const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, quotaBytes));
   const revisionBytes = Math.max(1, usage.history / Math.max(1, revision - sweptRevision));
   const revisionsMax = Math.min(policy.revisionsMax, bytesMax / revisionBytes);
-  const byCount = revision - Math.max(1, Math.floor(revisionsMax * AGING_FRACTION));
-  const oldMs = clock.nowMs + idleMs - policy.ageMsMax * AGING_FRACTION;
+  const byCount = revision -
+    Math.max(1, Math.floor(revisionsMax * WATCH_REFRESH_RETENTION_FRACTION));
+  const oldMs = clock.nowMs + idleMs - policy.ageMsMax * WATCH_REFRESH_RETENTION_FRACTION;
   const byAge = Math.min(
     marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0,
     revision - 1,
@@ -206,5 +210,5 @@ export function agingRevisionOf(
   return Math.max(byCount, byAge, isAskedFor ? 0 : compactRevision);
 }
 
-const AGING_FRACTION = 1 / 4;
-const MARK_INTERVAL_MS = 60_000;
+const WATCH_REFRESH_RETENTION_FRACTION = 1 / 4;
+const REVISION_TIME_MARK_INTERVAL_MS = 60_000;

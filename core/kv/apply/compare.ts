@@ -45,13 +45,13 @@ export function evaluateCompare(records: TreeReader<StoredRecord>, compare: Comp
   records.scan(start, (key, record) => {
     if (end !== null && key >= end) return false;
     isEmpty = false;
-    isTrue = evaluateFor(record, compare);
+    isTrue = compareHoldsForRecord(record, compare);
     return isTrue;
   });
-  return isEmpty ? evaluateFor(null, compare) : isTrue;
+  return isEmpty ? compareHoldsForRecord(null, compare) : isTrue;
 }
 
-function evaluateFor(record: StoredRecord | null, compare: Compare): boolean {
+function compareHoldsForRecord(record: StoredRecord | null, compare: Compare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value":

@@ -11,7 +11,7 @@ import type { KvState } from "../state.ts";
  * Adds an entry, the revision after it, and the main numbers of a transaction's result to the state
  * hash. Once these differ between two replicas, so do their hashes.
  */
-export function addToDigest(
+export function addEntryToStateHash(
   { digest, revision }: KvState,
   entry: Entry,
   result: CommandResult,
@@ -21,10 +21,10 @@ export function addToDigest(
   digest.addInteger(entry.timeMs);
   digest.addBytes(entry.payload);
   digest.addInteger(revision);
-  if (result.kind === "committed") addResults(digest, result);
+  if (result.kind === "committed") addResultsToStateHash(digest, result);
 }
 
-function addResults(
+function addResultsToStateHash(
   digest: RollingHash,
   { succeeded, results }: { succeeded: boolean; results: readonly OperationResult[] },
 ): void {
@@ -46,7 +46,7 @@ function addResults(
         digest.addInteger(one.count);
         break;
       case "commit":
-        addResults(digest, one);
+        addResultsToStateHash(digest, one);
         break;
       default:
         unreachable(one);

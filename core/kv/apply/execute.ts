@@ -7,10 +7,10 @@ import { type Caller, splitCaller } from "../auth/caller.ts";
 import { type Command, requestKeyOf } from "../commands/command.ts";
 import { decodeCommand } from "../commands/command_codec.ts";
 import {
+  commandDefinitionOf,
   isLeaderCommand,
   permissionsOf,
   prerequisiteVersionOf,
-  rowOf,
 } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
@@ -49,13 +49,13 @@ export function executeIfAllowed(
   const { command, caller: { credential } } = request;
   const { auth } = state;
   if (auth.isEnabled && !isLeaderCommand(command)) {
-    const nowMs = tokenDateMs(state);
+    const nowMs = dateForTokenExpiryMs(state);
     const lacking = authorize(source, permissionsOf(command), { credential, nowMs });
     if (lacking !== null) {
-      return refused(lacking.kind === "token" ? "unauthenticated" : "permission_denied");
+      return refusedResult(lacking.kind === "token" ? "unauthenticated" : "permission_denied");
     }
   }
-  if (command.kind === "auth") auth.dropExpired(tokenDateMs(state));
+  if (command.kind === "auth") auth.dropExpired(dateForTokenExpiryMs(state));
   return executeOnce(state, request);
 }
 
@@ -63,7 +63,7 @@ export function executeIfAllowed(
  * Returns the date against which the expiry of tokens is checked. From version 3 on, it is 0 until
  * a quorum's clocks have set the date, so that one leader's wrong clock cannot expire tokens.
  */
-export function tokenDateMs({ version, clock }: KvState): number {
+export function dateForTokenExpiryMs({ version, clock }: KvState): number {
   return version < STATE_VERSIONS.deadlines || clock.isSet ? clock.dateMs : 0;
 }
 
@@ -98,9 +98,9 @@ function executeOnce(
     case "cached":
       return { ...cached.result, replayed: true };
     case "expired":
-      return refused("session_expired");
+      return refusedResult("session_expired");
     case "reused":
-      return refused("idempotency_key_reused");
+      return refusedResult("idempotency_key_reused");
     case "fresh": {
       const result = execute(state, command);
       if (!isCacheable(result)) return result;
@@ -120,17 +120,17 @@ function executeOnce(
 }
 
 function execute(state: KvState, command: Command): CommandResult {
-  const row = rowOf(command);
+  const row = commandDefinitionOf(command);
   // Releases that do not know this kind of command also refuse it as malformed, so all replicas
   // agree.
   if (state.version < prerequisiteVersionOf(STATE_VERSIONS[row.firstVersion])) {
-    return refused("malformed");
+    return refusedResult("malformed");
   }
   const outcome = row.apply(state, command);
-  return typeof outcome === "string" ? refused(outcome) : outcome;
+  return typeof outcome === "string" ? refusedResult(outcome) : outcome;
 }
 
 /** Returns the result of a command that is refused for this reason. */
-export function refused(reason: RefusalReason): CommandResult {
+export function refusedResult(reason: RefusalReason): CommandResult {
   return { kind: "refused", reason };
 }

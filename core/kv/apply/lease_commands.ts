@@ -12,7 +12,7 @@ import type { KvState } from "../state.ts";
  * Once this many keys and leases have expired, the remaining leases wait for a later entry. That many
  * take a few milliseconds. One lease always ends with all its keys.
  */
-const EXPIRY_STEPS = 1_024;
+const EXPIRIES_PER_ENTRY_MAX = 1_024;
 
 /** Executes a lease command. */
 export function applyLeaseCommand(
@@ -47,7 +47,7 @@ export function applyLeaseCommand(
  */
 export function expireLeases(state: KvState): void {
   const { leases, clock } = state;
-  for (let steps = 0; steps < EXPIRY_STEPS;) {
+  for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
     const lease = leases.first();
     if (lease === undefined || lease.expiresMs > clock.nowMs) return;
     steps += 1 + endLeases(state, [lease]);
@@ -59,8 +59,8 @@ export function expireLeases(state: KvState): void {
  * same revision with the same deadline are deleted together, at one revision. If very many are due,
  * the leader proposes the command again.
  */
-export function expireDeadlines(state: KvState, time: QuorumTime): void {
-  for (let steps = 0; steps < EXPIRY_STEPS;) {
+export function deleteKeysPastDeadline(state: KvState, time: QuorumTime): void {
+  for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
     const passed = state.leases.firstPastDeadline(time);
     if (passed.length === 0) return;
     steps += passed.length + endLeases(state, passed);

@@ -5,7 +5,7 @@ import type { LeaderCommand } from "../commands/command.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { generateStoreId } from "../store_id.ts";
-import { compactionDue, type RetentionPolicy } from "./compaction.ts";
+import { dueCompactionRevision, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
 
 /**
@@ -15,7 +15,7 @@ import { changedQuotas } from "../memory/member_quotas.ts";
  *
  * @param options `last`: the kind of the command that the leader has proposed before.
  */
-export function maintenanceDue(
+export function dueMaintenanceCommand(
   state: KvState,
   { policy, time, last }: {
     readonly policy: RetentionPolicy;
@@ -36,21 +36,23 @@ export function maintenanceDue(
     const quotas = changedQuotas(state.quotas, time.quotas);
     if (quotas !== null) return { kind: "set_quotas", quotas };
   }
-  const compactRevision = compactionDue(state, { policy, time });
+  const compactRevision = dueCompactionRevision(state, { policy, time });
   const prefersTime = compactRevision === null || last === "maintain";
-  if (prefersTime && quorumTime !== null && isTimeDue(state, quorumTime, time)) {
+  if (prefersTime && quorumTime !== null && isSetTimeCommandDue(state, quorumTime, time)) {
     return { kind: "set_time", ...quorumTime };
   }
   if (compactRevision !== null) return { kind: "maintain", compactRevision };
   const isSwept = state.sweptRevision === state.compactRevision;
-  return isSwept && !isLeaseDue(state, time) ? null : { kind: "maintain", compactRevision: 0 };
+  return isSwept && !leasesNeedLogEntry(state, time)
+    ? null
+    : { kind: "maintain", compactRevision: 0 };
 }
 
 /**
  * Whether the leader should propose `set_time`: a key's deadline has passed, or the store relies on
  * its date, and that is unset or disagrees with the quorum's clocks.
  */
-function isTimeDue(
+function isSetTimeCommandDue(
   { version, leases, clock, auth }: KvState,
   quorumTime: QuorumTime,
   now: LeaderTime,
@@ -69,7 +71,7 @@ function isTimeDue(
  * term has no entry yet, or the last entry is `LEASE_CHECKPOINT_MS` old. Replicated time only
  * resumes with the first entry of a term, and the time after the last entry of a term is lost.
  */
-function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
+function leasesNeedLogEntry({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();
   return first !== undefined &&
     (!clock.hasSeenTerm(now.term) ||

@@ -2,7 +2,7 @@
 // `finish` updates the history and the leases.
 
 import type { Written } from "../commands/operation_result.ts";
-import { ALIASED_ID_MIN } from "../etcd/lease_id.ts";
+import { HASHED_LEASE_ID_MIN } from "../etcd/lease_id.ts";
 import type { KeyRange } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
 import type { NewRecord, StoredRecord } from "../records/stored_record.ts";
@@ -13,13 +13,13 @@ import { archiveVersion } from "./compaction.ts";
 export const NO_LEASE = 0;
 
 /** A number of keys, and their size. */
-export interface KeyCount {
+export interface KeyCountAndBytes {
   keys: number;
   bytes: number;
 }
 
 /** A key that the transaction has written. */
-interface Change {
+interface UndoableKeyWrite {
   readonly key: Key;
   /** The previous record. */
   readonly before: StoredRecord | undefined;
@@ -33,12 +33,12 @@ interface Change {
  */
 export class RevisionWrites {
   readonly #state: KvState;
-  readonly #changes: Change[] = [];
+  readonly #changes: UndoableKeyWrite[] = [];
   /**
    * For each lease that this transaction attaches keys to, the count and size of its keys,
    * including the new ones.
    */
-  #attached: Map<number, KeyCount> | null = null;
+  #attached: Map<number, KeyCountAndBytes> | null = null;
 
   constructor(state: KvState) {
     this.#state = state;
@@ -58,7 +58,7 @@ export class RevisionWrites {
     const { key, encoding, lease, value } = content;
     const createRevision = before === undefined ? modRevision : before.createRevision;
     const version = before === undefined ? 1 : before.version + 1;
-    const leaseAlias = lease < ALIASED_ID_MIN ? undefined : leases.get(lease)?.alias;
+    const leaseAlias = lease < HASHED_LEASE_ID_MIN ? undefined : leases.get(lease)?.alias;
     records.write({
       key,
       encoding,
@@ -94,7 +94,7 @@ export class RevisionWrites {
    * Counts a key that is about to be attached to a lease. Returns the count and size of the lease's
    * keys, including all that this transaction adds.
    */
-  attach(lease: number, key: Key): KeyCount {
+  attach(lease: number, key: Key): KeyCountAndBytes {
     const { leases } = this.#state;
     this.#attached ??= new Map();
     const attached = this.#attached.get(lease) ??

@@ -8,8 +8,8 @@ import { smallestQuotaOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { compact, raiseResumeFloor } from "./compaction.ts";
-import { expireDeadlines } from "./lease_commands.ts";
+import { compact, raiseWatchResumeFloor } from "./compaction.ts";
+import { deleteKeysPastDeadline } from "./lease_commands.ts";
 
 /** Opens a session. */
 export function openSession(state: KvState): CommandResult {
@@ -33,15 +33,15 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
     return { kind: "refused", reason: "compacted", revision: state.compactRevision };
   }
   compact(state, compactRevision);
-  raiseResumeFloor(state);
+  raiseWatchResumeFloor(state);
   return { kind: "compacted", compactRevision, revision };
 }
 
 /**
- * Executes the leader's `maintain` command: compacts the history, unless it is already compacted
+ * Executes the leader's `executeLeaderCompaction` command: compacts the history, unless it is already compacted
  * that far.
  */
-export function maintain(state: KvState, compactRevision: number): CommandResult {
+export function executeLeaderCompaction(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;
   const isDue = compactRevision > state.compactRevision && compactRevision <= revision;
   if (isDue) compact(state, compactRevision);
@@ -67,7 +67,7 @@ export function setStoreId(state: KvState, { id }: SetStoreIdCommand): CommandRe
 /** Sets the date, and deletes the keys whose deadline has passed. */
 export function setTime(state: KvState, command: SetTimeCommand): CommandResult {
   state.clock.set(command.timeMs);
-  expireDeadlines(state, command);
+  deleteKeysPastDeadline(state, command);
   return { kind: "maintained", revision: state.revision };
 }
 
@@ -84,7 +84,7 @@ export function raiseVersion(state: KvState, version: number): void {
   state.version = Math.max(state.version, version);
   // Before version 8, the sweep did not record deletions, so no watch may resume from what is
   // already compacted.
-  if (state.resumeFloor === Infinity) raiseResumeFloor(state);
+  if (state.resumeFloor === Infinity) raiseWatchResumeFloor(state);
 }
 
 /**

@@ -206,7 +206,7 @@ class TxnExecution {
   #increment(operation: IncrementOperation): OperationResult | RefusalReason {
     const { key } = operation;
     const before = this.#state.records.get(key);
-    const value = incremented(before, operation);
+    const value = computeIncrement(before, operation);
     if (typeof value === "string") return value;
     const written = this.#writes.put(before, {
       key,
@@ -271,7 +271,7 @@ class TxnExecution {
 }
 
 /** Returns the result of an increment, or the reason of its failure. */
-function incremented(
+function computeIncrement(
   stored: StoredRecord | undefined,
   { delta, min = INT64_MIN, max = INT64_MAX }: IncrementOperation,
 ): bigint | "not_an_integer" | "out_of_range" {

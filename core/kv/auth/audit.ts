@@ -39,7 +39,7 @@ export interface AppliedCommand {
  * @param before The store's revision before the entry, and before its command. Keys that changed
  *   between the two count as expired.
  */
-export function recordAuthors(
+export function recordKeyAuthors(
   { changes, records, auth: { authors }, revision: last }: KvState,
   author: Author,
   before: { readonly entry: number; readonly command: number },

@@ -57,11 +57,11 @@ export type AuthChange =
 export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
   const writeAll = (texts: readonly string[]) =>
     writer.list(texts, (text) => writer.byteString(text));
-  writer.u8(KINDS.tagOf(change.kind));
+  writer.u8(AUTH_CHANGE_KIND_TAGS.tagOf(change.kind));
   switch (change.kind) {
     case "settings":
-      writer.u8(SETTING_VALUES.indexOf(change.enabled));
-      return writer.u8(SETTING_VALUES.indexOf(change.audit));
+      writer.u8(SETTING_VALUES_BY_TAG.indexOf(change.enabled));
+      return writer.u8(SETTING_VALUES_BY_TAG.indexOf(change.audit));
     case "put_role":
       writer.byteString(change.role.name);
       writeAll(change.role.read);
@@ -85,13 +85,14 @@ export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
 export function readAuthChange(reader: ByteReader): AuthChange {
   const text = () => reader.byteString(LIMITS.keyBytesMax) as Key;
   const texts = () => reader.list(1, text);
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Change is of an unknown kind");
+  const kind = AUTH_CHANGE_KIND_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Change is of an unknown kind");
   switch (kind) {
     case "settings":
       return {
         kind,
-        enabled: readOneOf(reader, SETTING_VALUES),
-        audit: readOneOf(reader, SETTING_VALUES),
+        enabled: readOneOf(reader, SETTING_VALUES_BY_TAG),
+        audit: readOneOf(reader, SETTING_VALUES_BY_TAG),
       };
     case "put_role": {
       const rights = () => reader.list(1, () => readOneOf(reader, RIGHTS));
@@ -112,9 +113,9 @@ function readOneOf<T>(reader: ByteReader, values: readonly T[]): T {
   return value === undefined ? reader.fail("Access setting or right has an unknown code") : value;
 }
 
-const SETTING_VALUES = [false, true, null];
+const SETTING_VALUES_BY_TAG = [false, true, null];
 
-const KINDS = new EnumCodec<AuthChange["kind"]>({
+const AUTH_CHANGE_KIND_TAGS = new EnumCodec<AuthChange["kind"]>({
   settings: 1,
   put_role: 2,
   delete_role: 3,

@@ -65,26 +65,29 @@ export function authorize(
 /** Returns the permissions that a transaction needs: those of its comparisons and of both branches. */
 export function txnPermissionsOf(txn: TxnRequest | EtcdTxn): readonly Permission[] {
   const needed: Permission[] = [];
-  addTxn(needed, txn);
-  return orAnyWritePermission(needed);
+  addTxnPermissions(needed, txn);
+  return anyWritePermissionIfEmpty(needed);
 }
 
 /** Returns the permissions that an atomic write of Deno KV needs. */
 export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Permission[] {
   const needed: Permission[] = [];
-  addAtomicWrite(needed, write);
-  return orAnyWritePermission(needed);
+  addAtomicWritePermissions(needed, write);
+  return anyWritePermissionIfEmpty(needed);
 }
 
 /**
  * Returns `needed`, or if that is empty, a permission that requires write access to any prefix.
  * Even an empty transaction advances the revision.
  */
-function orAnyWritePermission(needed: readonly Permission[]): readonly Permission[] {
+function anyWritePermissionIfEmpty(needed: readonly Permission[]): readonly Permission[] {
   return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
 }
 
-function addAtomicWrite(needed: Permission[], { checks, mutations }: AtomicWriteRequest): void {
+function addAtomicWritePermissions(
+  needed: Permission[],
+  { checks, mutations }: AtomicWriteRequest,
+): void {
   for (const { key } of checks) needed.push({ kind: "key", mode: "read", key });
   for (const mutation of mutations) {
     // This also covers `delete_prefix`: roles grant prefixes, so access to a key includes all keys
@@ -95,18 +98,18 @@ function addAtomicWrite(needed: Permission[], { checks, mutations }: AtomicWrite
   }
 }
 
-function addTxn(
+function addTxnPermissions(
   needed: Permission[],
   { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
 ): void {
   for (const range of compares) needed.push({ kind: "range", mode: "read", range });
-  for (const operation of operations) addOperation(needed, operation);
-  for (const operation of otherwise) addOperation(needed, operation);
+  for (const operation of operations) addOperationPermissions(needed, operation);
+  for (const operation of otherwise) addOperationPermissions(needed, operation);
 }
 
-function addOperation(needed: Permission[], operation: Operation | EtcdOperation): void {
-  if (operation.kind === "commit") return addTxn(needed, operation);
-  for (const mode of modesOf(operation)) {
+function addOperationPermissions(needed: Permission[], operation: Operation | EtcdOperation): void {
+  if (operation.kind === "commit") return addTxnPermissions(needed, operation);
+  for (const mode of requiredAccessModes(operation)) {
     needed.push(
       "key" in operation
         ? { kind: "key", mode, key: operation.key }
@@ -122,7 +125,7 @@ function addOperation(needed: Permission[], operation: Operation | EtcdOperation
   needed.push({ kind: "lease", mode: "write", lease });
 }
 
-function modesOf(
+function requiredAccessModes(
   operation: Exclude<Operation | EtcdOperation, { kind: "commit" }>,
 ): readonly AccessMode[] {
   switch (operation.kind) {
@@ -163,11 +166,11 @@ interface Grants extends Readonly<Record<AccessMode, GrantedKeys>> {
 }
 
 function grantsOf(auth: AuthReader, token: AuthToken): Grants {
-  let recent = recentGrants.get(auth.generation);
+  let recent = grantsCache.get(auth.generation);
   const known = recent?.get(token);
   if (known !== undefined) return known;
-  if (recent === undefined || recent.size === RECENT_TOKENS_MAX) {
-    recentGrants.set(auth.generation, recent = new Map());
+  if (recent === undefined || recent.size === GRANTS_CACHE_TOKENS_MAX) {
+    grantsCache.set(auth.generation, recent = new Map());
   }
   const roles = token.roles.map((name) => auth.role(name)!);
   const grants = {
@@ -183,5 +186,5 @@ function grantsOf(auth: AuthReader, token: AuthToken): Grants {
  * Caches the grants of recently used tokens, until roles or tokens change
  * (`AuthReader.generation`). It affects only speed, never a decision.
  */
-const recentGrants = new WeakMap<object, Map<AuthToken, Grants>>();
-const RECENT_TOKENS_MAX = 256;
+const grantsCache = new WeakMap<object, Map<AuthToken, Grants>>();
+const GRANTS_CACHE_TOKENS_MAX = 256;

@@ -46,7 +46,7 @@ export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
 
 /** Writes the part of a payload that precedes its command. */
 export function writeCaller(writer: ByteWriter, { credential, address, requestId }: Caller): void {
-  writer.u8(VERSION);
+  writer.u8(PAYLOAD_VERSION_WITH_CALLER);
   writer.byteString(credential);
   writer.byteString(address);
   writer.byteString(requestId);
@@ -65,7 +65,7 @@ export function callerBytesMaxOf({ credential, address, requestId }: Caller): nu
 export function splitCaller(
   payload: Uint8Array,
 ): { readonly caller: Caller; readonly encoded: Uint8Array } {
-  if (payload[0] !== VERSION) return { caller: ANONYMOUS, encoded: payload };
+  if (payload[0] !== PAYLOAD_VERSION_WITH_CALLER) return { caller: ANONYMOUS, encoded: payload };
   const reader = new ByteReader(payload);
   reader.u8();
   const text = () => reader.byteString(CALLER_FIELD_BYTES_MAX);
@@ -76,4 +76,4 @@ export function splitCaller(
 /** Maximum length of each field of a caller: credential, address and request id. */
 export const CALLER_FIELD_BYTES_MAX = 255;
 
-const VERSION = 2;
+const PAYLOAD_VERSION_WITH_CALLER = 2;

@@ -10,13 +10,15 @@ import { CALLER_FIELD_BYTES_MAX } from "./caller.ts";
  */
 export function certificateCredential(commonName: string): string | null {
   if (commonName === "" || !commonName.isWellFormed()) return null;
-  const credential = PREFIX + encodeURI(commonName);
+  const credential = COMMON_NAME_PREFIX + encodeURI(commonName);
   return credential.length > CALLER_FIELD_BYTES_MAX ? null : credential;
 }
 
 /** Returns the common name in a credential; null if it is not that of a certificate. */
 export function commonNameOf(credential: string): string | null {
-  return credential.startsWith(PREFIX) ? decodeURI(credential.slice(PREFIX.length)) : null;
+  return credential.startsWith(COMMON_NAME_PREFIX)
+    ? decodeURI(credential.slice(COMMON_NAME_PREFIX.length))
+    : null;
 }
 
-const PREFIX = "cn:";
+const COMMON_NAME_PREFIX = "cn:";

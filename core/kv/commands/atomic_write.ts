@@ -95,7 +95,7 @@ export function writeAtomicWrite(
     writer.varint(revision);
   });
   writer.list(mutations, (mutation) => {
-    writer.u8(KINDS.tagOf(mutation.kind));
+    writer.u8(MUTATION_KIND_TAGS.tagOf(mutation.kind));
     writer.byteString(mutation.key);
     if ("value" in mutation) {
       writeEncoded(writer, mutation.value);
@@ -142,7 +142,8 @@ function readCheck(reader: ByteReader): RevisionCheck {
 }
 
 function readMutation(reader: ByteReader): KeyMutation {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Mutation is of an unknown kind");
+  const kind = MUTATION_KIND_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Mutation is of an unknown kind");
   const key = readKey(reader, KEY_BYTES_MAX);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
   const value = readEncoded(reader);
@@ -170,7 +171,7 @@ function readEncoded(reader: ByteReader): EncodedValue {
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 /** Upper bound of the encoded size of one check or mutation, not counting its key and values. */
 const ITEM_OVERHEAD_BYTES = 24;
-const KINDS = new EnumCodec<KeyMutation["kind"]>({
+const MUTATION_KIND_TAGS = new EnumCodec<KeyMutation["kind"]>({
   set: 1,
   set_versionstamped: 2,
   delete: 3,

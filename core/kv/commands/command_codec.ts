@@ -14,7 +14,7 @@ import type { EtcdOperation } from "../etcd/txn.ts";
 import { atomicWriteBytes } from "./atomic_write.ts";
 import { type AuthCommand, type Command, requestKeyOf, type SetQuotasCommand } from "./command.ts";
 import { COMMANDS } from "./command_table.ts";
-import { rowOf, rowWithTag } from "./command_traits.ts";
+import { commandDefinitionByTag, commandDefinitionOf } from "./command_traits.ts";
 import type { Operation } from "./operation.ts";
 import { readRequestKey, writeRequestKey } from "./request_key.ts";
 
@@ -42,9 +42,9 @@ export function encodeCommand(command: Command): Uint8Array {
  * the command.
  */
 export function encodeRequest(command: Command, caller: Caller | null): Uint8Array {
-  const row = rowOf(command);
+  const row = commandDefinitionOf(command);
   const callerBytes = caller === null ? 0 : callerBytesMaxOf(caller);
-  const writer = new ByteWriter(payloadSlab.reserve(callerBytes + sizeBytesExpected(command)));
+  const writer = new ByteWriter(payloadSlab.reserve(callerBytes + estimateCommandBytes(command)));
   if (caller !== null) writeCaller(writer, caller);
   writer.u8(VERSION);
   writer.u8(row.tag);
@@ -61,7 +61,7 @@ export function encodeRequest(command: Command, caller: Caller | null): Uint8Arr
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION) reader.fail("Command is of an unknown version");
-  const row = rowWithTag(reader.u8()) ?? reader.fail("Command is of an unknown kind");
+  const row = commandDefinitionByTag(reader.u8()) ?? reader.fail("Command is of an unknown kind");
   const requestKey = readRequestKey(reader);
   if (requestKey.once !== undefined && !row.takesRequestKey) {
     reader.fail("This kind of command takes no session or idempotency key");
@@ -84,23 +84,23 @@ export function authChangeIn(payload: Uint8Array): AuthChange | null {
  * Returns the members' quotas if the payload is a `set_quotas` command. Returns null for any other
  * command, without decoding it.
  */
-export function quotasIn(payload: Uint8Array): SetQuotasCommand["quotas"] | null {
+export function decodeIfSetQuotas(payload: Uint8Array): SetQuotasCommand["quotas"] | null {
   // The leader's own commands have no caller.
   const isQuotas = payload[0] === VERSION && payload[1] === COMMANDS.set_quotas.tag;
   return isQuotas ? (decodeCommand(payload) as SetQuotasCommand).quotas : null;
 }
 
-function sizeBytesExpected(command: Command): number {
+function estimateCommandBytes(command: Command): number {
   let size = HEADER_BYTES;
   if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
   if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
   for (const { start, end } of command.compares ?? []) {
     size += OPERATION_HEADER_BYTES + start.length + (end?.length ?? 0);
   }
-  return size + branchBytesExpected(command.operations) + branchBytesExpected(command.otherwise);
+  return size + estimateBranchBytes(command.operations) + estimateBranchBytes(command.otherwise);
 }
 
-function branchBytesExpected(operations: readonly (Operation | EtcdOperation)[] = []): number {
+function estimateBranchBytes(operations: readonly (Operation | EtcdOperation)[] = []): number {
   let size = 0;
   for (const operation of operations) {
     size += OPERATION_HEADER_BYTES;

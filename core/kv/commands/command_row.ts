@@ -11,7 +11,7 @@ import type { Command, Idempotent, LeaderCommand } from "./command.ts";
 import type { CommandResult, RefusalReason } from "./result.ts";
 
 /** All that the store knows about one kind of command. */
-export interface CommandRow<C extends Command> {
+export interface CommandDefinition<C extends Command> {
   /** The byte that identifies this kind of command in the log. */
   readonly tag: number;
   /**
@@ -52,7 +52,7 @@ export interface CommandRow<C extends Command> {
   apply(state: KvState, command: C): CommandResult | RefusalReason;
 }
 
-/** A table with one `CommandRow` for each kind of command. */
-export type CommandRows<C extends Command> = {
-  readonly [Kind in C["kind"]]: CommandRow<Extract<C, { readonly kind: Kind }>>;
+/** A table with one `CommandDefinition` for each kind of command. */
+export type CommandDefinitions<C extends Command> = {
+  readonly [Kind in C["kind"]]: CommandDefinition<Extract<C, { readonly kind: Kind }>>;
 };

@@ -28,7 +28,7 @@ import { applyLeaseCommand } from "../apply/lease_commands.ts";
 import {
   changeAuth,
   compactTo,
-  maintain,
+  executeLeaderCompaction,
   openSession,
   raiseVersion,
   setQuotas,
@@ -57,25 +57,25 @@ import { STATE_VERSIONS } from "../state_version.ts";
 import { readStoreId, writeStoreId } from "../store_id.ts";
 import { readAtomicWrite, writeAtomicWrite } from "./atomic_write.ts";
 import type { Command, LeaseGrantCommand } from "./command.ts";
-import type { CommandRows } from "./command_row.ts";
+import type { CommandDefinitions } from "./command_row.ts";
 import { readValidTxn, writeTxn } from "./operation_codec.ts";
 import {
-  atomicWriteVersionOf,
-  authChangeVersionOf,
-  etcdTxnVersionOf,
-  txnVersionOf,
+  versionRequiredByAtomicWrite,
+  versionRequiredByAuthChange,
+  versionRequiredByEtcdTxn,
+  versionRequiredByTxn,
 } from "./part_versions.ts";
 import { validateEtcdTxn } from "./validate_txn.ts";
-import { atomicWriteCost, AUTH_BYTES_FACTOR, txnCost } from "./write_cost.ts";
+import { atomicWriteCost, AUTH_BYTES_COST_FACTOR, txnCost } from "./write_cost.ts";
 
-const COMPACTION: Permission = { kind: "right", right: "compaction" };
+const COMPACTION_PERMISSION: Permission = { kind: "right", right: "compaction" };
 
 /** For each kind of command: how it is encoded, authorized, estimated and applied. */
-export const COMMANDS: CommandRows<Command> = {
+export const COMMANDS: CommandDefinitions<Command> = {
   commit: {
     tag: 1,
     firstVersion: "first",
-    partsVersion: txnVersionOf,
+    partsVersion: versionRequiredByTxn,
     sender: "client",
     takesRequestKey: true,
     write: writeTxn,
@@ -99,7 +99,7 @@ export const COMMANDS: CommandRows<Command> = {
     read: () => ({ kind: "open_session" }),
     permissions: () => [],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: openSession,
   },
@@ -111,9 +111,9 @@ export const COMMANDS: CommandRows<Command> = {
     takesRequestKey: true,
     write: (writer, { revision }) => writer.varint(revision),
     read: (reader, requestKey) => ({ kind: "compact", ...requestKey, revision: reader.varint() }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: (state, { revision }) => compactTo(state, revision),
   },
@@ -125,11 +125,11 @@ export const COMMANDS: CommandRows<Command> = {
     takesRequestKey: false,
     write: (writer, { compactRevision }) => writer.varint(compactRevision),
     read: (reader) => ({ kind: "maintain", compactRevision: reader.varint() }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: (state, { compactRevision }) => maintain(state, compactRevision),
+    apply: (state, { compactRevision }) => executeLeaderCompaction(state, compactRevision),
   },
   lease_grant: {
     tag: 5,
@@ -137,15 +137,15 @@ export const COMMANDS: CommandRows<Command> = {
     partsVersion: null,
     sender: "client",
     takesRequestKey: true,
-    write: writeGrant,
+    write: writeLeaseGrant,
     read: (reader, requestKey) => ({
       kind: "lease_grant",
       ...requestKey,
-      ...readGrant(reader, LIMITS.leaseTtlMsMax),
+      ...readLeaseGrant(reader, LIMITS.leaseTtlMsMax),
     }),
     permissions: leasePermissionsOf,
     growthBytes: () => WRITE_OVERHEAD_BYTES,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: applyLeaseCommand,
   },
@@ -163,7 +163,7 @@ export const COMMANDS: CommandRows<Command> = {
     }),
     permissions: leasePermissionsOf,
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: applyLeaseCommand,
   },
@@ -184,21 +184,21 @@ export const COMMANDS: CommandRows<Command> = {
   auth: {
     tag: 8,
     firstVersion: "extended",
-    partsVersion: ({ change }) => authChangeVersionOf(change),
+    partsVersion: ({ change }) => versionRequiredByAuthChange(change),
     sender: "client",
     takesRequestKey: false,
     write: (writer, { change }) => writeAuthChange(writer, change),
     read: (reader) => ({ kind: "auth", change: readAuthChange(reader) }),
     permissions: () => [{ kind: "right", right: "tokens" }],
     growthBytes: ({ change }) => authChangeGrowthOf(change),
-    cost: (_, { copyCost }) => copyCost * AUTH_BYTES_FACTOR,
+    cost: (_, { copyCost }) => copyCost * AUTH_BYTES_COST_FACTOR,
     isQuick: () => true,
     apply: (state, { change }) => changeAuth(state, change),
   },
   atomic_write: {
     tag: 9,
     firstVersion: "extended",
-    partsVersion: atomicWriteVersionOf,
+    partsVersion: versionRequiredByAtomicWrite,
     sender: "client",
     takesRequestKey: true,
     write: writeAtomicWrite,
@@ -231,9 +231,9 @@ export const COMMANDS: CommandRows<Command> = {
         ? { kind: "set_version", version }
         : reader.fail("State version is unknown");
     },
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: (state, { version }) => {
       raiseVersion(state, version);
@@ -251,9 +251,9 @@ export const COMMANDS: CommandRows<Command> = {
       writer.varint(revision);
     },
     read: (reader) => ({ kind: "set_time", timeMs: reader.varint(), revision: reader.varint() }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: setTime,
   },
@@ -265,16 +265,16 @@ export const COMMANDS: CommandRows<Command> = {
     takesRequestKey: false,
     write: (writer, { quotas }) => writeQuotas(writer, quotas),
     read: (reader) => ({ kind: "set_quotas", quotas: readQuotas(reader) }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: setQuotas,
   },
   etcd_txn: {
     tag: 13,
     firstVersion: "etcd",
-    partsVersion: etcdTxnVersionOf,
+    partsVersion: versionRequiredByEtcdTxn,
     sender: "client",
     takesRequestKey: false,
     write: writeEtcdTxn,
@@ -297,18 +297,18 @@ export const COMMANDS: CommandRows<Command> = {
     sender: "client",
     takesRequestKey: false,
     write: (writer, command) => {
-      writeGrant(writer, command);
+      writeLeaseGrant(writer, command);
       writer.flag(command.alias !== undefined);
       if (command.alias !== undefined) writer.i64(command.alias);
     },
     read: (reader) => ({
       kind: "etcd_lease_grant",
-      ...readGrant(reader, ETCD_LIMITS.leaseTtlMsMax),
+      ...readLeaseGrant(reader, ETCD_LIMITS.leaseTtlMsMax),
       ...reader.flag() ? { alias: reader.i64() } : {},
     }),
     permissions: leasePermissionsOf,
     growthBytes: () => WRITE_OVERHEAD_BYTES,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: applyLeaseCommand,
   },
@@ -320,9 +320,9 @@ export const COMMANDS: CommandRows<Command> = {
     takesRequestKey: false,
     write: (writer, { revision }) => writer.varint(revision),
     read: (reader) => ({ kind: "etcd_compact", revision: reader.varint() }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: (state, { revision }) => executeEtcdCompaction(state, revision),
   },
@@ -338,10 +338,13 @@ export const COMMANDS: CommandRows<Command> = {
       if (revision > RAISED_REVISION_MAX) reader.fail("Revision is out of bounds");
       return { kind: "raise_revision", revision };
     },
-    permissions:
-      () => [COMPACTION, { kind: "range", mode: "write", range: { start: KEY_FIRST, end: null } }],
+    permissions: () => [COMPACTION_PERMISSION, {
+      kind: "range",
+      mode: "write",
+      range: { start: KEY_FIRST, end: null },
+    }],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: (state, { revision }) => raiseRevision(state, revision),
   },
@@ -353,22 +356,22 @@ export const COMMANDS: CommandRows<Command> = {
     takesRequestKey: false,
     write: (writer, { id }) => writeStoreId(writer, id),
     read: (reader) => ({ kind: "set_store_id", id: readStoreId(reader) }),
-    permissions: () => [COMPACTION],
+    permissions: () => [COMPACTION_PERMISSION],
     growthBytes: () => 0,
-    cost: copyCostOf,
+    cost: payloadCopyCostOnly,
     isQuick: () => true,
     apply: setStoreId,
   },
 };
 
-type Grant = Pick<LeaseGrantCommand, "lease" | "ttlMs">;
+type LeaseGrantFields = Pick<LeaseGrantCommand, "lease" | "ttlMs">;
 
-function writeGrant(writer: ByteWriter, { lease, ttlMs }: Grant): void {
+function writeLeaseGrant(writer: ByteWriter, { lease, ttlMs }: LeaseGrantFields): void {
   writer.varint(lease);
   writer.varint(ttlMs);
 }
 
-function readGrant(reader: ByteReader, ttlMsMax: number): Grant {
+function readLeaseGrant(reader: ByteReader, ttlMsMax: number): LeaseGrantFields {
   const lease = reader.varint();
   const ttlMs = reader.varint();
   if (ttlMs < 1 || ttlMs > ttlMsMax) reader.fail("Time to live is out of bounds");
@@ -379,6 +382,6 @@ function leasePermissionsOf({ lease }: { readonly lease: number }): readonly Per
   return [{ kind: "lease", mode: "write", lease }];
 }
 
-function copyCostOf(_: Command, { copyCost }: { readonly copyCost: number }): number {
+function payloadCopyCostOnly(_: Command, { copyCost }: { readonly copyCost: number }): number {
   return copyCost;
 }

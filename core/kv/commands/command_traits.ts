@@ -4,26 +4,28 @@ import type { Permission } from "../auth/authorize.ts";
 import type { KvReader } from "../mvcc/range.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import type { Command, LeaderCommand } from "./command.ts";
-import type { CommandRow } from "./command_row.ts";
+import type { CommandDefinition } from "./command_row.ts";
 import { COMMANDS } from "./command_table.ts";
 import { BYTES_PER_COST_UNIT } from "./write_cost.ts";
 
-const ROWS_BY_TAG: (CommandRow<Command> | undefined)[] = [];
-for (const row of Object.values(COMMANDS)) ROWS_BY_TAG[row.tag] = row as CommandRow<Command>;
+const DEFINITIONS_BY_TAG: (CommandDefinition<Command> | undefined)[] = [];
+for (const row of Object.values(COMMANDS)) {
+  DEFINITIONS_BY_TAG[row.tag] = row as CommandDefinition<Command>;
+}
 
 /** Returns the row of `COMMANDS` for a command's kind. */
-export function rowOf({ kind }: Command): CommandRow<Command> {
-  return COMMANDS[kind] as CommandRow<Command>;
+export function commandDefinitionOf({ kind }: Command): CommandDefinition<Command> {
+  return COMMANDS[kind] as CommandDefinition<Command>;
 }
 
 /** Returns the row of `COMMANDS` for a tag byte from the log, or undefined if the tag is unknown. */
-export function rowWithTag(tag: number): CommandRow<Command> | undefined {
-  return ROWS_BY_TAG[tag];
+export function commandDefinitionByTag(tag: number): CommandDefinition<Command> | undefined {
+  return DEFINITIONS_BY_TAG[tag];
 }
 
 /** Returns the version of the state that a command needs before a node may propose it. */
 export function requiredStateVersion(command: Command): number {
-  const { firstVersion, partsVersion } = rowOf(command);
+  const { firstVersion, partsVersion } = commandDefinitionOf(command);
   return prerequisiteVersionOf(
     Math.max(STATE_VERSIONS[firstVersion], partsVersion?.(command) ?? 0),
   );
@@ -44,7 +46,7 @@ export function prerequisiteVersionOf(version: number): number {
  * send.
  */
 export function isLeaderCommand(command: Command): command is LeaderCommand {
-  return rowOf(command).sender === "leader";
+  return commandDefinitionOf(command).sender === "leader";
 }
 
 /**
@@ -52,7 +54,7 @@ export function isLeaderCommand(command: Command): command is LeaderCommand {
  * branches.
  */
 export function permissionsOf(command: Command): readonly Permission[] {
-  return rowOf(command).permissions(command);
+  return commandDefinitionOf(command).permissions(command);
 }
 
 /**
@@ -62,7 +64,7 @@ export function permissionsOf(command: Command): readonly Permission[] {
  * is limited.
  */
 export function growthBytesOf(command: Command): number {
-  return rowOf(command).growthBytes(command);
+  return commandDefinitionOf(command).growthBytes(command);
 }
 
 /**
@@ -71,7 +73,7 @@ export function growthBytesOf(command: Command): number {
  * expire. Sessions can be opened and tokens changed, since clients need them to delete keys, and
  * their number is limited.
  */
-export function isAllowedWhenFull(command: Command): boolean {
+export function isAllowedOnFullDisk(command: Command): boolean {
   return command.kind === "auth" || growthBytesOf(command) === 0;
 }
 
@@ -84,5 +86,8 @@ export function writeCostOf(
   command: Command,
   { sizeBytes }: { readonly sizeBytes: number },
 ): number {
-  return rowOf(command).cost(command, { store, copyCost: sizeBytes / BYTES_PER_COST_UNIT });
+  return commandDefinitionOf(command).cost(command, {
+    store,
+    copyCost: sizeBytes / BYTES_PER_COST_UNIT,
+  });
 }

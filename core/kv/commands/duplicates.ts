@@ -16,13 +16,13 @@ import { type CommandResult, isCacheable } from "./result.ts";
  */
 export const KV_DUPLICATE_DETECTOR: CommandCopies<CommandResult> = {
   hashOf(payload) {
-    const once = requestKeyIn(payload);
+    const once = decodeRequestKey(payload);
     if (once === undefined) return null;
-    if ("session" in once) return Math.imul(once.session, PRIME) + once.sequence & HASH_MAX;
+    if ("session" in once) return Math.imul(once.session, HASH_PRIME) + once.sequence & HASH_MASK;
     const { idempotencyKey: key } = once;
     let hash = 0;
-    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), PRIME);
-    return hash & HASH_MAX;
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), HASH_PRIME);
+    return hash & HASH_MASK;
   },
 
   isCopy(payload, first) {
@@ -34,7 +34,7 @@ export const KV_DUPLICATE_DETECTOR: CommandCopies<CommandResult> = {
   replayOf: (result) => isCacheable(result) ? { ...result, replayed: true } : result,
 };
 
-function requestKeyIn(payload: Uint8Array): RequestKey | undefined {
+function decodeRequestKey(payload: Uint8Array): RequestKey | undefined {
   try {
     const reader = new ByteReader(splitCaller(payload).encoded);
     // Skips the version and the kind.
@@ -47,9 +47,9 @@ function requestKeyIn(payload: Uint8Array): RequestKey | undefined {
   }
 }
 
-const PRIME = 0x9e37_79b1;
+const HASH_PRIME = 0x9e37_79b1;
 /**
  * Masks a hash to 30 bits: the largest integer that every JavaScript engine stores without a heap
  * allocation.
  */
-const HASH_MAX = 0x3fff_ffff;
+const HASH_MASK = 0x3fff_ffff;

@@ -19,7 +19,7 @@ import type {
 import type { KeyRange } from "../mvcc/range.ts";
 import {
   readKey,
-  readLease,
+  readOptionalLeaseId,
   readValue,
   readValueEncoding,
   VALUE_ENCODINGS,
@@ -70,7 +70,7 @@ function readOperations(reader: ByteReader, depth: number): Operation[] {
 
 function writeCompare(writer: ByteWriter, compare: Compare): void {
   writeRange(writer, compare);
-  writer.u8(TARGETS.tagOf(compare.target));
+  writer.u8(COMPARE_TARGET_TAGS.tagOf(compare.target));
   writer.u8(RELATIONS.tagOf(compare.relation));
   if (compare.target === "value") writer.bytes(compare.operand);
   else writer.varint(compare.operand);
@@ -78,7 +78,8 @@ function writeCompare(writer: ByteWriter, compare: Compare): void {
 
 function readCompare(reader: ByteReader): Compare {
   const range = readRange(reader);
-  const target = TARGETS.nameOf(reader.u8()) ?? reader.fail("Target of a compare is unknown");
+  const target = COMPARE_TARGET_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Target of a compare is unknown");
   const relation = RELATIONS.nameOf(reader.u8()) ?? reader.fail("Relation is unknown");
   return target === "value"
     ? { ...range, target, relation, operand: readValue(reader) }
@@ -86,7 +87,7 @@ function readCompare(reader: ByteReader): Compare {
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
-  writer.u8(KINDS.tagOf(operation.kind));
+  writer.u8(OPERATION_KIND_TAGS.tagOf(operation.kind));
   switch (operation.kind) {
     case "put":
       return writePut(writer, operation);
@@ -114,14 +115,15 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
 }
 
 function readOperation(reader: ByteReader, depth: number): Operation {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Operation is of an unknown kind");
+  const kind = OPERATION_KIND_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Operation is of an unknown kind");
   switch (kind) {
     case "put":
       return readPut(reader);
     case "delete":
-      return { kind, key: readKey(reader), ...readPrevKv(reader) };
+      return { kind, key: readKey(reader), ...readPrevKvFlag(reader) };
     case "delete_range":
-      return { kind, ...readRange(reader), ...readPrevKv(reader) };
+      return { kind, ...readRange(reader), ...readPrevKvFlag(reader) };
     case "get":
       return { kind, key: readKey(reader) };
     case "range":
@@ -149,8 +151,8 @@ function readPut(reader: ByteReader): PutOperation {
   const key = readKey(reader);
   const encoding = readValueEncoding(reader);
   const put = { kind: "put", key, value: readValue(reader), encoding } as const;
-  const prevKv = readPrevKv(reader);
-  const lease = readLease(reader);
+  const prevKv = readPrevKvFlag(reader);
+  const lease = readOptionalLeaseId(reader);
   const ttlMs = reader.varint();
   const isPlain = prevKv.prevKv === undefined && lease.lease === undefined && ttlMs === 0;
   if (isPlain) return put;
@@ -191,8 +193,8 @@ function readIncrement(reader: ByteReader): IncrementOperation {
   return { kind: "increment", key, delta, ...min, ...max };
 }
 
-function readPrevKv(reader: ByteReader): { readonly prevKv?: true } {
-  return reader.flag() ? { prevKv: true } : NO_FIELDS;
+function readPrevKvFlag(reader: ByteReader): { readonly prevKv?: true } {
+  return reader.flag() ? { prevKv: true } : EMPTY_OBJECT;
 }
 
 function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
@@ -210,7 +212,7 @@ function readRange(reader: ByteReader): KeyRange {
   return { start, end };
 }
 
-const KINDS = new EnumCodec<Operation["kind"]>({
+const OPERATION_KIND_TAGS = new EnumCodec<Operation["kind"]>({
   put: 1,
   delete: 2,
   delete_range: 3,
@@ -220,7 +222,7 @@ const KINDS = new EnumCodec<Operation["kind"]>({
   commit: 7,
 });
 
-const TARGETS = new EnumCodec<CompareTarget>({
+const COMPARE_TARGET_TAGS = new EnumCodec<CompareTarget>({
   value: 1,
   version: 2,
   create: 3,
@@ -244,4 +246,4 @@ const FAULT_MESSAGES: Readonly<Record<TxnFault, string>> = {
 };
 
 /** A shared empty object, which is spread in place of an absent optional field. */
-const NO_FIELDS = {};
+const EMPTY_OBJECT = {};

@@ -18,7 +18,7 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { Operation } from "./operation.ts";
-import { type KvRecord, readLease, readRecord, writeRecord } from "../records/record.ts";
+import { type KvRecord, readOptionalLeaseId, readRecord, writeRecord } from "../records/record.ts";
 
 /** The result of one operation. */
 export type OperationResult =
@@ -103,7 +103,7 @@ export interface NestedResult {
 export function writeResults(writer: ByteWriter, results: readonly OperationResult[]): void {
   writer.varint(results.length);
   for (const result of results) {
-    writer.u8(KINDS.tagOf(result.kind));
+    writer.u8(RESULT_KIND_TAGS.tagOf(result.kind));
     writeResult(writer, result);
   }
 }
@@ -190,13 +190,14 @@ function readResult(
   reader: ByteReader,
   { revision, depth }: { readonly revision: number; readonly depth: number },
 ): OperationResult {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Operation result is of an unknown kind");
+  const kind = RESULT_KIND_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Operation result is of an unknown kind");
   switch (kind) {
     case "put": {
       const createRevision = reader.varint();
       const version = reader.varint();
       const written = { createRevision, modRevision: revision, version };
-      return { kind, ...written, ...readLease(reader), ...readPrevKv(reader) };
+      return { kind, ...written, ...readOptionalLeaseId(reader), ...readPrevKv(reader) };
     }
     case "delete": {
       const deleted = reader.varint();
@@ -254,7 +255,7 @@ function readRecordCopy(reader: ByteReader): KvRecord {
   return { ...record, value: record.value.slice() };
 }
 
-const KINDS = new EnumCodec<Exclude<Operation["kind"], "delete_range">>({
+const RESULT_KIND_TAGS = new EnumCodec<Exclude<Operation["kind"], "delete_range">>({
   put: 1,
   delete: 2,
   get: 3,

@@ -9,11 +9,11 @@ import { STATE_VERSIONS } from "../state_version.ts";
 import type { AtomicWriteRequest, KeyMutation } from "./atomic_write.ts";
 import type { CompareTarget, Operation, TxnRequest } from "./operation.ts";
 
-type Versions<Kind extends string> = Readonly<Record<Kind, number>>;
+type FirstVersionByKind<Kind extends string> = Readonly<Record<Kind, number>>;
 
 const { first, extended, etcd } = STATE_VERSIONS;
 
-const OPERATIONS: Versions<Operation["kind"]> = {
+const OPERATIONS: FirstVersionByKind<Operation["kind"]> = {
   put: first,
   delete: first,
   delete_range: first,
@@ -23,7 +23,7 @@ const OPERATIONS: Versions<Operation["kind"]> = {
   commit: first,
 };
 
-const COMPARE_TARGETS: Versions<CompareTarget> = {
+const COMPARE_TARGET_VERSIONS: FirstVersionByKind<CompareTarget> = {
   value: first,
   version: first,
   create: first,
@@ -32,7 +32,7 @@ const COMPARE_TARGETS: Versions<CompareTarget> = {
   count: first,
 };
 
-const MUTATIONS: Versions<KeyMutation["kind"]> = {
+const MUTATION_VERSIONS: FirstVersionByKind<KeyMutation["kind"]> = {
   set: extended,
   set_versionstamped: extended,
   delete: extended,
@@ -42,7 +42,7 @@ const MUTATIONS: Versions<KeyMutation["kind"]> = {
   max: extended,
 };
 
-const AUTH_CHANGES: Versions<AuthChange["kind"]> = {
+const AUTH_CHANGE_VERSIONS: FirstVersionByKind<AuthChange["kind"]> = {
   settings: extended,
   put_role: extended,
   delete_role: extended,
@@ -50,14 +50,14 @@ const AUTH_CHANGES: Versions<AuthChange["kind"]> = {
   revoke_token: extended,
 };
 
-const ETCD_OPERATIONS: Versions<EtcdOperation["kind"]> = {
+const ETCD_OPERATION_VERSIONS: FirstVersionByKind<EtcdOperation["kind"]> = {
   put: etcd,
   delete_range: etcd,
   range: etcd,
   commit: etcd,
 };
 
-const ETCD_COMPARE_TARGETS: Versions<EtcdCompare["target"]> = {
+const ETCD_COMPARE_TARGET_VERSIONS: FirstVersionByKind<EtcdCompare["target"]> = {
   value: etcd,
   version: etcd,
   create: etcd,
@@ -69,63 +69,68 @@ const ETCD_COMPARE_TARGETS: Versions<EtcdCompare["target"]> = {
  * For each kind of operation, comparison, mutation and access change, the first version of the
  * state that supports it.
  */
-export const PART_VERSIONS: Readonly<Record<string, Versions<string>>> = {
-  operation: OPERATIONS,
-  compare: COMPARE_TARGETS,
-  mutation: MUTATIONS,
-  auth: AUTH_CHANGES,
-  etcdOperation: ETCD_OPERATIONS,
-  etcdCompare: ETCD_COMPARE_TARGETS,
-};
+export const FIRST_VERSIONS_OF_COMMAND_PARTS: Readonly<Record<string, FirstVersionByKind<string>>> =
+  {
+    operation: OPERATIONS,
+    compare: COMPARE_TARGET_VERSIONS,
+    mutation: MUTATION_VERSIONS,
+    auth: AUTH_CHANGE_VERSIONS,
+    etcdOperation: ETCD_OPERATION_VERSIONS,
+    etcdCompare: ETCD_COMPARE_TARGET_VERSIONS,
+  };
 
 /**
  * Returns the first version of the state that supports all comparisons and operations of a
  * transaction.
  */
-export function txnVersionOf({ compares = [], operations, otherwise = [] }: TxnRequest): number {
+export function versionRequiredByTxn(
+  { compares = [], operations, otherwise = [] }: TxnRequest,
+): number {
   return Math.max(
-    highestVersionOf(compares, ({ target }) => COMPARE_TARGETS[target]),
-    highestVersionOf(operations, operationVersionOf),
-    highestVersionOf(otherwise, operationVersionOf),
+    highestVersionOf(compares, ({ target }) => COMPARE_TARGET_VERSIONS[target]),
+    highestVersionOf(operations, versionRequiredByOperation),
+    highestVersionOf(otherwise, versionRequiredByOperation),
   );
 }
 
-function operationVersionOf(operation: Operation): number {
+function versionRequiredByOperation(operation: Operation): number {
   const version = OPERATIONS[operation.kind];
-  return operation.kind === "commit" ? Math.max(version, txnVersionOf(operation)) : version;
+  return operation.kind === "commit" ? Math.max(version, versionRequiredByTxn(operation)) : version;
 }
 
 /**
  * Returns the first version of the state that supports all comparisons and operations of an etcd
  * transaction.
  */
-export function etcdTxnVersionOf({ compares, operations, otherwise }: EtcdTxn): number {
+export function versionRequiredByEtcdTxn({ compares, operations, otherwise }: EtcdTxn): number {
   return Math.max(
-    highestVersionOf(compares, ({ target }) => ETCD_COMPARE_TARGETS[target]),
-    highestVersionOf(operations, etcdOperationVersionOf),
-    highestVersionOf(otherwise, etcdOperationVersionOf),
+    highestVersionOf(compares, ({ target }) => ETCD_COMPARE_TARGET_VERSIONS[target]),
+    highestVersionOf(operations, versionRequiredByEtcdOperation),
+    highestVersionOf(otherwise, versionRequiredByEtcdOperation),
   );
 }
 
-function etcdOperationVersionOf(operation: EtcdOperation): number {
-  const version = ETCD_OPERATIONS[operation.kind];
-  return operation.kind === "commit" ? Math.max(version, etcdTxnVersionOf(operation)) : version;
+function versionRequiredByEtcdOperation(operation: EtcdOperation): number {
+  const version = ETCD_OPERATION_VERSIONS[operation.kind];
+  return operation.kind === "commit"
+    ? Math.max(version, versionRequiredByEtcdTxn(operation))
+    : version;
 }
 
 /** Returns the first version of the state that supports all mutations of a Deno KV atomic write. */
-export function atomicWriteVersionOf({ mutations }: AtomicWriteRequest): number {
-  return highestVersionOf(mutations, ({ kind }) => MUTATIONS[kind]);
+export function versionRequiredByAtomicWrite({ mutations }: AtomicWriteRequest): number {
+  return highestVersionOf(mutations, ({ kind }) => MUTATION_VERSIONS[kind]);
 }
 
 /**
  * Returns the first version of the state that supports this change of access settings, roles or
  * tokens.
  */
-export function authChangeVersionOf(change: AuthChange): number {
+export function versionRequiredByAuthChange(change: AuthChange): number {
   // An older node would store a token that is bound to a client certificate, but would never
   // authenticate anyone with it.
   const isBinding = change.kind === "create_token" && commonNameOf(change.token.hash) !== null;
-  return isBinding ? etcd : AUTH_CHANGES[change.kind];
+  return isBinding ? etcd : AUTH_CHANGE_VERSIONS[change.kind];
 }
 
 function highestVersionOf<Part>(parts: readonly Part[], versionOf: (part: Part) => number): number {

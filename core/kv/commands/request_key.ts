@@ -41,12 +41,12 @@ export function isIdempotencyKey(text: string): boolean {
 
 /** Writes a request key, or a zero byte if there is none. */
 export function writeRequestKey(writer: ByteWriter, once: RequestKey | undefined): void {
-  if (once === undefined) return writer.u8(NONE);
+  if (once === undefined) return writer.u8(NO_REQUEST_KEY_TAG);
   if ("idempotencyKey" in once) {
-    writer.u8(KEY);
+    writer.u8(IDEMPOTENCY_KEY_TAG);
     return writer.byteString(once.idempotencyKey);
   }
-  writer.u8(SESSION);
+  writer.u8(SESSION_TAG);
   writer.varint(once.session);
   writer.varint(once.sequence);
 }
@@ -58,15 +58,15 @@ export function writeRequestKey(writer: ByteWriter, once: RequestKey | undefined
  */
 export function readRequestKey(reader: ByteReader): { readonly once?: RequestKey } {
   switch (reader.u8()) {
-    case NONE:
+    case NO_REQUEST_KEY_TAG:
       return {};
-    case SESSION: {
+    case SESSION_TAG: {
       const session = reader.varint();
       const sequence = reader.varint();
       if (sequence === 0) reader.fail("Sequence number of a session request is 0");
       return { once: { session, sequence } };
     }
-    case KEY:
+    case IDEMPOTENCY_KEY_TAG:
       return { once: { idempotencyKey: readIdempotencyKey(reader) } };
     default:
       return reader.fail("Request key is neither a session nor an idempotency key");
@@ -84,7 +84,7 @@ export function readIdempotencyKey(reader: ByteReader): string {
   return text;
 }
 
-const NONE = 0;
-const SESSION = 1;
-const KEY = 2;
+const NO_REQUEST_KEY_TAG = 0;
+const SESSION_TAG = 1;
+const IDEMPOTENCY_KEY_TAG = 2;
 const VISIBLE_ASCII = /^[!-~]+$/;

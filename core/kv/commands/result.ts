@@ -175,7 +175,7 @@ export function isCacheable(result: CommandResult): result is CacheableResult {
     case "lease_revoked":
       return true;
     case "refused":
-      return dependsOnState(result.reason);
+      return refusalDependsOnState(result.reason);
     case "session_opened":
     case "maintained":
       return false;
@@ -185,7 +185,7 @@ export function isCacheable(result: CommandResult): result is CacheableResult {
 }
 
 /** Whether a refusal must be cached, because executing the same request later could succeed. */
-function dependsOnState(reason: RefusalReason): boolean {
+function refusalDependsOnState(reason: RefusalReason): boolean {
   switch (reason) {
     case "future_revision":
     case "not_an_integer":
@@ -226,42 +226,42 @@ export function encodeResult(result: CommandResult): Uint8Array {
 
 /** Writes a result without the version, as snapshots contain it. */
 export function writeResult(writer: ByteWriter, result: CommandResult): void {
-  if ("replayed" in result) writer.u8(REPLAYED);
+  if ("replayed" in result) writer.u8(REPLAYED_TAG);
   switch (result.kind) {
     case "committed":
-      writer.u8(COMMITTED);
+      writer.u8(COMMITTED_TAG);
       writer.varint(result.revision);
       writer.flag(result.succeeded);
       writeResults(writer, result.results);
       break;
     case "session_opened":
-      writer.u8(SESSION_OPENED);
+      writer.u8(SESSION_OPENED_TAG);
       writer.varint(result.session);
       writer.varint(result.revision);
       break;
     case "refused":
-      writer.u8(REFUSED);
-      writer.u8(REASONS.tagOf(result.reason));
+      writer.u8(REFUSED_TAG);
+      writer.u8(REFUSAL_REASON_TAGS.tagOf(result.reason));
       writer.varint(result.revision ?? 0);
       break;
     case "compacted":
-      writer.u8(COMPACTED);
+      writer.u8(COMPACTED_TAG);
       writer.varint(result.compactRevision);
       writer.varint(result.revision);
       break;
     case "maintained":
-      writer.u8(MAINTAINED);
+      writer.u8(MAINTAINED_TAG);
       writer.varint(result.revision);
       break;
     case "lease_granted":
     case "lease_renewed":
-      writer.u8(result.kind === "lease_granted" ? LEASE_GRANTED : LEASE_RENEWED);
+      writer.u8(result.kind === "lease_granted" ? LEASE_GRANTED_TAG : LEASE_RENEWED_TAG);
       writer.varint(result.lease);
       writer.varint(result.ttlMs);
       writer.varint(result.revision);
       break;
     case "lease_revoked":
-      writer.u8(LEASE_REVOKED);
+      writer.u8(LEASE_REVOKED_TAG);
       writer.varint(result.lease);
       writer.varint(result.deleted);
       writer.varint(result.revision);
@@ -284,7 +284,7 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
   return result;
 }
 
-function readCommitted(reader: ByteReader): TxnResponse {
+function readTxnResponse(reader: ByteReader): TxnResponse {
   const revision = reader.varint();
   const succeeded = reader.flag();
   return { kind: "committed", revision, succeeded, results: readResults(reader, { revision }) };
@@ -297,37 +297,37 @@ function readCommitted(reader: ByteReader): TxnResponse {
  */
 export function readResult(reader: ByteReader): CommandResult {
   const kind = reader.u8();
-  if (kind !== REPLAYED) return readResultOf(reader, kind);
-  const first = readResultOf(reader, reader.u8());
+  if (kind !== REPLAYED_TAG) return readResultOfKind(reader, kind);
+  const first = readResultOfKind(reader, reader.u8());
   if (!isCacheable(first)) return reader.fail("Result is marked as replayed, but is not cacheable");
   return { ...first, replayed: true };
 }
 
-function readResultOf(reader: ByteReader, kind: number): CommandResult {
+function readResultOfKind(reader: ByteReader, kind: number): CommandResult {
   switch (kind) {
-    case COMMITTED:
-      return readCommitted(reader);
-    case SESSION_OPENED:
+    case COMMITTED_TAG:
+      return readTxnResponse(reader);
+    case SESSION_OPENED_TAG:
       return { kind: "session_opened", session: reader.varint(), revision: reader.varint() };
-    case REFUSED: {
-      const reason = REASONS.nameOf(reader.u8()) ??
+    case REFUSED_TAG: {
+      const reason = REFUSAL_REASON_TAGS.nameOf(reader.u8()) ??
         reader.fail("Refusal has an unknown reason code");
       const revision = reader.varint();
       return { kind: "refused", reason, ...(revision === 0 ? {} : { revision }) };
     }
-    case COMPACTED:
+    case COMPACTED_TAG:
       return {
         kind: "compacted",
         compactRevision: reader.varint(),
         revision: reader.varint(),
       };
-    case MAINTAINED:
+    case MAINTAINED_TAG:
       return { kind: "maintained", revision: reader.varint() };
-    case LEASE_GRANTED:
+    case LEASE_GRANTED_TAG:
       return { kind: "lease_granted", ...readLeaseGranted(reader) };
-    case LEASE_RENEWED:
+    case LEASE_RENEWED_TAG:
       return { kind: "lease_renewed", ...readLeaseGranted(reader) };
-    case LEASE_REVOKED:
+    case LEASE_REVOKED_TAG:
       return {
         kind: "lease_revoked",
         lease: reader.varint(),
@@ -344,16 +344,16 @@ function readLeaseGranted(reader: ByteReader): Omit<LeaseGranted, "kind"> {
 }
 
 const VERSION = 1;
-const COMMITTED = 1;
-const REPLAYED = 2;
-const SESSION_OPENED = 3;
-const REFUSED = 4;
-const COMPACTED = 5;
-const MAINTAINED = 6;
-const LEASE_GRANTED = 7;
-const LEASE_REVOKED = 8;
-const LEASE_RENEWED = 9;
-const REASONS = new EnumCodec<RefusalReason>({
+const COMMITTED_TAG = 1;
+const REPLAYED_TAG = 2;
+const SESSION_OPENED_TAG = 3;
+const REFUSED_TAG = 4;
+const COMPACTED_TAG = 5;
+const MAINTAINED_TAG = 6;
+const LEASE_GRANTED_TAG = 7;
+const LEASE_REVOKED_TAG = 8;
+const LEASE_RENEWED_TAG = 9;
+const REFUSAL_REASON_TAGS = new EnumCodec<RefusalReason>({
   session_expired: 1,
   malformed: 2,
   compacted: 3,

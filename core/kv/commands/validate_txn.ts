@@ -36,7 +36,7 @@ export function validateEtcdTxn(txn: EtcdTxn): TxnFault | null {
   if (operations + compares > ETCD_LIMITS.operationsMax) return "too_many_operations";
   const isDuplicate = [txn.operations, txn.otherwise].some((branch) =>
     branch.length > 0 && (branch.length > 1 || branch[0]!.kind === "commit") &&
-    writesOf(branch, { deletionsMayOverlap: true }).duplicate !== null
+    collectBranchWrites(branch, { deletionsMayOverlap: true }).duplicate !== null
   );
   return isDuplicate ? "duplicate_key" : null;
 }
@@ -46,7 +46,8 @@ export function validateEtcdTxn(txn: EtcdTxn): TxnFault | null {
  */
 export function duplicateKey({ operations, otherwise = [] }: TxnRequest): Key | null {
   const rule = { deletionsMayOverlap: false };
-  return writesOf(operations, rule).duplicate ?? writesOf(otherwise, rule).duplicate;
+  return collectBranchWrites(operations, rule).duplicate ??
+    collectBranchWrites(otherwise, rule).duplicate;
 }
 
 /** Whether the transaction is a single operation, which needs no check. Almost all are. */
@@ -80,7 +81,7 @@ function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | Etcd
  * The keys and deleted ranges that a branch of a transaction may write. The hash set finds
  * duplicates without comparing all pairs.
  */
-interface Writes {
+interface BranchWrites {
   readonly keys: KeySet;
   readonly ranges: KeyRange[];
   readonly deletionsMayOverlap: boolean;
@@ -89,10 +90,10 @@ interface Writes {
 }
 
 /** Returns the keys that a branch may write, up to the first duplicate. */
-function writesOf(
+function collectBranchWrites(
   operations: readonly (Operation | EtcdOperation)[],
-  { deletionsMayOverlap }: Pick<Writes, "deletionsMayOverlap">,
-): Writes {
+  { deletionsMayOverlap }: Pick<BranchWrites, "deletionsMayOverlap">,
+): BranchWrites {
   const writes = { keys: new KeySet(), ranges: [], deletionsMayOverlap };
   for (const operation of operations) {
     const duplicate = addWrites(writes, operation);
@@ -101,7 +102,7 @@ function writesOf(
   return { ...writes, duplicate: null };
 }
 
-type WriteSet = Omit<Writes, "duplicate">;
+type WriteSet = Omit<BranchWrites, "duplicate">;
 
 /**
  * Adds the keys that an operation writes to `writes`. Returns a key that was already written, or
@@ -112,22 +113,23 @@ function addWrites(writes: WriteSet, operation: Operation | EtcdOperation): Key 
     case "put":
     case "delete":
     case "increment":
-      return addKey(writes, operation.key);
+      return addKeyOrReturnDuplicate(writes, operation.key);
     case "delete_range":
-      return addRange(writes, operation);
+      return addRangeOrReturnDuplicate(writes, operation);
     case "get":
     case "range":
       return null;
     case "commit": {
       // Only one of the two branches will run, so a key that both write is not a duplicate.
-      const taken = writesOf(operation.operations, writes);
-      const other = writesOf(operation.otherwise ?? [], writes);
+      const taken = collectBranchWrites(operation.operations, writes);
+      const other = collectBranchWrites(operation.otherwise ?? [], writes);
       const inside = taken.duplicate ?? other.duplicate;
       if (inside !== null) return inside;
       const keys = [...taken.keys.keys(), ...other.keys.keys()];
       const ranges = [...taken.ranges, ...other.ranges];
       const duplicate = keys.find((key) => !isUnwritten(writes, key)) ??
-        ranges.map((range) => writtenKeyIn(writes, range)).find((key) => key !== null) ?? null;
+        ranges.map((range) => findWrittenKeyInRange(writes, range)).find((key) => key !== null) ??
+        null;
       for (const key of keys) writes.keys.add(key);
       writes.ranges.push(...ranges);
       return duplicate;
@@ -135,14 +137,14 @@ function addWrites(writes: WriteSet, operation: Operation | EtcdOperation): Key 
   }
 }
 
-function addKey(writes: WriteSet, key: Key): Key | null {
+function addKeyOrReturnDuplicate(writes: WriteSet, key: Key): Key | null {
   if (!isUnwritten(writes, key)) return key;
   writes.keys.add(key);
   return null;
 }
 
-function addRange(writes: WriteSet, range: KeyRange): Key | null {
-  const duplicate = writtenKeyIn(writes, range);
+function addRangeOrReturnDuplicate(writes: WriteSet, range: KeyRange): Key | null {
+  const duplicate = findWrittenKeyInRange(writes, range);
   if (duplicate === null) writes.ranges.push(range);
   return duplicate;
 }
@@ -152,7 +154,7 @@ function isUnwritten({ keys, ranges }: WriteSet, key: Key): boolean {
 }
 
 /** Returns a key of the range that is written already, or null. */
-function writtenKeyIn(
+function findWrittenKeyInRange(
   { keys, ranges, deletionsMayOverlap }: WriteSet,
   range: KeyRange,
 ): Key | null {

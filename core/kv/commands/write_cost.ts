@@ -22,12 +22,12 @@ const EXPIRING_KEY_COST = 3;
 /** The cost of a key that is only compared. A plain write costs 1. */
 const COMPARED_KEY_COST = 0.25;
 /** Cost multiplier for the bytes of a response, which the node must escape and encode. */
-const RETURNED_BYTES_FACTOR = 3;
+const RESPONSE_BYTES_COST_FACTOR = 3;
 /**
  * Cost multiplier for the bytes of an `auth` command, since every node decodes a role to text and
  * audits it.
  */
-export const AUTH_BYTES_FACTOR = 8;
+export const AUTH_BYTES_COST_FACTOR = 8;
 /** The number of records that are sampled to estimate the size of each record in a range. */
 const SAMPLE_RECORDS = 4;
 
@@ -40,7 +40,7 @@ export function atomicWriteCost(
   for (const mutation of mutations) {
     const { kind, key } = mutation;
     if (kind === "delete_prefix") {
-      cost += countVisitedKeys(store, { start: key, end: prefixEnd(key) });
+      cost += estimateVisitedKeys(store, { start: key, end: prefixEnd(key) });
     } else cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY_COST : 1;
   }
   return cost;
@@ -53,7 +53,7 @@ export function txnCost(
 ): number {
   let cost = Math.max(branchCost(store, operations), branchCost(store, otherwise));
   for (const compare of compares) {
-    const keys = compare.target === "count" ? 1 : countVisitedKeys(store, compare);
+    const keys = compare.target === "count" ? 1 : estimateVisitedKeys(store, compare);
     const operandBytes = compare.target === "value" ? compare.operand.length : 0;
     cost += keys * (COMPARED_KEY_COST + operandBytes / BYTES_PER_COST_UNIT);
   }
@@ -81,15 +81,16 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
           ? keyReadCost(store, operation.key)
           : 0);
     case "delete_range": {
-      const keys = countVisitedKeys(store, operation);
-      return keys * (operation.prevKv === true ? recordCost(store, operation) : 1);
+      const keys = estimateVisitedKeys(store, operation);
+      return keys * (operation.prevKv === true ? costPerReturnedRecord(store, operation) : 1);
     }
     case "range": {
-      const keys = countVisitedKeys(store, operation);
+      const keys = estimateVisitedKeys(store, operation);
       // A range by etcd's rules may visit all of its keys, whatever it returns.
       const visits = "filter" in operation ? keys * COMPARED_KEY_COST : 0;
       if (operation.countOnly) return 1 + visits;
-      return visits + Math.min(operation.limit || keys, keys) * recordCost(store, operation);
+      return visits +
+        Math.min(operation.limit || keys, keys) * costPerReturnedRecord(store, operation);
     }
   }
 }
@@ -98,18 +99,18 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
  * Estimates the number of keys that a command visits in a range. It is capped, because the store's
  * limits keep a command from visiting many more.
  */
-function countVisitedKeys(store: KvReader, range: KeyRange): number {
+function estimateVisitedKeys(store: KvReader, range: KeyRange): number {
   if (isOneKey(range)) return 1;
   return 1 + Math.min(store.count(range), ETCD_LIMITS.deletedKeysMax);
 }
 
 function keyReadCost(store: KvReader, key: Key): number {
-  return recordCost(store, { start: key, end: keyAfter(key) });
+  return costPerReturnedRecord(store, { start: key, end: keyAfter(key) });
 }
 
 /** Returns the cost of returning one record of a range. */
-function recordCost(store: KvReader, { start, end }: KeyRange): number {
+function costPerReturnedRecord(store: KvReader, { start, end }: KeyRange): number {
   const sample = { start, end, asViews: true, limit: SAMPLE_RECORDS, bytesMax: Infinity };
   const sizes = store.range(sample).records.map(({ key, value }) => key.length + value.length);
-  return 1 + RETURNED_BYTES_FACTOR * Math.max(0, ...sizes) / BYTES_PER_COST_UNIT;
+  return 1 + RESPONSE_BYTES_COST_FACTOR * Math.max(0, ...sizes) / BYTES_PER_COST_UNIT;
 }

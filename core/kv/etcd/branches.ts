@@ -11,7 +11,7 @@ import { readEtcdRange, unreadableReason } from "./range.ts";
 import type { EtcdCompare, EtcdOperation, EtcdTxn, NestedEtcdTxn } from "./txn.ts";
 
 /** An operation of an etcd transaction other than a nested transaction. */
-export type PlainOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
+export type NonNestedOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
 
 /**
  * The outcome of evaluating an etcd transaction's comparisons, including nested ones: the
@@ -19,7 +19,7 @@ export type PlainOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
  */
 export interface ChosenBranches {
   /** The operations of all chosen branches, flattened in the order of execution. */
-  readonly operations: readonly PlainOperation[];
+  readonly operations: readonly NonNestedOperation[];
   /** Builds the transaction's nested result from the results of `operations`. */
   readonly resultOf: (results: readonly OperationResult[]) => NestedResult;
 }
@@ -35,9 +35,9 @@ interface Branch {
 
 /** Evaluates the comparisons of a transaction, and of the nested ones that they lead to. */
 export function* chooseBranches(reader: EtcdReader, txn: EtcdTxn): Steps<ChosenBranches> {
-  const operations: PlainOperation[] = [];
-  const branch = yield* choose(reader, txn, operations);
-  return { operations, resultOf: (results) => resultOf(branch, results) };
+  const operations: NonNestedOperation[] = [];
+  const branch = yield* chooseBranch(reader, txn, operations);
+  return { operations, resultOf: (results) => buildBranchResult(branch, results) };
 }
 
 /**
@@ -61,23 +61,32 @@ export function* readEtcdBranches(
   return chosen.resultOf(results);
 }
 
-function* choose(reader: EtcdReader, txn: EtcdTxn, chosen: PlainOperation[]): Steps<Branch> {
+function* chooseBranch(
+  reader: EtcdReader,
+  txn: EtcdTxn,
+  chosen: NonNestedOperation[],
+): Steps<Branch> {
   let succeeded = true;
-  for (const compare of txn.compares) succeeded &&= yield* evaluate(reader, compare);
+  for (const compare of txn.compares) succeeded &&= yield* evaluateEtcdCompare(reader, compare);
   const parts: (Branch | number)[] = [];
   for (const operation of succeeded ? txn.operations : txn.otherwise) {
-    if (operation.kind === "commit") parts.push(yield* choose(reader, operation, chosen));
+    if (operation.kind === "commit") parts.push(yield* chooseBranch(reader, operation, chosen));
     else parts.push(chosen.push(operation) - 1);
   }
   return { succeeded, parts };
 }
 
-function resultOf({ succeeded, parts }: Branch, all: readonly OperationResult[]): NestedResult {
-  const results = parts.map((part) => typeof part === "number" ? all[part]! : resultOf(part, all));
+function buildBranchResult(
+  { succeeded, parts }: Branch,
+  all: readonly OperationResult[],
+): NestedResult {
+  const results = parts.map((part) =>
+    typeof part === "number" ? all[part]! : buildBranchResult(part, all)
+  );
   return { kind: "commit", succeeded, results };
 }
 
-function* evaluate(reader: EtcdReader, compare: EtcdCompare): Steps<boolean> {
+function* evaluateEtcdCompare(reader: EtcdReader, compare: EtcdCompare): Steps<boolean> {
   const { start, end } = compare;
   const keysOnly = compare.target !== "value";
   let isEmpty = true;

@@ -8,7 +8,7 @@ import { type KeyRange, type RangePage, type RangeRequest, readRange } from "../
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
-import { chooseBranches, type PlainOperation } from "./branches.ts";
+import { chooseBranches, type NonNestedOperation } from "./branches.ts";
 import { etcdCompactRevisionOf } from "./compaction.ts";
 import { ETCD_LIMITS, WORK_UNIT_BYTES } from "./limits.ts";
 import type { EtcdReader, Steps } from "./pages.ts";
@@ -31,7 +31,7 @@ export function executeEtcdTxn(state: KvState, txn: EtcdTxn): TxnResponse | Refu
   return { kind: "committed", revision: state.revision, succeeded, results };
 }
 
-const TOO_LARGE = "range_too_large";
+const RANGE_TOO_LARGE_REASON = "range_too_large";
 
 /**
  * An etcd transaction that is being executed. It counts work, deleted keys and response size
@@ -68,7 +68,7 @@ class EtcdTxnExecution implements EtcdReader {
 
   execute(txn: EtcdTxn): NestedResult | RefusalReason {
     const chosen = this.#run(chooseBranches(this, txn));
-    if (chosen === TOO_LARGE) return chosen;
+    if (chosen === RANGE_TOO_LARGE_REASON) return chosen;
     const { operations } = chosen;
     const refusal = this.#refusalOf(operations);
     if (refusal !== null) return refusal;
@@ -82,7 +82,7 @@ class EtcdTxnExecution implements EtcdReader {
     for (const operation of operations) {
       const result = past[results.length] ?? this.#executeOperation(operation);
       if (typeof result === "string") return result;
-      if (this.#isTooLarge) return TOO_LARGE;
+      if (this.#isTooLarge) return RANGE_TOO_LARGE_REASON;
       results.push(result);
     }
     return chosen.resultOf(results);
@@ -92,20 +92,20 @@ class EtcdTxnExecution implements EtcdReader {
     return this.#work > ETCD_LIMITS.workMax || this.#responseBytes > ETCD_LIMITS.responseBytesMax;
   }
 
-  #run<Result>(steps: Steps<Result>): Result | typeof TOO_LARGE {
+  #run<Result>(steps: Steps<Result>): Result | typeof RANGE_TOO_LARGE_REASON {
     while (!this.#isTooLarge) {
       const step = steps.next();
       if (step.done === true) return step.value;
       this.#work += step.value;
     }
-    return TOO_LARGE;
+    return RANGE_TOO_LARGE_REASON;
   }
 
   /**
    * Returns why the operations must be refused, or null. As in etcd, all puts are checked before
    * any range.
    */
-  #refusalOf(operations: readonly PlainOperation[]): RefusalReason | null {
+  #refusalOf(operations: readonly NonNestedOperation[]): RefusalReason | null {
     const { records, leases } = this.#state;
     for (const put of operations) {
       if (put.kind !== "put") continue;
@@ -124,7 +124,7 @@ class EtcdTxnExecution implements EtcdReader {
     return null;
   }
 
-  #executeOperation(operation: PlainOperation): OperationResult | RefusalReason {
+  #executeOperation(operation: NonNestedOperation): OperationResult | RefusalReason {
     switch (operation.kind) {
       case "put":
         return this.#put(operation);
@@ -159,14 +159,14 @@ class EtcdTxnExecution implements EtcdReader {
 
   #delete(range: DeleteRangeOperation): OperationResult | RefusalReason {
     this.#deletedKeys += this.count(range);
-    if (this.#deletedKeys > ETCD_LIMITS.deletedKeysMax) return TOO_LARGE;
+    if (this.#deletedKeys > ETCD_LIMITS.deletedKeysMax) return RANGE_TOO_LARGE_REASON;
     const found = this.#writes.find(range);
     for (const { key, contentBytes } of found) {
       this.#deletedKeyBytes += key.length;
       if (range.prevKv === true) this.#responseBytes += ETCD_LIMITS.recordBytes + contentBytes;
     }
     const isTooLarge = this.#deletedKeyBytes > ETCD_LIMITS.deletedKeyBytesMax || this.#isTooLarge;
-    if (isTooLarge) return TOO_LARGE;
+    if (isTooLarge) return RANGE_TOO_LARGE_REASON;
     this.#writes.delete(found);
     const result = { kind: "delete", deleted: found.length } as const;
     if (range.prevKv !== true) return result;
@@ -175,11 +175,11 @@ class EtcdTxnExecution implements EtcdReader {
 
   #read(range: EtcdRange): OperationResult | RefusalReason {
     const result = this.#run(readEtcdRange(this, range));
-    if (result === TOO_LARGE) return result;
+    if (result === RANGE_TOO_LARGE_REASON) return result;
     for (const { key, value } of result.records) {
       this.#responseBytes += ETCD_LIMITS.recordBytes + key.length + value.length;
     }
-    if (this.#isTooLarge) return TOO_LARGE;
+    if (this.#isTooLarge) return RANGE_TOO_LARGE_REASON;
     const records = result.records.map((record) => ({ ...record, value: record.value.slice() }));
     return { ...result, records };
   }

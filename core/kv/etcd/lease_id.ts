@@ -9,7 +9,7 @@ export type Int64 = number | bigint;
  * The smallest lease id that {@linkcode leaseIdOf} can derive by hashing an etcd id that the store
  * cannot use directly.
  */
-export const ALIASED_ID_MIN: number = 2 ** 52;
+export const HASHED_LEASE_ID_MIN: number = 2 ** 52;
 
 /**
  * Returns an etcd lease id as a bigint alias if it is negative or not a safe integer. Returns
@@ -28,7 +28,7 @@ export function leaseIdOf(etcdId: Int64): number {
   const alias = leaseAliasOf(etcdId);
   if (alias === undefined) return etcdId as number;
   // Multiplicative hashing (Knuth), which spreads consecutive ids best.
-  return ALIASED_ID_MIN + Number(BigInt.asUintN(64, alias * 0x9e37_79b9_7f4a_7c15n) >> 12n);
+  return HASHED_LEASE_ID_MIN + Number(BigInt.asUintN(64, alias * 0x9e37_79b9_7f4a_7c15n) >> 12n);
 }
 
 /**
@@ -36,11 +36,11 @@ export function leaseIdOf(etcdId: Int64): number {
  * id, and 0 for no lease.
  */
 export function etcdLeaseIdOf(id: number | undefined, alias: bigint | undefined): Int64 {
-  return alias === undefined ? id ?? 0 : toInt64(alias);
+  return alias === undefined ? id ?? 0 : toNumberIfSafe(alias);
 }
 
 /** Converts a bigint to a number if it is a safe integer, and otherwise returns it unchanged. */
-export function toInt64(integer: bigint): Int64 {
+export function toNumberIfSafe(integer: bigint): Int64 {
   const number = Number(integer);
   return Number.isSafeInteger(number) ? number : integer;
 }

@@ -38,11 +38,11 @@ export interface RecordPages {
  * @param recordsMax How many records all of its results may hold together. A range that would
  *   exceed this gets `pages` instead.
  */
-export function pagingReader(
+export function createPagedRangeReader(
   recordsMax: number,
 ): (reader: EtcdReader, range: EtcdRange) => Steps<PagedRangeResult> {
   let left = recordsMax;
-  const sorter = new Sorter();
+  const sorter = new CachingRangeSorter();
   return function* (reader, range) {
     const limit = range.limit || Infinity;
     if (!range.countOnly && limit > left) {
@@ -101,7 +101,7 @@ function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly K
  * Sorts the records of a request's ranges. It caches only the last sorted range, because the
  * response encoder reads each range twice.
  */
-class Sorter {
+class CachingRangeSorter {
   #last: { readonly range: EtcdRange; readonly records: readonly KvRecord[] } | null = null;
 
   *pages(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {

@@ -1,6 +1,6 @@
 // Executes `raise_revision`.
 
-import { compact, raiseResumeFloor, sweep } from "../apply/compaction.ts";
+import { compact, raiseWatchResumeFloor, sweepCompactedVersions } from "../apply/compaction.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 import { ETCD_LIMITS } from "./limits.ts";
@@ -17,11 +17,11 @@ export function raiseRevision(state: KvState, revision: number): CommandResult |
     compact(state, state.revision);
     // Raising the floor first keeps the sweep from recording deletions that would be discarded
     // anyway.
-    raiseResumeFloor(state);
-    sweep(state, Infinity);
+    raiseWatchResumeFloor(state);
+    sweepCompactedVersions(state, Infinity);
     state.revision = state.sweptRevision = revision;
     compact(state, revision);
-    raiseResumeFloor(state);
+    raiseWatchResumeFloor(state);
   }
   return { kind: "compacted", compactRevision: state.compactRevision, revision: state.revision };
 }

@@ -28,7 +28,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   const { start, end, limit, sortTarget, sortOrder, keysOnly, filter } = range;
   const revision = range.revision || reader.revision;
   if (range.countOnly) {
-    const count = yield* countAt(reader, { start, end, revision });
+    const count = yield* countKeysAtRevision(reader, { start, end, revision });
     return { kind: "range", records: [], count, more: false, keysOnly };
   }
   // One more than the limit shows whether there are more.
@@ -61,7 +61,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   const more = records.length >= kept;
   if (more) records.length = limit;
   if (keysOnly && sortTarget === "value") records = records.map(withoutValue);
-  if (!isCounted) count = yield* countAt(reader, { start, end, revision });
+  if (!isCounted) count = yield* countKeysAtRevision(reader, { start, end, revision });
   return { kind: "range", records, count, more, keysOnly };
 }
 
@@ -80,14 +80,16 @@ function withoutValue(record: KvRecord): KvRecord {
 /** A range of keys at a revision. */
 type RangeAtRevision = KeyRange & { readonly revision: number };
 
-function* countAt(reader: EtcdReader, keys: RangeAtRevision): Steps<number> {
+function* countKeysAtRevision(reader: EtcdReader, keys: RangeAtRevision): Steps<number> {
   const { revision } = keys;
   let count = reader.count(keys);
   yield count / COUNTED_KEYS_PER_WORK_UNIT;
   if (revision === reader.revision) return count;
   // Clients usually page through a list at a recent revision, since which few keys have changed. It
   // is then cheaper to correct the current count for those keys.
-  const changed = reader.revision - revision <= count ? yield* changedSince(reader, keys) : null;
+  const changed = reader.revision - revision <= count
+    ? yield* keysChangedSince(reader, keys)
+    : null;
   if (changed === null) return yield* countByPages(reader, keys);
   for (const start of changed) {
     const key = { start, end: keyAfter(start), revision };
@@ -106,7 +108,7 @@ function* countByPages(reader: EtcdReader, keys: RangeAtRevision): Steps<number>
 }
 
 /** Returns the keys of a range that changed after a revision, or null if the reader does not know. */
-function* changedSince(reader: EtcdReader, keys: RangeAtRevision): Steps<Set<Key> | null> {
+function* keysChangedSince(reader: EtcdReader, keys: RangeAtRevision): Steps<Set<Key> | null> {
   const { start, end } = keys;
   const changed = new Set<Key>();
   let visits = 0;

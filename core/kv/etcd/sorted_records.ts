@@ -7,15 +7,19 @@ import { PAGE_KEYS, type Steps } from "./pages.ts";
 import type { EtcdRange } from "./txn.ts";
 
 /** The work of one comparison while sorting, as a fraction of the visit of one key. */
-const COMPARISON_WORK = 1 / 16;
+const WORK_UNITS_PER_COMPARISON = 1 / 16;
 
-const FIELDS = { version: "version", create: "createRevision", mod: "modRevision" } as const;
+const FIELDS_BY_SORT_TARGET = {
+  version: "version",
+  create: "createRevision",
+  mod: "modRevision",
+} as const;
 
 /**
  * A sorted run of the merge sort. `weight` is the number of records that went into it, including
  * those dropped by the limit.
  */
-interface Run {
+interface MergeSortRun {
   readonly records: KvRecord[];
   readonly weight: number;
 }
@@ -25,11 +29,11 @@ interface Run {
  * them.
  */
 export class SortedRecords {
-  readonly #field: keyof typeof FIELDS | "value";
+  readonly #field: keyof typeof FIELDS_BY_SORT_TARGET | "value";
   readonly #sign: number;
   readonly #limit: number;
   /** The sorted runs that are not merged yet, largest first. */
-  readonly #runs: Run[] = [];
+  readonly #runs: MergeSortRun[] = [];
   #work = 0;
 
   constructor(
@@ -75,9 +79,9 @@ export class SortedRecords {
   }
 
   #compare(a: KvRecord, b: KvRecord): number {
-    this.#work += COMPARISON_WORK;
+    this.#work += WORK_UNITS_PER_COMPARISON;
     if (this.#field !== "value") {
-      const field = FIELDS[this.#field];
+      const field = FIELDS_BY_SORT_TARGET[this.#field];
       return this.#sign * (a[field] - b[field]);
     }
     this.#work += Math.min(a.value.length, b.value.length) / WORK_UNIT_BYTES;

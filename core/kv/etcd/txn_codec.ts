@@ -26,7 +26,7 @@ import {
   STORED_KEY_BYTES_MAX,
   VALUE_ENCODINGS,
 } from "../records/record.ts";
-import { toInt64 } from "./lease_id.ts";
+import { toNumberIfSafe } from "./lease_id.ts";
 import { ETCD_LIMITS } from "./limits.ts";
 import type { EtcdCompare, EtcdOperation, EtcdPut, EtcdRange, EtcdTxn } from "./txn.ts";
 
@@ -53,7 +53,7 @@ function readBranch(reader: ByteReader, depth: number): EtcdOperation[] {
 
 function writeCompare(writer: ByteWriter, compare: EtcdCompare): void {
   writeKeyRange(writer, compare);
-  writer.u8(TARGETS.tagOf(compare.target));
+  writer.u8(COMPARE_TARGET_TAGS.tagOf(compare.target));
   writer.u8(RELATIONS.tagOf(compare.relation));
   if (compare.target === "value") writer.bytes(compare.operand);
   else writer.i64(BigInt(compare.operand));
@@ -61,15 +61,16 @@ function writeCompare(writer: ByteWriter, compare: EtcdCompare): void {
 
 function readCompare(reader: ByteReader): EtcdCompare {
   const { start, end } = readKeyRange(reader);
-  const target = TARGETS.nameOf(reader.u8()) ?? reader.fail("Target of a compare is unknown");
+  const target = COMPARE_TARGET_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Target of a compare is unknown");
   const relation = RELATIONS.nameOf(reader.u8()) ?? reader.fail("Relation is unknown");
   return target === "value"
     ? { start, end, target, relation, operand: readValue(reader, ETCD_LIMITS.valueBytesMax) }
-    : { start, end, target, relation, operand: toInt64(reader.i64()) };
+    : { start, end, target, relation, operand: toNumberIfSafe(reader.i64()) };
 }
 
 function writeOperation(writer: ByteWriter, operation: EtcdOperation): void {
-  writer.u8(KINDS.tagOf(operation.kind));
+  writer.u8(OPERATION_KIND_TAGS.tagOf(operation.kind));
   switch (operation.kind) {
     case "put":
       return writePut(writer, operation);
@@ -84,7 +85,8 @@ function writeOperation(writer: ByteWriter, operation: EtcdOperation): void {
 }
 
 function readOperation(reader: ByteReader, depth: number): EtcdOperation {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Operation is of an unknown kind");
+  const kind = OPERATION_KIND_TAGS.nameOf(reader.u8()) ??
+    reader.fail("Operation is of an unknown kind");
   switch (kind) {
     case "put":
       return readPut(reader);
@@ -160,7 +162,11 @@ function readRange(reader: ByteReader): EtcdRange {
 }
 
 function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
-  const form = end === null ? NO_END : end === keyAfter(start) ? ONE_KEY : END;
+  const form = end === null
+    ? OPEN_ENDED_RANGE_TAG
+    : end === keyAfter(start)
+    ? SINGLE_KEY_RANGE_TAG
+    : END;
   writer.byteString(start);
   writer.u8(form);
   if (form === END) writer.byteString(end!);
@@ -169,22 +175,22 @@ function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
 /** Reads a range. Its bounds may be one byte longer than a key. */
 function readKeyRange(reader: ByteReader): KeyRange {
   const start = reader.byteString(STORED_KEY_BYTES_MAX + 1) as Key;
-  if (reader.skip(ONE_KEY)) return { start, end: keyAfter(start) };
+  if (reader.skip(SINGLE_KEY_RANGE_TAG)) return { start, end: keyAfter(start) };
   return { start, end: reader.flag() ? reader.byteString(STORED_KEY_BYTES_MAX + 1) as Key : null };
 }
 
-const NO_END = 0;
+const OPEN_ENDED_RANGE_TAG = 0;
 const END = 1;
-const ONE_KEY = 2;
+const SINGLE_KEY_RANGE_TAG = 2;
 
-const KINDS = new EnumCodec<EtcdOperation["kind"]>({
+const OPERATION_KIND_TAGS = new EnumCodec<EtcdOperation["kind"]>({
   put: 1,
   delete_range: 2,
   range: 3,
   commit: 4,
 });
 
-const TARGETS = new EnumCodec<EtcdCompare["target"]>({
+const COMPARE_TARGET_TAGS = new EnumCodec<EtcdCompare["target"]>({
   value: 1,
   version: 2,
   create: 3,

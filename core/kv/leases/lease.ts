@@ -73,12 +73,12 @@ export class LeaseTable implements LeaseReader {
 
   /** Returns the lease with this id, or undefined. */
   get(id: number): Lease | undefined {
-    return this.#byId.get(idKeyOf(id));
+    return this.#byId.get(leaseIdIndexKey(id));
   }
 
   /** Returns the number of attached keys. */
   countOf(id: number): number {
-    const place = idKeyOf(id);
+    const place = leaseIdIndexKey(id);
     return this.#keys.count(place, prefixEnd(place));
   }
 
@@ -92,18 +92,18 @@ export class LeaseTable implements LeaseReader {
 
   /** Returns the keys that are attached to a lease, in order. */
   keysOf(id: number): Key[] {
-    return keysIn(this.#keys, id);
+    return keysAttachedToLease(this.#keys, id);
   }
 
   /** Returns the first attached key from `from` on, or undefined. */
   keyFrom(id: number, from: Key): Key | undefined {
-    const found = this.#keys.ceiling(attachmentKeyOf(id, from));
-    return found?.[0].startsWith(idKeyOf(id)) ? found[1] : undefined;
+    const found = this.#keys.ceiling(attachedKeyIndexKey(id, from));
+    return found?.[0].startsWith(leaseIdIndexKey(id)) ? found[1] : undefined;
   }
 
   /** Returns at most `limit` lease ids greater than `after`, in order. */
   ids(after: number, limit: number): number[] {
-    return idsIn(this.#byId, { after, limit });
+    return listLeaseIds(this.#byId, { after, limit });
   }
 
   /** Returns the lease without a deadline that expires first, or undefined. */
@@ -137,9 +137,9 @@ export class LeaseTable implements LeaseReader {
   /** Adds a lease, or replaces the one with its id. */
   set(lease: Lease): void {
     const before = this.get(lease.id);
-    if (before !== undefined) this.#expiryIndexOf(before).delete(expiryKeyOf(before));
-    this.#byId.set(idKeyOf(lease.id), lease);
-    this.#expiryIndexOf(lease).set(expiryKeyOf(lease), lease);
+    if (before !== undefined) this.#expiryIndexOf(before).delete(expiryIndexKey(before));
+    this.#byId.set(leaseIdIndexKey(lease.id), lease);
+    this.#expiryIndexOf(lease).set(expiryIndexKey(lease), lease);
     if (before === undefined && !lease.isImplicit) this.#keyBytes.set(lease.id, 0);
   }
 
@@ -155,7 +155,7 @@ export class LeaseTable implements LeaseReader {
   /** Attaches a key to a lease. */
   attach(id: number, key: Key): void {
     const { size } = this.#keys;
-    this.#keys.set(attachmentKeyOf(id, key), key);
+    this.#keys.set(attachedKeyIndexKey(id, key), key);
     if (this.#keys.size > size) this.#addKeyBytes(id, key.length);
   }
 
@@ -164,7 +164,7 @@ export class LeaseTable implements LeaseReader {
    * deletes it too.
    */
   detach(id: number, key: Key): void {
-    this.#keys.delete(attachmentKeyOf(id, key));
+    this.#keys.delete(attachedKeyIndexKey(id, key));
     this.#addKeyBytes(id, -key.length);
     const lease = this.get(id);
     if (lease?.isImplicit === true) this.#delete(lease);
@@ -172,8 +172,8 @@ export class LeaseTable implements LeaseReader {
 
   /** Deletes a lease without keys. */
   #delete(lease: Lease): void {
-    this.#byId.delete(idKeyOf(lease.id));
-    this.#expiryIndexOf(lease).delete(expiryKeyOf(lease));
+    this.#byId.delete(leaseIdIndexKey(lease.id));
+    this.#expiryIndexOf(lease).delete(expiryIndexKey(lease));
     this.#keyBytes.delete(lease.id);
   }
 
@@ -181,7 +181,7 @@ export class LeaseTable implements LeaseReader {
   end(lease: Lease): Key[] {
     const places: Key[] = [];
     const found: Key[] = [];
-    const place = idKeyOf(lease.id);
+    const place = leaseIdIndexKey(lease.id);
     this.#keys.scan(place, (at, key) => {
       if (!at.startsWith(place)) return false;
       places.push(at);
@@ -199,9 +199,9 @@ export class LeaseTable implements LeaseReader {
     const keys = this.#keys.view();
     return {
       size: byId.size,
-      get: (id) => byId.get(idKeyOf(id)),
-      keysOf: (id) => keysIn(keys, id),
-      ids: (after, limit) => idsIn(byId, { after, limit }),
+      get: (id) => byId.get(leaseIdIndexKey(id)),
+      keysOf: (id) => keysAttachedToLease(keys, id),
+      ids: (after, limit) => listLeaseIds(byId, { after, limit }),
     };
   }
 }
@@ -212,7 +212,7 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
   writer.varint(lease.ttlMs);
   writer.varint(lease.expiresMs);
   if (lease.alias !== undefined) {
-    writer.u8(ALIAS_TAG);
+    writer.u8(ETCD_LEASE_ID_TAG);
     return writer.i64(lease.alias);
   }
   if (lease.deadlineRevision === undefined) return writer.flag(lease.isImplicit);
@@ -230,14 +230,14 @@ const DEADLINE_TAG = 2;
  * In an encoded lease, the byte that replaces the `isImplicit` flag (0 or 1) if the lease has a
  * separate id for etcd clients. That id follows.
  */
-const ALIAS_TAG = 3;
+const ETCD_LEASE_ID_TAG = 3;
 
 /**
  * Reads a lease that {@linkcode writeLease} wrote.
  *
  * @throws {DecodeError} if the next bytes are not a valid lease
  */
-export function readLeaseEntry(reader: ByteReader): Lease {
+export function readSnapshotLease(reader: ByteReader): Lease {
   const id = reader.varint();
   const ttlMs = reader.varint();
   const expiresMs = reader.varint();
@@ -245,7 +245,7 @@ export function readLeaseEntry(reader: ByteReader): Lease {
   if (ttlMs === 0 || ttlMs > ETCD_LIMITS.leaseTtlMsMax) {
     reader.fail("Time to live is out of bounds");
   }
-  if (reader.skip(ALIAS_TAG)) {
+  if (reader.skip(ETCD_LEASE_ID_TAG)) {
     return { id, ttlMs, expiresMs, isImplicit: false, alias: reader.i64() };
   }
   return reader.skip(DEADLINE_TAG)
@@ -253,37 +253,37 @@ export function readLeaseEntry(reader: ByteReader): Lease {
     : { id, ttlMs, expiresMs, isImplicit: reader.flag() };
 }
 
-function keysIn(keys: TreeReader<Key>, id: number): Key[] {
+function keysAttachedToLease(keys: TreeReader<Key>, id: number): Key[] {
   const found: Key[] = [];
-  const place = idKeyOf(id);
+  const place = leaseIdIndexKey(id);
   keys.scan(place, (at, key) => at.startsWith(place) && found.push(key) > 0);
   return found;
 }
 
-function idsIn(
+function listLeaseIds(
   leases: TreeReader<Lease>,
   { after, limit }: { readonly after: number; readonly limit: number },
 ): number[] {
   const ids: number[] = [];
   if (after >= Number.MAX_SAFE_INTEGER) return ids;
-  leases.scan(idKeyOf(after + 1), (_, { id }) => ids.length < limit && ids.push(id) > 0);
+  leases.scan(leaseIdIndexKey(after + 1), (_, { id }) => ids.length < limit && ids.push(id) > 0);
   return ids;
 }
 
-function idKeyOf(id: number): Key {
-  return numberKey(id) as Key;
+function leaseIdIndexKey(id: number): Key {
+  return toSortableString(id) as Key;
 }
 
-function expiryKeyOf({ id, expiresMs }: Lease): Key {
-  return `${numberKey(expiresMs)}${numberKey(id)}` as Key;
+function expiryIndexKey({ id, expiresMs }: Lease): Key {
+  return `${toSortableString(expiresMs)}${toSortableString(id)}` as Key;
 }
 
-function attachmentKeyOf(id: number, key: Key): Key {
-  return `${numberKey(id)}${key}` as Key;
+function attachedKeyIndexKey(id: number, key: Key): Key {
+  return `${toSortableString(id)}${key}` as Key;
 }
 
 /** Returns an integer from 0 to 2^53 - 1 as 8 characters below 0x80, which sort like the integers. */
-function numberKey(value: number): string {
+function toSortableString(value: number): string {
   const high = Math.floor(value / TWO_28);
   const low = value % TWO_28;
   return String.fromCharCode(

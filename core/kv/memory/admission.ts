@@ -13,14 +13,14 @@ import { memoryUsageOf } from "./usage.ts";
  * Admission skips decoding a command if the free memory would hold this many commands of its
  * length, even at their worst-case growth.
  */
-const SKIP_DECODING_MARGIN = 64;
+const SKIP_DECODING_HEADROOM_FACTOR = 64;
 
 /**
  * Decides whether the leader may propose a command under the memory quota. Returns the command's
  * maximum growth in bytes to admit it, `wait` or `refuse`. Commands are admitted until the store is
  * full, so the last one may exceed the limit.
  */
-export function admit(
+export function checkMemoryAdmission(
   state: KvState,
   payload: Uint8Array,
   { quotaBytes, pendingBytes }: MemoryLimit,
@@ -30,7 +30,7 @@ export function admit(
   const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
   const roughBytes = payload.length * GROWTH_PER_PAYLOAD_BYTE;
-  if (roughBytes * SKIP_DECODING_MARGIN < leftBytes) return roughBytes;
+  if (roughBytes * SKIP_DECODING_HEADROOM_FACTOR < leftBytes) return roughBytes;
   const command = parseRequest(payload)?.command;
   const growthBytes = command === undefined ? 0 : growthBytesOf(command);
   if (command === undefined || growthBytes === 0 || leftBytes > 0) return growthBytes;

@@ -11,7 +11,7 @@ import { OVERHEAD_BYTES } from "./overhead.ts";
  * How many times the bytes of a written key may be counted: in the record, the index, the history,
  * the change log, the lease (twice) and the audit.
  */
-const KEY_COPIES = 7;
+const COPIES_PER_KEY_MAX = 7;
 
 /**
  * Upper bound of the fixed memory that one written key adds across the record, index, history,
@@ -23,7 +23,7 @@ export const WRITE_OVERHEAD_BYTES = 1_536;
  * Upper bound of the memory that each byte of an encoded command can add to the state. It assumes
  * the smallest write, which takes four bytes.
  */
-export const GROWTH_PER_PAYLOAD_BYTE: number = WRITE_OVERHEAD_BYTES / 4 + KEY_COPIES;
+export const GROWTH_PER_PAYLOAD_BYTE: number = WRITE_OVERHEAD_BYTES / 4 + COPIES_PER_KEY_MAX;
 
 /** Returns an upper bound of the memory that an atomic write of Deno KV adds. */
 export function atomicWriteGrowthOf({ mutations }: AtomicWriteRequest): number {
@@ -70,7 +70,7 @@ function operationGrowthOf(operation: Operation | EtcdOperation): number {
 }
 
 function writeGrowthOf(key: Key, value?: Uint8Array): number {
-  return WRITE_OVERHEAD_BYTES + KEY_COPIES * key.length + (value?.length ?? 0);
+  return WRITE_OVERHEAD_BYTES + COPIES_PER_KEY_MAX * key.length + (value?.length ?? 0);
 }
 
 function sumOf<T>(items: readonly T[], bytesOf: (item: T) => number): number {

@@ -6,7 +6,7 @@ import { OVERHEAD_BYTES } from "./overhead.ts";
 /** The typical size of an encoded record's metadata: lengths, revisions and version. */
 const RECORD_HEADER_BYTES = 14;
 /** The estimated memory of a lease with one attached key, without the bytes of that key. */
-const LEASE_BYTES = 350;
+const LEASE_MEMORY_BYTES = 350;
 
 /** Estimates the memory of a record, including its entry in the index. */
 export function recordBytesOf(keyBytes: number, valueBytes: number): number {
@@ -18,6 +18,6 @@ export function recordBytesOf(keyBytes: number, valueBytes: number): number {
  * whole lease, as if no other key shared it.
  */
 export function memoryBytesOf({ key, value, lease }: KvRecord): number {
-  const leaseBytes = lease === undefined ? 0 : 2 * key.length + LEASE_BYTES;
+  const leaseBytes = lease === undefined ? 0 : 2 * key.length + LEASE_MEMORY_BYTES;
   return recordBytesOf(key.length, value.length) + leaseBytes;
 }

@@ -1,5 +1,5 @@
 // Predicts how much history the leader's automatic compaction will leave after a bulk change. It
-// mirrors `compactionDue` and `memoryUsageOf`, but uses only the figures that `/v1/node` reports.
+// mirrors `dueCompactionRevision` and `memoryUsageOf`, but uses only the figures that `/v1/node` reports.
 
 import type { TypeOf } from "../../api/shape.ts";
 import { recordBytesOf } from "./key_memory.ts";
@@ -8,7 +8,7 @@ import { freeBytesOf, historyBytesMaxOf } from "./quota.ts";
 import type { MemoryUsage } from "./usage.ts";
 
 /** The size of a store's history, with the retention limits and memory figures that a node reports. */
-export interface HistoryState extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
+export interface HistorySizeAndLimits extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
   /** The number of revisions that the history holds. */
   readonly revisions: number;
 }
@@ -43,7 +43,7 @@ const REVISION_BYTES = OVERHEAD_BYTES.revision + Float64Array.BYTES_PER_ELEMENT;
  * The leader compacts by count only when the history is 10 % above `revisionsMax`, so that not
  * every write triggers a compaction.
  */
-export const REVISIONS_SLACK = 1.1;
+export const REVISION_LIMIT_SLACK_FACTOR = 1.1;
 
 /**
  * What automatic compaction will do to the history after a bulk change. `kept`: little or nothing
@@ -58,13 +58,13 @@ export type RetentionEffect = "kept" | "shortened" | "lost";
  * change's own revisions.
  */
 export function predictRetentionEffect(
-  state: HistoryState,
+  state: HistorySizeAndLimits,
   change: MemoryFootprint,
 ): RetentionEffect {
   const { revisions, retention: { revisionsMax }, memory } = state;
   const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
   const bytesMax = historyLimitBytesOf(state, change.liveBytes);
-  const isTooLong = revisions + change.revisions > revisionsMax * REVISIONS_SLACK;
+  const isTooLong = revisions + change.revisions > revisionsMax * REVISION_LIMIT_SLACK_FACTOR;
   if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
   const isShortened = memory.historyBytes + ownBytes > bytesMax ||
     (isTooLong && isHistoryMuchShorter(revisionsMax - change.revisions, revisions));
@@ -83,22 +83,31 @@ export function isHistoryMuchShorter(left: number, revisions: number): boolean {
  * Whether the history exceeds its limit on bytes or on revisions, so that the leader will compact
  * it.
  */
-export function isOverLimit(state: HistoryState): boolean {
+export function isHistoryOverLimit(state: HistorySizeAndLimits): boolean {
   return state.revisions > 0 && (state.memory.historyBytes > historyLimitBytesOf(state, 0) ||
-    state.revisions > state.retention.revisionsMax * REVISIONS_SLACK);
+    state.revisions > state.retention.revisionsMax * REVISION_LIMIT_SLACK_FACTOR);
 }
 
 /** Whether the store's live data would have used up its memory quota after a change. */
-export function fillsStore(memory: HistoryState["memory"], change: MemoryFootprint): boolean {
-  return freeBytesOf(usageAfter(memory, change.liveBytes), memory.quotaBytes) <= 0;
+export function wouldExhaustQuota(
+  memory: HistorySizeAndLimits["memory"],
+  change: MemoryFootprint,
+): boolean {
+  return freeBytesOf(memoryUsageAfterGrowth(memory, change.liveBytes), memory.quotaBytes) <= 0;
 }
 
-function historyLimitBytesOf({ retention, memory }: HistoryState, growthBytes: number): number {
-  const usage = usageAfter(memory, growthBytes);
+function historyLimitBytesOf(
+  { retention, memory }: HistorySizeAndLimits,
+  growthBytes: number,
+): number {
+  const usage = memoryUsageAfterGrowth(memory, growthBytes);
   return Math.min(retention.bytesMax, historyBytesMaxOf(usage, memory.quotaBytes));
 }
 
-function usageAfter(memory: HistoryState["memory"], growthBytes: number): MemoryUsage {
+function memoryUsageAfterGrowth(
+  memory: HistorySizeAndLimits["memory"],
+  growthBytes: number,
+): MemoryUsage {
   const records = memory.usedBytes - memory.historyBytes + growthBytes;
   return { records, history: 0, replies: 0, leases: 0, auth: 0 };
 }

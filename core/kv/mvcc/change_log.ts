@@ -60,11 +60,11 @@ export class ChangeLog {
   /** Returns the keys that `revision` changed, in order. */
   keysAt(revision: number): readonly Key[] {
     this.#flushPending();
-    const changed = this.#chunks.get(chunkOf(revision))?.[revision % CHUNK_REVISIONS];
-    if (changed === undefined) return NONE;
+    const changed = this.#chunks.get(chunkNumberOfRevision(revision))?.[revision % CHUNK_REVISIONS];
+    if (changed === undefined) return NO_KEYS;
     if (typeof changed === "string") return [changed];
     const keys = this.#unpackedCache.get(revision) ?? unpackKeys(changed).sort(compareKeys);
-    if (keys.length < CACHED_REVISION_KEYS_MIN) return keys;
+    if (keys.length < KEYS_TO_CACHE_REVISION_MIN) return keys;
     this.#unpackedCache.delete(revision);
     this.#unpackedCache.set(revision, keys);
     if (this.#unpackedCache.size > CACHED_REVISIONS_MAX) {
@@ -78,8 +78,8 @@ export class ChangeLog {
     this.#flushPending();
     this.#unpackedCache.delete(revision);
     const slot = revision % CHUNK_REVISIONS;
-    if (slot === CHUNK_REVISIONS - 1) this.#chunks.delete(chunkOf(revision));
-    else this.#chunks.get(chunkOf(revision))?.fill(undefined, slot, slot + 1);
+    if (slot === CHUNK_REVISIONS - 1) this.#chunks.delete(chunkNumberOfRevision(revision));
+    else this.#chunks.get(chunkNumberOfRevision(revision))?.fill(undefined, slot, slot + 1);
   }
 
   /** Returns a read-only copy of the log. Dropping a revision later does not affect the copy. */
@@ -98,10 +98,10 @@ export class ChangeLog {
     if (keys.length === 0) return;
     this.#pendingKeys = [];
     this.#unpackedCache.delete(revision);
-    let chunk = this.#chunks.get(chunkOf(revision));
+    let chunk = this.#chunks.get(chunkNumberOfRevision(revision));
     if (chunk === undefined) {
       chunk = new Array<ChangedKeys>(CHUNK_REVISIONS).fill(undefined);
-      this.#chunks.set(chunkOf(revision), chunk);
+      this.#chunks.set(chunkNumberOfRevision(revision), chunk);
     }
     const slot = revision % CHUNK_REVISIONS;
     const before = chunk[slot];
@@ -110,12 +110,12 @@ export class ChangeLog {
     // A restore adds changes in the order of keys, so the keys of one revision may arrive one at a
     // time.
     else {before.push(
-        packKeys(before.at(-1)!.length < PACKED_LENGTH_TARGET ? before.pop()! : "", keys),
+        packKeys(before.at(-1)!.length < PACKED_KEYS_STRING_LENGTH ? before.pop()! : "", keys),
       );}
   }
 }
 
-function chunkOf(revision: number): number {
+function chunkNumberOfRevision(revision: number): number {
   return Math.floor(revision / CHUNK_REVISIONS);
 }
 
@@ -148,7 +148,7 @@ const PENDING_KEYS_MAX = 128;
  * More keys are appended to a packed string while it is shorter than this. Otherwise a new string
  * is started.
  */
-const PACKED_LENGTH_TARGET = 512;
-const CACHED_REVISION_KEYS_MIN = 64;
+const PACKED_KEYS_STRING_LENGTH = 512;
+const KEYS_TO_CACHE_REVISION_MIN = 64;
 const CACHED_REVISIONS_MAX = 4;
-const NONE: readonly Key[] = [];
+const NO_KEYS: readonly Key[] = [];

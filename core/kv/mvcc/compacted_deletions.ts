@@ -10,7 +10,7 @@ import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { type Key, keyAfter, keyFromBytes, keyToBytes, prefixEnd } from "../records/key.ts";
 import type { KeyMetadata } from "../records/record.ts";
-import { countWhile } from "../records/sorted.ts";
+import { partitionPoint } from "../records/sorted.ts";
 import type { KeyRange } from "./range.ts";
 
 /** A key range in which keys were deleted at revisions that have since been compacted. */
@@ -30,7 +30,7 @@ export const DELETED_RANGES_MAX = 2_048;
  * Maximum length of a range's start or end. Keys that share a prefix of this length fall into one
  * range.
  */
-export const BOUND_BYTES_MAX = 256;
+export const RANGE_BOUND_BYTES_MAX = 256;
 
 /** Remembers in which key ranges the compacted deletions took place, as sorted, disjoint ranges. */
 export class CompactedDeletions {
@@ -41,9 +41,9 @@ export class CompactedDeletions {
    * the order of revisions.
    */
   add({ key, modRevision }: Pick<KeyMetadata, "key" | "modRevision">, revision: number): void {
-    const isExact = key.length < BOUND_BYTES_MAX;
+    const isExact = key.length < RANGE_BOUND_BYTES_MAX;
     // Copies the key: as a substring, it would keep the change log's whole packed string in memory.
-    const start = keyFromBytes(keyToBytes(key.slice(0, BOUND_BYTES_MAX) as Key));
+    const start = keyFromBytes(keyToBytes(key.slice(0, RANGE_BOUND_BYTES_MAX) as Key));
     const end = isExact ? keyAfter(start) : prefixEnd(start);
     const putRevision = isExact ? modRevision : revision;
     const parts = [{ start, end, deleteRevision: revision, putRevision, isExact }];
@@ -54,12 +54,12 @@ export class CompactedDeletions {
     if (isInside && around.end !== end) parts.push({ ...around, start: end! });
     this.#ranges.splice(at, isInside ? 1 : 0, ...parts);
     if (this.#ranges.length <= DELETED_RANGES_MAX) return;
-    merge(this.#ranges.splice(0), DELETED_RANGES_MAX / 2, this.#ranges);
+    mergeDownToCount(this.#ranges.splice(0), DELETED_RANGES_MAX / 2, this.#ranges);
   }
 
   /** Returns the ranges that overlap a range. */
   overlapping({ start, end }: KeyRange): DeletedRange[] {
-    const to = countWhile(this.#ranges, (range) => end === null || range.start < end);
+    const to = partitionPoint(this.#ranges, (range) => end === null || range.start < end);
     return this.#ranges.slice(this.#countBefore(start), to);
   }
 
@@ -74,7 +74,7 @@ export class CompactedDeletions {
   }
 
   #countBefore(key: Key): number {
-    return countWhile(this.#ranges, ({ end }) => end !== null && end <= key);
+    return partitionPoint(this.#ranges, ({ end }) => end !== null && end <= key);
   }
 }
 
@@ -84,15 +84,26 @@ export class CompactedDeletions {
  * what a small group does not need goes to the others. Many deletions under one prefix therefore
  * cost precision only under that prefix.
  */
-function merge(ranges: readonly DeletedRange[], countMax: number, merged: DeletedRange[]): void {
+function mergeDownToCount(
+  ranges: readonly DeletedRange[],
+  countMax: number,
+  merged: DeletedRange[],
+): void {
   if (ranges.length <= countMax) return void merged.push(...ranges);
   if (countMax === 1) return void merged.push(unionOf(ranges));
-  const ends = groupEndsOf(ranges);
-  const share = fairShareOf(ends.map((end, at) => at === 0 ? end : end - ends[at - 1]!), countMax);
+  const ends = prefixGroupEndIndexes(ranges);
+  const share = fairRangeCountPerGroup(
+    ends.map((end, at) => at === 0 ? end : end - ends[at - 1]!),
+    countMax,
+  );
   // If there are more groups than `countMax`, neighbouring groups are merged into one range.
   const stride = Math.ceil(ends.length / countMax);
   for (let at = 0; at < ends.length; at += stride) {
-    merge(ranges.slice(at === 0 ? 0 : ends[at - 1], ends[at + stride - 1]), share, merged);
+    mergeDownToCount(
+      ranges.slice(at === 0 ? 0 : ends[at - 1], ends[at + stride - 1]),
+      share,
+      merged,
+    );
   }
 }
 
@@ -100,7 +111,7 @@ function merge(ranges: readonly DeletedRange[], countMax: number, merged: Delete
  * Groups two or more sorted ranges by the first byte in which their starts differ. Returns the
  * index after each group.
  */
-function groupEndsOf(ranges: readonly DeletedRange[]): number[] {
+function prefixGroupEndIndexes(ranges: readonly DeletedRange[]): number[] {
   const byteOf = (at: number) => ranges[at]!.start.charCodeAt(common);
   let common = 0;
   while (byteOf(0) === byteOf(ranges.length - 1)) common++;
@@ -115,7 +126,7 @@ function groupEndsOf(ranges: readonly DeletedRange[]): number[] {
  * Returns the largest cap on each group's size under which the sizes add up to at most `total`; at
  * least 1.
  */
-function fairShareOf(sizes: readonly number[], total: number): number {
+function fairRangeCountPerGroup(sizes: readonly number[], total: number): number {
   for (let share = 1;;) {
     const left = sizes.reduce((left, size) => left - Math.min(size, share), total);
     const more = Math.floor(left / sizes.filter((size) => size > share).length);
@@ -145,9 +156,9 @@ export function writeDeletedRange(writer: ByteWriter, range: DeletedRange): void
 
 /** Reads what {@linkcode writeDeletedRange} wrote. */
 export function readDeletedRange(reader: ByteReader): DeletedRange {
-  const start = reader.byteString(BOUND_BYTES_MAX) as Key;
+  const start = reader.byteString(RANGE_BOUND_BYTES_MAX) as Key;
   const isExact = reader.flag();
-  const end = isExact ? keyAfter(start) : reader.byteString(BOUND_BYTES_MAX) as Key || null;
+  const end = isExact ? keyAfter(start) : reader.byteString(RANGE_BOUND_BYTES_MAX) as Key || null;
   if (end !== null && end <= start) reader.fail("Key range of compacted deletions is empty");
   return { start, end, deleteRevision: reader.varint(), putRevision: reader.varint(), isExact };
 }

@@ -5,22 +5,25 @@
 
 import { LIMITS } from "../../limits.ts";
 import type { Steps } from "../../steps.ts";
-import { agingRevisionOf, type RetentionPolicy } from "../apply/compaction.ts";
+import { type RetentionPolicy, watchRefreshRevisionOf } from "../apply/compaction.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { KvState } from "../state.ts";
-import { eventOf, type EventSource, type KvEvent } from "./events.ts";
-import { type QuietSpan, quietSpanOf } from "./resumption.ts";
+import { buildKeyEvent, type EventSourceState, type KvEvent } from "./events.ts";
+import { type EventFreeRevisionSpan, findEventFreeSpan } from "./resumption.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
 /**
  * The symbol of the property through which `KvStateMachine` exposes its state and retention policy
  * to `EventHistory`.
  */
-export const HISTORY: unique symbol = Symbol("history");
+export const EVENT_HISTORY_ACCESS_SYMBOL: unique symbol = Symbol("history");
 
 /** The part of `KvStateMachine` that `EventHistory` reads. */
 interface Store {
-  readonly [HISTORY]: { readonly state: KvState; readonly policy: RetentionPolicy };
+  readonly [EVENT_HISTORY_ACCESS_SYMBOL]: {
+    readonly state: KvState;
+    readonly policy: RetentionPolicy;
+  };
 }
 
 /** A request for the events of certain keys at one revision. */
@@ -39,13 +42,13 @@ export interface EventQuery {
  * Returns the positions of the watches that are up to date. `next` is the revision that a watch
  * reads next.
  */
-type WatchPositions = () => Iterable<{ readonly next: number }>;
+type GetWatchPositions = () => Iterable<{ readonly next: number }>;
 
 /**
  * A view of the state from just before a compaction took effect, from which watches can still read
  * the compacted events.
  */
-interface PreCompactionView extends EventSource {
+interface PreCompactionView extends EventSourceState {
   /** The last revision whose events the compaction removed. */
   readonly lastRevision: number;
   readonly expiresMs: number;
@@ -55,10 +58,10 @@ interface PreCompactionView extends EventSource {
  * Maximum number of pre-compaction views that are kept at a time. Each one pins the memory that the
  * store has freed since it was taken.
  */
-export const VIEWS_MAX = 2;
+export const PRE_COMPACTION_VIEWS_MAX = 2;
 
 /** How long a pre-compaction view is kept at most, even if a watch still needs it. */
-export const VIEW_MS_MAX = 30_000;
+export const PRE_COMPACTION_VIEW_AGE_MS_MAX = 30_000;
 
 /**
  * Serves events to a node's watches: from the store's history, and briefly after a compaction from
@@ -66,14 +69,14 @@ export const VIEW_MS_MAX = 30_000;
  */
 export class EventHistory {
   readonly #store: Store;
-  readonly #readers: WatchPositions;
+  readonly #readers: GetWatchPositions;
   #views: PreCompactionView[] = [];
 
   /**
    * `readers` returns the watches for which a view is kept when a compaction removes their unread
    * events.
    */
-  constructor(store: Store, readers: WatchPositions) {
+  constructor(store: Store, readers: GetWatchPositions) {
     this.#store = store;
     this.#readers = readers;
   }
@@ -84,15 +87,18 @@ export class EventHistory {
 
   /**
    * Takes a view of the state if a watch has yet to read events that were just compacted, unless
-   * there are `VIEWS_MAX` views already. Must be called after a compaction, before the sweep frees
+   * there are `PRE_COMPACTION_VIEWS_MAX` views already. Must be called after a compaction, before the sweep frees
    * the old versions.
    */
   onCompacted(nowMs: number): void {
     this.release(nowMs);
-    const { state } = this.#store[HISTORY];
+    const { state } = this.#store[EVENT_HISTORY_ACCESS_SYMBOL];
     const compactRevision = state.sweptRevision + (state.sweptKey === KEY_FIRST ? 0 : 1);
     const lastRevision = state.compactRevision;
-    if (this.#views.length === VIEWS_MAX || !this.#isNeeded({ compactRevision, lastRevision })) {
+    if (
+      this.#views.length === PRE_COMPACTION_VIEWS_MAX ||
+      !this.#isNeeded({ compactRevision, lastRevision })
+    ) {
       return;
     }
     this.#views.push({
@@ -102,7 +108,7 @@ export class EventHistory {
       records: state.records.view(),
       history: state.history.view(),
       changes: state.changes.view(),
-      expiresMs: nowMs + VIEW_MS_MAX,
+      expiresMs: nowMs + PRE_COMPACTION_VIEW_AGE_MS_MAX,
     });
   }
 
@@ -119,7 +125,7 @@ export class EventHistory {
 
   /** Returns the date at which a revision was written; undefined if it is not known. */
   timeOf(revision: number): number | undefined {
-    return this.#store[HISTORY].state.times.timeOf(revision);
+    return this.#store[EVENT_HISTORY_ACCESS_SYMBOL].state.times.timeOf(revision);
   }
 
   /**
@@ -131,7 +137,7 @@ export class EventHistory {
     for (const key of keys) {
       const source = this.#sourceOf(revision);
       if (source === undefined) return;
-      const event = eventOf(source, key, { revision, left });
+      const event = buildKeyEvent(source, key, { revision, left });
       yield previous === "all" && event.isBeforeCut
         ? this.#withPreviousValue(event, revision)
         : event;
@@ -140,24 +146,24 @@ export class EventHistory {
 
   /** The first revision at which a watch may resume after a compaction. */
   get resumeFloor(): number {
-    return this.#store[HISTORY].state.resumeFloor;
+    return this.#store[EVENT_HISTORY_ACCESS_SYMBOL].state.resumeFloor;
   }
 
   /**
    * Computes the span of revisions around the compaction point in which a watch with this scope has
    * no event.
    */
-  quietSpanOf(scope: WatchScope): Steps<QuietSpan> {
-    return quietSpanOf(this.#store[HISTORY].state, scope);
+  quietSpanOf(scope: WatchScope): Steps<EventFreeRevisionSpan> {
+    return findEventFreeSpan(this.#store[EVENT_HISTORY_ACCESS_SYMBOL].state, scope);
   }
 
   /**
    * Returns the oldest revision that is still far from being compacted automatically. A watch that
-   * would resume from before it should be sent a newer revision. See `agingRevisionOf`.
+   * would resume from before it should be sent a newer revision. See `watchRefreshRevisionOf`.
    */
   agingRevision(now: { readonly idleMs: number; readonly quotaBytes: number }): number {
-    const { state, policy } = this.#store[HISTORY];
-    return agingRevisionOf(state, { policy, ...now });
+    const { state, policy } = this.#store[EVENT_HISTORY_ACCESS_SYMBOL];
+    return watchRefreshRevisionOf(state, { policy, ...now });
   }
 
   /**
@@ -165,13 +171,14 @@ export class EventHistory {
    * a view keeps the store from reusing its memory.
    */
   #withPreviousValue({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
-    const history = this.#viewOf(revision)?.history ?? this.#store[HISTORY].state.history.view();
+    const history = this.#viewOf(revision)?.history ??
+      this.#store[EVENT_HISTORY_ACCESS_SYMBOL].state.history.view();
     const before = history.at(event.before!.key, revision - 1)!.toRecord({ asViews: true });
     return { ...event, before };
   }
 
-  #sourceOf(revision: number): EventSource | undefined {
-    const { state } = this.#store[HISTORY];
+  #sourceOf(revision: number): EventSourceState | undefined {
+    const { state } = this.#store[EVENT_HISTORY_ACCESS_SYMBOL];
     return revision > state.compactRevision ? state : this.#viewOf(revision);
   }
 

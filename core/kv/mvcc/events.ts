@@ -42,7 +42,7 @@ export interface DeleteEvent {
 }
 
 /** The parts of the state that events are computed from. */
-export interface EventSource
+export interface EventSourceState
   extends Pick<ReadSource, "revision" | "compactRevision" | "records" | "history"> {
   readonly changes: Pick<ChangeLog, "keysAt">;
 }
@@ -56,7 +56,7 @@ export interface EventSource
  * @throws {InvariantViolation} if the revision is compacted or in the future
  */
 export function* eventsAt(
-  source: EventSource,
+  source: EventSourceState,
   revision: number,
   { isWanted }: { readonly isWanted: (key: Key) => boolean },
 ): Generator<KvEvent, undefined> {
@@ -64,11 +64,11 @@ export function* eventsAt(
   requireEventsReadable(source, revision);
   for (const key of source.changes.keysAt(revision).filter(isWanted)) {
     requireEventsReadable(source, revision);
-    yield eventOf(source, key, { revision, left });
+    yield buildKeyEvent(source, key, { revision, left });
   }
 }
 
-function requireEventsReadable(source: EventSource, revision: number): void {
+function requireEventsReadable(source: EventSourceState, revision: number): void {
   invariant(
     revision > source.compactRevision && revision <= source.revision,
     "events are read only for a revision that is neither compacted nor in the future",
@@ -81,8 +81,8 @@ function requireEventsReadable(source: EventSource, revision: number): void {
  * for previous values: the size of the previous record is subtracted from it, and once it is used
  * up the previous value is left empty.
  */
-export function eventOf(
-  { records, history }: EventSource,
+export function buildKeyEvent(
+  { records, history }: EventSourceState,
   key: Key,
   { revision, left }: { readonly revision: number; readonly left: { beforeBytes: number } },
 ): KvEvent {

@@ -17,7 +17,7 @@ export interface PastRecord {
 }
 
 /** The old versions of a key, ordered by revision. Never empty. */
-export interface Versions {
+export interface OldKeyVersions {
   /**
    * The history's count of views when this object was created. If the count has grown since, a view
    * may share the object, and it must be copied before a change.
@@ -39,17 +39,17 @@ export interface Versions {
   end: number;
 }
 
-const MOD_REVISION = 0;
-const END_REVISION = 1;
-const ADDRESS = 2;
+const MOD_REVISION_OFFSET = 0;
+const END_REVISION_OFFSET = 1;
+const ARENA_ADDRESS_OFFSET = 2;
 const FIELDS_PER_VERSION = 3;
 
 /** Read access to the history or a view of it. */
 export class HistoryReader {
-  readonly #tree: TreeReader<Versions>;
+  readonly #tree: TreeReader<OldKeyVersions>;
   readonly #arena: ArenaReader;
 
-  constructor(tree: TreeReader<Versions>, arena: ArenaReader) {
+  constructor(tree: TreeReader<OldKeyVersions>, arena: ArenaReader) {
     this.#tree = tree;
     this.#arena = arena;
   }
@@ -70,7 +70,7 @@ export class HistoryReader {
   last(key: Key, revision: number): PastRecord | undefined {
     const versions = this.#tree.get(key);
     if (versions === undefined) return undefined;
-    const at = indexOfFirstAfter(versions, revision) - FIELDS_PER_VERSION;
+    const at = indexOfFirstVersionAfter(versions, revision) - FIELDS_PER_VERSION;
     return at < versions.start ? undefined : this.read(key, versions, at);
   }
 
@@ -88,7 +88,9 @@ export class HistoryReader {
   scan(after: PastRecord | null, visit: (past: PastRecord) => boolean): void {
     const { key: lastKey = KEY_FIRST, modRevision: lastRevision = 0 } = after?.record ?? {};
     this.#tree.scan(lastKey, (key, versions) => {
-      const from = key === lastKey ? indexOfFirstAfter(versions, lastRevision) : versions.start;
+      const from = key === lastKey
+        ? indexOfFirstVersionAfter(versions, lastRevision)
+        : versions.start;
       for (let at = from; at < versions.end; at += FIELDS_PER_VERSION) {
         if (!visit(this.read(key, versions, at))) return false;
       }
@@ -97,10 +99,10 @@ export class HistoryReader {
   }
 
   /** Decodes the version at index `at` of `fields`. */
-  protected read(key: Key, { fields }: Versions, at: number): PastRecord {
-    const address = fields[at + ADDRESS] as Address;
+  protected read(key: Key, { fields }: OldKeyVersions, at: number): PastRecord {
+    const address = fields[at + ARENA_ADDRESS_OFFSET] as Address;
     const record = new StoredRecord(this.#arena.blockOf(address), address, key);
-    return { record, endRevision: fields[at + END_REVISION]! };
+    return { record, endRevision: fields[at + END_REVISION_OFFSET]! };
   }
 }
 
@@ -109,7 +111,7 @@ export class HistoryView extends HistoryReader {
   /** The number of versions. */
   readonly size: number;
 
-  constructor(tree: TreeReader<Versions>, arena: ArenaReader, size: number) {
+  constructor(tree: TreeReader<OldKeyVersions>, arena: ArenaReader, size: number) {
     super(tree, arena);
     this.size = size;
   }
@@ -117,7 +119,7 @@ export class HistoryView extends HistoryReader {
 
 /** The old (replaced or deleted) versions of all keys. */
 export class History extends HistoryReader {
-  readonly #tree: Tree<Versions>;
+  readonly #tree: Tree<OldKeyVersions>;
   readonly #arena: Arena;
   #size = 0;
   #recordBytes = 0;
@@ -128,7 +130,7 @@ export class History extends HistoryReader {
    *
    * @param tree An empty tree for the versions.
    */
-  constructor(arena: Arena, tree: Tree<Versions> = new Tree<Versions>()) {
+  constructor(arena: Arena, tree: Tree<OldKeyVersions> = new Tree<OldKeyVersions>()) {
     super(tree, arena);
     this.#tree = tree;
     this.#arena = arena;
@@ -179,21 +181,23 @@ export class History extends HistoryReader {
   /** Updates the address of an old version after the arena compactor has moved it. */
   move({ key, modRevision }: StoredRecord, address: Address): void {
     const versions = this.#writable(key, this.#tree.get(key)!);
-    if (versions.isShared) copyFields(versions);
-    versions.fields[indexOfFirstAfter(versions, modRevision) - FIELDS_PER_VERSION + ADDRESS] =
-      address;
+    if (versions.isShared) unshareVersionFields(versions);
+    versions
+      .fields[
+        indexOfFirstVersionAfter(versions, modRevision) - FIELDS_PER_VERSION + ARENA_ADDRESS_OFFSET
+      ] = address;
   }
 
   /** Drops the oldest version of `key` if `endRevision` replaced or deleted it, and returns it. */
   drop(key: Key, endRevision: number): StoredRecord | undefined {
     const found = this.#tree.get(key);
-    if (found?.fields[found.start + END_REVISION] !== endRevision) return undefined;
+    if (found?.fields[found.start + END_REVISION_OFFSET] !== endRevision) return undefined;
     const { record } = this.read(key, found, found.start);
     if (found.start + FIELDS_PER_VERSION === found.end) this.#tree.delete(key);
     else {
       const versions = this.#writable(key, found);
       versions.start += FIELDS_PER_VERSION;
-      if (2 * versions.start > versions.end) copyFields(versions);
+      if (2 * versions.start > versions.end) unshareVersionFields(versions);
     }
     this.#arena.free(record.address, record.sizeBytes);
     this.#size--;
@@ -208,10 +212,10 @@ export class History extends HistoryReader {
   }
 
   /**
-   * Copy on write: returns a key's `Versions` as an object that no view shares, so that it may be
+   * Copy on write: returns a key's `OldKeyVersions` as an object that no view shares, so that it may be
    * changed.
    */
-  #writable(key: Key, versions: Versions): Versions {
+  #writable(key: Key, versions: OldKeyVersions): OldKeyVersions {
     if (versions.epoch === this.#epoch) return versions;
     const { fields, start, end } = versions;
     const own = { epoch: this.#epoch, fields, isShared: true, start, end };
@@ -221,7 +225,7 @@ export class History extends HistoryReader {
 }
 
 /** Gives `versions` its own copy of the `fields` array, without the dropped versions. */
-function copyFields(versions: Versions): void {
+function unshareVersionFields(versions: OldKeyVersions): void {
   versions.fields = versions.fields.slice(versions.start);
   versions.isShared = false;
   versions.start = 0;
@@ -229,12 +233,15 @@ function copyFields(versions: Versions): void {
 }
 
 /** Returns the position of the first version that was written after `revision`, or the end. */
-function indexOfFirstAfter({ fields, start, end }: Versions, revision: number): number {
+function indexOfFirstVersionAfter(
+  { fields, start, end }: OldKeyVersions,
+  revision: number,
+): number {
   let low = start / FIELDS_PER_VERSION;
   let high = end / FIELDS_PER_VERSION;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (fields[middle * FIELDS_PER_VERSION + MOD_REVISION]! <= revision) low = middle + 1;
+    if (fields[middle * FIELDS_PER_VERSION + MOD_REVISION_OFFSET]! <= revision) low = middle + 1;
     else high = middle;
   }
   return low * FIELDS_PER_VERSION;

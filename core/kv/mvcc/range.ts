@@ -124,7 +124,7 @@ export interface ReadSource {
 }
 
 /** Creates a reader of an immutable state. */
-export function readerOf(source: ReadSource, times: RevisionTimesReader): KvView {
+export function createKvView(source: ReadSource, times: RevisionTimesReader): KvView {
   const { revision, compactRevision, records } = source;
   const reader: KvView = {
     times,
@@ -135,7 +135,7 @@ export function readerOf(source: ReadSource, times: RevisionTimesReader): KvView
     get: (key, at, slab) => readKeyAt(source, key, { revision: at ?? revision, slab }),
     range: (request) => readRange(source, request),
     count: ({ start, end }) => records.count(start, end),
-    lease: (id) => readLeaseTime(source, id),
+    lease: (id) => readLeaseTtlAndKeys(source, id),
     leaseIds: (after, limit) => source.leases.ids(after, limit),
     view: () => reader,
   };
@@ -150,12 +150,14 @@ export function readKeyAt(
 ): KvRecord | undefined {
   requireReadable(source, revision);
   const live = source.records.get(key);
-  const stored = revision === source.revision ? live : storedAt(source, { key, live, revision });
+  const stored = revision === source.revision
+    ? live
+    : recordAtRevision(source, { key, live, revision });
   return stored?.toRecord({ slab });
 }
 
 /** Returns a lease with its remaining time by the state's clock. */
-export function readLeaseTime(source: ReadSource, id: number): LeaseTime | null {
+export function readLeaseTtlAndKeys(source: ReadSource, id: number): LeaseTime | null {
   const term = readLeaseTtl(source, id);
   return term && { id, ...term, keys: source.leases.keysOf(id) };
 }
@@ -182,7 +184,8 @@ export function readRange(source: ReadSource, request: RangeRequest): RangePage 
   let last: Key | null = null;
   let next: Key | null = null;
   const visit = (key: Key, stored: StoredRecord | undefined): boolean => {
-    const isFull = records.length >= limit || bytes >= bytesMax || visits >= VISITS_MAX;
+    const isFull = records.length >= limit || bytes >= bytesMax ||
+      visits >= VISITED_KEYS_PER_PAGE_MAX;
     if (isFull) {
       next = last;
       return false;
@@ -195,8 +198,8 @@ export function readRange(source: ReadSource, request: RangeRequest): RangePage 
     return true;
   };
   if (request.descending === true) walkDescending(source, { ...request, revision }, visit);
-  else if (revision === source.revision) walkPresent(source, request, visit);
-  else walkPast(source, { ...request, revision }, visit);
+  else if (revision === source.revision) walkCurrentKeys(source, request, visit);
+  else walkKeysAtPastRevision(source, { ...request, revision }, visit);
   return { records, next };
 }
 
@@ -204,12 +207,12 @@ export function readRange(source: ReadSource, request: RangeRequest): RangePage 
  * Visits a key of the range with its record, which is undefined if the key did not exist at that
  * revision. Returns whether to continue.
  */
-type VisitKey = (key: Key, stored: StoredRecord | undefined) => boolean;
+type KeyVisitor = (key: Key, stored: StoredRecord | undefined) => boolean;
 
-function walkPresent(
+function walkCurrentKeys(
   { records }: ReadSource,
   request: RangeRequest,
-  visit: VisitKey,
+  visit: KeyVisitor,
 ): void {
   const { end } = request;
   records.scan(firstKeyOf(request), (key, stored) => {
@@ -219,10 +222,10 @@ function walkPresent(
 }
 
 /** Visits all keys that exist or have a history, in ascending order. */
-function walkPast(
+function walkKeysAtPastRevision(
   source: ReadSource,
   request: RangeRequest & { readonly revision: number },
-  visit: VisitKey,
+  visit: KeyVisitor,
 ): void {
   const { records, history } = source;
   const { end, revision } = request;
@@ -241,7 +244,10 @@ function walkPast(
     const hasHistory = key === past;
     if (hasHistory) past = history.ceilingKey(keyAfter(key));
     const mayHaveExisted = hasHistory || live.modRevision <= revision;
-    goesOn &&= visit(key, mayHaveExisted ? storedAt(source, { key, live, revision }) : undefined);
+    goesOn &&= visit(
+      key,
+      mayHaveExisted ? recordAtRevision(source, { key, live, revision }) : undefined,
+    );
     return goesOn;
   });
   visitDeletedBefore(end);
@@ -256,7 +262,7 @@ function firstKeyOf({ start, after }: RangeRequest): Key {
 function walkDescending(
   source: ReadSource,
   request: RangeRequest & { readonly revision: number },
-  visit: VisitKey,
+  visit: KeyVisitor,
 ): void {
   const { start, end, after, revision } = request;
   const isPresent = revision === source.revision;
@@ -267,13 +273,13 @@ function walkDescending(
     const key = live === undefined || (past !== undefined && past > live[0]) ? past : live[0];
     if (key === undefined || key < start) return;
     const stored = live?.[0] === key ? live[1] : undefined;
-    if (!visit(key, storedAt(source, { key, live: stored, revision }))) return;
+    if (!visit(key, recordAtRevision(source, { key, live: stored, revision }))) return;
     from = key;
   }
 }
 
 /** Returns the version of a key at a readable revision. */
-export function storedAt(
+export function recordAtRevision(
   { history }: Pick<ReadSource, "history">,
   of: { readonly key: Key; readonly live: StoredRecord | undefined; readonly revision: number },
 ): StoredRecord | undefined {
@@ -294,4 +300,4 @@ function requireReadable({ revision, compactRevision }: ReadSource, asked: numbe
  * Maximum number of keys visited for one page. It bounds the work of a read at an old revision, at
  * which many of the visited keys may not have existed.
  */
-const VISITS_MAX = 1_024;
+const VISITED_KEYS_PER_PAGE_MAX = 1_024;

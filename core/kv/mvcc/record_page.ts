@@ -22,7 +22,7 @@ export interface Page {
 }
 
 /** The location of a key in its page. */
-export interface Location {
+export interface KeyLocationInPage {
   readonly page: Page;
   /** The position of the first record that is not before the key. */
   readonly at: number;
@@ -40,7 +40,7 @@ export const PAGE_RECORDS_MAX = 128;
 export const PAGE_RECORDS_MIN = 32;
 
 /** Finds by binary search where a key is in a page, or where it would be inserted. */
-export function locationIn(page: Page, key: Key, arena: ArenaReader): Location {
+export function locateKeyInPage(page: Page, key: Key, arena: ArenaReader): KeyLocationInPage {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;

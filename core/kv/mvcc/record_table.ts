@@ -6,10 +6,16 @@ import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { type NewRecord, StoredRecord, storeRecord } from "../records/stored_record.ts";
-import { type Pair, Tree, type TreeReader, type TreeView, type Visit } from "../records/tree.ts";
 import {
-  type Location,
-  locationIn,
+  type Pair,
+  type PairVisitor,
+  Tree,
+  type TreeReader,
+  type TreeView,
+} from "../records/tree.ts";
+import {
+  type KeyLocationInPage,
+  locateKeyInPage,
   type Page,
   PAGE_RECORDS_MAX,
   PAGE_RECORDS_MIN,
@@ -29,7 +35,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
    * write follows the read of its key, and `lower` is called again with the key that it returned.
    */
   protected lastKey: Key | null = null;
-  #lastLocation: Location | null = null;
+  #lastLocation: KeyLocationInPage | null = null;
 
   /** Creates a reader of the `size` records in `pages`. */
   constructor(pages: Pages, arena: ArenaReader, size: number) {
@@ -45,7 +51,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
   }
 
   /** Visits the records from `start` on, as {@linkcode TreeReader} describes. */
-  scan(start: Key, visit: Visit<StoredRecord>): void {
+  scan(start: Key, visit: PairVisitor<StoredRecord>): void {
     this.scanRecords(start, (record) => visit(record.key, record));
   }
 
@@ -101,10 +107,10 @@ export class RecordReader implements TreeReader<StoredRecord> {
    * Returns the page of a key and the key's position in it, from the cache if it was the last
    * lookup.
    */
-  protected locate(key: Key): Location {
+  protected locate(key: Key): KeyLocationInPage {
     if (key !== this.lastKey) {
       this.lastKey = key;
-      this.#lastLocation = locationIn(this.#pages.floor(key)!, key, this.#arena);
+      this.#lastLocation = locateKeyInPage(this.#pages.floor(key)!, key, this.#arena);
     }
     return this.#lastLocation!;
   }

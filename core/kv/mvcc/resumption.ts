@@ -13,12 +13,12 @@
 // of revisions. It may also fail for a prefix or an absent key among thousands of deleted ones, and
 // for a first event whose `prev_kv` is compacted.
 
-import { STEP_WORK, type Steps, workOfBytes } from "../../steps.ts";
+import { type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../../steps.ts";
 import { type Key, keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
-import { isOneKey, storedAt } from "./range.ts";
+import { isOneKey, recordAtRevision } from "./range.ts";
 import type { HistoryReader } from "./history.ts";
 import type { RecordReader } from "./record_table.ts";
 import type { WatchScope } from "./watch_cursor.ts";
@@ -36,7 +36,7 @@ export interface RebuiltEvent {
  * The revisions between `after` and `next`, around the compaction point, in which a watch scope is
  * known to have no event. All watches with that scope can share it.
  */
-export interface QuietSpan {
+export interface EventFreeRevisionSpan {
   /** The last compacted revision that may have events. */
   readonly after: number;
   /**
@@ -53,8 +53,8 @@ export interface QuietSpan {
  * before it continues at the span's `next`. Returns null if it might miss an event, or a previous
  * record that it needs.
  */
-export function eventsToResume(
-  { after, events }: QuietSpan,
+export function missedEventsIfResumable(
+  { after, events }: EventFreeRevisionSpan,
   { next, needsPrevious }: { readonly next: number; readonly needsPrevious: boolean },
 ): readonly RebuiltEvent[] | null {
   if (next !== after) return next > after ? [] : null;
@@ -65,11 +65,14 @@ export function eventsToResume(
  * Computes, in steps, the span of revisions around the compaction point in which a watch scope has
  * no event. It reads the state as it is at the first step.
  */
-export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan> {
+export function* findEventFreeSpan(
+  state: KvState,
+  scope: WatchScope,
+): Steps<EventFreeRevisionSpan> {
   if (state.resumeFloor > state.compactRevision) {
     return { after: state.compactRevision, events: null, next: state.compactRevision + 1 };
   }
-  const evidence = new ChangeEvidence(state, scope);
+  const evidence = new EventFreeSpanFinder(state, scope);
   evidence.readDeletions(state);
   yield* evidence.readOldVersions();
   yield* evidence.readRecords();
@@ -80,7 +83,7 @@ export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan
  * Collects the evidence of changes in a watch scope: compacted deletions, old versions and current
  * records. Each change that it finds narrows the span of revisions without events.
  */
-class ChangeEvidence {
+class EventFreeSpanFinder {
   readonly #scope: WatchScope;
   readonly #compactRevision: number;
   readonly #records: RecordReader;
@@ -131,7 +134,7 @@ class ChangeEvidence {
   *readRecords(): Steps<void> {
     let { start } = this.#scope;
     for (let left = this.#records.count(start, this.#scope.end); left > 0;) {
-      const size = Math.min(left, STEP_WORK);
+      const size = Math.min(left, WORK_UNITS_PER_STEP);
       const page: StoredRecord[] = [];
       this.#records.scanRecords(start, (record) => page.push(record) < size);
       for (const record of page) this.#addPut(record);
@@ -141,11 +144,11 @@ class ChangeEvidence {
     }
   }
 
-  *finish(): Steps<QuietSpan> {
+  *finish(): Steps<EventFreeRevisionSpan> {
     const events = [];
     for (const [key, stored] of this.#changes?.sort(([a], [b]) => a < b ? -1 : 1) ?? []) {
       events.push({ key, record: stored?.toRecord() ?? null });
-      yield 1 + workOfBytes(stored?.sizeBytes ?? 0);
+      yield 1 + workUnitsForBytes(stored?.sizeBytes ?? 0);
     }
     return { after: this.#after, events: this.#changes && events, next: this.#next };
   }
@@ -177,7 +180,11 @@ class ChangeEvidence {
   }
 
   #recordAt(key: Key, revision: number): StoredRecord | undefined {
-    return storedAt({ history: this.#history }, { key, live: this.#records.get(key), revision });
+    return recordAtRevision({ history: this.#history }, {
+      key,
+      live: this.#records.get(key),
+      revision,
+    });
   }
 }
 

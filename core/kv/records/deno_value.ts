@@ -32,11 +32,13 @@ export type Numeric =
  * encoding are prepended, except to plain bytes that do not begin with the marker.
  */
 export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
-  if (encoding === ENCODING.bytes && !hasMarker(data)) return { encoding: "bytes", value: data };
-  const value = new Uint8Array(OPAQUE_MARKER.length + 1 + data.length);
-  value.set(OPAQUE_MARKER);
-  value[OPAQUE_MARKER.length] = encoding;
-  value.set(data, OPAQUE_MARKER.length + 1);
+  if (encoding === ENCODING.bytes && !hasOpaqueValuePrefix(data)) {
+    return { encoding: "bytes", value: data };
+  }
+  const value = new Uint8Array(OPAQUE_VALUE_PREFIX.length + 1 + data.length);
+  value.set(OPAQUE_VALUE_PREFIX);
+  value[OPAQUE_VALUE_PREFIX.length] = encoding;
+  value.set(data, OPAQUE_VALUE_PREFIX.length + 1);
   return { encoding: "bytes", value };
 }
 
@@ -47,9 +49,9 @@ export function wrapOpaque(data: Uint8Array, encoding: number): EncodedValue {
 export function unwrapOpaque(
   value: Uint8Array,
 ): { readonly data: Uint8Array; readonly encoding: number } {
-  const encoding = hasMarker(value) ? value[OPAQUE_MARKER.length] : undefined;
+  const encoding = hasOpaqueValuePrefix(value) ? value[OPAQUE_VALUE_PREFIX.length] : undefined;
   return encoding === ENCODING.v8 || encoding === ENCODING.bytes
-    ? { data: value.subarray(OPAQUE_MARKER.length + 1), encoding }
+    ? { data: value.subarray(OPAQUE_VALUE_PREFIX.length + 1), encoding }
     : { data: value, encoding: ENCODING.bytes };
 }
 
@@ -106,30 +108,34 @@ export const V8_HEADER: Uint8Array = Uint8Array.of(0xff, 15);
  * that of a number.
  */
 export function readV8Number(reader: ByteReader, tag: number): number | null {
-  if (tag === UINT32) return reader.varint();
-  if (tag === INT32) {
+  if (tag === V8_UINT32_TAG) return reader.varint();
+  if (tag === V8_INT32_TAG) {
     const zigzag = reader.varint();
     return (zigzag >>> 1) ^ -(zigzag & 1);
   }
-  return tag === DOUBLE ? readV8Double(reader) : null;
+  return tag === V8_DOUBLE_TAG ? readV8Double(reader) : null;
 }
 
 /** Reads the eight bytes of a double in V8's format. */
 export function readV8Double(reader: ByteReader): number {
-  doubleBytes.set(reader.raw(8));
-  return double.getFloat64(0, true);
+  scratchDoubleBytes.set(reader.raw(8));
+  return scratchDoubleView.getFloat64(0, true);
 }
 
 /**
  * Writes a tag and a double in V8's serialization format. Pass `tag` to write a date or a boxed
  * number.
  */
-export function writeV8Double(writer: ByteWriter, value: number, tag: number = DOUBLE): void {
+export function writeV8Double(
+  writer: ByteWriter,
+  value: number,
+  tag: number = V8_DOUBLE_TAG,
+): void {
   // Processors differ in the bits of NaN, so one fixed pattern is written.
-  if (Number.isNaN(value)) double.setBigUint64(0, 0x7ff8n << 48n, true);
-  else double.setFloat64(0, value, true);
+  if (Number.isNaN(value)) scratchDoubleView.setBigUint64(0, 0x7ff8n << 48n, true);
+  else scratchDoubleView.setFloat64(0, value, true);
   writer.u8(tag);
-  writer.raw(doubleBytes);
+  writer.raw(scratchDoubleBytes);
 }
 
 function readV8Numeric(reader: ByteReader): Numeric | null {
@@ -137,7 +143,7 @@ function readV8Numeric(reader: ByteReader): Numeric | null {
   // Skips the format version: numbers are encoded alike in all versions.
   reader.varint();
   const tag = reader.u8();
-  if (tag !== BIGINT) {
+  if (tag !== V8_BIGINT_TAG) {
     const value = readV8Number(reader, tag);
     return value === null ? null : { type: "Number", value };
   }
@@ -154,7 +160,11 @@ export function readV8BigInt(reader: ByteReader): bigint | null {
 }
 
 /** Writes a tag and a bigint in V8's serialization format. Pass `tag` to write a boxed bigint. */
-export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = BIGINT): void {
+export function writeV8BigInt(
+  writer: ByteWriter,
+  value: bigint,
+  tag: number = V8_BIGINT_TAG,
+): void {
   const digits = value === 0n ? "" : (value < 0n ? -value : value).toString(16);
   // V8 writes whole words of 64 bits.
   const hex = digits.padStart(Math.ceil(digits.length / 16) * 16, "0");
@@ -163,15 +173,15 @@ export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = B
   writer.raw(bytesOf(fromHex(hex)).reverse());
 }
 
-function hasMarker(bytes: Uint8Array): boolean {
-  return OPAQUE_MARKER.every((byte, at) => bytes[at] === byte);
+function hasOpaqueValuePrefix(bytes: Uint8Array): boolean {
+  return OPAQUE_VALUE_PREFIX.every((byte, at) => bytes[at] === byte);
 }
 
-const OPAQUE_MARKER = [0xff, 0x44, 0x4b, 0x56];
-const INT32 = 0x49;
-const UINT32 = 0x55;
-const DOUBLE = 0x4e;
-const BIGINT = 0x5a;
+const OPAQUE_VALUE_PREFIX = [0xff, 0x44, 0x4b, 0x56];
+const V8_INT32_TAG = 0x49;
+const V8_UINT32_TAG = 0x55;
+const V8_DOUBLE_TAG = 0x4e;
+const V8_BIGINT_TAG = 0x5a;
 /**
  * The longest JSON that is parsed as a number: that of the largest `KvU64`. The shortest text of
  * any double is shorter.
@@ -182,5 +192,5 @@ const NUMBER_JSON_BYTES_MAX = 32;
  * does while it applies the log.
  */
 export const BIGINT_BYTES_MAX = 1_024;
-const doubleBytes = new Uint8Array(8);
-const double = new DataView(doubleBytes.buffer);
+const scratchDoubleBytes = new Uint8Array(8);
+const scratchDoubleView = new DataView(scratchDoubleBytes.buffer);

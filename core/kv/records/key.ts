@@ -39,7 +39,7 @@ export function keyFromText(text: string): Key | null {
   const { length } = text;
   if (length === 0 || length > LIMITS.keyBytesMax) return null;
   // Most keys are ASCII, for which the text and the binary string are the same.
-  if (ASCII.test(text)) return text as Key;
+  if (ASCII_ONLY_PATTERN.test(text)) return text as Key;
   const bytes = new Uint8Array(utf8SizeBytes(text));
   writeUtf8(text, bytes);
   return parseKey(bytes);
@@ -63,4 +63,4 @@ export function prefixEnd(prefix: Key): Key | null {
 }
 
 // deno-lint-ignore no-control-regex -- the range of ASCII begins with them
-const ASCII = /^[\x00-\x7f]*$/;
+const ASCII_ONLY_PATTERN = /^[\x00-\x7f]*$/;

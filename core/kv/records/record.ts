@@ -76,10 +76,10 @@ export function readValue(
  * A marker byte after the key of an encoded record, which says that etcd's id of the record's lease
  * follows. Otherwise the value encoding is at that position, and none has this code.
  */
-export const LEASE_ALIAS_MARKER = 0x80;
+export const ETCD_LEASE_ID_MARKER = 0x80;
 
 /** Reads a lease id, and returns it as an optional field. 0 means that there is no lease. */
-export function readLease(reader: ByteReader): { readonly lease?: number } {
+export function readOptionalLeaseId(reader: ByteReader): { readonly lease?: number } {
   const lease = reader.varint();
   return lease === 0 ? {} : { lease };
 }
@@ -88,7 +88,7 @@ export function readLease(reader: ByteReader): { readonly lease?: number } {
 export function writeRecord(writer: ByteWriter, record: KvRecord): void {
   writer.byteString(record.key);
   if (record.leaseAlias !== undefined) {
-    writer.u8(LEASE_ALIAS_MARKER);
+    writer.u8(ETCD_LEASE_ID_MARKER);
     writer.i64(record.leaseAlias);
   }
   writer.u8(VALUE_ENCODINGS.tagOf(record.encoding));
@@ -106,12 +106,12 @@ export function writeRecord(writer: ByteWriter, record: KvRecord): void {
  */
 export function readRecord(reader: ByteReader): KvRecord {
   const key = readKey(reader, STORED_KEY_BYTES_MAX);
-  const leaseAlias = reader.skip(LEASE_ALIAS_MARKER) ? reader.i64() : undefined;
+  const leaseAlias = reader.skip(ETCD_LEASE_ID_MARKER) ? reader.i64() : undefined;
   const encoding = readValueEncoding(reader);
   const createRevision = reader.varint();
   const modRevision = reader.varint();
   const version = reader.varint();
-  const lease = readLease(reader);
+  const lease = readOptionalLeaseId(reader);
   const value = readValue(reader, ETCD_LIMITS.valueBytesMax);
   if (version === 0) reader.fail("Record has version 0");
   // A key is written at most once per revision from its creation to its last write.

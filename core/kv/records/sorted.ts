@@ -4,7 +4,10 @@
  * Counts, by binary search, the items that meet a condition. They must all come before those that
  * do not.
  */
-export function countWhile<Item>(items: readonly Item[], isMet: (item: Item) => boolean): number {
+export function partitionPoint<Item>(
+  items: readonly Item[],
+  isMet: (item: Item) => boolean,
+): number {
   let low = 0;
   for (let high = items.length; low < high;) {
     const middle = (low + high) >>> 1;

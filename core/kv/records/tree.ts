@@ -6,6 +6,7 @@ import {
   type Branch,
   canLoseSlot,
   childIndexOf,
+  type CopyOnWriteToken,
   emptyLeaf,
   hasFreeSlot,
   insertAt,
@@ -15,7 +16,6 @@ import {
   mergeOrRebalance,
   newRootOver,
   type Node,
-  type OwnerToken,
   removeAt,
   splitIfLarge,
   writableNode,
@@ -34,7 +34,7 @@ export interface TreeReader<V> {
    * Visits the pairs from `start` on, in the order of keys, until `visit` returns false. `visit` must
    * not write to the tree.
    */
-  scan(start: Key, visit: Visit<V>): void;
+  scan(start: Key, visit: PairVisitor<V>): void;
 
   /** Returns the first pair at or after `key`, or undefined. */
   ceiling(key: Key): Pair<V> | undefined;
@@ -56,7 +56,7 @@ export interface TreeView<V> extends TreeReader<V> {
 export type Pair<V> = readonly [key: Key, value: V];
 
 /** Visits a pair. Returns whether to continue. */
-export type Visit<V> = (key: Key, value: V) => boolean;
+export type PairVisitor<V> = (key: Key, value: V) => boolean;
 
 /** An ordered map from keys to values. */
 export class Tree<V> implements TreeView<V> {
@@ -64,7 +64,7 @@ export class Tree<V> implements TreeView<V> {
    * The copy-on-write token. Only nodes that carry it may change in place, since views share all
    * others. Taking a view replaces it.
    */
-  #owner: OwnerToken = {};
+  #owner: CopyOnWriteToken = {};
   #root: Node<V> = emptyLeaf<V>(this.#owner);
   #size = 0;
   #keyBytes = 0;
@@ -98,26 +98,26 @@ export class Tree<V> implements TreeView<V> {
   }
 
   /** Visits the pairs from `start` on, as {@linkcode TreeReader} describes. */
-  scan(start: Key, visit: Visit<V>): void {
+  scan(start: Key, visit: PairVisitor<V>): void {
     scanFrom(this.#root, start, visit);
   }
 
   /** Returns the first pair at or after `key`, or undefined. */
   ceiling(key: Key): Pair<V> | undefined {
-    return ceilingFrom(this.#root, key);
+    return firstPairAtOrAfter(this.#root, key);
   }
 
   /** Returns the value of the last key at or before `key`, or undefined. */
   floor(key: Key): V | undefined {
-    return floorFrom(this.#root, key);
+    return lastValueAtOrBefore(this.#root, key);
   }
 
   /** Returns the last pair before `key`, or the last of all if `key` is null, or undefined. */
   lower(key: Key | null): Pair<V> | undefined {
-    if (key === null) return lowerFrom(this.#root, key);
+    if (key === null) return lastPairBefore(this.#root, key);
     const leaf = leafFor(this.#root, key);
     const at = indexBefore(leaf, key);
-    if (at < 0) return lowerFrom(this.#root, key);
+    if (at < 0) return lastPairBefore(this.#root, key);
     this.#lastLeaf = leaf;
     this.#lastIndex = at;
     return pairAt(leaf, at);
@@ -125,7 +125,7 @@ export class Tree<V> implements TreeView<V> {
 
   /** Returns the number of keys from `start` to before `end`, or to the last key if that is null. */
   count(start: Key, end: Key | null): number {
-    return countFrom(this.#root, start, end);
+    return countKeysInRange(this.#root, start, end);
   }
 
   /** Sets the value of `key`. */
@@ -178,14 +178,14 @@ export class Tree<V> implements TreeView<V> {
     const root = this.#root;
     return {
       size: this.#size,
-      get: (key) => getFrom(root, key),
+      get: (key) => lookUpValue(root, key),
       scan: (start, visit) => {
         scanFrom(root, start, visit);
       },
-      ceiling: (key) => ceilingFrom(root, key),
-      floor: (key) => floorFrom(root, key),
-      lower: (key) => lowerFrom(root, key),
-      count: (start, end) => countFrom(root, start, end),
+      ceiling: (key) => firstPairAtOrAfter(root, key),
+      floor: (key) => lastValueAtOrBefore(root, key),
+      lower: (key) => lastPairBefore(root, key),
+      count: (start, end) => countKeysInRange(root, start, end),
     };
   }
 
@@ -265,7 +265,7 @@ export class Tree<V> implements TreeView<V> {
   }
 }
 
-function getFrom<V>(root: Node<V>, key: Key): V | undefined {
+function lookUpValue<V>(root: Node<V>, key: Key): V | undefined {
   const { keys, slots } = leafFor(root, key);
   const at = lowerBound(keys, key);
   return keys[at] === key ? slots[at] : undefined;
@@ -279,7 +279,7 @@ function leafFor<V>(root: Node<V>, key: Key): Leaf<V> {
 }
 
 /** Visits the pairs below `node`. Returns whether to continue. */
-function scanFrom<V>(node: Node<V>, start: Key, visit: Visit<V>): boolean {
+function scanFrom<V>(node: Node<V>, start: Key, visit: PairVisitor<V>): boolean {
   if (node.isLeaf) {
     for (let i = lowerBound(node.keys, start); i < node.keys.length; i++) {
       if (!visit(node.keys[i]!, node.slots[i]!)) return false;
@@ -292,28 +292,28 @@ function scanFrom<V>(node: Node<V>, start: Key, visit: Visit<V>): boolean {
   return true;
 }
 
-function ceilingFrom<V>(node: Node<V>, key: Key): Pair<V> | undefined {
+function firstPairAtOrAfter<V>(node: Node<V>, key: Key): Pair<V> | undefined {
   if (node.isLeaf) return pairAt(node, lowerBound(node.keys, key));
   const at = childIndexOf(node.keys, key);
   // The child that would hold the key may end before it; the next one then begins after it.
-  const found = ceilingFrom(node.slots[at]!, key);
+  const found = firstPairAtOrAfter(node.slots[at]!, key);
   const next = node.slots[at + 1];
-  return found ?? (next === undefined ? undefined : ceilingFrom(next, key));
+  return found ?? (next === undefined ? undefined : firstPairAtOrAfter(next, key));
 }
 
-function floorFrom<V>(root: Node<V>, key: Key): V | undefined {
+function lastValueAtOrBefore<V>(root: Node<V>, key: Key): V | undefined {
   const { keys, slots } = leafFor(root, key);
   const at = lowerBound(keys, key);
   if (keys[at] === key) return slots[at];
-  return at > 0 ? slots[at - 1] : lowerFrom(root, key)?.[1];
+  return at > 0 ? slots[at - 1] : lastPairBefore(root, key)?.[1];
 }
 
-function lowerFrom<V>(node: Node<V>, key: Key | null): Pair<V> | undefined {
+function lastPairBefore<V>(node: Node<V>, key: Key | null): Pair<V> | undefined {
   if (node.isLeaf) return pairAt(node, indexBefore(node, key));
   const at = key === null ? node.slots.length - 1 : childIndexOf(node.keys, key);
-  const found = lowerFrom(node.slots[at]!, key);
+  const found = lastPairBefore(node.slots[at]!, key);
   const previous = node.slots[at - 1];
-  return found ?? (previous === undefined ? undefined : lowerFrom(previous, null));
+  return found ?? (previous === undefined ? undefined : lastPairBefore(previous, null));
 }
 
 function indexBefore(node: Node<unknown>, key: Key | null): number {
@@ -324,7 +324,7 @@ function pairAt<V>({ keys, slots }: Leaf<V>, at: number): Pair<V> | undefined {
   return at >= 0 && at < keys.length ? [keys[at]!, slots[at]!] : undefined;
 }
 
-function countFrom(node: Node<unknown>, start: Key | null, end: Key | null): number {
+function countKeysInRange(node: Node<unknown>, start: Key | null, end: Key | null): number {
   if (node.isLeaf) {
     const from = start === null ? 0 : lowerBound(node.keys, start);
     return Math.max(0, indexBefore(node, end) + 1 - from);
@@ -334,7 +334,11 @@ function countFrom(node: Node<unknown>, start: Key | null, end: Key | null): num
   let count = 0;
   for (let at = first; at <= last; at++) {
     // Whatever lies between the first and the last child lies within the bounds.
-    count += countFrom(node.slots[at]!, at === first ? start : null, at === last ? end : null);
+    count += countKeysInRange(
+      node.slots[at]!,
+      at === first ? start : null,
+      at === last ? end : null,
+    );
   }
   return count;
 }

@@ -6,17 +6,17 @@ import type { Key } from "./key.ts";
  * A copy-on-write token, compared by identity. A tree may change a node in place only if the node
  * carries the tree's current token.
  */
-export type OwnerToken = Readonly<Record<never, never>>;
+export type CopyOnWriteToken = Readonly<Record<never, never>>;
 
 /** The fields of any tree node: sorted keys, and for each a slot with its value or child node. */
-interface Page<Slot> {
-  readonly owner: OwnerToken;
+interface TreeNodeFields<Slot> {
+  readonly owner: CopyOnWriteToken;
   readonly keys: Key[];
   readonly slots: Slot[];
 }
 
 /** A node of the lowest level: keys and values. */
-export interface Leaf<V> extends Page<V> {
+export interface Leaf<V> extends TreeNodeFields<V> {
   readonly isLeaf: true;
 }
 
@@ -24,7 +24,7 @@ export interface Leaf<V> extends Page<V> {
  * An inner node of the B+ tree. Each key is a lower bound of all keys below its child and greater
  * than all keys below the previous child. A search never reads the first key.
  */
-export interface Branch<V> extends Page<Node<V>> {
+export interface Branch<V> extends TreeNodeFields<Node<V>> {
   readonly isLeaf: false;
 }
 
@@ -41,18 +41,18 @@ const SLOTS_MIN = 16;
 const SLOTS_MERGED_MAX = 48;
 
 /** Creates an empty leaf. */
-export function emptyLeaf<V>(owner: OwnerToken): Leaf<V> {
+export function emptyLeaf<V>(owner: CopyOnWriteToken): Leaf<V> {
   return { isLeaf: true, owner, keys: [], slots: [] };
 }
 
 /** Creates a new root above two nodes. */
-export function newRootOver<V>(owner: OwnerToken, left: Node<V>, right: Node<V>): Branch<V> {
+export function newRootOver<V>(owner: CopyOnWriteToken, left: Node<V>, right: Node<V>): Branch<V> {
   return { isLeaf: false, owner, keys: [left.keys[0]!, right.keys[0]!], slots: [left, right] };
 }
 
 /** Copy on write: returns the node itself if it belongs to `owner`, and otherwise a copy that does. */
-export function writableNode<V>(owner: OwnerToken, node: Node<V>): Node<V> {
-  return node.owner === owner ? node : copyNodeFrom(owner, node, 0);
+export function writableNode<V>(owner: CopyOnWriteToken, node: Node<V>): Node<V> {
+  return node.owner === owner ? node : copyNodeFromIndex(owner, node, 0);
 }
 
 /** Returns the position of the first key that is not before `key`. */
@@ -80,7 +80,11 @@ export function childIndexOf(keys: readonly Key[], key: Key): number {
 }
 
 /** Inserts the pair at `at`. */
-export function insertAt<Slot>(page: Page<Slot>, at: number, pair: readonly [Key, Slot]): void {
+export function insertAt<Slot>(
+  page: TreeNodeFields<Slot>,
+  at: number,
+  pair: readonly [Key, Slot],
+): void {
   const { keys, slots } = page;
   // Shifting by hand takes half the time of `splice`, which also allocates an array as its result.
   keys.push(pair[0]);
@@ -94,7 +98,7 @@ export function insertAt<Slot>(page: Page<Slot>, at: number, pair: readonly [Key
 }
 
 /** Deletes the pair at `at`. */
-export function removeAt<Slot>(page: Page<Slot>, at: number): void {
+export function removeAt<Slot>(page: TreeNodeFields<Slot>, at: number): void {
   const { keys, slots } = page;
   const last = keys.length - 1;
   for (let i = at; i < last; i++) {
@@ -119,7 +123,7 @@ export function splitIfLarge<V>(node: Node<V>, grownAt: number): Node<V> | null 
   const size = node.keys.length;
   if (size <= SLOTS_MAX) return null;
   const cut = grownAt === size - 1 ? size - 2 : size >>> 1;
-  const right = copyNodeFrom(node.owner, node, cut);
+  const right = copyNodeFromIndex(node.owner, node, cut);
   node.keys.length = cut;
   node.slots.length = cut;
   return right;
@@ -151,21 +155,21 @@ export function mergeOrRebalance<V>(left: Node<V>, right: Node<V>): Node<V> | nu
   else if (!left.isLeaf && !right.isLeaf) appendAll(left, right);
   const size = left.keys.length;
   if (size <= SLOTS_MERGED_MAX) return null;
-  const shared = copyNodeFrom(left.owner, left, size >>> 1);
+  const shared = copyNodeFromIndex(left.owner, left, size >>> 1);
   left.keys.length = size >>> 1;
   left.slots.length = size >>> 1;
   return shared;
 }
 
 /** Creates a node with the pairs of `node` from `from` on. */
-function copyNodeFrom<V>(owner: OwnerToken, node: Node<V>, from: number): Node<V> {
+function copyNodeFromIndex<V>(owner: CopyOnWriteToken, node: Node<V>, from: number): Node<V> {
   const keys = node.keys.slice(from);
   return node.isLeaf
     ? { isLeaf: true, owner, keys, slots: node.slots.slice(from) }
     : { isLeaf: false, owner, keys, slots: node.slots.slice(from) };
 }
 
-function appendAll<Slot>(left: Page<Slot>, right: Page<Slot>): void {
+function appendAll<Slot>(left: TreeNodeFields<Slot>, right: TreeNodeFields<Slot>): void {
   for (let i = 0; i < right.keys.length; i++) {
     left.keys.push(right.keys[i]!);
     left.slots.push(right.slots[i]!);

@@ -71,7 +71,7 @@ export type ReplyLookup =
  * Compares a request with the cached reply under its request key. Returns the cached result, or
  * `reused` if the request's hash or caller differs.
  */
-export function lookupReply(
+export function matchCachedReply(
   encoded: EncodedReply,
   { digest, owner }: IncomingRequest,
 ): ReplyLookup {
@@ -99,15 +99,15 @@ export function memoryBytesOf(encoded: EncodedReply): number {
 
 /** Encodes a reply for the cache. The result shares no memory with anything else. */
 export function encodeReply({ digest, owner, result }: CachedReply): EncodedReply {
-  scratch.clear();
-  digest.writeTo(scratch);
+  scratchWriter.clear();
+  digest.writeTo(scratchWriter);
   if (owner !== undefined) {
-    scratch.u8(OWNER_MARKER);
-    scratch.byteString(owner);
+    scratchWriter.u8(CALLER_CREDENTIAL_MARKER);
+    scratchWriter.byteString(owner);
   }
-  writeResult(scratch, result);
-  const bytes = scratch.peek(0);
-  return bytes.length <= STRING_BYTES_MAX ? toBinaryString(bytes) : bytes.slice();
+  writeResult(scratchWriter, result);
+  const bytes = scratchWriter.peek(0);
+  return bytes.length <= REPLY_AS_STRING_BYTES_MAX ? toBinaryString(bytes) : bytes.slice();
 }
 
 /** Writes a reply into a snapshot. */
@@ -123,7 +123,9 @@ export function writeCachedReply(writer: ByteWriter, encoded: EncodedReply): voi
  */
 export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
-  const owner = reader.skip(OWNER_MARKER) ? reader.byteString(CALLER_FIELD_BYTES_MAX) : undefined;
+  const owner = reader.skip(CALLER_CREDENTIAL_MARKER)
+    ? reader.byteString(CALLER_FIELD_BYTES_MAX)
+    : undefined;
   const result = readResult(reader);
   if (!isCacheable(result)) return reader.fail("Cached result is not of a cacheable kind");
   if (result.replayed !== undefined) return reader.fail("Cached result is marked as replayed");
@@ -134,7 +136,7 @@ export function readCachedReply(reader: ByteReader): CachedReply {
  * A marker byte that says that the caller's credential follows in an encoded reply. No encoded
  * result begins with this byte.
  */
-const OWNER_MARKER = 0xff;
+const CALLER_CREDENTIAL_MARKER = 0xff;
 
-const STRING_BYTES_MAX = 256;
-const scratch = new ByteWriter(STRING_BYTES_MAX);
+const REPLY_AS_STRING_BYTES_MAX = 256;
+const scratchWriter = new ByteWriter(REPLY_AS_STRING_BYTES_MAX);

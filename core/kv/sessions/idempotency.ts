@@ -19,7 +19,7 @@ import {
   type EncodedReply,
   encodeReply,
   type IncomingRequest,
-  lookupReply,
+  matchCachedReply,
   memoryBytesOf,
   type ReplyLookup,
   writeCachedReply,
@@ -80,7 +80,7 @@ export class IdempotencyTable {
     const { clockMs } = request;
     const kept = this.#byKey.get(key);
     if (kept === undefined || isExpired(kept, clockMs)) return { kind: "fresh" };
-    return lookupReply(kept.encoded, request);
+    return matchCachedReply(kept.encoded, request);
   }
 
   /**
@@ -112,8 +112,8 @@ export class IdempotencyTable {
   }
 
   /** Returns a copy of the present table, in linear time. */
-  capture(): CapturedIdempotencyKeys {
-    return new CapturedIdempotencyKeys(this.#queue.filter((kept) => kept !== undefined));
+  capture(): IdempotencyTableSnapshot {
+    return new IdempotencyTableSnapshot(this.#queue.filter((kept) => kept !== undefined));
   }
 
   /**
@@ -169,7 +169,7 @@ export class IdempotencyTable {
 }
 
 /** A copy of the idempotency table at one point in time, from which a snapshot is written. */
-export class CapturedIdempotencyKeys {
+export class IdempotencyTableSnapshot {
   readonly #kept: readonly IdempotencyEntry[];
 
   constructor(kept: readonly IdempotencyEntry[]) {

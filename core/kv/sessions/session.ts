@@ -14,7 +14,7 @@ import {
   type EncodedReply,
   encodeReply,
   type IncomingRequest,
-  lookupReply,
+  matchCachedReply,
   memoryBytesOf,
   readCachedReply,
   type ReplyLookup,
@@ -96,19 +96,19 @@ export class SessionTable {
   isFresh({ session: id, sequence }: SessionRef, clockMs: number): boolean {
     const session = this.#sessions.get(id);
     return session !== undefined && !isIdle(session, clockMs) &&
-      sequence >= firstSequenceOf(session) && replyOf(session, sequence) === undefined;
+      sequence >= oldestUnexpiredSequence(session) && replyOf(session, sequence) === undefined;
   }
 
   /** Looks up the cached reply to a request, and marks its session as just used. */
   lookup(ref: SessionRef, request: IncomingRequest): ReplyLookup {
     const { clockMs } = request;
     const known = this.#sessions.get(ref.session);
-    if (known === undefined || isIdle(known, clockMs)) return EXPIRED;
+    if (known === undefined || isIdle(known, clockMs)) return EXPIRED_LOOKUP;
     const session = this.#markUsed(known, clockMs);
-    if (ref.sequence <= session.highestSequence - LIMITS.sessionAnswersMax) return EXPIRED;
+    if (ref.sequence <= session.highestSequence - LIMITS.sessionAnswersMax) return EXPIRED_LOOKUP;
     const kept = replyOf(session, ref.sequence);
-    if (kept === undefined) return FRESH;
-    return kept.encoded === null ? EXPIRED : lookupReply(kept.encoded, request);
+    if (kept === undefined) return NEW_REQUEST_LOOKUP;
+    return kept.encoded === null ? EXPIRED_LOOKUP : matchCachedReply(kept.encoded, request);
   }
 
   /**
@@ -150,9 +150,9 @@ export class SessionTable {
   }
 
   /** Returns a copy of the present table, in linear time. */
-  capture(): CapturedSessions {
+  capture(): SessionTableSnapshot {
     this.#owner = {};
-    return new CapturedSessions([...this.#sessions.values()]);
+    return new SessionTableSnapshot([...this.#sessions.values()]);
   }
 
   /** Appends a session, still without its replies, while a snapshot is restored. */
@@ -170,7 +170,7 @@ export class SessionTable {
       : sessionReplyOf(sequence, reply);
     storeReply(this.#sessions.get(id)!, kept);
     this.#contentBytes += kept.contentBytes;
-    this.#memoryBytes += sizeBytesOf(kept);
+    this.#memoryBytes += replyMemoryBytes(kept);
   }
 
   #add(session: Session): void {
@@ -197,7 +197,7 @@ export class SessionTable {
 }
 
 /** A copy of the session table at one point in time, from which a snapshot is written. */
-export class CapturedSessions {
+export class SessionTableSnapshot {
   readonly #sessions: readonly Session[];
 
   constructor(sessions: readonly Session[]) {
@@ -219,7 +219,11 @@ export class CapturedSessions {
       writer.varint(session.lastUsedMs);
       writer.varint(session.highestSequence);
     };
-    for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
+    for (
+      let sequence = oldestUnexpiredSequence(session);
+      sequence <= session.highestSequence;
+      sequence++
+    ) {
       yield (writer) => writeReply(writer, replyOf(session, sequence));
     }
   }
@@ -265,7 +269,7 @@ function sessionReplyOf(sequence: number, reply: CachedReply): SessionReply {
 }
 
 /** Returns the lowest sequence number that has not expired. A session remembers only the last 64. */
-export function firstSequenceOf({ highestSequence }: SessionHead): number {
+export function oldestUnexpiredSequence({ highestSequence }: SessionHead): number {
   return Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
 }
 
@@ -279,7 +283,7 @@ function storeReply(session: Session, reply: SessionReply): void {
   const before = session.replies[at];
   session.replies[at] = reply;
   session.contentBytes += reply.contentBytes - (before?.contentBytes ?? 0);
-  session.memoryBytes += sizeBytesOf(reply) - sizeBytesOf(before);
+  session.memoryBytes += replyMemoryBytes(reply) - replyMemoryBytes(before);
 }
 
 function dropReply(session: Session, sequence: number): void {
@@ -293,7 +297,7 @@ function dropReply(session: Session, sequence: number): void {
  */
 function advanceSequence(session: Session, sequence: number): void {
   const last = Math.min(session.highestSequence, sequence - LIMITS.sessionAnswersMax);
-  for (let expired = firstSequenceOf(session); expired <= last; expired++) {
+  for (let expired = oldestUnexpiredSequence(session); expired <= last; expired++) {
     dropReply(session, expired);
   }
   session.highestSequence = Math.max(session.highestSequence, sequence);
@@ -301,13 +305,17 @@ function advanceSequence(session: Session, sequence: number): void {
 
 /** Drops the oldest replies, except that of `newest`, until a session has at most `bytesMax`. */
 function dropRepliesOverBudget(session: Session, bytesMax: number, newest: number): void {
-  for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
+  for (
+    let sequence = oldestUnexpiredSequence(session);
+    sequence <= session.highestSequence;
+    sequence++
+  ) {
     if (session.memoryBytes <= bytesMax) return;
     if (sequence !== newest) dropReply(session, sequence);
   }
 }
 
-function sizeBytesOf(kept: SessionReply | undefined): number {
+function replyMemoryBytes(kept: SessionReply | undefined): number {
   return kept === undefined || kept.encoded === null ? 0 : memoryBytesOf(kept.encoded);
 }
 
@@ -315,5 +323,5 @@ function isIdle(session: Session, clockMs: number): boolean {
   return clockMs - session.lastUsedMs > LIMITS.sessionIdleMsMax;
 }
 
-const FRESH: ReplyLookup = { kind: "fresh" };
-const EXPIRED: ReplyLookup = { kind: "expired" };
+const NEW_REQUEST_LOOKUP: ReplyLookup = { kind: "fresh" };
+const EXPIRED_LOOKUP: ReplyLookup = { kind: "expired" };

@@ -11,7 +11,7 @@ import { STATE_VERSIONS } from "../state_version.ts";
  * The target size of a snapshot frame. Most frames are closed after the item that makes them reach
  * this size.
  */
-export const FRAME_BYTES = 65_536;
+export const FRAME_TARGET_BYTES = 65_536;
 
 /** Size of the length field of a frame. */
 export const FRAME_LENGTH_BYTES = 4;
@@ -41,7 +41,7 @@ const ITEM_BYTES_MAX = Math.max(
  * Whether snapshots of this version of the state may split the replies of one session across
  * frames.
  */
-export function splitsSessions(version: number): boolean {
+export function maySplitSessionsAcrossFrames(version: number): boolean {
   return version >= STATE_VERSIONS.deadlines;
 }
 
@@ -50,7 +50,8 @@ export function splitsSessions(version: number): boolean {
  * version 3, that item may be a whole session.
  */
 export function frameBytesMax(version: number): number {
-  return FRAME_BYTES + ITEM_BYTES_MAX * (splitsSessions(version) ? 1 : LIMITS.sessionAnswersMax);
+  return FRAME_TARGET_BYTES +
+    ITEM_BYTES_MAX * (maySplitSessionsAcrossFrames(version) ? 1 : LIMITS.sessionAnswersMax);
 }
 
 invariant(REPLY_BYTES_MAX < LIMITS.payloadBytesMax, "any result fits in one message");

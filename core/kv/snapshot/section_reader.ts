@@ -7,15 +7,20 @@ import { readAuthor } from "../auth/audit.ts";
 import { readAuthChange } from "../auth/auth_change.ts";
 import { AuthTable } from "../auth/auth_table.ts";
 import { readIdempotencyKey } from "../commands/request_key.ts";
-import { readLeaseEntry } from "../leases/lease.ts";
+import { readSnapshotLease } from "../leases/lease.ts";
 import { readDeletedRange } from "../mvcc/compacted_deletions.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { readRecord, STORED_KEY_BYTES_MAX } from "../records/record.ts";
-import { countWhile } from "../records/sorted.ts";
+import { partitionPoint } from "../records/sorted.ts";
 import { readCachedReply } from "../sessions/cached_reply.ts";
-import { firstSequenceOf, readSessionHead, readSessionReply } from "../sessions/session.ts";
-import { readMark, type SectionName, sectionsOf, type SnapshotHead } from "./snapshot_head.ts";
-import { isSwept, type StateBuilder } from "./state_builder.ts";
+import { oldestUnexpiredSequence, readSessionHead, readSessionReply } from "../sessions/session.ts";
+import {
+  readMark,
+  type SectionName,
+  sectionNamesOfVersion,
+  type SnapshotHead,
+} from "./snapshot_head.ts";
+import { isFreedByCompaction, type StateBuilder } from "./state_builder.ts";
 
 /** Reads the sections of one snapshot, frame by frame. */
 export class SectionReader {
@@ -47,7 +52,10 @@ export class SectionReader {
   ) {
     this.#head = head;
     this.#builder = builder;
-    this.#sections = sectionsOf(head.version).map((name) => ({ name, left: reader.varint() }))
+    this.#sections = sectionNamesOfVersion(head.version).map((name) => ({
+      name,
+      left: reader.varint(),
+    }))
       .filter(({ left }) => left > 0);
   }
 
@@ -120,7 +128,7 @@ export class SectionReader {
     }
     if (this.#sessionIds.has(id)) reader.fail("Duplicate session");
     this.#sessionIds.add(id);
-    this.#replies = { session: id, sequence: firstSequenceOf(session), highestSequence };
+    this.#replies = { session: id, sequence: oldestUnexpiredSequence(session), highestSequence };
     this.#builder?.addSession(session);
   }
 
@@ -143,14 +151,14 @@ export class SectionReader {
   }
 
   #readLease(reader: ByteReader): void {
-    const lease = readLeaseEntry(reader);
+    const lease = readSnapshotLease(reader);
     if (lease.id <= (this.#leaseIds.at(-1) ?? 0)) reader.fail("Leases are not in order");
     this.#leaseIds.push(lease.id);
     this.#builder?.addLease(lease);
   }
 
   #hasLease(id: number): boolean {
-    return this.#leaseIds[countWhile(this.#leaseIds, (each) => each < id)] === id;
+    return this.#leaseIds[partitionPoint(this.#leaseIds, (each) => each < id)] === id;
   }
 
   #readRecord(reader: ByteReader, content: Uint8Array): void {
@@ -179,7 +187,7 @@ export class SectionReader {
     if (endRevision > this.#head.revision) {
       reader.fail("Old version was replaced or deleted after the snapshot's revision");
     }
-    if (isSwept(this.#head, { key, revision: endRevision })) {
+    if (isFreedByCompaction(this.#head, { key, revision: endRevision })) {
       reader.fail("Old version is one that compaction has already freed");
     }
     this.#lastOldVersion = { key, endRevision };

@@ -35,7 +35,7 @@ export type SnapshotHead = Pick<
 >;
 
 /** The sections in their order, each with the first version that has it. */
-const SECTIONS = {
+const FIRST_VERSION_BY_SECTION = {
   sessions: STATE_VERSIONS.first,
   idempotencyKeys: STATE_VERSIONS.first,
   leases: STATE_VERSIONS.first,
@@ -49,11 +49,13 @@ const SECTIONS = {
 };
 
 /** The name of a snapshot section, which is a series of frames with items of one kind. */
-export type SectionName = keyof typeof SECTIONS;
+export type SectionName = keyof typeof FIRST_VERSION_BY_SECTION;
 
 /** Returns the sections that a snapshot of this version of the state has, in their order. */
-export function sectionsOf(version: number): SectionName[] {
-  return (Object.keys(SECTIONS) as SectionName[]).filter((name) => SECTIONS[name] <= version);
+export function sectionNamesOfVersion(version: number): SectionName[] {
+  return (Object.keys(FIRST_VERSION_BY_SECTION) as SectionName[]).filter((name) =>
+    FIRST_VERSION_BY_SECTION[name] <= version
+  );
 }
 
 /**
@@ -69,14 +71,16 @@ export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   writer.varint(head.appliedIndex);
   head.clock.writeTo(writer, head.version);
   head.digest.writeTo(writer);
-  if (head.version < SECTIONS.marks) writer.list(head.marks, (mark) => writeMark(writer, mark));
+  if (head.version < FIRST_VERSION_BY_SECTION.marks) {
+    writer.list(head.marks, (mark) => writeMark(writer, mark));
+  }
   writer.varint(head.leaseLast);
   if (head.version >= STATE_VERSIONS.deadlines) writeQuotas(writer, head.quotas);
   if (head.version >= STATE_VERSIONS.etcd) writer.varint(head.etcdCompactRevision);
   if (head.version < STATE_VERSIONS.storeId) return;
   writer.flag(head.storeId !== null);
   if (head.storeId !== null) writeStoreId(writer, head.storeId);
-  if (head.version >= SECTIONS.deletions) writer.varint(head.resumeFloor);
+  if (head.version >= FIRST_VERSION_BY_SECTION.deletions) writer.varint(head.resumeFloor);
 }
 
 /** Reads what {@linkcode writeHead} wrote. */
@@ -106,12 +110,12 @@ export function readHead(reader: ByteReader): SnapshotHead {
     appliedIndex: reader.varint(),
     clock: ReplicatedClock.readFrom(reader, version),
     digest: RollingHash.readFrom(reader),
-    marks: version < SECTIONS.marks ? reader.list(2, readMark) : [],
+    marks: version < FIRST_VERSION_BY_SECTION.marks ? reader.list(2, readMark) : [],
     leaseLast: reader.varint(),
     quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
     etcdCompactRevision: version >= STATE_VERSIONS.etcd ? reader.varint() : 0,
     storeId: version >= STATE_VERSIONS.storeId && reader.flag() ? readStoreId(reader) : null,
-    resumeFloor: version >= SECTIONS.deletions ? reader.varint() : Infinity,
+    resumeFloor: version >= FIRST_VERSION_BY_SECTION.deletions ? reader.varint() : Infinity,
   };
 }
 

@@ -17,23 +17,23 @@ const BLOCK_ENTRIES = 256;
  * The largest payload that is copied into a block. A block is built in one step, which must be
  * short.
  */
-const PACKED_BYTES_MAX = 4_096;
+const PACKED_PAYLOAD_BYTES_MAX = 4_096;
 
 /**
  * The number of newest entries that are kept as objects, since they are being sent, written or
  * applied.
  */
-const RECENT_ENTRIES = 1_024;
+const UNPACKED_NEWEST_ENTRIES = 1_024;
 
-const NO_SENDER = -1;
+const NO_PROPOSAL_SENDER = -1;
 
 /** `BLOCK_ENTRIES` older entries, stored compactly as one array for each field. */
-interface Block {
+interface PackedEntryBlock {
   readonly first: LogIndex;
   readonly terms: readonly Term[];
   readonly kinds: readonly EntryKind[];
   readonly times: readonly number[];
-  /** The ids of the proposals. The sender of an entry without one is `NO_SENDER`. */
+  /** The ids of the proposals. The sender of an entry without one is `NO_PROPOSAL_SENDER`. */
   readonly senders: readonly number[];
   readonly requestIds: readonly number[];
   /** The offset in `packed` at which each payload ends. */
@@ -45,7 +45,7 @@ interface Block {
 
 /** Contiguous entries, by their positions from 0 on. All but the last thousand are in blocks. */
 export class EntryList {
-  readonly #blocks: Block[] = [];
+  readonly #blocks: PackedEntryBlock[] = [];
   /** The number of deleted entries in the first block. */
   #deleted = 0;
   #recent: StoredEntry[] = [];
@@ -59,7 +59,7 @@ export class EntryList {
   at(position: number): StoredEntry | undefined {
     const block = this.#blockOf(position);
     if (block === null) return this.#recent[position - this.#blockLength];
-    return entryIn(block, this.#positionInBlock(position));
+    return unpackEntry(block, this.#positionInBlock(position));
   }
 
   /** Returns the term of the entry at a position, or undefined. */
@@ -74,7 +74,7 @@ export class EntryList {
     const block = this.#blockOf(position);
     if (block !== null) {
       const at = this.#positionInBlock(position);
-      return entrySizeBytes({ payload: block.large.get(at) ?? rangeIn(block, at) });
+      return entrySizeBytes({ payload: block.large.get(at) ?? payloadRangeInBlock(block, at) });
     }
     const entry = this.#recent[position - this.#blockLength];
     return entry === undefined || isCorrupt(entry) ? 0 : entrySizeBytes(entry);
@@ -89,23 +89,23 @@ export class EntryList {
   }
 
   /**
-   * @param use The result of {@linkcode bufferUseOf} for all entries that are being appended
+   * @param use The result of {@linkcode countUsedBytesByBuffer} for all entries that are being appended
    *   together.
    */
-  push(entry: StoredEntry, use?: BufferUse): void {
+  push(entry: StoredEntry, use?: UsedBytesByBuffer): void {
     this.#recent.push(isCorrupt(entry) ? entry : withoutOversizedBuffer(entry, use));
-    if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;
+    if (this.#recent.length < UNPACKED_NEWEST_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
     // A corrupt entry must stay an object, so that `restore` can replace it.
     if (oldest.some(isCorrupt)) return;
-    this.#blocks.push(blockOf(oldest as Entry[]));
+    this.#blocks.push(packEntries(oldest as Entry[]));
     this.#recent.splice(0, BLOCK_ENTRIES);
   }
 
   /** Copies the small payloads that are in no block yet, so that none keeps a larger buffer alive. */
   copySmallPayloads(): void {
     this.#recent = this.#recent.map((entry) =>
-      isCorrupt(entry) || isLarge(entry.payload)
+      isCorrupt(entry) || isTooLargeToPack(entry.payload)
         ? entry
         : { ...entry, payload: new Uint8Array(entry.payload) }
     );
@@ -119,7 +119,7 @@ export class EntryList {
   /** Deletes the entries from a position on. */
   truncate(position: number): void {
     while (this.#blockLength > position) {
-      const entries = entriesIn(this.#blocks.pop()!);
+      const entries = unpackEntries(this.#blocks.pop()!);
       const isFirst = this.#blocks.length === 0;
       this.#recent = isFirst ? entries.slice(this.#deleted) : entries;
       if (isFirst) this.#deleted = 0;
@@ -140,7 +140,7 @@ export class EntryList {
 
   /** Returns all entries as plain data. */
   toJSON(): readonly StoredEntry[] {
-    return [...this.#blocks.flatMap(entriesIn).slice(this.#deleted), ...this.#recent];
+    return [...this.#blocks.flatMap(unpackEntries).slice(this.#deleted), ...this.#recent];
   }
 
   get #blockLength(): number {
@@ -148,7 +148,7 @@ export class EntryList {
   }
 
   /** Returns the block of a position, or null if none has it. */
-  #blockOf(position: number): Block | null {
+  #blockOf(position: number): PackedEntryBlock | null {
     if (position < 0) return null;
     return this.#blocks[Math.floor((position + this.#deleted) / BLOCK_ENTRIES)] ?? null;
   }
@@ -158,21 +158,23 @@ export class EntryList {
   }
 }
 
-function isLarge(payload: Uint8Array): boolean {
-  return payload.length > PACKED_BYTES_MAX;
+function isTooLargeToPack(payload: Uint8Array): boolean {
+  return payload.length > PACKED_PAYLOAD_BYTES_MAX;
 }
 
 /** For each buffer, the total bytes of the large payloads that are views of it. */
-export type BufferUse = ReadonlyMap<ArrayBufferLike, number>;
+export type UsedBytesByBuffer = ReadonlyMap<ArrayBufferLike, number>;
 
 /**
  * Returns how many bytes of each underlying buffer, a message or a segment, these entries use for
  * large payloads; undefined if none is large.
  */
-export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefined {
+export function countUsedBytesByBuffer(
+  entries: Iterable<StoredEntry>,
+): UsedBytesByBuffer | undefined {
   let use: Map<ArrayBufferLike, number> | undefined;
   for (const entry of entries) {
-    if (isCorrupt(entry) || !isLarge(entry.payload)) continue;
+    if (isCorrupt(entry) || !isTooLargeToPack(entry.payload)) continue;
     const { buffer, length } = entry.payload;
     (use ??= new Map()).set(buffer, (use.get(buffer) ?? 0) + length);
   }
@@ -183,21 +185,21 @@ export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefin
  * Copies a large payload if its buffer is much larger than the payloads that use it, so that the
  * buffer can be freed.
  */
-function withoutOversizedBuffer(entry: Entry, use?: BufferUse): Entry {
+function withoutOversizedBuffer(entry: Entry, use?: UsedBytesByBuffer): Entry {
   const { payload } = entry;
-  if (!isLarge(payload)) return entry;
+  if (!isTooLargeToPack(payload)) return entry;
   const usedBytes = use?.get(payload.buffer) ?? payload.length;
   const isWasteful = payload.buffer.byteLength > usedBytes * 17 / 16;
   return isWasteful ? { ...entry, payload: new Uint8Array(payload) } : entry;
 }
 
-function blockOf(entries: readonly Entry[]): Block {
+function packEntries(entries: readonly Entry[]): PackedEntryBlock {
   let end = 0;
-  const ends = entries.map(({ payload }) => end += isLarge(payload) ? 0 : payload.length);
+  const ends = entries.map(({ payload }) => end += isTooLargeToPack(payload) ? 0 : payload.length);
   const packed = new Uint8Array(end);
   const large = new Map<number, Uint8Array>();
   entries.forEach(({ payload }, at) => {
-    if (isLarge(payload)) large.set(at, payload);
+    if (isTooLargeToPack(payload)) large.set(at, payload);
     else packed.set(payload, ends[at]! - payload.length);
   });
   return {
@@ -205,7 +207,7 @@ function blockOf(entries: readonly Entry[]): Block {
     terms: entries.map(({ term }) => term),
     kinds: entries.map(({ kind }) => kind),
     times: entries.map(({ timeMs }) => timeMs),
-    senders: entries.map(({ proposal }) => proposal?.sender ?? NO_SENDER),
+    senders: entries.map(({ proposal }) => proposal?.sender ?? NO_PROPOSAL_SENDER),
     requestIds: entries.map(({ proposal }) => proposal?.requestId ?? 0),
     ends,
     packed,
@@ -214,25 +216,28 @@ function blockOf(entries: readonly Entry[]): Block {
 }
 
 /** Returns the offset and length of an entry's payload in `packed`. */
-function rangeIn({ ends }: Block, at: number): { readonly start: number; readonly length: number } {
+function payloadRangeInBlock(
+  { ends }: PackedEntryBlock,
+  at: number,
+): { readonly start: number; readonly length: number } {
   const start = at === 0 ? 0 : ends[at - 1]!;
   return { start, length: ends[at]! - start };
 }
 
 /** Rebuilds an entry of a block. Its payload shares the block's memory. */
-function entryIn(block: Block, at: number): Entry {
-  const { start, length } = rangeIn(block, at);
+function unpackEntry(block: PackedEntryBlock, at: number): Entry {
+  const { start, length } = payloadRangeInBlock(block, at);
   const index = indexAfter(block.first, at);
   const term = block.terms[at]!;
   const kind = block.kinds[at]!;
   const timeMs = block.times[at]!;
   const payload = block.large.get(at) ?? block.packed.subarray(start, start + length);
   const sender = block.senders[at]!;
-  if (sender === NO_SENDER) return { index, term, kind, timeMs, payload };
+  if (sender === NO_PROPOSAL_SENDER) return { index, term, kind, timeMs, payload };
   const proposal = { sender, requestId: block.requestIds[at]! };
   return { index, term, kind, timeMs, payload, proposal };
 }
 
-function entriesIn(block: Block): Entry[] {
-  return block.terms.map((_, at) => entryIn(block, at));
+function unpackEntries(block: PackedEntryBlock): Entry[] {
+  return block.terms.map((_, at) => unpackEntry(block, at));
 }

@@ -1,7 +1,7 @@
 // The list of recent terms that a snapshot records, so that logs can still be compared after their
 // entries are compacted. Each snapshot continues the list of the one before it.
 
-import type { CommittedPoint } from "../../identity/history.ts";
+import type { CommitWithTermHistory } from "../../identity/history.ts";
 import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO, type Term } from "../ids.ts";
 import type { RaftLog } from "./log.ts";
 import type { TermStart } from "../snapshot/snapshot.ts";
@@ -14,11 +14,11 @@ export const RECORDED_TERMS_MAX = 128;
  * Returns the position of a committed entry, and the recent terms up to it. Returns null unless the
  * log continues the newest snapshot intact up to that entry.
  */
-export function committedPointAt(
+export function commitWithTermHistoryAt(
   { snapshot, log }: Pick<NodeState<unknown>, "snapshot" | "log">,
   index: LogIndex,
-): CommittedPoint | null {
-  const from: CommittedPoint = snapshot ?? { last: POSITION_ZERO };
+): CommitWithTermHistory | null {
+  const from: CommitWithTermHistory = snapshot ?? { last: POSITION_ZERO };
   if (index === from.last.index) return from;
   if (index < from.last.index || index > log.intactIndex || !log.matches(from.last)) return null;
   const last = { index, term: log.entry(index).term };

@@ -17,7 +17,7 @@ export interface EntrySource {
  * The source of each state's entries; null once it is released. It is no field of the state, since
  * programs compare and copy states as plain data.
  */
-const SOURCES = new WeakMap<DurableState, EntrySource | null>();
+const ENTRY_SOURCES_BY_STATE = new WeakMap<DurableState, EntrySource | null>();
 
 /** Returns a state whose `entries` are read from `source` on first use. */
 export function withLazyEntries(
@@ -31,7 +31,7 @@ export function withLazyEntries(
       return entries ??= [...recoveredEntries(state)];
     },
   };
-  SOURCES.set(state, source);
+  ENTRY_SOURCES_BY_STATE.set(state, source);
   return state;
 }
 
@@ -41,7 +41,7 @@ export function withLazyEntries(
  * afterwards.
  */
 export function releaseEntries(state: DurableState): void {
-  SOURCES.set(state, null);
+  ENTRY_SOURCES_BY_STATE.set(state, null);
 }
 
 /** Returns the entries of a recovered log as an iterable that can be read more than once. */
@@ -51,20 +51,20 @@ export function iterableEntries(state: DurableState): Iterable<StoredEntry> {
 
 /** Returns the number of entries in a recovered log. */
 export function recoveredCount(state: DurableState): number {
-  return sourceOf(state).length;
+  return entrySourceOf(state).length;
 }
 
 /** Yields the entries of a recovered log whose index is greater than `afterIndex`. */
 export function* recoveredEntries(state: DurableState, afterIndex = 0): Generator<StoredEntry> {
-  const source = sourceOf(state);
+  const source = entrySourceOf(state);
   const firstIndex = source.get(0)?.index ?? 0;
   for (let at = Math.max(0, afterIndex + 1 - firstIndex); at < source.length; at++) {
     yield source.get(at)!;
   }
 }
 
-function sourceOf(state: DurableState): EntrySource {
-  const source = SOURCES.get(state);
+function entrySourceOf(state: DurableState): EntrySource {
+  const source = ENTRY_SOURCES_BY_STATE.get(state);
   invariant(source !== null, "a recovered log is read before it is released");
   return source ?? { length: state.entries.length, get: (at) => state.entries[at] };
 }

@@ -6,10 +6,10 @@ import { decodeConfiguration } from "../../codec/configuration_codec.ts";
 import { type Entry, entrySizeBytes } from "../entry.ts";
 import type { LogPosition } from "../ids.ts";
 import type { SnapshotMeta } from "../snapshot/snapshot.ts";
-import { intactIndexOf, type NodeState, restoreCommit } from "../state.ts";
+import { lastIntactIndexOf, type NodeState, restoreCommit } from "../state.ts";
 
 /** Most entries in one request. */
-const POSITIONS_MAX = 1_024;
+const ENTRIES_PER_REPAIR_REQUEST_MAX = 1_024;
 
 /**
  * Lists and replaces the corrupt entries of a node's log, and supplies intact entries to other
@@ -39,17 +39,17 @@ export interface LogRepair {
 }
 
 /** Creates the repair interface of a node. */
-export function logRepairOf(state: NodeState<unknown>): LogRepair {
+export function createLogRepair(state: NodeState<unknown>): LogRepair {
   const { log, windows } = state;
   return {
     get isWhole() {
-      return intactIndexOf(state) === log.lastIndex;
+      return lastIntactIndexOf(state) === log.lastIndex;
     },
     get isStateLost() {
       return state.isStateLost;
     },
     get lost() {
-      return log.corrupt.slice(0, POSITIONS_MAX);
+      return log.corrupt.slice(0, ENTRIES_PER_REPAIR_REQUEST_MAX);
     },
     supply(positions) {
       const entries: Entry[] = [];
@@ -64,7 +64,7 @@ export function logRepairOf(state: NodeState<unknown>): LogRepair {
       }
       return entries;
     },
-    restore: (entries) => restoreEntries(state, entries),
+    restore: (entries) => replaceCorruptEntries(state, entries),
     snapshotFor(positions) {
       const isCompacted = positions.some(({ index }) => index <= log.base.index);
       return isCompacted || positions.length === 0 ? state.snapshot : null;
@@ -80,7 +80,10 @@ export function logRepairOf(state: NodeState<unknown>): LogRepair {
 }
 
 /** Replaces corrupt entries by the given copies, which the next batch makes durable. */
-export function restoreEntries(state: NodeState<unknown>, entries: readonly Entry[]): boolean {
+export function replaceCorruptEntries(
+  state: NodeState<unknown>,
+  entries: readonly Entry[],
+): boolean {
   let hasRestored = false;
   for (const entry of entries) {
     if (!state.log.maybeRestore(entry)) continue;

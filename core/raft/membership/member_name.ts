@@ -7,11 +7,11 @@ import type { NodeId } from "../ids.ts";
 /** The most characters of a member's name. With its suffix of nine, it must fit the 64 of an id. */
 export const NAME_LENGTH_MAX = 55;
 
-const SUFFIX = /\.[\da-f]{8}$/;
+const REJOIN_SUFFIX_PATTERN = /\.[\da-f]{8}$/;
 
 /** Returns the name of a member: `n2` for both `n2` and `n2.5f3a9c1d`. */
 export function nameOf(id: string): string {
-  return id.replace(SUFFIX, "");
+  return id.replace(REJOIN_SUFFIX_PATTERN, "");
 }
 
 /** Whether `name` equals `id`, with or without the id's random suffix. */
@@ -38,5 +38,5 @@ export function successorId(name: string, random: Random): NodeId {
 
 /** Whether this id has the suffix that {@linkcode successorId} adds. */
 export function isSuccessorId(id: NodeId): boolean {
-  return SUFFIX.test(id);
+  return REJOIN_SUFFIX_PATTERN.test(id);
 }

@@ -59,12 +59,15 @@ export function nextConfiguration(
   change: MembershipChange,
   options: { readonly hasCaughtUp: (learner: NodeId) => boolean },
 ): Configuration | MembershipRefusal {
-  const refusal = refusalOf(current, change, options.hasCaughtUp);
+  const refusal = reasonToRefuseChange(current, change, options.hasCaughtUp);
   if (refusal !== null) return refusal;
   const leaves = (id: NodeId) => change.remove.includes(id);
-  const voters = sorted([...current.voters.filter((id) => !leaves(id)), ...change.promote]);
+  const voters = sortedUniqueIds([
+    ...current.voters.filter((id) => !leaves(id)),
+    ...change.promote,
+  ]);
   if (voters.length === 0) return "no_voter_left";
-  const learners = sorted([
+  const learners = sortedUniqueIds([
     ...current.learners.filter((id) => !leaves(id) && !change.promote.includes(id)),
     ...change.add.map((member) => member.id),
   ]);
@@ -78,7 +81,9 @@ export function nextConfiguration(
       return moved === undefined ? member : { ...member, url: moved.url };
     })
     .sort((a, b) => a.id < b.id ? -1 : 1);
-  const candidates = candidatesAfter(current, change).filter(({ id }) => learners.includes(id));
+  const candidates = pendingVotersAfterChange(current, change).filter(({ id }) =>
+    learners.includes(id)
+  );
   return assertValid({ members, voters, votersOutgoing, learners, candidates });
 }
 
@@ -94,7 +99,7 @@ export function leaveJoint(joint: Configuration): Configuration {
 }
 
 /** Returns the change that makes a learner a voter and removes the voter that it replaces. */
-export function promotionOf({ id, replaces }: PendingVoter): MembershipChange {
+export function learnerPromotionChange({ id, replaces }: PendingVoter): MembershipChange {
   return { add: [], remove: replaces === null ? [] : [replaces], promote: [id], move: [] };
 }
 
@@ -102,7 +107,7 @@ export function promotionOf({ id, replaces }: PendingVoter): MembershipChange {
  * Returns the moves that swap two URLs: the members at each URL get the other one. This lets a
  * member take another's URL while each URL still names one machine.
  */
-export function exchangeUrls(
+export function urlSwapMoves(
   members: readonly Member[],
   [a, b]: readonly [string, string],
 ): readonly Member[] {
@@ -127,7 +132,7 @@ export function withIncarnations(
   return { ...current, members };
 }
 
-function refusalOf(
+function reasonToRefuseChange(
   current: Configuration,
   { add, remove, promote, move }: MembershipChange,
   hasCaughtUp: (learner: NodeId) => boolean,
@@ -169,7 +174,10 @@ function isUrlTaken({ members }: Configuration, { add, remove, move }: Membershi
     staying.some((a) => staying.some((b) => a.url === b.url && a.formerUrl !== b.formerUrl));
 }
 
-function candidatesAfter(current: Configuration, change: MembershipChange): PendingVoter[] {
+function pendingVotersAfterChange(
+  current: Configuration,
+  change: MembershipChange,
+): PendingVoter[] {
   const added = change.add.filter(({ votes, replaces }) => votes || replaces !== null);
   return [...current.candidates, ...added.map(({ id, replaces }) => ({ id, replaces }))]
     .map(({ id, replaces }) => ({
@@ -180,7 +188,7 @@ function candidatesAfter(current: Configuration, change: MembershipChange): Pend
     .sort((a, b) => a.id < b.id ? -1 : 1);
 }
 
-function sorted(ids: readonly NodeId[]): NodeId[] {
+function sortedUniqueIds(ids: readonly NodeId[]): NodeId[] {
   return [...new Set(ids)].sort();
 }
 

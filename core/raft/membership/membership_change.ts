@@ -6,25 +6,30 @@ import { type Configuration, isJoint } from "./configuration.ts";
 import { entrySizeBytes, type ProposalId } from "../entry.ts";
 import { indexAfter, type LogPosition, type NodeId } from "../ids.ts";
 import {
+  addProgressForNewMembers,
   appendEntry,
   hasCommittedInTerm,
   sendHeartbeat,
   stepDownToSuccessor,
-  trackMembers,
 } from "../leader.ts";
 import { isSuccessorId } from "./member_name.ts";
 import {
+  learnerPromotionChange,
   leaveJoint,
   type MembershipChange,
   type MembershipRefusal,
   nextConfiguration,
-  promotionOf,
   withIncarnations,
 } from "./membership.ts";
 import type { Progress } from "../progress.ts";
 import { majorityOf } from "../quorum.ts";
 import { snapshotIndexOf } from "../snapshot/snapshot_demand.ts";
-import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "../state.ts";
+import {
+  isRecentlyActive,
+  type LeaderState,
+  type NodeState,
+  PROMOTION_LAG_ENTRIES_MAX,
+} from "../state.ts";
 
 /** Result of proposing a membership change. */
 export type ChangeResult =
@@ -38,7 +43,7 @@ export type ChangeResult =
  * The most bytes of overdue entries that a learner may lack and still be promoted: one second at 1
  * Mbit/s.
  */
-const CAUGHT_UP_BYTES = 128 * 1024;
+const PROMOTION_LAG_BYTES_MAX = 128 * 1024;
 
 /**
  * Proposes a change of the membership. The voters cannot switch in one step, since nodes learn of a
@@ -69,7 +74,7 @@ export function proposeChange<Token>(
     return { kind: "refused", reason: "change_in_progress" };
   }
   if (options.expectedIndex !== null && options.expectedIndex !== index) {
-    role.isIndexDisputed ||= mayReferToLatestConfiguration(state, options.expectedIndex);
+    role.isIndexDisputed ||= mayBeLatestConfigurationIndex(state, options.expectedIndex);
     return { kind: "refused", reason: "configuration_changed" };
   }
   const next = nextConfiguration(configuration, change, {
@@ -102,7 +107,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     appendConfiguration(state, role, { configuration: leaveJoint(configuration) });
     return;
   }
-  forgetRemoved(state, role);
+  dropProgressOfRemovedMembers(state, role);
   if (!configuration.voters.includes(state.id)) {
     stepDownToSuccessor(state, role, "not_a_voter");
     return;
@@ -120,7 +125,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   }
   const ready = configuration.candidates.find(({ id }) => isReadyToVote(state, role, id));
   if (ready !== undefined) {
-    proposeChange(state, promotionOf(ready), { expectedIndex: null });
+    proposeChange(state, learnerPromotionChange(ready), { expectedIndex: null });
   }
 }
 
@@ -138,7 +143,7 @@ function appendConfiguration<Token>(
   );
   leader.isIndexDisputed = false;
   const { index, term } = appendEntry(state, { leader, kind: "configuration", payload, proposal });
-  trackMembers(state, leader);
+  addProgressForNewMembers(state, leader);
   return { index, term };
 }
 
@@ -155,7 +160,7 @@ function configurationLacksIndex(state: NodeState<unknown>): boolean {
  * configuration does not record its index, a node that got it from a snapshot uses the snapshot's
  * index.
  */
-function mayReferToLatestConfiguration(state: NodeState<unknown>, expectedIndex: number): boolean {
+function mayBeLatestConfigurationIndex(state: NodeState<unknown>, expectedIndex: number): boolean {
   const { index, configuration } = state.configurations.latest;
   if (configuration.index !== undefined || expectedIndex > state.commitIndex) return false;
   return expectedIndex > index || index <= snapshotIndexOf(state);
@@ -210,8 +215,8 @@ function hasCaughtUp(
   const progress = leader.progress.get(learner);
   if (progress === undefined || progress.state.kind !== "replicate") return false;
   return isRecentlyActive(state, progress) &&
-    state.log.lastIndex - progress.matchIndex <= CAUGHT_UP_ENTRIES &&
-    overdueBytesOf(state, leader, progress) <= CAUGHT_UP_BYTES;
+    state.log.lastIndex - progress.matchIndex <= PROMOTION_LAG_ENTRIES_MAX &&
+    overdueLearnerLagBytes(state, leader, progress) <= PROMOTION_LAG_BYTES_MAX;
 }
 
 /**
@@ -219,7 +224,7 @@ function hasCaughtUp(
  * the latest configuration or this term, and those older than an election timeout. Newer entries may
  * still be in flight even on a fast link.
  */
-function overdueBytesOf(
+function overdueLearnerLagBytes(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   learner: Progress,
@@ -227,7 +232,7 @@ function overdueBytesOf(
   const { log, configurations, nowMs, timing } = state;
   const recentMs = nowMs - timing.electionTimeoutMsMin;
   const isOld = (index: number) =>
-    (leader.appendedMs.get(index % CAUGHT_UP_ENTRIES) ?? -Infinity) <= recentMs;
+    (leader.appendedMs.get(index % PROMOTION_LAG_ENTRIES_MAX) ?? -Infinity) <= recentMs;
   return [...log.intactEntriesAfter(learner.matchIndex)]
     .filter(({ index }) => index < configurations.latest.index || isOld(index))
     .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
@@ -237,7 +242,10 @@ function overdueBytesOf(
  * Sends each removed member a last heartbeat, so that it can learn that its removal is committed,
  * and drops its progress.
  */
-function forgetRemoved(state: NodeState<unknown>, leader: LeaderState<unknown>): void {
+function dropProgressOfRemovedMembers(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+): void {
   for (const [id, progress] of leader.progress) {
     if (state.configuration.members.some((member) => member.id === id)) continue;
     sendHeartbeat(state, leader, progress);

@@ -14,7 +14,7 @@
 // 1. Two monotonic clocks drift apart by at most `leaseDriftMs` within `electionTimeoutMsMin`.
 //    Quartz drifts by 0.02 % and NTP slews by 0.05 %, so 100 ms is ample for a second.
 // 2. The monotonic clock keeps running. It does while a process is paused, but not while its
-//    machine is suspended or migrated. `checkClockDrift` is a safeguard against that, and no
+//    machine is suspended or migrated. `dropLeaseOnClockJump` is a safeguard against that, and no
 //    guarantee.
 // 3. A voter that restarts with leases off or a shorter timeout stays down for its old
 //    `electionTimeoutMsMin`, since it forgets its promise.
@@ -52,7 +52,7 @@ export function grantLease(state: NodeState<unknown>): number {
  * after a broken connection. It also holds across a restart, because a starting node waits for the
  * length of a lease before it votes.
  */
-export function isVoteLeased(state: NodeState<unknown>): boolean {
+export function hasPromisedNotToVote(state: NodeState<unknown>): boolean {
   return state.nowMs < state.leaseUntilMs;
 }
 
@@ -60,7 +60,7 @@ export function isVoteLeased(state: NodeState<unknown>): boolean {
  * Returns the `sentAtMs` of a heartbeat: the whole milliseconds since this node became leader, or 0
  * if neither leases nor deferral need the time.
  */
-export function sendingTimeOf(state: NodeState<unknown>, lease: LeaseState): number {
+export function heartbeatTimestampMs(state: NodeState<unknown>, lease: LeaseState): number {
   const isTimed = state.timing.leaseDriftMs !== undefined ||
     state.windows.deferralMsMax !== undefined;
   return isTimed ? Math.floor(state.nowMs - lease.beganMs) : 0;
@@ -94,7 +94,7 @@ export function renewLease(
  * Drops the lease if the system clock advanced further than the monotonic one. The machine was
  * probably suspended, and its monotonic clock stopped.
  */
-export function checkClockDrift<Token>(
+export function dropLeaseOnClockJump<Token>(
   state: NodeState<Token>,
   leader: LeaderState<Token>,
 ): void {

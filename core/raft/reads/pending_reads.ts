@@ -9,7 +9,7 @@ export interface ReadState<Token> extends ReadIndex {
   readonly token: Token;
 }
 
-interface Round<Token> {
+interface ReadConfirmationRound<Token> {
   readonly round: ReadRound;
   readonly index: LogIndex;
   readonly tokens: readonly Token[];
@@ -21,7 +21,7 @@ interface Round<Token> {
  */
 export class PendingReads<Token> {
   #waiting: Token[] = [];
-  #current: Round<Token> | null = null;
+  #current: ReadConfirmationRound<Token> | null = null;
   #last = 0;
 
   /** The round that followers must acknowledge; 0 if there is none. */

@@ -4,7 +4,7 @@ import type { NodeId } from "../ids.ts";
 import { broadcastHeartbeat, hasCommittedInTerm, progressOf, sendHeartbeat } from "../leader.ts";
 import { quorumValue } from "../quorum.ts";
 import type { LeaderState, NodeState } from "../state.ts";
-import { isRoundDeferred } from "../timing/deferral.ts";
+import { mayReadRoundSkipSlowPeers } from "../timing/deferral.ts";
 import { holdsLease } from "./leader_lease.ts";
 
 /** Options of a linearizable read. */
@@ -53,7 +53,7 @@ export function confirmReads<Token>(state: NodeState<Token>): void {
     if (!role.reads.isOpen) {
       if (!role.reads.hasWaiting || !hasCommittedInTerm(state)) return;
       role.reads.startRound(state.commitIndex);
-      announceRound(state, role);
+      sendReadRoundHeartbeats(state, role);
     }
     const quorumRound = quorumValue(
       state.configuration,
@@ -69,8 +69,8 @@ export function confirmReads<Token>(state: NodeState<Token>): void {
  * leader at first asks only the followers that have acknowledged that one, since they are the
  * fastest quorum.
  */
-function announceRound<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
-  const isBusy = isRoundDeferred(state, leader);
+function sendReadRoundHeartbeats<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
+  const isBusy = mayReadRoundSkipSlowPeers(state, leader);
   leader.roundStartedMs = state.nowMs;
   if (!isBusy) return broadcastHeartbeat(state, leader);
   for (const progress of leader.progress.values()) {

@@ -11,7 +11,7 @@ import { isRecentlyActive, type NodeState } from "../state.ts";
  * The election timeouts that a leader waits before it tries another snapshot for a follower, after
  * one has failed. On a full disk, each attempt may use up space that the log needs.
  */
-const RETRY_ELECTION_TIMEOUTS = 16;
+const RETRY_DELAY_ELECTION_TIMEOUTS = 16;
 
 /** Whether the followers need a leader to postpone its next snapshot, or to take one at once. */
 export interface SnapshotDemand {
@@ -40,7 +40,7 @@ export function snapshotDemandAt(
     const isSupplied = sending.kind === "snapshot" || coveredIndex >= state.log.base.index;
     demand.isOlderOnItsWay ||= isSupplied && coveredIndex < snapshotIndexOf(state) &&
       isRecentlyActive(state, progress);
-    demand.isNeeded ||= isWaiting(progress) && pendingSnapshotIndex <= appliedIndex &&
+    demand.isNeeded ||= isWaitingForSnapshot(progress) && pendingSnapshotIndex <= appliedIndex &&
       nowMs >= role.snapshotNotBeforeMs;
   }
   return demand;
@@ -52,14 +52,16 @@ export function onSnapshotSaved(state: NodeState<unknown>, meta: SnapshotMeta): 
   state.snapshot = meta;
   if (state.role.kind !== "leader") return;
   for (const progress of state.role.progress.values()) {
-    if (isWaiting(progress)) startSnapshotTransfer(state, progress, progress.pendingSnapshotIndex);
+    if (isWaitingForSnapshot(progress)) {
+      startSnapshotTransfer(state, progress, progress.pendingSnapshotIndex);
+    }
   }
 }
 
 /** Delays the next snapshot for followers after one has failed. */
 export function onSnapshotFailed({ role, nowMs, timing }: NodeState<unknown>): void {
   if (role.kind !== "leader") return;
-  role.snapshotNotBeforeMs = nowMs + RETRY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
+  role.snapshotNotBeforeMs = nowMs + RETRY_DELAY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
 }
 
 /** Removes entries that a snapshot covers from memory; see `RaftNode.compact`. */
@@ -84,6 +86,6 @@ export function snapshotIndexOf({ snapshot }: NodeState<unknown>): LogIndex {
   return snapshot?.last.index ?? INDEX_ZERO;
 }
 
-function isWaiting({ pendingSnapshotIndex }: Progress): boolean {
+function isWaitingForSnapshot({ pendingSnapshotIndex }: Progress): boolean {
   return pendingSnapshotIndex > 0;
 }

@@ -6,7 +6,7 @@ import { compareHistories } from "../../identity/history.ts";
 import { configurationOfSnapshot } from "../membership/configuration_history.ts";
 import { SnapshotConflictError } from "../errors.ts";
 import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
-import { committedPointAt } from "../log/log_history.ts";
+import { commitWithTermHistoryAt } from "../log/log_history.ts";
 import type { SnapshotRequest, SnapshotResponse } from "../message.ts";
 import type { Progress, SnapshotProgress } from "../progress.ts";
 import { becomeFollower, onLeaderContact } from "../roles.ts";
@@ -14,7 +14,7 @@ import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
 import { applyConfigurationEntry, type NodeState, restoreCommit } from "../state.ts";
 
 /** Most times that the wait for the response to a chunk doubles. */
-const CHUNK_DOUBLINGS_MAX = 2;
+const CHUNK_TIMEOUT_DOUBLINGS_MAX = 2;
 
 /**
  * Starts to send a follower the newest snapshot, if that covers `index`. Otherwise the follower
@@ -41,7 +41,7 @@ export function readSnapshotChunk(
   const { meta, offsetBytes, awaitingSinceMs, attempts } = sending;
   // The time doubles with each attempt: copies of a chunk would fill a link that is merely slow.
   const waitMs = state.timing.electionTimeoutMsMin *
-    2 ** Math.min(attempts - 1, CHUNK_DOUBLINGS_MAX);
+    2 ** Math.min(attempts - 1, CHUNK_TIMEOUT_DOUBLINGS_MAX);
   if (awaitingSinceMs !== null && state.nowMs - awaitingSinceMs < waitMs) return;
   sending.awaitingSinceMs = state.nowMs;
   sending.attempts++;
@@ -57,7 +57,7 @@ export function sendSnapshotChunk(
   to: NodeId,
   { index, chunk }: { readonly index: LogIndex; readonly chunk: SnapshotChunk | null },
 ): void {
-  const found = snapshotSentTo(state, to);
+  const found = ongoingTransferTo(state, to);
   if (found === null || found.sending.meta.last.index !== index) return;
   if (chunk === null) {
     // A newer snapshot has replaced it. The next probe finds the entries compacted, and sends that one.
@@ -77,7 +77,7 @@ export function onSnapshotResponse(
   from: NodeId,
   { index, nextOffsetBytes, installed }: SnapshotResponse,
 ): void {
-  const found = snapshotSentTo(state, from);
+  const found = ongoingTransferTo(state, from);
   if (found === null) return;
   const { progress, sending } = found;
   progress.lastContactMs = state.nowMs;
@@ -100,7 +100,7 @@ export function onSnapshotResponse(
   sending.offsetBytes = nextOffsetBytes;
 }
 
-function snapshotSentTo(
+function ongoingTransferTo(
   { role }: NodeState<unknown>,
   peer: NodeId,
 ): { readonly progress: Progress; readonly sending: SnapshotProgress } | null {
@@ -118,7 +118,11 @@ export function onSnapshotRequest<Token>(
   const { meta } = request.chunk;
   checkHistory(state, from, meta);
   if (meta.last.index <= state.commitIndex) {
-    respond(state, from, { last: meta.last, nextOffsetBytes: meta.sizeBytes, installed: true });
+    sendSnapshotResponse(state, from, {
+      last: meta.last,
+      nextOffsetBytes: meta.sizeBytes,
+      installed: true,
+    });
     return;
   }
   if (state.installing !== null) return;
@@ -126,7 +130,11 @@ export function onSnapshotRequest<Token>(
   // Installing it would drop entries that the node has acknowledged. The response names the first
   // index that helps, since an idle leader has no other reason to take a newer snapshot.
   if (meta.last.index < state.log.base.index) {
-    respond(state, from, { last: state.log.base, nextOffsetBytes: 0, installed: false });
+    sendSnapshotResponse(state, from, {
+      last: state.log.base,
+      nextOffsetBytes: 0,
+      installed: false,
+    });
     return;
   }
   state.outbox.tasks.push({ kind: "stage_chunk", from, chunk: request.chunk });
@@ -139,7 +147,7 @@ export function onSnapshotRequest<Token>(
  * @throws {SnapshotConflictError} if it contradicts them
  */
 function checkHistory(state: NodeState<unknown>, from: NodeId, meta: SnapshotMeta): void {
-  const committed = committedPointAt(state, state.commitIndex);
+  const committed = commitWithTermHistoryAt(state, state.commitIndex);
   if (committed === null || compareHistories(committed, meta) !== "other") return;
   throw new SnapshotConflictError(committed.last, { sender: from, last: meta.last });
 }
@@ -155,7 +163,7 @@ export function onChunkStaged(
   if (state.role.kind !== "follower" || state.installing !== null) return;
   if (meta.last.index <= state.commitIndex) return;
   if (nextOffsetBytes < meta.sizeBytes) {
-    respond(state, from, { last: meta.last, nextOffsetBytes, installed: false });
+    sendSnapshotResponse(state, from, { last: meta.last, nextOffsetBytes, installed: false });
     return;
   }
   // The chunks of a repair arrive without a snapshot request.
@@ -195,7 +203,11 @@ export function onInstalled(
   if (from === undefined) return;
   if (!ok) {
     const index = result.isUnloadable === true ? indexAfter(meta.last.index) : meta.last.index;
-    respond(state, from, { last: { ...meta.last, index }, nextOffsetBytes: 0, installed: false });
+    sendSnapshotResponse(state, from, {
+      last: { ...meta.last, index },
+      nextOffsetBytes: 0,
+      installed: false,
+    });
     return;
   }
   // Entries after the snapshot are kept only if this log contains its last one (§7, step 6).
@@ -211,10 +223,14 @@ export function onInstalled(
   state.commitIndex = meta.last.index;
   state.applyingIndex = meta.last.index;
   restoreCommit(state);
-  respond(state, from, { last: meta.last, nextOffsetBytes: meta.sizeBytes, installed: true });
+  sendSnapshotResponse(state, from, {
+    last: meta.last,
+    nextOffsetBytes: meta.sizeBytes,
+    installed: true,
+  });
 }
 
-function respond(
+function sendSnapshotResponse(
   { outbox, term }: NodeState<unknown>,
   to: NodeId,
   { last: { index }, ...rest }: {

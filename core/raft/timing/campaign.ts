@@ -11,7 +11,7 @@ import type { TimingState } from "./timing_state.ts";
  * The syncs that a voter may need before it can respond: that of its current batch, and that of its
  * vote.
  */
-const VOTER_SYNCS = 2;
+const DISK_SYNCS_PER_VOTE = 2;
 
 /**
  * Returns true, once, when the failure detector suspects the leader and no slow command explains its
@@ -42,7 +42,7 @@ export function isBetterCandidate(state: TimingState, peer: NodeId, last: LogPos
  * Postpones a campaign by half a heartbeat while the disk could not write a vote. Returns whether it
  * did.
  */
-export function maybeWaitForDisk(state: TimingState): boolean {
+export function maybePostponeCampaignForDisk(state: TimingState): boolean {
   if (!(isDiskHanging(state) || isDiskCatchingUp(state))) return false;
   state.electionDeadlineMs = state.nowMs + state.timing.heartbeatMs / 2;
   return true;
@@ -66,16 +66,16 @@ function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
  */
 export function campaignIfDeposed(state: TimingState): void {
   if (!state.isDeposed || !state.durability.holds(state.term, state.votedFor)) return;
-  state.votesDueMs = state.nowMs + timeForPeerSyncsMs(state, VOTER_SYNCS - 1);
+  state.votesDueMs = state.nowMs + timeForPeerSyncsMs(state, DISK_SYNCS_PER_VOTE - 1);
   campaignSoon(state);
 }
 
 /** Postpones this node's next campaign by the time that its peers need to write their votes. */
-export function waitForPeersToSyncVotes(state: TimingState): void {
+export function postponeCampaignForVoteSyncs(state: TimingState): void {
   const { durability, nowMs } = state;
   // On a disk that has just turned slow, the last finished batch was still a quick one.
   const hangingMs = isDiskHanging(state) ? durability.writingForMs(nowMs) : 0;
-  const graceMs = timeForPeerSyncsMs(state, VOTER_SYNCS, { syncMsMin: hangingMs });
+  const graceMs = timeForPeerSyncsMs(state, DISK_SYNCS_PER_VOTE, { syncMsMin: hangingMs });
   state.votesDueMs = nowMs + graceMs;
   state.electionDeadlineMs += graceMs;
 }
@@ -85,5 +85,5 @@ export function waitForPeersToSyncVotes(state: TimingState): void {
  * after a sync, and a rival that began meanwhile would split the vote.
  */
 export function onPreVoteGranted(state: TimingState): void {
-  if (state.votesDueMs === -Infinity) waitForPeersToSyncVotes(state);
+  if (state.votesDueMs === -Infinity) postponeCampaignForVoteSyncs(state);
 }

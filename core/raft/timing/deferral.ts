@@ -8,7 +8,7 @@ import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
  * The round trip from which a follower counts as distant. Within a region it takes a few
  * milliseconds.
  */
-const FAR_MS_MIN = 10;
+const DISTANT_ROUND_TRIP_MS_MIN = 10;
 
 /**
  * Longest time for which new entries wait for the batch being written, in milliseconds. On a slower
@@ -17,7 +17,7 @@ const FAR_MS_MIN = 10;
 const BATCHING_MS_MAX = 5;
 
 /** Whether new entries should wait for the batch being written (thesis §10.2.2). */
-export function isBatching(state: TimingState): boolean {
+export function shouldWaitForDiskBatch(state: TimingState): boolean {
   return state.durability.isWriting && state.durability.writingForMs(state.nowMs) < BATCHING_MS_MAX;
 }
 
@@ -34,7 +34,9 @@ function deferralMsOf({ windows }: TimingState): number {
 export function appendDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral, nextIndex } = progress;
   const hasUnsent = progress.state.kind === "replicate" && nextIndex <= state.log.lastIndex;
-  if (!hasUnsent || deferral.isInQuorum || servesReads(state, progress)) return state.nowMs;
+  if (!hasUnsent || deferral.isInQuorum || hasRecentlyAskedForReadIndex(state, progress)) {
+    return state.nowMs;
+  }
   return deferral.appendSentMs + deferralMsOf(state);
 }
 
@@ -42,25 +44,27 @@ export function appendDueMsOf(state: TimingState, progress: FollowerView): numbe
  * Returns the time at which a follower is due to be told the commit index; infinity if it needs no
  * message. During a stream of writes, the next append carries the index.
  */
-export function commitDueMsOf(state: TimingState, progress: FollowerView): number {
+export function commitNoticeDueMsOf(state: TimingState, progress: FollowerView): number {
   const { deferral } = progress;
-  const commitIndex = learnsCommitEarly(state, progress)
+  const commitIndex = shouldSendCommitBeforeAck(state, progress)
     ? state.commitIndex
     : Math.min(state.commitIndex, progress.matchIndex);
-  if (commitIndex <= deferral.sentCommit || isBatching(state)) return Infinity;
-  return servesReads(state, progress) ? state.nowMs : deferral.commitSentMs + deferralMsOf(state);
+  if (commitIndex <= deferral.sentCommit || shouldWaitForDiskBatch(state)) return Infinity;
+  return hasRecentlyAskedForReadIndex(state, progress)
+    ? state.nowMs
+    : deferral.commitSentMs + deferralMsOf(state);
 }
 
 /**
  * Whether a follower is distant, and has been sent all committed entries but has not acknowledged
  * them yet.
  */
-export function learnsCommitEarly(
+export function shouldSendCommitBeforeAck(
   { commitIndex }: TimingState,
   progress: FollowerView,
 ): boolean {
   const { state, matchIndex, nextIndex, roundTripMs } = progress;
-  const isFar = roundTripMs >= FAR_MS_MIN && roundTripMs < Infinity;
+  const isFar = roundTripMs >= DISTANT_ROUND_TRIP_MS_MIN && roundTripMs < Infinity;
   return isFar && state.kind === "replicate" && matchIndex < commitIndex && commitIndex < nextIndex;
 }
 
@@ -68,7 +72,10 @@ export function learnsCommitEarly(
  * Whether a new round of reads follows the last one so closely that the slower followers are left
  * out.
  */
-export function isRoundDeferred(state: TimingState, { roundStartedMs }: LeaderView): boolean {
+export function mayReadRoundSkipSlowPeers(
+  state: TimingState,
+  { roundStartedMs }: LeaderView,
+): boolean {
   return state.nowMs < roundStartedMs + deferralMsOf(state);
 }
 
@@ -76,7 +83,7 @@ export function isRoundDeferred(state: TimingState, { roundStartedMs }: LeaderVi
  * Returns the time at which a follower that was left out of an unconfirmed round of reads is asked
  * too.
  */
-export function roundDueMsOf(
+export function readRoundDueMsOf(
   state: TimingState,
   { reads, roundStartedMs }: LeaderView,
   { deferral }: FollowerView,
@@ -88,6 +95,9 @@ export function roundDueMsOf(
  * Whether the follower has asked for a read index within the last heartbeat, so that its clients may
  * be waiting for entries.
  */
-function servesReads({ nowMs, timing }: TimingState, { deferral }: FollowerView): boolean {
+function hasRecentlyAskedForReadIndex(
+  { nowMs, timing }: TimingState,
+  { deferral }: FollowerView,
+): boolean {
   return nowMs < deferral.lastReadMs + timing.heartbeatMs;
 }

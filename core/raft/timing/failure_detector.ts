@@ -8,10 +8,10 @@ import type { RaftTiming } from "../options.ts";
 /**
  * The factor by which a silence must exceed the longest recent one before the leader is suspected.
  */
-const MARGIN = 3;
+const SUSPICIOUS_SILENCE_FACTOR = 3;
 
 /** The time for which a silence counts as recent, in election timeouts. */
-const MEMORY_TIMEOUTS = 60;
+const SILENCE_WINDOW_ELECTION_TIMEOUTS = 60;
 
 /** Measures the gaps between the messages of one leader, and notices an unusually long one. */
 export class FailureDetector {
@@ -36,7 +36,9 @@ export class FailureDetector {
     // A voter that has granted a lease may not act on a suspicion.
     const hasLeases = timing.leaseDriftMs !== undefined;
     const { suspicionMsMin = Infinity, heartbeatMs } = timing;
-    this.#silenceMsMin = hasLeases ? Infinity : Math.max(suspicionMsMin, MARGIN * heartbeatMs);
+    this.#silenceMsMin = hasLeases
+      ? Infinity
+      : Math.max(suspicionMsMin, SUSPICIOUS_SILENCE_FACTOR * heartbeatMs);
     this.#firstContactMs = this.#lastContactMs = nowMs;
   }
 
@@ -44,7 +46,8 @@ export class FailureDetector {
   onContact(nowMs: number, appliedIndex: LogIndex): void {
     const { heartbeatMs, electionTimeoutMsMin } = this.#timing;
     const silenceMs = nowMs - this.#lastContactMs;
-    const isForgotten = nowMs - this.#longestEndedMs > MEMORY_TIMEOUTS * electionTimeoutMsMin;
+    const isForgotten =
+      nowMs - this.#longestEndedMs > SILENCE_WINDOW_ELECTION_TIMEOUTS * electionTimeoutMsMin;
     if (silenceMs >= this.#longestSilenceMs || isForgotten) {
       this.#longestSilenceMs = silenceMs;
       this.#longestEndedMs = nowMs;
@@ -52,7 +55,10 @@ export class FailureDetector {
     this.#lastContactMs = nowMs;
     this.appliedIndex = appliedIndex;
     this.#isOverdue = false;
-    const limitMs = Math.max(this.#silenceMsMin, MARGIN * this.#longestSilenceMs);
+    const limitMs = Math.max(
+      this.#silenceMsMin,
+      SUSPICIOUS_SILENCE_FACTOR * this.#longestSilenceMs,
+    );
     const isKnown = nowMs - this.#firstContactMs >= electionTimeoutMsMin;
     const isRegular = isKnown && limitMs < electionTimeoutMsMin;
     this.dueMs = isRegular ? nowMs + limitMs - heartbeatMs : Infinity;

@@ -15,10 +15,10 @@ import type { LeaderView, TimingState } from "./timing_state.ts";
  * exceed four: on equal disks, a batch that begins a new log segment takes four syncs instead of
  * one.
  */
-const MARGIN = 8;
+const SLOWER_DISK_FACTOR = 8;
 
 /**
- * The longest stall that `MARGIN` can allow. It is more than four syncs of 1.5 s, and less than two
+ * The longest stall that `SLOWER_DISK_FACTOR` can allow. It is more than four syncs of 1.5 s, and less than two
  * thirds of a key lease of 10 s.
  */
 const STALL_MS_MAX = 6_500;
@@ -27,26 +27,31 @@ const STALL_MS_MAX = 6_500;
  * The election timeouts for which the leader's batch may be late while the followers still commit
  * without it.
  */
-const LATE_TIMEOUTS_MAX = 5;
+const LATE_WRITE_ELECTION_TIMEOUTS_MAX = 5;
 
 /**
  * Returns why a leader must step down because of its disk: it is much slower than the followers', or
  * has stalled. Null if neither.
  */
-export function diskFaultOf(
+export function diskReasonToStepDown(
   state: TimingState,
   leader: LeaderView,
 ): StepDownReason | null {
   const { durability, nowMs, timing: { electionTimeoutMsMin } } = state;
   const writingMs = durability.writingForMs(nowMs);
   if (writingMs < electionTimeoutMsMin) return null;
-  if (writingMs >= MARGIN * followersWriteMs(state, leader)) return "slow_disk";
+  if (writingMs >= SLOWER_DISK_FACTOR * followerQuorumWriteMs(state, leader)) return "slow_disk";
   // An overloaded thread makes a batch late, too. While entries commit, leases can be renewed.
-  if (!isStalled(state) && writingMs < LATE_TIMEOUTS_MAX * electionTimeoutMsMin) return null;
+  if (!isStalled(state) && writingMs < LATE_WRITE_ELECTION_TIMEOUTS_MAX * electionTimeoutMsMin) {
+    return null;
+  }
   // Slow batches may be the beginning of a stall, so they count only if the leader's vote was slow too.
   const usualWriteMs = Math.min(durability.usualWriteMs, leader.voteWriteMs);
   // A disk on which every batch exceeds the limit must still commit.
-  const stallMs = Math.max(Math.min(MARGIN * usualWriteMs, STALL_MS_MAX), 2 * usualWriteMs);
+  const stallMs = Math.max(
+    Math.min(SLOWER_DISK_FACTOR * usualWriteMs, STALL_MS_MAX),
+    2 * usualWriteMs,
+  );
   return writingMs >= stallMs ? "stalled_disk" : null;
 }
 
@@ -55,7 +60,7 @@ export function diskFaultOf(
  * quorum is ahead of the leader's disk, since the followers' disks may also have stalled since they
  * were last timed.
  */
-function followersWriteMs(state: TimingState, leader: LeaderView): number {
+function followerQuorumWriteMs(state: TimingState, leader: LeaderView): number {
   // A quorum reaches the largest values, so the times are negated.
   return -quorumValue(state.configuration, (id) => {
     const progress = leader.progress.get(id);

@@ -7,7 +7,7 @@ import { postponeCampaign } from "./election_timer.ts";
 import type { TimingState } from "./timing_state.ts";
 
 /** Handles the arrival of a part of a message, at this node or at the peer. */
-export function onPartArrived(
+export function onMessagePartArrived(
   state: TimingState,
   peer: NodeId,
   direction: "inbound" | "outbound",

@@ -2,7 +2,7 @@
 
 import { quorumValue } from "../quorum.ts";
 import type { StepDownReason } from "../state.ts";
-import { diskFaultOf } from "./slow_disk.ts";
+import { diskReasonToStepDown } from "./slow_disk.ts";
 import type { LeaderView, TimingState } from "./timing_state.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { LeaderView, TimingState } from "./timing_state.ts";
  * neither.
  */
 export function reasonToStepDown(state: TimingState, leader: LeaderView): StepDownReason | null {
-  return isQuorumActive(state, leader) ? diskFaultOf(state, leader) : "no_quorum";
+  return isQuorumActive(state, leader) ? diskReasonToStepDown(state, leader) : "no_quorum";
 }
 
 /**

@@ -11,7 +11,7 @@ import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
  * The syncs that the target of a transfer may need: for its current batch, the rest of the log, and
  * its vote.
  */
-const TARGET_SYNCS = 3;
+const TRANSFER_TARGET_DISK_SYNCS = 3;
 
 /**
  * Returns the successor of a leader that steps down at once: the nearest voter with the longest log.
@@ -50,21 +50,24 @@ export function transferTargetOf(
     );
   const [best] = voters;
   if (best === undefined) return null;
-  const [chosen = best] = voters.filter((each) => keepsUp(each, { best, nowMs: state.nowMs }))
+  const [chosen = best] = voters.filter((each) =>
+    keepsUpWithBestFollower(each, { best, nowMs: state.nowMs })
+  )
     .sort((a, b) => a.roundTripMs - b.roundTripMs);
   return chosen.id;
 }
 
 /** Returns the time at which a transfer that begins now is given up. */
 export function transferDeadlineMs(state: TimingState): number {
-  return state.nowMs + state.timing.electionTimeoutMsMin + timeForPeerSyncsMs(state, TARGET_SYNCS);
+  return state.nowMs + state.timing.electionTimeoutMsMin +
+    timeForPeerSyncsMs(state, TRANSFER_TARGET_DISK_SYNCS);
 }
 
 /**
  * Whether the leader is pipelining to a follower, and that one has as many entries as `best` or
  * acknowledges appends at most one round trip later.
  */
-function keepsUp(
+function keepsUpWithBestFollower(
   progress: FollowerView,
   { best, nowMs }: { best: FollowerView; nowMs: number },
 ): boolean {

@@ -19,7 +19,7 @@ type Timers = Pick<
 >;
 
 /** The fields of a node that timing may only read. */
-type Facts = Pick<
+type ReadOnlyNodeFields = Pick<
   NodeState<unknown>,
   | "id"
   | "timing"
@@ -37,7 +37,7 @@ type Facts = Pick<
 >;
 
 /** A node as timing sees it. Every {@linkcode NodeState} has this type. */
-export interface TimingState extends Timers, Readonly<Facts> {
+export interface TimingState extends Timers, Readonly<ReadOnlyNodeFields> {
   readonly role: LeaderView | { readonly kind: "follower" | "pre_candidate" | "candidate" };
   readonly log: Pick<RaftLog, "last" | "lastIndex" | "intactEntriesAfter">;
   readonly durability: Pick<
@@ -46,18 +46,18 @@ export interface TimingState extends Timers, Readonly<Facts> {
   >;
 }
 
-type LeaderFacts = Pick<
+type ReadOnlyLeaderFields = Pick<
   LeaderState<unknown>,
   "kind" | "roundStartedMs" | "uncommittedSinceMs" | "voteWriteMs"
 >;
 
 /** The state of a leader as timing sees it. */
-export interface LeaderView extends Readonly<LeaderFacts> {
+export interface LeaderView extends Readonly<ReadOnlyLeaderFields> {
   readonly progress: ReadonlyMap<NodeId, FollowerView>;
   readonly reads: { readonly isOpen: boolean };
 }
 
-type FollowerFacts = Pick<
+type ReadOnlyProgressFields = Pick<
   Progress,
   | "id"
   | "matchIndex"
@@ -72,6 +72,6 @@ type FollowerFacts = Pick<
 >;
 
 /** The leader's {@linkcode Progress} of one follower as timing sees it. */
-export interface FollowerView extends Readonly<FollowerFacts> {
+export interface FollowerView extends Readonly<ReadOnlyProgressFields> {
   readonly state: Pick<Progress["state"], "kind">;
 }

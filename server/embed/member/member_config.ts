@@ -2,14 +2,14 @@
 // settings by their flags, and the caller rewords them.
 
 import { ConfigError, type NodeConfig } from "@raftkv/server";
-import { isUnspecified, urlOfAddress } from "@raftkv/server/config/internal";
-import { configOf, type Settings } from "../read_options.ts";
+import { isWildcardAddress, urlOfAddress } from "@raftkv/server/config/internal";
+import { buildNodeConfig, type SettingsWithWording } from "../read_options.ts";
 
 /**
  * The settings that a member must be given, with the error text for each. They have no default,
  * because the defaults of `raftkv serve` and `RaftKV.open` differ.
  */
-const REQUIRED = {
+const REQUIRED_SETTING_MESSAGES = {
   data: 'A member needs a data directory, such as "./data"',
   listen: 'A member needs an address to listen on, such as "127.0.0.1:8091"',
 };
@@ -18,7 +18,7 @@ const REQUIRED = {
  * The settings that get a random value unless they are given directly or as a file, with their
  * names in messages.
  */
-const CREDENTIALS = { "secret": "secret", "root-token": "root token" };
+const RANDOM_BY_DEFAULT_CREDENTIALS = { "secret": "secret", "root-token": "root token" };
 
 /**
  * Returns the configuration of a member.
@@ -26,18 +26,18 @@ const CREDENTIALS = { "secret": "secret", "root-token": "root token" };
  * @throws {ConfigError} if a required setting is missing, or two settings contradict each other
  */
 export function memberConfigOf(
-  { given }: Settings,
+  { given }: SettingsWithWording,
   { hasClientCertificate }: { readonly hasClientCertificate: boolean },
 ): NodeConfig {
-  for (const [name, reason] of Object.entries(REQUIRED)) {
+  for (const [name, reason] of Object.entries(REQUIRED_SETTING_MESSAGES)) {
     if (!given.has(name)) throw new ConfigError(`--${name}`, reason);
   }
-  const missing = Object.entries(CREDENTIALS)
+  const missing = Object.entries(RANDOM_BY_DEFAULT_CREDENTIALS)
     .filter(([name]) => !given.has(name) && !given.has(`${name}-file`));
   const random = missing.map(([name]) =>
     [name, { source: name, text: crypto.randomUUID() }] as const
   );
-  const config = configOf(new Map([...given, ...random]));
+  const config = buildNodeConfig(new Map([...given, ...random]));
 
   // Peers would refuse a random secret. A random token would enable authentication for the whole
   // cluster, and lock its other clients out.
@@ -60,7 +60,7 @@ export function memberConfigOf(
  *
  * @throws {ConfigError} if the configuration has `join`
  */
-export function checkSoleMember({ join, dataDirectory }: NodeConfig): void {
+export function refuseJoinOfSoleMember({ join, dataDirectory }: NodeConfig): void {
   if (join.length === 0) return;
   throw new ConfigError(
     "--join",
@@ -74,13 +74,13 @@ export function checkSoleMember({ join, dataDirectory }: NodeConfig): void {
  * Returns the URL at which the app reaches its member. The advertised URL may lead through a NAT that
  * the host itself cannot use, so the app dials it only if it needs the name in the certificate.
  */
-export function endpointOf(
+export function memberUrlForApp(
   { tls, host }: NodeConfig,
   { url, port }: { readonly url: string; readonly port: number },
 ): string {
   const usesTls = tls !== undefined && url.startsWith("https:");
   const endpoint = new URL(usesTls ? url : urlOfAddress({ host, port }));
-  if (isUnspecified(endpoint.hostname)) {
+  if (isWildcardAddress(endpoint.hostname)) {
     endpoint.hostname = endpoint.hostname === "[::]" ? "[::1]" : "127.0.0.1";
   }
   return endpoint.origin;

@@ -2,10 +2,10 @@
 
 import type { NodeEvent } from "@raftkv/server";
 import {
+  type MemberStartedMessage,
+  type MessageFromWorker,
+  type MessageToWorker,
   type PackedError,
-  type Report,
-  type Request,
-  type Started,
   unpackError,
 } from "./messages.ts";
 import { type MemberOptions, optionsForThread } from "./options.ts";
@@ -14,14 +14,14 @@ import { type MemberOptions, optionsForThread } from "./options.ts";
  * Never called. It makes `deno cache` and `deno compile` include the worker's module, because they
  * follow an `import()` but not the URL of a Worker.
  */
-export const includeWorkerModule = (): Promise<unknown> => import("./worker.ts");
+export const workerImportForBundling = (): Promise<unknown> => import("./worker.ts");
 
 /** Starts a Worker with a node, and terminates it when the node has ended. */
 export class MemberThread {
-  readonly #started = Promise.withResolvers<Started>();
+  readonly #started = Promise.withResolvers<MemberStartedMessage>();
   readonly #finished = Promise.withResolvers<void>();
   /** Resolves when the node serves. Rejects if it cannot start. */
-  readonly started: Promise<Started> = this.#started.promise;
+  readonly started: Promise<MemberStartedMessage> = this.#started.promise;
   /** Resolves when the node has been closed. Rejects if it could not start, or has ended by itself. */
   readonly finished: Promise<void> = this.#finished.promise;
   readonly #options: MemberOptions;
@@ -42,7 +42,7 @@ export class MemberThread {
       type: "module",
       name: "raftkv",
     });
-    worker.onmessage = ({ data }: MessageEvent<Report>) => this.#onReport(data);
+    worker.onmessage = ({ data }: MessageEvent<MessageFromWorker>) => this.#onReport(data);
     worker.onerror = (event) => {
       // Otherwise the error would end the whole process.
       event.preventDefault();
@@ -65,11 +65,11 @@ export class MemberThread {
     await this.finished.catch(() => {});
   }
 
-  #send(request: Request): void {
+  #send(request: MessageToWorker): void {
     this.#worker?.postMessage(request);
   }
 
-  #onReport(report: Report): void {
+  #onReport(report: MessageFromWorker): void {
     switch (report.kind) {
       case "loaded":
         return this.#start(report.variables);

@@ -18,13 +18,13 @@ export interface StartRequest {
 }
 
 /** A message to the member's thread. */
-export type Request =
+export type MessageToWorker =
   | StartRequest
   | { readonly kind: "check_ready"; readonly id: number }
   | { readonly kind: "close" };
 
 /** The message that the member has started, with what the app needs to connect to it. */
-export interface Started {
+export interface MemberStartedMessage {
   readonly kind: "started";
   readonly nodeId: string;
   /** The URL under which the other members reach this member. */
@@ -38,13 +38,13 @@ export interface Started {
 }
 
 /** A message to the app's thread. */
-export type Report =
+export type MessageFromWorker =
   /**
    * The worker has loaded, and waits for a `start` request with the values of these environment
    * variables.
    */
   | { readonly kind: "loaded"; readonly variables: readonly string[] }
-  | Started
+  | MemberStartedMessage
   /** An event of the node. Its `error` field, if any, is a `PackedError`. */
   | { readonly kind: "event"; readonly event: NodeEvent }
   | { readonly kind: "log"; readonly line: string }

@@ -56,11 +56,11 @@ export function optionsForThread(options: MemberOptions): OpenOptions {
     throw new TypeError("Expected `onEvent` to be a function");
   }
   return Object.fromEntries(
-    Object.entries(others).map(([name, value]) => [name, copy(name, value)]),
+    Object.entries(others).map(([name, value]) => [name, cloneOptionOrThrow(name, value)]),
   );
 }
 
-function copy(name: string, value: unknown): unknown {
+function cloneOptionOrThrow(name: string, value: unknown): unknown {
   try {
     return structuredClone(value);
   } catch (cause) {

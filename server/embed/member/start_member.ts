@@ -9,7 +9,7 @@ import {
 import type { DenoKv } from "@raftkv/denokv";
 import { readToken } from "@raftkv/server/credentials";
 import { MemberThread } from "./member_thread.ts";
-import type { Started } from "./messages.ts";
+import type { MemberStartedMessage } from "./messages.ts";
 import type { MemberOptions } from "./options.ts";
 
 /** A member of a cluster that runs on its own thread of this process. */
@@ -57,7 +57,7 @@ export async function startMember(options: MemberOptions): Promise<RunningMember
   const started = await thread.started;
   let member: Member | null = null;
   try {
-    member = new Member(thread, started, connectionOf(started, options));
+    member = new Member(thread, started, buildConnectOptions(started, options));
     await checkConnection(member.kv, started.endpoint);
     return member;
   } catch (error) {
@@ -68,9 +68,12 @@ export async function startMember(options: MemberOptions): Promise<RunningMember
   }
 }
 
-type Connection = ConnectOptions<TokenSource>;
+type ClientConnectOptions = ConnectOptions<TokenSource>;
 
-function connectionOf({ endpoint, ca, rootToken }: Started, options: MemberOptions): Connection {
+function buildConnectOptions(
+  { endpoint, ca, rootToken }: MemberStartedMessage,
+  options: MemberOptions,
+): ClientConnectOptions {
   const { token, timeoutMs, onError, clientTls } = options;
   const tls = { ...ca === undefined ? {} : { ca }, ...clientTls };
   return {
@@ -88,7 +91,7 @@ function connectionOf({ endpoint, ca, rootToken }: Started, options: MemberOptio
  * The timeout of the app's first request to its member, equal to the client's default. The app's
  * own `timeoutMs` may be too short for a process that is still starting.
  */
-const CHECK_TIMEOUT_MS = 10_000;
+const CONNECTION_CHECK_TIMEOUT_MS = 10_000;
 
 /**
  * Fails the start if the app cannot use its member, for example because it does not trust the
@@ -96,7 +99,7 @@ const CHECK_TIMEOUT_MS = 10_000;
  */
 async function checkConnection(kv: ConnectedClient, endpoint: string): Promise<void> {
   try {
-    await kv.health({ timeoutMs: CHECK_TIMEOUT_MS });
+    await kv.health({ timeoutMs: CONNECTION_CHECK_TIMEOUT_MS });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const advice = endpoint.startsWith("https:") ? `${TLS_ADVICE}. ${PROXY_ADVICE}` : PROXY_ADVICE;
@@ -115,12 +118,16 @@ class Member implements RunningMember {
   readonly url: string;
   readonly finished: Promise<void>;
   readonly #thread: MemberThread;
-  readonly #connection: Connection;
+  readonly #connection: ClientConnectOptions;
   /** The clients that are open. */
   readonly #clients = new Set<{ close(): Promise<void> }>();
   #closing: Promise<void> | null = null;
 
-  constructor(thread: MemberThread, { nodeId, url }: Started, connection: Connection) {
+  constructor(
+    thread: MemberThread,
+    { nodeId, url }: MemberStartedMessage,
+    connection: ClientConnectOptions,
+  ) {
     this.kv = connect(connection);
     this.nodeId = nodeId;
     this.url = url;

@@ -5,26 +5,34 @@ import { readChain } from "@raftkv/server/credentials";
 import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/internal";
 import { EventLog, formatLine } from "@raftkv/server/log/internal";
 import { SETTINGS } from "../option_names.ts";
-import { readSettings, type Settings } from "../read_options.ts";
-import { DIRECTORY_IN_USE_ADVICE, throwWithAdvice } from "../directory_in_use.ts";
-import type { Wording } from "../wording.ts";
-import { checkSoleMember, endpointOf, memberConfigOf } from "./member_config.ts";
-import { packError, type Report, type Request, type StartRequest } from "./messages.ts";
+import { readSettings, type SettingsWithWording } from "../read_options.ts";
+import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
+import type { FlagRewriter } from "../wording.ts";
+import { memberConfigOf, memberUrlForApp, refuseJoinOfSoleMember } from "./member_config.ts";
+import {
+  type MessageFromWorker,
+  type MessageToWorker,
+  packError,
+  type StartRequest,
+} from "./messages.ts";
 
 // A user's project is compiled with the types of a window, not of a Worker, hence the cast.
-const scope = self as unknown as {
-  onmessage(event: { readonly data: Request }): void;
-  postMessage(report: Report): void;
+const workerScope = self as unknown as {
+  onmessage(event: { readonly data: MessageToWorker }): void;
+  postMessage(report: MessageFromWorker): void;
 };
 
-scope.onmessage = ({ data }) => {
+workerScope.onmessage = ({ data }) => {
   if (data.kind !== "start") return;
   run(data).then(
-    () => scope.postMessage({ kind: "closed" }),
-    (error) => scope.postMessage({ kind: "failed", error: packError(error) }),
+    () => workerScope.postMessage({ kind: "closed" }),
+    (error) => workerScope.postMessage({ kind: "failed", error: packError(error) }),
   );
 };
-scope.postMessage({ kind: "loaded", variables: SETTINGS.map(({ name }) => variableOf(name)) });
+workerScope.postMessage({
+  kind: "loaded",
+  variables: SETTINGS.map(({ name }) => variableOf(name)),
+});
 
 /** Runs the node until it has ended. */
 async function run(request: StartRequest): Promise<void> {
@@ -34,42 +42,42 @@ async function run(request: StartRequest): Promise<void> {
   });
   const node = await start(settings, request).catch((error) => {
     throw settings.wording.ofError(error);
-  }).catch(throwWithAdvice(DIRECTORY_IN_USE_ADVICE));
+  }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
   await node.finished;
 }
 
-async function start(settings: Settings, request: StartRequest): Promise<StoreNode> {
+async function start(settings: SettingsWithWording, request: StartRequest): Promise<StoreNode> {
   const config = memberConfigOf(settings, request);
   const ca = config.tls?.ca ? readChain(config.tls.ca) : undefined;
   let { port } = config;
   const node = await startEmbeddedNode(config, {
     onEvent: (request.takesEvents ? eventSender : logSender)(settings.wording, config),
-    onSoleMember: () => checkSoleMember(config),
+    onSoleMember: () => refuseJoinOfSoleMember(config),
     onListening: (chosen) => port = chosen,
   });
-  scope.onmessage = ({ data }) => {
+  workerScope.onmessage = ({ data }) => {
     // `finished` reports a failure of the stop.
     if (data.kind === "close") node.close().catch(() => {});
     if (data.kind === "check_ready") void reportReadiness(node, data.id);
   };
   const { nodeId, url } = node;
   const rootToken = config.rootToken ?? config.rootTokenFile!;
-  const endpoint = endpointOf(config, { url, port });
-  scope.postMessage({ kind: "started", nodeId, url, endpoint, ca, rootToken });
+  const endpoint = memberUrlForApp(config, { url, port });
+  workerScope.postMessage({ kind: "started", nodeId, url, endpoint, ca, rootToken });
   return node;
 }
 
 async function reportReadiness(node: StoreNode, id: number): Promise<void> {
   const response = await node.fetch(new Request(`${node.url}/readyz`));
   await response.body?.cancel();
-  scope.postMessage({ kind: "ready", id, isReady: response.ok });
+  workerScope.postMessage({ kind: "ready", id, isReady: response.ok });
 }
 
-function eventSender(wording: Wording): (event: NodeEvent) => void {
+function eventSender(wording: FlagRewriter): (event: NodeEvent) => void {
   return (original) => {
     const event = wording.ofEvent(original);
     const packed = "error" in event ? { ...event, error: packError(event.error) } : event;
-    scope.postMessage({ kind: "event", event: packed });
+    workerScope.postMessage({ kind: "event", event: packed });
   };
 }
 
@@ -77,13 +85,16 @@ function eventSender(wording: Wording): (event: NodeEvent) => void {
  * Returns an event handler that sends log lines to the app's thread, which prints them. Printing
  * here could block the member's thread on a full pipe.
  */
-function logSender(wording: Wording, { id, logLevel }: NodeConfig): (event: NodeEvent) => void {
+function logSender(
+  wording: FlagRewriter,
+  { id, logLevel }: NodeConfig,
+): (event: NodeEvent) => void {
   const log = new EventLog({
     level: logLevel ?? "info",
     node: id,
     write(line) {
       const message = wording.ofText(line.message);
-      scope.postMessage({ kind: "log", line: formatLine({ ...line, message }, new Date()) });
+      workerScope.postMessage({ kind: "log", line: formatLine({ ...line, message }, new Date()) });
     },
   });
   // `ofEvent` also rewords the error with which `finished` rejects.

@@ -10,8 +10,8 @@ import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
 import { addressOf } from "@raftkv/core/api/address/internal";
 import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport/internal";
-import { PREFIX_BYTES } from "../../listener/grpc.ts";
-import { typeOf } from "./message_type.ts";
+import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
+import { messageTypeNamed } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
 import { type MethodName, METHODS } from "./methods.ts";
 import { decode, encodeInChunks } from "./protobuf.ts";
@@ -55,7 +55,10 @@ export interface EtcdClientOptions {
 
 /** The maximum size of a response, which bounds the memory of one call. */
 const RESPONSE_BYTES_MAX = 64 * 1_048_576;
-const TOO_LARGE = new GrpcError(STATUS.resourceExhausted, "The response is larger than 64 MiB");
+const RESPONSE_TOO_LARGE_ERROR = new GrpcError(
+  STATUS.resourceExhausted,
+  "The response is larger than 64 MiB",
+);
 /**
  * A single zero byte. In etcd it is the smallest key, and as `range_end` it means that the range
  * has no end.
@@ -139,10 +142,13 @@ export class EtcdClient implements Disposable {
     request: Encodable<typeof METHODS[Name]["request"]>,
   ): Promise<Decoded<typeof METHODS[Name]["response"]>> {
     const method = METHODS[name];
-    const chunks = [...encodeInChunks(typeOf(method.request), request)];
+    const chunks = [...encodeInChunks(messageTypeNamed(method.request), request)];
     const body = concatBytes(chunks.filter((chunk) => chunk !== null));
     const response = await this.#exchange(method.grpcPath, body);
-    return decode(typeOf(method.response), response.subarray(PREFIX_BYTES)) as never;
+    return decode(
+      messageTypeNamed(method.response),
+      response.subarray(MESSAGE_PREFIX_BYTES),
+    ) as never;
   }
 
   async #exchange(path: string, body: Uint8Array): Promise<Uint8Array> {
@@ -164,12 +170,12 @@ export class EtcdClient implements Disposable {
     const onHeaders = (more: IncomingHttpHeaders) => {
       Object.assign(headers, more);
       // Deno never closes a stream that the server resets while a part of the request is unsent.
-      if ((headers["grpc-status"] ?? "0") !== "0") reject(grpcErrorIn(headers));
+      if ((headers["grpc-status"] ?? "0") !== "0") reject(grpcErrorFromHeaders(headers));
     };
     stream.on("response", onHeaders);
     stream.on("trailers", onHeaders);
     stream.on("data", (chunk: Uint8Array) => {
-      if ((sizeBytes += chunk.length) > RESPONSE_BYTES_MAX) reject(TOO_LARGE);
+      if ((sizeBytes += chunk.length) > RESPONSE_BYTES_MAX) reject(RESPONSE_TOO_LARGE_ERROR);
       else chunks.push(chunk);
     });
     stream.on("error", ({ cause, message }: Error) => {
@@ -177,7 +183,7 @@ export class EtcdClient implements Disposable {
     });
     stream.on("close", () => {
       if (headers["grpc-status"] === "0") resolve(concatBytes(chunks));
-      else reject(grpcErrorIn(headers));
+      else reject(grpcErrorFromHeaders(headers));
     });
     const abort = () => reject(signal.reason);
     signal.addEventListener("abort", abort);
@@ -222,7 +228,7 @@ export class EtcdClient implements Disposable {
   }
 }
 
-function grpcErrorIn(headers: IncomingHttpHeaders): GrpcError {
+function grpcErrorFromHeaders(headers: IncomingHttpHeaders): GrpcError {
   const { ":status": http, "grpc-status": status, "grpc-message": message = "" } = headers;
   if (status !== undefined) {
     return new GrpcError(Number(status) as StatusCode, unescape(`${message}`));

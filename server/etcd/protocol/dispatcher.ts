@@ -2,7 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
-import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
+import { loggableRequestId, parseBearerToken } from "../../auth/tokens.ts";
 import { hasWaitedTooLong } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
@@ -34,7 +34,7 @@ export interface Metadata {
 }
 
 /** The implementation of an etcd method, whether unary or streaming, without its message types. */
-export type Implementation = (
+export type MethodImplementation = (
   request: Message | AsyncIterable<Message>,
   call: Call,
 ) => Promise<Message> & AsyncIterable<Message>;
@@ -43,7 +43,7 @@ export type Implementation = (
  * What a call needs the leader for: to `serve` current data, or only to `forward` lease renewals. A
  * follower whose disk hangs misses revisions, but can still forward.
  */
-type LeaderUse = "serve" | "forward";
+type ReasonToNeedLeader = "serve" | "forward";
 
 /**
  * Opens the calls of etcd's API on one node, and ends them when the node stops or has no leader for
@@ -53,9 +53,12 @@ export class Dispatcher {
   readonly service: StoreService;
   readonly #options: DispatcherOptions;
   /** The open calls that have created their abort signal, and so can be ended early. */
-  readonly #abortableCalls = new Map<OpenCall, LeaderUse>();
+  readonly #abortableCalls = new Map<OpenCall, ReasonToNeedLeader>();
   /** The time since which the node has had no leader for each use. */
-  readonly #leaderlessSinceMs: Record<LeaderUse, number> = { serve: Infinity, forward: Infinity };
+  readonly #leaderlessSinceMs: Record<ReasonToNeedLeader, number> = {
+    serve: Infinity,
+    forward: Infinity,
+  };
 
   constructor(options: DispatcherOptions) {
     this.service = options.service;
@@ -68,9 +71,9 @@ export class Dispatcher {
    */
   callerOf(metadata: Metadata, { address = "", commonName }: Client): Caller {
     const authorization = metadata.get("authorization");
-    const token = metadata.get("token") ?? bearerIn(authorization) ?? authorization;
+    const token = metadata.get("token") ?? parseBearerToken(authorization) ?? authorization;
     const credential = this.service.guard.credentialOf(token, commonName);
-    return { credential, address, requestId: requestIdOf(metadata.get("x-request-id")) };
+    return { credential, address, requestId: loggableRequestId(metadata.get("x-request-id")) };
   }
 
   /**
@@ -85,7 +88,7 @@ export class Dispatcher {
     metadata: Metadata,
   ): OpenCall {
     const { source: connection, waitedMs = 0, standingMs = 0 } = client;
-    const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
+    const givenMs = parseGrpcTimeoutMs(metadata.get("grpc-timeout"));
     if (givenMs && hasWaitedTooLong(givenMs, { waitedMs, standingMs })) {
       throw ETCD_ERRORS.tooManyRequests;
     }
@@ -109,10 +112,10 @@ export class Dispatcher {
    *
    * @throws {GrpcError} if the service lacks it
    */
-  implementationOf(name: MethodName): Implementation {
+  implementationOf(name: MethodName): MethodImplementation {
     const method = this.#options.methods[name];
-    if (method === undefined) throw unimplemented(METHODS[name].grpcPath);
-    return method as unknown as Implementation;
+    if (method === undefined) throw unimplementedError(METHODS[name].grpcPath);
+    return method as unknown as MethodImplementation;
   }
 
   /**
@@ -165,12 +168,12 @@ export class Dispatcher {
     for (const call of this.#abortableCalls.keys()) call.end(ETCD_ERRORS.stopped);
   }
 
-  #isLongWithoutLeader(use: LeaderUse): boolean {
+  #isLongWithoutLeader(use: ReasonToNeedLeader): boolean {
     const leaderlessMs = this.service.host.clock.nowMs() - this.#leaderlessSinceMs[use];
     return leaderlessMs >= 3 * this.#options.electionTimeoutMs;
   }
 
-  #onSignaled(call: OpenCall, use: LeaderUse): void {
+  #onSignaled(call: OpenCall, use: ReasonToNeedLeader): void {
     this.#abortableCalls.set(call, use);
     call.signal.addEventListener("abort", () => this.#abortableCalls.delete(call));
     if (this.service.isStopping) call.end(ETCD_ERRORS.stopped);
@@ -235,7 +238,7 @@ export class OpenCall implements Call {
 }
 
 /** Returns the error for a path without a method. */
-export function unimplemented(path: string): GrpcError {
+export function unimplementedError(path: string): GrpcError {
   return new GrpcError(STATUS.unimplemented, unimplementedMessage(path));
 }
 
@@ -245,16 +248,16 @@ export function unimplemented(path: string): GrpcError {
  */
 const GRPC_OVERHEAD_BYTES = 524_288;
 
-function timeoutMsOf(text: string | undefined): number | null {
+function parseGrpcTimeoutMs(text: string | undefined): number | null {
   if (text === undefined) return null;
   if (!/^\d{1,8}[HMSmun]$/.test(text)) {
     throw new GrpcError(STATUS.internal, `malformed grpc-timeout: ${JSON.stringify(text)}`);
   }
-  const timeoutMs = Math.ceil(parseInt(text) * UNIT_MS[text.at(-1)!]!);
+  const timeoutMs = Math.ceil(parseInt(text) * MS_BY_GRPC_TIMEOUT_UNIT[text.at(-1)!]!);
   return timeoutMs > TIMER_MS_MAX ? null : timeoutMs;
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = {
+const MS_BY_GRPC_TIMEOUT_UNIT: Readonly<Record<string, number>> = {
   H: 3_600_000,
   M: 60_000,
   S: 1_000,

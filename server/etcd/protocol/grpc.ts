@@ -10,15 +10,15 @@ import { endRpcSpan } from "../../monitor/rpc_span.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
 import {
   type Dispatcher,
-  type Implementation,
+  type MethodImplementation,
   type OpenCall,
-  unimplemented,
+  unimplementedError,
 } from "./dispatcher.ts";
-import { CHUNK_BYTES, type Message, type MessageType, typeOf } from "./message_type.ts";
+import { CHUNK_BYTES, type Message, type MessageType, messageTypeNamed } from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInChunks } from "./protobuf.ts";
-import { isQuickToEncode, windowRequestOf } from "./response_window.ts";
+import { isQuickToEncode, responseMemoryRequest } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
@@ -41,8 +41,8 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
     routes.set(grpcPath, {
       name: name as MethodName,
       kind,
-      request: typeOf(request),
-      response: typeOf(response),
+      request: messageTypeNamed(request),
+      response: messageTypeNamed(response),
       monitor: dispatcher.service.monitor.route("POST", grpcPath),
       largeRequests,
     });
@@ -51,7 +51,7 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
     const caller = dispatcher.callerOf(stream.headers, stream);
     dispatcher.service.monitor.clients.onRequest(caller, stream.source);
     const route = routes.get(stream.path);
-    if (route === undefined) return refuseCall(stream, unimplemented(stream.path));
+    if (route === undefined) return refuseCall(stream, unimplementedError(stream.path));
     return new GrpcCallServer(dispatcher, { route, stream, caller }).serve();
   };
 }
@@ -102,10 +102,10 @@ class GrpcCallServer {
       if (kind === "bidirectional") {
         return void this.#serveLongRunning(method, this.#requests(), call);
       }
-      if (WRITES.has(name)) stream.keepOrder();
+      if (WRITE_METHOD_NAMES.has(name)) stream.keepOrder();
       const bytes = await stream.receive(this.#admit);
       if (bytes === null || await stream.receive(refuseSecondMessage) !== null) {
-        throw NOT_ONE_MESSAGE;
+        throw NOT_ONE_MESSAGE_ERROR;
       }
       const isLarge = bytes.length > SMALL_REQUEST_BYTES;
       if (kind !== "unary") {
@@ -153,7 +153,7 @@ class GrpcCallServer {
    * duration says nothing about the node.
    */
   async #serveLongRunning(
-    method: Implementation,
+    method: MethodImplementation,
     request: Message | AsyncIterable<Message>,
     call: OpenCall,
   ): Promise<void> {
@@ -213,12 +213,12 @@ class GrpcCallServer {
 
   async #sendInWindow(response: Message, call: OpenCall): Promise<void> {
     const { service } = this.#dispatcher;
-    const needed = windowRequestOf(this.#route.response, response, { service, call });
+    const needed = responseMemoryRequest(this.#route.response, response, { service, call });
     const window = await service.budget.responses.acquire({
       ...needed,
       connection: this.#stream.connection,
       call,
-      onEvicted: () => this.#stream.evict(STOPPED_READING),
+      onEvicted: () => this.#stream.evict(CLIENT_STOPPED_READING_ERROR),
     });
     try {
       await this.#sendInChunks(response, { window, isQuick: isQuickToEncode(needed) });
@@ -247,7 +247,7 @@ class GrpcCallServer {
    * would otherwise keep the event loop from other work.
    */
   #mustPause(sizeBytes: number): boolean {
-    this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
+    this.#workBytes += sizeBytes + FIXED_MESSAGE_COST_BYTES;
     if (this.#workBytes < CHUNK_BYTES) return false;
     this.#workBytes = 0;
     return true;
@@ -275,17 +275,17 @@ class GrpcCallServer {
   }
 }
 
-const WRITES: ReadonlySet<MethodName> = new Set(
+const WRITE_METHOD_NAMES: ReadonlySet<MethodName> = new Set(
   ["put", "deleteRange", "txn", "compact", "leaseGrant", "leaseRevoke"] as const,
 );
 /** The fixed cost of a message, expressed as the number of bytes that take as long to process. */
-const MESSAGE_WORK_BYTES = 1_024;
-const NOT_ONE_MESSAGE = new GrpcError(
+const FIXED_MESSAGE_COST_BYTES = 1_024;
+const NOT_ONE_MESSAGE_ERROR = new GrpcError(
   STATUS.internal,
   "grpc: the method takes one request message",
 );
-const STOPPED_READING = new GrpcError(
+const CLIENT_STOPPED_READING_ERROR = new GrpcError(
   STATUS.unavailable,
   "grpc: the client stopped reading a response, and other responses needed its memory",
 );
-const refuseSecondMessage = () => Promise.reject(NOT_ONE_MESSAGE);
+const refuseSecondMessage = () => Promise.reject(NOT_ONE_MESSAGE_ERROR);

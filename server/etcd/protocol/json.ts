@@ -1,17 +1,17 @@
 // Reads and writes etcd's messages as the JSON of its gateway: bytes in base64, integers of 64 bits as
 // strings, and no field that has its default.
 
-import { JsonInput } from "../../json/json_input.ts";
+import { IncrementalJsonParser } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";
 import {
   CHUNK_BYTES,
+  encodedSizeOf,
   type Field,
-  int64Of,
-  isWritten,
+  fieldValuePages,
   type Message,
   type MessageType,
-  pagesOf,
-  sizeOf,
+  shouldEncodeField,
+  toNumberIfSafe,
 } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import { GrpcError, STATUS } from "./status.ts";
@@ -29,14 +29,14 @@ export async function parseJson(
   text: string,
   scheduler: Scheduler,
 ): Promise<Message> {
-  const input = new JsonInput(text.trim() === "" ? "{}" : text);
+  const input = new IncrementalJsonParser(text.trim() === "" ? "{}" : text);
   while (!input.readSlice()) await scheduler.pause();
   input.checkComplete(input.result, ["too_many_operations"]);
-  return messageOf(type, input.result) ?? fail("The body is not an object");
+  return messageFromJson(type, input.result) ?? throwInvalidArgument("The body is not an object");
 }
 
 /** Splits the concatenated JSON objects of a streaming request. The last one may be malformed. */
-export function* splitJson(text: string): Generator<string> {
+export function* splitConcatenatedJson(text: string): Generator<string> {
   let start = 0;
   let depth = 0;
   let isInString = false;
@@ -52,30 +52,32 @@ export function* splitJson(text: string): Generator<string> {
   if (text.slice(start).trim() !== "") yield text.slice(start);
 }
 
-function messageOf(type: MessageType, json: unknown): Message | undefined {
+function messageFromJson(type: MessageType, json: unknown): Message | undefined {
   if (json === null || Object.getPrototypeOf(json) !== Object.prototype) return undefined;
   const message = { ...type.defaults };
   let member: Field | null = null;
   for (const [name, value] of Object.entries(json as object)) {
     const field = type.byJsonName.get(name);
     if (field === undefined || value === null) continue;
-    if (field.isInOneof && member !== null) fail(`The field ${name} excludes ${member.jsonName}`);
+    if (field.isInOneof && member !== null) {
+      throwInvalidArgument(`The field ${name} excludes ${member.jsonName}`);
+    }
     if (field.isInOneof) member = field;
-    const invalid = () => fail(`The field ${name} has an invalid value`);
+    const invalid = () => throwInvalidArgument(`The field ${name} has an invalid value`);
     message[field.name] = !field.isList
-      ? valueOf(field, value) ?? invalid()
+      ? fieldValueFromJson(field, value) ?? invalid()
       : Array.isArray(value)
-      ? value.map((item) => valueOf(field, item) ?? invalid())
+      ? value.map((item) => fieldValueFromJson(field, item) ?? invalid())
       : invalid();
   }
   return message;
 }
 
 /** Returns the value of a field, or undefined if it is of another type. */
-function valueOf(field: Field, json: unknown): unknown {
+function fieldValueFromJson(field: Field, json: unknown): unknown {
   switch (field.kind) {
     case "message":
-      return messageOf(field.type!, json);
+      return messageFromJson(field.type!, json);
     case "bytes":
       return typeof json === "string" ? bytesOfBase64(json) : undefined;
     case "string":
@@ -97,7 +99,7 @@ function valueOf(field: Field, json: unknown): unknown {
       const wrapped = field.kind === "int64"
         ? BigInt.asIntN(64, integer)
         : BigInt.asUintN(64, integer);
-      return wrapped === integer ? int64Of(integer) : undefined;
+      return wrapped === integer ? toNumberIfSafe(integer) : undefined;
     }
   }
 }
@@ -111,7 +113,7 @@ function bytesOfBase64(text: string): Uint8Array | undefined {
   }
 }
 
-function fail(reason: string): never {
+function throwInvalidArgument(reason: string): never {
   throw new GrpcError(STATUS.invalidArgument, reason);
 }
 
@@ -121,7 +123,7 @@ function fail(reason: string): never {
  */
 export function* jsonChunks(type: MessageType, message: Message): Generator<string> {
   let chunk = "";
-  for (const part of partsOf(type, message)) {
+  for (const part of jsonTextParts(type, message)) {
     if (part !== null && (chunk += part).length < CHUNK_BYTES) continue;
     yield chunk;
     chunk = "";
@@ -130,24 +132,24 @@ export function* jsonChunks(type: MessageType, message: Message): Generator<stri
 }
 
 /** Yields the parts of a message, and null after each page of a paged list. */
-function* partsOf(type: MessageType, message: Message): Generator<string | null> {
-  if (sizeOf(type, message) <= CHUNK_BYTES) {
-    return yield JSON.stringify(objectOf(type, message));
+function* jsonTextParts(type: MessageType, message: Message): Generator<string | null> {
+  if (encodedSizeOf(type, message) <= CHUNK_BYTES) {
+    return yield JSON.stringify(messageToJsonObject(type, message));
   }
   yield "{";
   let comma = "";
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEncodeField(field, value)) continue;
     let isBegun = false;
-    for (const page of pagesOf(field, value)) {
+    for (const page of fieldValuePages(field, value)) {
       for (const item of page) {
         yield isBegun ? "," : `${comma}"${field.jsonName}":${field.isList ? "[" : ""}`;
         isBegun = true;
         comma = ",";
-        if (field.type !== null) yield* partsOf(field.type, item as Message);
+        if (field.type !== null) yield* jsonTextParts(field.type, item as Message);
         else if (item instanceof Uint8Array) yield* base64Parts(item);
-        else yield JSON.stringify(jsonOf(field, item));
+        else yield JSON.stringify(fieldValueToJson(field, item));
       }
       if (value instanceof PagedList) yield null;
     }
@@ -166,22 +168,22 @@ function* base64Parts(bytes: Uint8Array): Generator<string> {
   yield '"';
 }
 
-function objectOf(type: MessageType, message: Message): object {
+function messageToJsonObject(type: MessageType, message: Message): object {
   const json: Message = {};
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEncodeField(field, value)) continue;
     json[field.jsonName] = field.isList
-      ? (value as readonly unknown[]).map((item) => jsonOf(field, item))
-      : jsonOf(field, value);
+      ? (value as readonly unknown[]).map((item) => fieldValueToJson(field, item))
+      : fieldValueToJson(field, value);
   }
   return json;
 }
 
-function jsonOf(field: Field, value: unknown): unknown {
+function fieldValueToJson(field: Field, value: unknown): unknown {
   switch (field.kind) {
     case "message":
-      return objectOf(field.type!, value as Message);
+      return messageToJsonObject(field.type!, value as Message);
     case "bytes":
       return typeof value === "string" ? btoa(value) : (value as Uint8Array).toBase64();
     case "enum":

@@ -38,23 +38,23 @@ export interface Field {
 }
 
 /** The wire types of Protocol Buffers that etcd uses. */
-export const WIRE = { varint: 0, delimited: 2 } as const;
+export const WIRE_TYPES = { varint: 0, delimited: 2 } as const;
 
 /** Large messages are encoded and sent in chunks of about this size. */
 export const CHUNK_BYTES = 65_536;
 
-const types = new Map<MessageName, MessageType>();
+const messageTypeCache = new Map<MessageName, MessageType>();
 
 /** Returns the type of a message. */
-export function typeOf(name: MessageName): MessageType {
-  const known = types.get(name);
+export function messageTypeNamed(name: MessageName): MessageType {
+  const known = messageTypeCache.get(name);
   if (known !== undefined) return known;
   const type: MessageType = { fields: [], byNumber: [], byJsonName: new Map(), defaults: {} };
   // Cached before its fields are resolved, since types are recursive: a transaction contains
   // transactions.
-  types.set(name, type);
+  messageTypeCache.set(name, type);
   for (const [fieldName, declared] of Object.entries<FieldDeclaration>(MESSAGES[name])) {
-    const field = fieldOf(fieldName, declared);
+    const field = parseFieldDeclaration(fieldName, declared);
     type.fields.push(field);
     type.byNumber[declared[0]] = field;
     type.byJsonName.set(field.jsonName, field);
@@ -69,24 +69,27 @@ export function typeOf(name: MessageName): MessageType {
 
 type FieldDeclaration = readonly [number: number, type: string, jsonName?: string];
 
-function fieldOf(name: string, [number, declared, jsonName]: FieldDeclaration): Field {
+function parseFieldDeclaration(
+  name: string,
+  [number, declared, jsonName]: FieldDeclaration,
+): Field {
   const base = declared.replace(/\[\]$|\?$/, "");
   const kind = base in MESSAGES ? "message" : base in ENUMS ? "enum" : base as Field["kind"];
   const isDelimited = kind === "message" || kind === "bytes" || kind === "string";
   return {
     name,
     jsonName: jsonName ?? name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`),
-    tag: number << 3 | (isDelimited ? WIRE.delimited : WIRE.varint),
+    tag: number << 3 | (isDelimited ? WIRE_TYPES.delimited : WIRE_TYPES.varint),
     kind,
     isList: declared.endsWith("[]"),
     isInOneof: declared.endsWith("?"),
-    type: kind === "message" ? typeOf(base as MessageName) : null,
+    type: kind === "message" ? messageTypeNamed(base as MessageName) : null,
     valueNames: kind === "enum" ? Object.keys(ENUMS[base as keyof typeof ENUMS]) : [],
   };
 }
 
 /** Whether the value of a field is written. Absent and default ones are left out. */
-export function isWritten(field: Field, value: unknown): boolean {
+export function shouldEncodeField(field: Field, value: unknown): boolean {
   if (value === undefined) return false;
   if (field.isList) return value instanceof PagedList || (value as readonly unknown[]).length > 0;
   if (field.isInOneof || field.kind === "message") return true;
@@ -105,15 +108,15 @@ export interface SizeLimit {
  * Returns the size of a message in Protocol Buffers. It is exact only up to `limit`, by default
  * `CHUNK_BYTES`.
  */
-export function sizeOf(
+export function encodedSizeOf(
   type: MessageType,
   message: Message,
-  limit: SizeLimit = CHUNK_SIZE_LIMIT,
+  limit: SizeLimit = DEFAULT_MEASURING_LIMIT,
 ): number {
   let sizeBytes = 0;
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEncodeField(field, value)) continue;
     if (!field.isList) sizeBytes += sizeOfValue(field, value, limit);
     else if (value instanceof PagedList) return PAGED_LIST_NOMINAL_BYTES;
     else {
@@ -126,29 +129,29 @@ export function sizeOf(
   return sizeBytes;
 }
 
-/** Returns the size of one value with its tag, as {@linkcode sizeOf} does. */
+/** Returns the size of one value with its tag, as {@linkcode encodedSizeOf} does. */
 export function sizeOfValue(
   field: Field,
   value: unknown,
-  limit: SizeLimit = CHUNK_SIZE_LIMIT,
+  limit: SizeLimit = DEFAULT_MEASURING_LIMIT,
 ): number {
   const tagBytes = varintBytes(field.tag);
   switch (field.kind) {
     case "message":
-      return tagBytes + delimitedBytes(sizeOf(field.type!, value as Message, limit));
+      return tagBytes + sizeWithLengthPrefix(encodedSizeOf(field.type!, value as Message, limit));
     case "bytes":
-      return tagBytes + delimitedBytes((value as Uint8Array | string).length);
+      return tagBytes + sizeWithLengthPrefix((value as Uint8Array | string).length);
     case "string":
-      return tagBytes + delimitedBytes(Buffer.byteLength(value as string));
+      return tagBytes + sizeWithLengthPrefix(Buffer.byteLength(value as string));
     case "bool":
       return tagBytes + 1;
     default:
-      return tagBytes + integerBytes(value as number | bigint);
+      return tagBytes + encodedIntegerSize(value as number | bigint);
   }
 }
 
 /** Returns the values of a field in pages. Only a paged list has more than one. */
-export function pagesOf(field: Field, value: unknown): Iterable<readonly unknown[]> {
+export function fieldValuePages(field: Field, value: unknown): Iterable<readonly unknown[]> {
   if (value instanceof PagedList) return value.read();
   return [field.isList ? value as readonly unknown[] : [value]];
 }
@@ -157,26 +160,26 @@ export function pagesOf(field: Field, value: unknown): Iterable<readonly unknown
  * Returns a 64-bit integer as a number if it is a safe integer, and else as a bigint, as in decoded
  * messages.
  */
-export function int64Of(value: bigint): number | bigint {
+export function toNumberIfSafe(value: bigint): number | bigint {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }
 
-function delimitedBytes(sizeBytes: number): number {
+function sizeWithLengthPrefix(sizeBytes: number): number {
   return varintBytes(sizeBytes) + sizeBytes;
 }
 
-function integerBytes(value: number | bigint): number {
+function encodedIntegerSize(value: number | bigint): number {
   if (value < 0) return 10;
   if (typeof value === "number") return varintBytes(value);
   return value >= 2 ** 63 ? 10 : value >= 2 ** 56 ? 9 : Math.min(8, varintBytes(Number(value)));
 }
 
 /**
- * The size that `sizeOf` reports for a message with a `PagedList`. It only marks the message as
+ * The size that `encodedSizeOf` reports for a message with a `PagedList`. It only marks the message as
  * large, since only the encoder measures such a list.
  */
 const PAGED_LIST_NOMINAL_BYTES = 2 * CHUNK_BYTES;
-const CHUNK_SIZE_LIMIT = { sizeBytesMax: CHUNK_BYTES };
+const DEFAULT_MEASURING_LIMIT = { sizeBytesMax: CHUNK_BYTES };
 const NO_ITEMS = Object.freeze([]);
 const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };

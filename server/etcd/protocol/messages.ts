@@ -50,7 +50,7 @@ type DecodedValue<Type> = Type extends `${infer Item}[]` ? readonly DecodedValue
   : Type extends `${infer Member}?` ? DecodedValue<Member>
   : Type extends MessageName ? Decoded<Type>
   : Type extends "bytes" ? Uint8Array
-  : Scalar<Type>;
+  : ScalarFieldValue<Type>;
 
 type EncodableValue<Type> = Type extends `${infer Item}[]` ?
     | readonly EncodableValue<Item>[]
@@ -58,9 +58,9 @@ type EncodableValue<Type> = Type extends `${infer Item}[]` ?
   : Type extends `${infer Member}?` ? EncodableValue<Member>
   : Type extends MessageName ? Encodable<Type>
   : Type extends "bytes" ? Uint8Array | string
-  : Scalar<Type>;
+  : ScalarFieldValue<Type>;
 
-type Scalar<Type> = Type extends "int64" | "uint64" ? Int64
+type ScalarFieldValue<Type> = Type extends "int64" | "uint64" ? Int64
   : Type extends "bool" ? boolean
   : Type extends "string" ? string
   : number;

@@ -29,15 +29,15 @@ export interface Method {
  */
 export const ETCD_VERSION = "3.5.33";
 
-const KV = "/etcdserverpb.KV";
-const WATCH = "/etcdserverpb.Watch";
-const LEASE = "/etcdserverpb.Lease";
-const CLUSTER = "/etcdserverpb.Cluster";
-const MAINTENANCE = "/etcdserverpb.Maintenance";
-const AUTH = "/etcdserverpb.Auth";
-const LOCK = "/v3lockpb.Lock";
-const ELECTION = "/v3electionpb.Election";
-const HEALTH = "/grpc.health.v1.Health";
+const KV_SERVICE_PATH = "/etcdserverpb.KV";
+const WATCH_SERVICE_PATH = "/etcdserverpb.Watch";
+const LEASE_SERVICE_PATH = "/etcdserverpb.Lease";
+const CLUSTER_SERVICE_PATH = "/etcdserverpb.Cluster";
+const MAINTENANCE_SERVICE_PATH = "/etcdserverpb.Maintenance";
+const AUTH_SERVICE_PATH = "/etcdserverpb.Auth";
+const LOCK_SERVICE_PATH = "/v3lockpb.Lock";
+const ELECTION_SERVICE_PATH = "/v3electionpb.Election";
+const HEALTH_SERVICE_PATH = "/grpc.health.v1.Health";
 
 /** The methods, by their names in `EtcdService`. */
 export const METHODS = {
@@ -45,189 +45,189 @@ export const METHODS = {
     kind: "unary",
     request: "RangeRequest",
     response: "RangeResponse",
-    grpcPath: `${KV}/Range`,
+    grpcPath: `${KV_SERVICE_PATH}/Range`,
     gatewayPaths: ["/kv/range"],
   },
   put: {
     kind: "unary",
     request: "PutRequest",
     response: "PutResponse",
-    grpcPath: `${KV}/Put`,
+    grpcPath: `${KV_SERVICE_PATH}/Put`,
     gatewayPaths: ["/kv/put"],
   },
   deleteRange: {
     kind: "unary",
     request: "DeleteRangeRequest",
     response: "DeleteRangeResponse",
-    grpcPath: `${KV}/DeleteRange`,
+    grpcPath: `${KV_SERVICE_PATH}/DeleteRange`,
     gatewayPaths: ["/kv/deleterange"],
   },
   txn: {
     kind: "unary",
     request: "TxnRequest",
     response: "TxnResponse",
-    grpcPath: `${KV}/Txn`,
+    grpcPath: `${KV_SERVICE_PATH}/Txn`,
     gatewayPaths: ["/kv/txn"],
   },
   compact: {
     kind: "unary",
     request: "CompactionRequest",
     response: "EmptyResponse",
-    grpcPath: `${KV}/Compact`,
+    grpcPath: `${KV_SERVICE_PATH}/Compact`,
     gatewayPaths: ["/kv/compaction"],
   },
   watch: {
     kind: "bidirectional",
     request: "WatchRequest",
     response: "WatchResponse",
-    grpcPath: `${WATCH}/Watch`,
+    grpcPath: `${WATCH_SERVICE_PATH}/Watch`,
     gatewayPaths: ["/watch"],
   },
   leaseGrant: {
     kind: "unary",
     request: "LeaseGrantRequest",
     response: "LeaseGrantResponse",
-    grpcPath: `${LEASE}/LeaseGrant`,
+    grpcPath: `${LEASE_SERVICE_PATH}/LeaseGrant`,
     gatewayPaths: ["/lease/grant"],
   },
   leaseRevoke: {
     kind: "unary",
     request: "LeaseRevokeRequest",
     response: "EmptyResponse",
-    grpcPath: `${LEASE}/LeaseRevoke`,
+    grpcPath: `${LEASE_SERVICE_PATH}/LeaseRevoke`,
     gatewayPaths: ["/lease/revoke", "/kv/lease/revoke"],
   },
   leaseKeepAlive: {
     kind: "bidirectional",
     request: "LeaseKeepAliveRequest",
     response: "LeaseKeepAliveResponse",
-    grpcPath: `${LEASE}/LeaseKeepAlive`,
+    grpcPath: `${LEASE_SERVICE_PATH}/LeaseKeepAlive`,
     gatewayPaths: ["/lease/keepalive"],
   },
   leaseTimeToLive: {
     kind: "unary",
     request: "LeaseTimeToLiveRequest",
     response: "LeaseTimeToLiveResponse",
-    grpcPath: `${LEASE}/LeaseTimeToLive`,
+    grpcPath: `${LEASE_SERVICE_PATH}/LeaseTimeToLive`,
     gatewayPaths: ["/lease/timetolive", "/kv/lease/timetolive"],
   },
   leaseLeases: {
     kind: "unary",
     request: "EmptyRequest",
     response: "LeaseLeasesResponse",
-    grpcPath: `${LEASE}/LeaseLeases`,
+    grpcPath: `${LEASE_SERVICE_PATH}/LeaseLeases`,
     gatewayPaths: ["/lease/leases", "/kv/lease/leases"],
   },
   lock: {
     kind: "waiting",
     request: "LockRequest",
     response: "LockResponse",
-    grpcPath: `${LOCK}/Lock`,
+    grpcPath: `${LOCK_SERVICE_PATH}/Lock`,
     gatewayPaths: ["/lock/lock"],
   },
   unlock: {
     kind: "unary",
     request: "UnlockRequest",
     response: "EmptyResponse",
-    grpcPath: `${LOCK}/Unlock`,
+    grpcPath: `${LOCK_SERVICE_PATH}/Unlock`,
     gatewayPaths: ["/lock/unlock"],
   },
   campaign: {
     kind: "waiting",
     request: "CampaignRequest",
     response: "CampaignResponse",
-    grpcPath: `${ELECTION}/Campaign`,
+    grpcPath: `${ELECTION_SERVICE_PATH}/Campaign`,
     gatewayPaths: ["/election/campaign"],
   },
   proclaim: {
     kind: "unary",
     request: "ProclaimRequest",
     response: "EmptyResponse",
-    grpcPath: `${ELECTION}/Proclaim`,
+    grpcPath: `${ELECTION_SERVICE_PATH}/Proclaim`,
     gatewayPaths: ["/election/proclaim"],
   },
   leader: {
     kind: "unary",
     request: "LeaderRequest",
     response: "LeaderResponse",
-    grpcPath: `${ELECTION}/Leader`,
+    grpcPath: `${ELECTION_SERVICE_PATH}/Leader`,
     gatewayPaths: ["/election/leader"],
   },
   observe: {
     kind: "serverStream",
     request: "LeaderRequest",
     response: "LeaderResponse",
-    grpcPath: `${ELECTION}/Observe`,
+    grpcPath: `${ELECTION_SERVICE_PATH}/Observe`,
     gatewayPaths: ["/election/observe"],
   },
   resign: {
     kind: "unary",
     request: "ResignRequest",
     response: "EmptyResponse",
-    grpcPath: `${ELECTION}/Resign`,
+    grpcPath: `${ELECTION_SERVICE_PATH}/Resign`,
     gatewayPaths: ["/election/resign"],
   },
   memberList: {
     kind: "unary",
     request: "MemberListRequest",
     response: "MemberListResponse",
-    grpcPath: `${CLUSTER}/MemberList`,
+    grpcPath: `${CLUSTER_SERVICE_PATH}/MemberList`,
     gatewayPaths: ["/cluster/member/list"],
   },
   status: {
     kind: "unary",
     request: "EmptyRequest",
     response: "StatusResponse",
-    grpcPath: `${MAINTENANCE}/Status`,
+    grpcPath: `${MAINTENANCE_SERVICE_PATH}/Status`,
     gatewayPaths: ["/maintenance/status"],
   },
   alarm: {
     kind: "unary",
     request: "AlarmRequest",
     response: "AlarmResponse",
-    grpcPath: `${MAINTENANCE}/Alarm`,
+    grpcPath: `${MAINTENANCE_SERVICE_PATH}/Alarm`,
     gatewayPaths: ["/maintenance/alarm"],
   },
   snapshot: {
     kind: "serverStream",
     request: "EmptyRequest",
     response: "SnapshotResponse",
-    grpcPath: `${MAINTENANCE}/Snapshot`,
+    grpcPath: `${MAINTENANCE_SERVICE_PATH}/Snapshot`,
     gatewayPaths: ["/maintenance/snapshot"],
   },
   defragment: {
     kind: "unary",
     request: "EmptyRequest",
     response: "EmptyResponse",
-    grpcPath: `${MAINTENANCE}/Defragment`,
+    grpcPath: `${MAINTENANCE_SERVICE_PATH}/Defragment`,
     gatewayPaths: ["/maintenance/defragment"],
   },
   moveLeader: {
     kind: "unary",
     request: "MoveLeaderRequest",
     response: "EmptyResponse",
-    grpcPath: `${MAINTENANCE}/MoveLeader`,
+    grpcPath: `${MAINTENANCE_SERVICE_PATH}/MoveLeader`,
     gatewayPaths: ["/maintenance/transfer-leadership"],
   },
   authenticate: {
     kind: "unary",
     request: "AuthenticateRequest",
     response: "AuthenticateResponse",
-    grpcPath: `${AUTH}/Authenticate`,
+    grpcPath: `${AUTH_SERVICE_PATH}/Authenticate`,
     gatewayPaths: ["/auth/authenticate"],
   },
   authStatus: {
     kind: "unary",
     request: "EmptyRequest",
     response: "AuthStatusResponse",
-    grpcPath: `${AUTH}/AuthStatus`,
+    grpcPath: `${AUTH_SERVICE_PATH}/AuthStatus`,
     gatewayPaths: ["/auth/status"],
   },
   healthCheck: {
     kind: "unary",
     request: "HealthCheckRequest",
     response: "HealthCheckResponse",
-    grpcPath: `${HEALTH}/Check`,
+    grpcPath: `${HEALTH_SERVICE_PATH}/Check`,
     gatewayPaths: [],
   },
 } as const satisfies Record<string, Method>;

@@ -2,18 +2,18 @@
 
 import protobufjs from "protobufjs/minimal.js";
 import { bytesOf, varintBytes } from "@raftkv/core/codec";
-import { PREFIX_BYTES } from "../../listener/grpc.ts";
+import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import {
   CHUNK_BYTES,
+  encodedSizeOf,
   type Field,
-  int64Of,
-  isWritten,
+  fieldValuePages,
   type Message,
   type MessageType,
-  pagesOf,
-  sizeOf,
+  shouldEncodeField,
   sizeOfValue,
-  WIRE,
+  toNumberIfSafe,
+  WIRE_TYPES,
 } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./status.ts";
@@ -39,11 +39,11 @@ export function decode(type: MessageType, bytes: Uint8Array): Message {
  */
 const DEPTH_MAX = 260;
 /** Most items in all lists of a message. */
-const ITEMS_MAX = 32_768;
+const DECODED_LIST_ITEMS_MAX = 32_768;
 
 class Decoder {
   readonly #reader: protobufjs.Reader;
-  #itemsLeft = ITEMS_MAX;
+  #itemsLeft = DECODED_LIST_ITEMS_MAX;
 
   constructor(bytes: Uint8Array) {
     this.#reader = new protobufjs.Reader(bytes);
@@ -72,7 +72,7 @@ class Decoder {
   #addItems(message: Message, field: Field, { tag, depth }: { tag: number; depth: number }): void {
     if ((message[field.name] as unknown[]).length === 0) message[field.name] = [];
     const items = message[field.name] as unknown[];
-    const isPacked = tag !== field.tag && (tag & 7) === WIRE.delimited;
+    const isPacked = tag !== field.tag && (tag & 7) === WIRE_TYPES.delimited;
     const outerEnd = isPacked ? this.#enter() : 0;
     if (!isPacked) checkWireType(field, tag);
     while (!isPacked || this.#reader.pos < this.#reader.len) {
@@ -101,9 +101,9 @@ class Decoder {
       case "enum":
         return reader.int32();
       case "int64":
-        return integerOf(reader.int64());
+        return integerFromLong(reader.int64());
       case "uint64":
-        return integerOf(reader.uint64());
+        return integerFromLong(reader.uint64());
     }
   }
 
@@ -126,16 +126,16 @@ function checkWireType(field: Field, tag: number): Field {
   throw new TypeError(`Wrong wire type ${tag & 7} for field ${field.jsonName}`);
 }
 
-function integerOf({ low, high, unsigned }: protobufjs.Long): number | bigint {
+function integerFromLong({ low, high, unsigned }: protobufjs.Long): number | bigint {
   if (high === 0) return low >>> 0;
-  return int64Of(BigInt(unsigned ? high >>> 0 : high) << 32n | BigInt(low >>> 0));
+  return toNumberIfSafe(BigInt(unsigned ? high >>> 0 : high) << 32n | BigInt(low >>> 0));
 }
 
 /** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInChunks}. */
 export function encode(type: MessageType, message: Message): Uint8Array | null {
-  const sizeBytes = sizeOf(type, message);
+  const sizeBytes = encodedSizeOf(type, message);
   if (sizeBytes > CHUNK_BYTES) return null;
-  writePrefix(sizeBytes);
+  writeGrpcLengthPrefix(sizeBytes);
   writeMessage(type, message);
   return writer.finish();
 }
@@ -147,27 +147,27 @@ export function encode(type: MessageType, message: Message): Uint8Array | null {
  */
 export function* encodeInChunks(type: MessageType, message: Message): Generator<Uint8Array | null> {
   const layout = yield* measure(type, message);
-  writePrefix(layout.sizeBytes);
+  writeGrpcLengthPrefix(layout.sizeBytes);
   yield* writeInChunks(type, message, layout);
   if (writer.pos > 0) yield writer.finish();
 }
 
 /** The measured sizes of a large message and of the large messages nested in it. */
-interface Layout {
+interface MeasuredMessageSizes {
   readonly sizeBytes: number;
   /** The layouts of the large messages in it, by their positions among all its values. */
-  readonly nested: ReadonlyMap<number, Layout>;
+  readonly nested: ReadonlyMap<number, MeasuredMessageSizes>;
 }
 
-function* measure(type: MessageType, message: Message): Generator<null, Layout> {
-  const nested = new Map<number, Layout>();
+function* measure(type: MessageType, message: Message): Generator<null, MeasuredMessageSizes> {
+  const nested = new Map<number, MeasuredMessageSizes>();
   let sizeBytes = 0;
   let steppedBytes = 0;
   let position = 0;
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
-    for (const page of pagesOf(field, value)) {
+    if (!shouldEncodeField(field, value)) continue;
+    for (const page of fieldValuePages(field, value)) {
       for (const item of page) {
         let itemBytes = sizeOfValue(field, item);
         if (itemBytes > CHUNK_BYTES && field.type !== null) {
@@ -190,13 +190,13 @@ function* measure(type: MessageType, message: Message): Generator<null, Layout> 
 function* writeInChunks(
   type: MessageType,
   message: Message,
-  { nested }: Layout,
+  { nested }: MeasuredMessageSizes,
 ): Generator<Uint8Array | null, void> {
   let position = 0;
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
-    for (const page of pagesOf(field, value)) {
+    if (!shouldEncodeField(field, value)) continue;
+    for (const page of fieldValuePages(field, value)) {
       for (const item of page) {
         const layout = nested.get(position++);
         if (layout !== undefined) {
@@ -229,17 +229,17 @@ function* flush(): Generator<Uint8Array | null, void> {
 /** One writer that all messages share. That is safe, since each step empties it first. */
 const writer = new protobufjs.Writer();
 
-function writePrefix(sizeBytes: number): void {
+function writeGrpcLengthPrefix(sizeBytes: number): void {
   const { buf } = writer;
   buf[0] = 0;
-  for (let at = 1; at < PREFIX_BYTES; at++) buf[at] = sizeBytes >>> 8 * (4 - at);
-  writer.pos = PREFIX_BYTES;
+  for (let at = 1; at < MESSAGE_PREFIX_BYTES; at++) buf[at] = sizeBytes >>> 8 * (4 - at);
+  writer.pos = MESSAGE_PREFIX_BYTES;
 }
 
 function writeMessage(type: MessageType, message: Message): void {
   for (const field of type.fields) {
     const value = message[field.name];
-    if (!isWritten(field, value)) continue;
+    if (!shouldEncodeField(field, value)) continue;
     if (!field.isList) writeValue(field, value);
     else for (const item of value as readonly unknown[]) writeValue(field, item);
   }
@@ -260,11 +260,11 @@ function writeValue(field: Field, value: unknown): unknown {
     case "bool":
       return writer.bool(value as boolean);
     default:
-      return writer.int64(typeof value === "bigint" ? longOf(value) : value as number);
+      return writer.int64(typeof value === "bigint" ? longFromBigint(value) : value as number);
   }
 }
 
-function longOf(value: bigint): protobufjs.Long {
+function longFromBigint(value: bigint): protobufjs.Long {
   const low = Number(BigInt.asIntN(32, value));
   return { low, high: Number(BigInt.asIntN(32, value >> 32n)), unsigned: false };
 }

@@ -2,9 +2,9 @@
 // its window (reserved memory for encoding) and its pin (old data that it keeps alive). See
 // ../../flow/mod.ts.
 
-import { WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
+import { RESPONSE_MEMORY_WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
 import type { ServingNode } from "../../service/services.ts";
-import { type Message, type MessageType, sizeOf } from "./message_type.ts";
+import { encodedSizeOf, type Message, type MessageType } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import type { Call } from "./service.ts";
 
@@ -12,21 +12,27 @@ import type { Call } from "./service.ts";
  * Returns the memory to reserve for a response that is sent in chunks, and the data that it keeps
  * alive. The values of a read stay in the store, and so need no reservation.
  */
-export function windowRequestOf(
+export function responseMemoryRequest(
   type: MessageType,
   response: Message,
   { service, call }: { readonly service: ServingNode; readonly call: Call },
 ): Pick<WindowRequest, "sizeBytes" | "pin" | "overdraws"> {
-  const objectBytes = OBJECT_BYTES * objectCountOf(type, response);
+  const objectBytes = OBJECT_OVERHEAD_BYTES * countNestedMessages(type, response);
   if (call.hasProposed === true) {
-    const sizeBytes = objectBytes + sizeOf(type, response, { sizeBytesMax: Infinity });
-    return { sizeBytes: WINDOW_BYTES, pin: { kind: "values", sizeBytes }, overdraws: true };
+    const sizeBytes = objectBytes + encodedSizeOf(type, response, { sizeBytesMax: Infinity });
+    return {
+      sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES,
+      pin: { kind: "values", sizeBytes },
+      overdraws: true,
+    };
   }
   // A short response asks for half a window, which still fits when long responses have taken all whole
   // ones. A response with many nested messages needs a whole one in any case, so it is not measured.
-  const isShort = objectBytes < WINDOW_BYTES / 2 &&
-    sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
-  const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
+  const isShort = objectBytes < RESPONSE_MEMORY_WINDOW_BYTES / 2 &&
+    encodedSizeOf(type, response, { sizeBytesMax: RESPONSE_MEMORY_WINDOW_BYTES }) <
+      RESPONSE_MEMORY_WINDOW_BYTES;
+  const sizeBytes = objectBytes +
+    (isShort ? RESPONSE_MEMORY_WINDOW_BYTES / 2 : RESPONSE_MEMORY_WINDOW_BYTES);
   return { sizeBytes, pin: service.pinView() };
 }
 
@@ -36,16 +42,17 @@ export function windowRequestOf(
  * response with many.
  */
 export function isQuickToEncode({ sizeBytes }: Pick<WindowRequest, "sizeBytes">): boolean {
-  return sizeBytes <= WINDOW_BYTES / 2 + QUICK_OBJECTS_MAX * OBJECT_BYTES;
+  return sizeBytes <=
+    RESPONSE_MEMORY_WINDOW_BYTES / 2 + QUICK_ENCODE_MESSAGES_MAX * OBJECT_OVERHEAD_BYTES;
 }
 
-const QUICK_OBJECTS_MAX = 16;
+const QUICK_ENCODE_MESSAGES_MAX = 16;
 
 /**
  * Counts the nested messages of a response that are in memory at the same time. The encoder reads
  * one paged list after the other, so only the largest counts.
  */
-function objectCountOf(type: MessageType, response: Message): number {
+function countNestedMessages(type: MessageType, response: Message): number {
   let count = 0;
   let pagedCount = 0;
   const visit = ({ fields }: MessageType, message: Message): void => {
@@ -64,4 +71,4 @@ function objectCountOf(type: MessageType, response: Message): number {
 }
 
 /** The memory of a record or another message, besides its bytes. */
-const OBJECT_BYTES = 224;
+const OBJECT_OVERHEAD_BYTES = 224;

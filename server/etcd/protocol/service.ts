@@ -55,9 +55,9 @@ export type Bidirectional<Request extends MessageName, Response extends MessageN
  * `ApiError`, which is translated to etcd's status and text. A large response is encoded over
  * several time slices, so it must not change after it is returned.
  */
-export type EtcdService = { readonly [Name in MethodName]: Signature<typeof METHODS[Name]> };
+export type EtcdService = { readonly [Name in MethodName]: MethodSignature<typeof METHODS[Name]> };
 
-type Signature<Row extends Method> = Row["kind"] extends "bidirectional"
+type MethodSignature<Row extends Method> = Row["kind"] extends "bidirectional"
   ? Bidirectional<Row["request"], Row["response"]>
   : Row["kind"] extends "serverStream" ? ServerStream<Row["request"], Row["response"]>
   : Unary<Row["request"], Row["response"]>;

@@ -9,7 +9,7 @@ export { GrpcError, STATUS, type StatusCode };
 
 const etcdError = (code: StatusCode, text: string) => new GrpcError(code, `etcdserver: ${text}`);
 
-const ownError = (code: StatusCode, text: string) => new GrpcError(code, `raftkv: ${text}`);
+const raftkvGrpcError = (code: StatusCode, text: string) => new GrpcError(code, `raftkv: ${text}`);
 
 /**
  * etcd's errors, which its clients recognize by their exact text, and RaftKV's own errors for
@@ -61,29 +61,32 @@ export const ETCD_ERRORS = {
   notElected: new GrpcError(STATUS.unknown, "election: not leader"),
   nobodyElected: new GrpcError(STATUS.unknown, "election: no leader"),
   leaderMissing: new GrpcError(STATUS.unknown, '"leader" field must be provided'),
-  invalidCompare: ownError(STATUS.invalidArgument, "The target or result of a compare is unknown."),
-  bodyTooLarge: ownError(
+  invalidCompare: raftkvGrpcError(
+    STATUS.invalidArgument,
+    "The target or result of a compare is unknown.",
+  ),
+  bodyTooLarge: raftkvGrpcError(
     STATUS.resourceExhausted,
     "The body is larger than 3,145,728 bytes, which is the most that the gateway takes.",
   ),
-  keyTooLong: ownError(STATUS.invalidArgument, "The key is longer than 16,384 bytes."),
-  rangeTooLarge: ownError(
+  keyTooLong: raftkvGrpcError(STATUS.invalidArgument, "The key is longer than 16,384 bytes."),
+  rangeTooLarge: raftkvGrpcError(
     STATUS.invalidArgument,
     "A write may delete 100,000 keys or 8 MiB of keys, read 131,072 keys and return 4 MB. " +
       "Split the range, or use `raftkv del --prefix`.",
   ),
-  leaseFull: ownError(
+  leaseFull: raftkvGrpcError(
     STATUS.failedPrecondition,
     "At most 100,000 keys, or 8 MiB of keys, can be attached to a lease.",
   ),
-  manualAlarm: ownError(
+  manualAlarm: raftkvGrpcError(
     STATUS.unimplemented,
     "Alarms cannot be raised manually, since they follow the quota: " +
       "see `raftkv health`, and `raftkv serve --quota-bytes`.",
   ),
 } as const;
 
-const BY_FAILURE: Partial<Record<FailureCode, GrpcError>> = {
+const GRPC_ERRORS_BY_FAILURE_CODE: Partial<Record<FailureCode, GrpcError>> = {
   key_not_found: ETCD_ERRORS.keyNotFound,
   range_too_large: ETCD_ERRORS.rangeTooLarge,
   lease_full: ETCD_ERRORS.leaseFull,
@@ -122,7 +125,7 @@ export function grpcErrorOf(thrown: unknown, { credential }: Caller): GrpcError 
     : FAILURES[code].status === 400
     ? STATUS.invalidArgument
     : STATUS.failedPrecondition;
-  return BY_FAILURE[code] ?? ownError(status, message);
+  return GRPC_ERRORS_BY_FAILURE_CODE[code] ?? raftkvGrpcError(status, message);
 }
 
 /** Returns the HTTP status that stands for a status of gRPC, in the gateway and in metrics. */

@@ -1,15 +1,15 @@
 // Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
 
 import { ApiError } from "@raftkv/core/api";
-import { freeBytes, transientBytes } from "@raftkv/core/internal";
-import { malformed, parseHeaders } from "./headers.ts";
-import type { Http1Input } from "./input.ts";
+import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
+import { malformedRequestError, parseHeaders } from "./headers.ts";
+import type { Http1InputBuffer } from "./input.ts";
 
 /**
  * Collects a request body, either of a known length or chunked. It allocates memory for the bytes
  * that have arrived, not for the announced size.
  */
-export class Http1Body {
+export class Http1BodyCollector {
   readonly #isChunked: boolean;
   readonly #sizeBytesMax: number;
   #next: "chunk size" | "data" | "data end" | "trailers";
@@ -58,7 +58,7 @@ export class Http1Body {
    *
    * @throws {ApiError} if the body exceeds the limit, or its chunked encoding is malformed
    */
-  read(input: Http1Input): Uint8Array | null {
+  read(input: Http1InputBuffer): Uint8Array | null {
     for (;;) {
       if (this.#next === "data") {
         this.#append(input.takeBytes(this.#left));
@@ -77,14 +77,16 @@ export class Http1Body {
       }
       if (this.#next === "chunk size") this.#readSize(text);
       else if (text === "\r\n") this.#next = "chunk size";
-      else throw malformed("A chunk is longer than its declared size.");
+      else throw malformedRequestError("A chunk is longer than its declared size.");
     }
     return this.#bytes.subarray(0, this.#sizeBytes);
   }
 
   #readSize(line: string): void {
-    const [, digits, extensions = ""] = CHUNK_SIZE.exec(line) ?? [];
-    if (digits === undefined) throw malformed("The size of a chunk is not a hexadecimal number.");
+    const [, digits, extensions = ""] = CHUNK_SIZE_LINE_PATTERN.exec(line) ?? [];
+    if (digits === undefined) {
+      throw malformedRequestError("The size of a chunk is not a hexadecimal number.");
+    }
     this.#extensionBytes += extensions.length;
     if (this.#extensionBytes > CHUNK_METADATA_BYTES_MAX) throw new ApiError("headers_too_large");
     this.#announce(parseInt(digits, 16));
@@ -106,7 +108,7 @@ export class Http1Body {
   #growTo(sizeBytes: number): void {
     const announcedBytes = this.#isChunked ? Infinity : this.#sizeBytes + this.#left;
     const wantedBytes = Math.max(sizeBytes, 2 * this.#bytes.length, INITIAL_BUFFER_BYTES);
-    const larger = transientBytes(Math.min(announcedBytes, wantedBytes));
+    const larger = allocateTransientBytes(Math.min(announcedBytes, wantedBytes));
     larger.set(this.#bytes.subarray(0, this.#sizeBytes));
     freeBytes(this.#bytes);
     this.#bytes = larger;
@@ -120,7 +122,7 @@ export const BODY_READ_BYTES = 65_536;
  * Matches the line that begins a chunk: its size, and extensions (RFC 9112, section 7.1.1), which
  * the node ignores.
  */
-const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
+const CHUNK_SIZE_LINE_PATTERN = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
 
 const INITIAL_BUFFER_BYTES = 16_384;
 const NO_BYTES = new Uint8Array();

@@ -60,7 +60,7 @@ export class Http1Connection implements Connection {
     for (let next: Http1Request | null = null;;) {
       while (next === null) {
         if (!this.#awaitsMore()) return null;
-        if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
+        if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE_RESPONSE);
         if (this.heldBytes > UNRESERVED_BYTES) {
           await (this.#reservation ??= budget?.reserve())?.ready;
         }
@@ -116,7 +116,7 @@ export class Http1Connection implements Connection {
     const response = failureResponse(failure);
     // WebSocket is the only protocol that the node refuses here (RFC 6455, section 4.4).
     response.headers["sec-websocket-version"] = "13";
-    this.#writer.add(response, { ...LAST_RESPONSE_OPTIONS, dateText });
+    this.#writer.add(response, { ...CLOSING_RESPONSE_OPTIONS, dateText });
     await this.#write();
     await this.#discardRest();
   }
@@ -142,7 +142,7 @@ export class Http1Connection implements Connection {
     this.#begunMs = null;
     const { dateText } = this.#options.clock;
     this.#writer.add(failureResponse(new ApiError("request_timeout")), {
-      ...LAST_RESPONSE_OPTIONS,
+      ...CLOSING_RESPONSE_OPTIONS,
       dateText,
     });
     void this.#write().catch(() => {}).finally(() => this.terminate());
@@ -294,5 +294,5 @@ export class Http1Connection implements Connection {
 
 const NO_BYTES = new Uint8Array();
 const DISCARD_BUFFER = new Uint8Array(65_536);
-const LAST_RESPONSE_OPTIONS = { isHead: false, takesChunks: true, keepsAlive: false };
-const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
+const CLOSING_RESPONSE_OPTIONS = { isHead: false, takesChunks: true, keepsAlive: false };
+const CONTINUE_RESPONSE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");

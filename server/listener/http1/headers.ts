@@ -25,26 +25,26 @@ export interface HeaderFields {
 export function parseHeaders(lines: string): HeaderFields {
   const headers = new Map<string, string>();
   for (let at = 0; at < lines.length;) {
-    FIELD.lastIndex = at;
-    const [line, name = "", value = ""] = FIELD.exec(lines) ?? [];
-    if (line === undefined) throw malformed(describeMalformedLine(lines, at));
+    HEADER_LINE_PATTERN.lastIndex = at;
+    const [line, name = "", value = ""] = HEADER_LINE_PATTERN.exec(lines) ?? [];
+    if (line === undefined) throw malformedRequestError(describeMalformedLine(lines, at));
     at += line.length;
     const key = name.toLowerCase();
     const before = headers.get(key);
     if (before !== undefined && UNREPEATABLE_HEADERS.has(key)) {
-      throw malformed(`${name} appears twice.`);
+      throw malformedRequestError(`${name} appears twice.`);
     }
     headers.set(key, before === undefined ? trim(value) : `${before}, ${trim(value)}`);
   }
   const host = headers.get("host");
   if (host !== undefined && !isAuthority(host)) {
-    throw malformed("The Host header is not a host and port.");
+    throw malformedRequestError("The Host header is not a host and port.");
   }
-  const connection = tokensOf(headers.get("connection"));
-  const upgrade = tokensOf(headers.get("upgrade"));
+  const connection = splitHeaderList(headers.get("connection"));
+  const upgrade = splitHeaderList(headers.get("upgrade"));
   return {
     headers,
-    bodyBytes: bodyBytesOf(headers),
+    bodyBytes: declaredBodyLength(headers),
     expectsContinue: headers.get("expect")?.toLowerCase() === "100-continue",
     isUpgrade: connection.includes("upgrade") && upgrade.includes("websocket"),
     keepsAlive: connection.includes("close")
@@ -64,29 +64,31 @@ export function isAuthority(text: string): boolean {
 }
 
 /** Returns the `invalid_argument` error for a request that is not valid HTTP. */
-export function malformed(reason: string): ApiError {
+export function malformedRequestError(reason: string): ApiError {
   return new ApiError("invalid_argument", reason);
 }
 
 /** Returns the items of a header that is a list, in lower case. */
-function tokensOf(header: string | undefined): readonly string[] {
+function splitHeaderList(header: string | undefined): readonly string[] {
   return (header ?? "").toLowerCase().split(",").map(trim);
 }
 
 /** Returns the length of the body (RFC 9112, section 6.3); null if it comes in chunks. */
-function bodyBytesOf(headers: ReadonlyMap<string, string>): number | null {
+function declaredBodyLength(headers: ReadonlyMap<string, string>): number | null {
   const length = headers.get("content-length");
   const coding = headers.get("transfer-encoding");
   if (coding === undefined) {
     if (length === undefined) return 0;
-    if (!/^\d+$/.test(length)) throw malformed("Content-Length is not a whole number.");
+    if (!/^\d+$/.test(length)) throw malformedRequestError("Content-Length is not a whole number.");
     return Number(length);
   }
   if (length !== undefined) {
-    throw malformed("Content-Length and Transfer-Encoding cannot be combined.");
+    throw malformedRequestError("Content-Length and Transfer-Encoding cannot be combined.");
   }
-  const codings = tokensOf(coding);
-  if (codings.at(-1) !== "chunked") throw malformed("Transfer-Encoding does not end with chunked.");
+  const codings = splitHeaderList(coding);
+  if (codings.at(-1) !== "chunked") {
+    throw malformedRequestError("Transfer-Encoding does not end with chunked.");
+  }
   if (codings.length > 1) throw new ApiError("unsupported_encoding");
   return null;
 }
@@ -118,7 +120,7 @@ function isBlank(code: number): boolean {
  * Matches one header line. The name is a token (RFC 9110, section 5.6.2), and the value has no
  * control character but the tab.
  */
-const FIELD = /([\w!#$%&'*+.^`|~-]+):([\t\x20-\x7e\x80-\xff]*)\r\n/y;
+const HEADER_LINE_PATTERN = /([\w!#$%&'*+.^`|~-]+):([\t\x20-\x7e\x80-\xff]*)\r\n/y;
 
 /** The headers that must not be repeated, because servers disagree on how to read duplicates. */
 const UNREPEATABLE_HEADERS: ReadonlySet<string> = new Set([

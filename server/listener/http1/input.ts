@@ -2,10 +2,10 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
-import { malformed } from "./headers.ts";
+import { malformedRequestError } from "./headers.ts";
 
 /** The received bytes that are still to be parsed. */
-export class Http1Input {
+export class Http1InputBuffer {
   /** The unparsed bytes are those from `#at` to `#end`. */
   #buffer = Buffer.alloc(0);
   #at = 0;
@@ -81,7 +81,7 @@ export class Http1Input {
     for (let at = from + this.#searchedBytes; at < to; at++) {
       if (buffer[at] !== LINE_FEED) continue;
       if (at === from || buffer[at - 1] !== CARRIAGE_RETURN) {
-        throw malformed("A line ends without a carriage return.");
+        throw malformedRequestError("A line ends without a carriage return.");
       }
       const isEmpty = at - 1 === from || buffer[at - 2] === LINE_FEED;
       if (!isEmpty && until === "empty line") continue;

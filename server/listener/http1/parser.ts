@@ -2,10 +2,10 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf, type HttpRequest } from "../message.ts";
-import { targetFailure, targetOf } from "../request_target.ts";
-import { BODY_READ_BYTES, Http1Body } from "./body.ts";
-import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
-import { Http1Input } from "./input.ts";
+import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";
+import { BODY_READ_BYTES, Http1BodyCollector } from "./body.ts";
+import { type HeaderFields, isAuthority, malformedRequestError, parseHeaders } from "./headers.ts";
+import { Http1InputBuffer } from "./input.ts";
 
 /** A parsed HTTP/1.1 request, with the properties that decide how its response is sent. */
 export interface Http1Request extends HttpRequest {
@@ -27,10 +27,10 @@ type Head = { -readonly [Field in keyof Http1Request]: Http1Request[Field] };
 /** Splits the bytes of a connection into requests. */
 export class Http1Parser {
   readonly #headerBytesMax: number;
-  readonly #input = new Http1Input();
+  readonly #input = new Http1InputBuffer();
   #head: Head | null = null;
   /** The part of the body that has arrived, if it did not arrive with the head. */
-  #body: Http1Body | null = null;
+  #body: Http1BodyCollector | null = null;
   /**
    * Whether `space` last returned the body's buffer instead of the input buffer. It must be
    * remembered, since a body may begin while a read into the input buffer is pending.
@@ -117,16 +117,20 @@ export class Http1Parser {
     // Some clients send an empty line after a body.
     while (text === "\r\n") text = this.#input.takeText("empty line", this.#headerBytesMax);
     if (text === null) return null;
-    if (text === HTTP2_PREFACE && this.#lines === null) return { ...NO_HEAD, protocol: "h2" };
+    if (text === HTTP2_PREFACE && this.#lines === null) {
+      return { ...EMPTY_REQUEST_HEAD, protocol: "h2" };
+    }
     const lineEnd = text.indexOf("\r\n");
     const line = REQUEST_LINE.exec(text.slice(0, lineEnd));
-    if (line === null) throw malformed("The request line is not METHOD TARGET HTTP/1.1.");
+    if (line === null) {
+      throw malformedRequestError("The request line is not METHOD TARGET HTTP/1.1.");
+    }
     const lines = text.slice(lineEnd + 2, -2);
     if (lines !== this.#lines) {
       this.#fields = parseHeaders(lines);
       this.#lines = lines;
     }
-    const head = headOf(line, this.#fields);
+    const head = buildRequestHead(line, this.#fields);
     // An HTTP/1.0 client would mistake the 100 for the response, and a client that has begun its
     // body is not waiting for one.
     this.#expectsContinue = this.#fields.expectsContinue && head.takesChunks &&
@@ -144,7 +148,7 @@ export class Http1Parser {
         // Most bodies arrive together with their headers, and are used in place.
         if (bodyBytes <= this.#input.sizeBytes) return this.#input.takeBytes(bodyBytes);
       }
-      this.#body = new Http1Body(bodyBytes, sizeBytesMax);
+      this.#body = new Http1BodyCollector(bodyBytes, sizeBytesMax);
     }
     return this.#body.read(this.#input);
   }
@@ -154,7 +158,7 @@ export class Http1Parser {
    * unknown where the next request would begin.
    */
   #refused(failure: ApiError): Http1Request {
-    const head = this.#head ?? NO_HEAD;
+    const head = this.#head ?? EMPTY_REQUEST_HEAD;
     this.#head = this.#body = null;
     this.rest();
     return { ...head, failure, keepsAlive: false };
@@ -166,19 +170,28 @@ export class Http1Parser {
  *
  * @throws {ApiError} if the two are inconsistent
  */
-function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: HeaderFields): Head {
+function buildRequestHead(
+  [, name = "", target = "", minor]: RegExpExecArray,
+  fields: HeaderFields,
+): Head {
   const isOld = minor === "0";
-  if (!isOld && !fields.headers.has("host")) throw malformed("The Host header is missing.");
-  if (isOld && fields.bodyBytes === null) throw malformed("HTTP/1.0 has no Transfer-Encoding.");
-  const { path, query } = targetOf(target);
+  if (!isOld && !fields.headers.has("host")) {
+    throw malformedRequestError("The Host header is missing.");
+  }
+  if (isOld && fields.bodyBytes === null) {
+    throw malformedRequestError("HTTP/1.0 has no Transfer-Encoding.");
+  }
+  const { path, query } = parseRequestTarget(target);
   const isHead = name === "HEAD";
   return {
     method: isHead ? "GET" : name,
     path,
-    query: asciiQueryOf(query),
-    headers: target.startsWith("/") ? fields.headers : headersFor(target, name, fields.headers),
+    query: percentEncodeNonAscii(query),
+    headers: target.startsWith("/")
+      ? fields.headers
+      : headersForNonPathTarget(target, name, fields.headers),
     body: NO_BYTES,
-    failure: targetFailure(path),
+    failure: ambiguousPathFailure(path),
     address: "",
     isSecure: false,
     commonName: null,
@@ -192,14 +205,14 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
 }
 
 /** Percent-encodes the bytes of a query that are not ASCII: some clients send UTF-8 as it is. */
-export function asciiQueryOf(query: string): string {
+export function percentEncodeNonAscii(query: string): string {
   return query === ""
     ? ""
     : query.replace(NOT_ASCII, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
 }
 
 /** Returns the headers of a request whose target is not a path (RFC 9112, section 3.2). */
-function headersFor(
+function headersForNonPathTarget(
   target: string,
   method: string,
   headers: HeaderFields["headers"],
@@ -207,7 +220,7 @@ function headersFor(
   if (target === "*" && method === "OPTIONS") return headers;
   const [, authority] = /^https?:\/\/([^:/?][^/?]*)/i.exec(target) ?? [];
   if (authority === undefined || !isAuthority(authority)) {
-    throw malformed("The request target is neither a path nor an http or https URL.");
+    throw malformedRequestError("The request target is neither a path nor an http or https URL.");
   }
   // The target overrides the header.
   return new Map([...headers, ["host", authority]]);
@@ -224,7 +237,7 @@ const NOT_ASCII = /[\x80-\xff]/g;
 
 const NO_BYTES = new Uint8Array();
 
-const NO_HEAD: Head = {
+const EMPTY_REQUEST_HEAD: Head = {
   method: "",
   path: "/",
   query: "",

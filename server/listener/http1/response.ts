@@ -41,7 +41,7 @@ export class ResponseWriter {
     { status, headers, body }: HttpResponse,
     { isHead, takesChunks, keepsAlive, dateText }: ResponseOptions,
   ): void {
-    let head = headOf(status, headers) + `date: ${dateText}\r\n`;
+    let head = formatResponseHead(status, headers) + `date: ${dateText}\r\n`;
     if (!keepsAlive) head += "connection: close\r\n";
     else if (!takesChunks) head += "connection: keep-alive\r\n";
     if (typeof body === "string" && !isHead && this.#maybeAddAscii(head, body)) return;
@@ -74,10 +74,12 @@ export class ResponseWriter {
    */
   #maybeAddAscii(head: string, body: string): boolean {
     const text = `${head}content-length: ${body.length}\r\n\r\n${body}`;
-    if (text.length > BUFFER_BYTES || this.#text !== "" || this.#parts.length > 0) return false;
+    if (text.length > SMALL_RESPONSE_BUFFER_BYTES || this.#text !== "" || this.#parts.length > 0) {
+      return false;
+    }
     const { read, written } = encoder.encodeInto(
       text,
-      this.#buffer ??= new Uint8Array(BUFFER_BYTES),
+      this.#buffer ??= new Uint8Array(SMALL_RESPONSE_BUFFER_BYTES),
     );
     if (read < text.length || written > read) return false;
     this.#parts = [this.#buffer.subarray(0, written)];
@@ -120,7 +122,7 @@ export class ResponseWriter {
  * A header of the previous response, with the cached text of the status line and all headers up to
  * this one.
  */
-interface SentHeader {
+interface CachedResponseHeader {
   readonly name: string;
   readonly value: string;
   /** The cached text; null until a second response begins with the same status and headers. */
@@ -131,19 +133,19 @@ interface SentHeader {
  * The status and headers of the previous response on any connection. Most responses begin the same
  * way, so their text is reused.
  */
-const previousResponse = { status: 0, headers: [] as SentHeader[] };
+const previousResponseHead = { status: 0, headers: [] as CachedResponseHeader[] };
 
 /** Returns the status line and the headers. */
-function headOf(status: number, headers: HttpResponse["headers"]): string {
-  let isSame = status === previousResponse.status;
-  previousResponse.status = 0;
+function formatResponseHead(status: number, headers: HttpResponse["headers"]): string {
+  let isSame = status === previousResponseHead.status;
+  previousResponseHead.status = 0;
   let head = status === 200
     ? "HTTP/1.1 200 OK\r\n"
     : `HTTP/1.1 ${status} ${STATUS_TEXT[status as StatusCode]}\r\n`;
   let at = 0;
   for (const name in headers) {
     const value = headers[name] ?? "";
-    const sent = previousResponse.headers[at];
+    const sent = previousResponseHead.headers[at];
     isSame &&= sent?.name === name && sent.value === value;
     // `join` makes one string, where `+` makes a tree that each response would walk again.
     if (isSame) head = sent!.head ??= [head, name, ": ", value, "\r\n"].join("");
@@ -154,12 +156,12 @@ function headOf(status: number, headers: HttpResponse["headers"]): string {
         throw new TypeError(`Cannot send the header ${name}: ${value}`);
       }
       head += `${name}: ${value}\r\n`;
-      previousResponse.headers[at] = { name, value, head: null };
+      previousResponseHead.headers[at] = { name, value, head: null };
     }
     at++;
   }
-  if (previousResponse.headers.length > at) previousResponse.headers.length = at;
-  previousResponse.status = status;
+  if (previousResponseHead.headers.length > at) previousResponseHead.headers.length = at;
+  previousResponseHead.status = status;
   return head;
 }
 
@@ -167,7 +169,7 @@ function headOf(status: number, headers: HttpResponse["headers"]): string {
  * Returns an empty marker for a body stream. It tells `ChunkFramer` to send the next `sizeBytes`
  * bytes as one HTTP chunk.
  */
-export function beginChunk(sizeBytes: number): Uint8Array {
+export function chunkStartMarker(sizeBytes: number): Uint8Array {
   return Object.assign(new Uint8Array(), { chunkBytes: sizeBytes });
 }
 
@@ -195,7 +197,7 @@ export class ChunkFramer {
 export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
 
 const encoder = new TextEncoder();
-const BUFFER_BYTES = 2_048;
+const SMALL_RESPONSE_BUFFER_BYTES = 2_048;
 const FLUSH_THRESHOLD_BYTES = 65_536;
 const LINE_END = Buffer.from("\r\n");
 const INVALID_HEADER_CHARACTER = /[^\t\x20-\x7e\x80-\xff]/;

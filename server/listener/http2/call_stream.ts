@@ -2,17 +2,17 @@
 
 import { freeBytes } from "@raftkv/core/internal";
 import {
+  type QueueWaitTimes,
   type Reservation,
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
-  type Wait,
 } from "../../flow/mod.ts";
-import { heldBytesMaxOf } from "../connection.ts";
-import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
-import { ERROR, type Frame, u32At } from "./frames.ts";
+import { allConnectionsBytesMax } from "../connection.ts";
+import { GrpcError, type GrpcStream, MESSAGE_PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
+import { type Frame, HTTP2_ERROR_CODE, u32At } from "./frames.ts";
 import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import {
-  ADMITTED_WINDOW_BYTES,
+  ADMITTED_BODY_WINDOW_BYTES,
   type Http2ConnectionContext,
   Http2Stream,
   NORMAL_WINDOW_BYTES,
@@ -77,8 +77,8 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
   }
 
   onData({ payload, sizeBytes }: Frame): void {
-    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
-    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
+    if (this.#isRequestEnded) return this.reset(HTTP2_ERROR_CODE.streamClosed);
+    if (this.owner.heldBytes > allConnectionsBytesMax(this.owner.budget) / 2) {
       return this.end(CONNECTION_MEMORY_EXCEEDED);
     }
     if (this.#end + payload.length > this.#bytes.length) this.#grow(payload.length);
@@ -89,7 +89,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
   }
 
   onEnd(): void {
-    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
+    if (this.#isRequestEnded) return this.reset(HTTP2_ERROR_CODE.streamClosed);
     this.#isRequestEnded = true;
     if (this.#keepsOrder) this.keepOrder();
     this.#onReceived();
@@ -109,27 +109,32 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
     this.#decoding = null;
   }
 
-  respond({ waitedMs, standingMs }: Wait): Promise<void> {
+  respond({ waitedMs, standingMs }: QueueWaitTimes): Promise<void> {
     this.waitedMs = waitedMs;
     this.standingMs = standingMs;
     if (this.failure !== null) return refuseCall(this, this.failure);
-    return this.owner.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
+    return this.owner.handleGrpc!(this).catch(() => this.reset(HTTP2_ERROR_CODE.internal));
   }
 
   async receive(admit: (sizeBytes: number) => Promise<void>): Promise<Uint8Array | null> {
-    if (!this.#has(PREFIX_BYTES)) {
-      while (this.#unreadBytes === 0 && !this.#isRequestEnded) await this.#awaitData(PREFIX_BYTES);
+    if (!this.#has(MESSAGE_PREFIX_BYTES)) {
+      while (this.#unreadBytes === 0 && !this.#isRequestEnded) {
+        await this.#awaitData(MESSAGE_PREFIX_BYTES);
+      }
       if (this.#unreadBytes === 0 && this.failure === null) return null;
-      await this.#awaitBytes(PREFIX_BYTES);
+      await this.#awaitBytes(MESSAGE_PREFIX_BYTES);
     }
     if (this.#bytes[this.#start] !== 0) throw compressionFailure(this.headers);
     const sizeBytes = u32At(this.#bytes, this.#start + 1);
     if (sizeBytes > SMALL_REQUEST_BYTES) {
       await admit(sizeBytes).catch((refusal) => this.#discard(sizeBytes, refusal));
     }
-    const wholeBytes = PREFIX_BYTES + sizeBytes;
+    const wholeBytes = MESSAGE_PREFIX_BYTES + sizeBytes;
     if (!this.#has(wholeBytes)) await this.#awaitMessage(wholeBytes);
-    const message = this.#bytes.subarray(this.#start + PREFIX_BYTES, this.#start + wholeBytes);
+    const message = this.#bytes.subarray(
+      this.#start + MESSAGE_PREFIX_BYTES,
+      this.#start + wholeBytes,
+    );
     this.#consume(wholeBytes, 0);
     return message;
   }
@@ -151,7 +156,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
       headers: {
         ...this.#isHeadSent ? {} : RESPONSE_HEADERS.headers,
         "grpc-status": `${failure?.code ?? STATUS.ok}`,
-        "grpc-message": percentEncoded(failure?.message ?? ""),
+        "grpc-message": encodeStatusMessage(failure?.message ?? ""),
       },
     };
     this.owner.output.head(this.id, block, { isLast: true });
@@ -159,7 +164,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
     // Unless the request has ended or is being discarded, tell the client to stop sending (RFC
     // 9113, section 8.1).
     if (this.#isRequestEnded || this.#isDiscarding) this.close();
-    else this.reset(ERROR.none);
+    else this.reset(HTTP2_ERROR_CODE.none);
   }
 
   evict(failure: GrpcError): void {
@@ -170,7 +175,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
   }
 
   expire(): void {
-    this.end(this.receiveByMs < this.owner.clock.nowMs ? SENDS_TOO_SLOWLY : READS_TOO_SLOWLY);
+    this.end(this.receiveByMs < this.owner.clock.nowMs ? SLOW_SENDER_ERROR : SLOW_READER_ERROR);
   }
 
   override close(): void {
@@ -196,8 +201,8 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
    */
   #discard(sizeBytes: number, refusal: unknown): never {
     this.#isDiscarding = !this.isClosed && !this.#isRequestEnded &&
-      sizeBytes < ADMITTED_WINDOW_BYTES;
-    if (this.#isDiscarding) this.widenWindow(ADMITTED_WINDOW_BYTES);
+      sizeBytes < ADMITTED_BODY_WINDOW_BYTES;
+    if (this.#isDiscarding) this.widenWindow(ADMITTED_BODY_WINDOW_BYTES);
     throw refusal;
   }
 
@@ -228,7 +233,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
    */
   #awaitData(sizeBytes: number): Promise<void> {
     if (this.failure !== null) throw this.failure;
-    if (this.#isRequestEnded) throw TRUNCATED_MESSAGE;
+    if (this.#isRequestEnded) throw TRUNCATED_MESSAGE_ERROR;
     if (this.#uncreditedBytes + sizeBytes > THROTTLED_WINDOW_BYTES) {
       this.widenWindow(this.#uncreditedBytes + sizeBytes);
       this.#uncreditedBytes = -sizeBytes;
@@ -278,13 +283,13 @@ function compressionFailure(headers: ReadonlyMap<string, string>): GrpcError {
  * Percent-encodes a status message for `grpc-message`. It is truncated, so that the trailers fit in
  * one frame.
  */
-function percentEncoded(message: string): string {
-  return message.slice(0, MESSAGE_LENGTH_MAX).trim().toWellFormed()
+function encodeStatusMessage(message: string): string {
+  return message.slice(0, STATUS_MESSAGE_LENGTH_MAX).trim().toWellFormed()
     .replace(/[^ -$&-~]+/g, encodeURIComponent);
 }
 
 const COALESCED_MESSAGE_BYTES_MAX = 4_096;
-const MESSAGE_LENGTH_MAX = 800;
+const STATUS_MESSAGE_LENGTH_MAX = 800;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};
 
@@ -292,7 +297,10 @@ const RESPONSE_HEADERS = { status: 200, headers: { "content-type": "application/
 const OK_TRAILERS = { status: null, headers: { "grpc-status": `${STATUS.ok}` } };
 
 const CANCELED = new GrpcError(STATUS.canceled, "context canceled");
-const TRUNCATED_MESSAGE = new GrpcError(STATUS.internal, "grpc: the request ends inside a message");
+const TRUNCATED_MESSAGE_ERROR = new GrpcError(
+  STATUS.internal,
+  "grpc: the request ends inside a message",
+);
 const HEADERS_TOO_LARGE = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the metadata exceeds the node's --header-bytes-max",
@@ -301,11 +309,11 @@ const CONNECTION_MEMORY_EXCEEDED = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the pending requests and responses of this connection take too much memory",
 );
-const SENDS_TOO_SLOWLY = new GrpcError(
+const SLOW_SENDER_ERROR = new GrpcError(
   STATUS.unavailable,
   "grpc: a message did not arrive within the node's --request-ms-max",
 );
-const READS_TOO_SLOWLY = new GrpcError(
+const SLOW_READER_ERROR = new GrpcError(
   STATUS.unavailable,
   "grpc: a response was not read within the node's --answer-ms-max",
 );

@@ -2,23 +2,23 @@
 
 import { DecodeError } from "@raftkv/core/codec";
 import {
+  allConnectionsBytesMax,
   closeQuietly,
   type Connection,
   type ConnectionOptions,
-  heldBytesMaxOf,
 } from "../connection.ts";
 import { type Field, HpackDecoder } from "./hpack.ts";
 import {
-  ERROR,
   FLAG,
-  FRAME,
   type Frame,
+  FRAME_TYPE,
   FrameReader,
+  HTTP2_ERROR_CODE,
   Http2Error,
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "./frames.ts";
-import { type RequestHead, requestHeadOf, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
+import { parseRequestHead, type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { GrpcCallStream } from "./call_stream.ts";
 import { RequestQueue } from "./request_queue.ts";
@@ -34,7 +34,7 @@ import { ADMITTED_BYTES_MAX } from "../../flow/limits.ts";
 import { Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
-import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
+import { applySettings, encodeSettings, WINDOW_BYTES_MAX } from "./settings.ts";
 
 /**
  * Serves one HTTP/2 connection. It passes each frame to its stream, and bounds the work that the
@@ -80,7 +80,7 @@ export class Http2Connection implements Connection {
     this.#socket = socket;
     this.#windowBytes = Math.max(
       WINDOW_BYTES_MIN,
-      Math.floor(heldBytesMaxOf(options.budget) / CONNECTION_WINDOW_DIVISOR),
+      Math.floor(allConnectionsBytesMax(options.budget) / CONNECTION_WINDOW_DIVISOR),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
     this.#requests = new RequestQueue(options);
@@ -88,7 +88,7 @@ export class Http2Connection implements Connection {
       ...options,
       output: this.#output,
       blocked: new Set(),
-      largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
+      largeResponses: new Semaphore(CONCURRENT_LARGE_RESPONSES_MAX),
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
       decoding: new Semaphore(1),
       streamWindowBytes: NORMAL_WINDOW_BYTES,
@@ -140,12 +140,12 @@ export class Http2Connection implements Connection {
     // The reader allows four times the limit, so that headers somewhat beyond it still get a 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(NORMAL_WINDOW_BYTES);
-    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
+    this.#output.control({ type: FRAME_TYPE.windowUpdate, streamId: 0 }, [this.#windowBytes]);
     try {
       for (;;) {
         if (this.#isReading) this.#readFrames(reader);
         // A client that does not read must not be able to ask for more.
-        if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
+        if (this.#output.sizeBytes > UNSENT_OUTPUT_BYTES_MAX) await this.#output.flushed;
         const isEnded = !this.#isReading;
         const sizeBytes = await this.#socket.read(isEnded ? DISCARD_BUFFER : reader.space());
         if (sizeBytes === null) return;
@@ -178,7 +178,7 @@ export class Http2Connection implements Connection {
 
   close(): void {
     if (this.#state !== "open") return;
-    this.#goAway(ERROR.none);
+    this.#goAway(HTTP2_ERROR_CODE.none);
   }
 
   terminate(): void {
@@ -194,7 +194,7 @@ export class Http2Connection implements Connection {
    */
   #closeStreams(): void {
     this.#requests.clear();
-    void runSteps(closeAll(this.#streams.values()), this.#owner.host);
+    void runSteps(closeStreamsInSteps(this.#streams.values()), this.#owner.host);
   }
 
   /**
@@ -204,7 +204,7 @@ export class Http2Connection implements Connection {
    */
   #adjustStreamWindows(): void {
     const { heldBytes, streamWindowBytes, budget } = this.#owner;
-    const bytesMax = budget?.isCrowded ? NORMAL_WINDOW_BYTES : heldBytesMaxOf(budget) / 16;
+    const bytesMax = budget?.isCrowded ? NORMAL_WINDOW_BYTES : allConnectionsBytesMax(budget) / 16;
     const isTight =
       heldBytes > (streamWindowBytes === THROTTLED_WINDOW_BYTES ? bytesMax / 2 : bytesMax);
     const windowBytes = isTight ? THROTTLED_WINDOW_BYTES : NORMAL_WINDOW_BYTES;
@@ -219,7 +219,7 @@ export class Http2Connection implements Connection {
       for (let frame = reader.next(); frame !== null; frame = reader.next()) this.#onFrame(frame);
     } catch (error) {
       if (!(error instanceof Http2Error || error instanceof DecodeError)) throw error;
-      this.#goAway(error instanceof Http2Error ? error.code : ERROR.compression);
+      this.#goAway(error instanceof Http2Error ? error.code : HTTP2_ERROR_CODE.compression);
       this.#isBroken = true;
       this.#closeStreams();
     }
@@ -231,17 +231,17 @@ export class Http2Connection implements Connection {
   #onFrame(frame: Frame): void {
     const { type, flags, streamId, payload } = frame;
     switch (type) {
-      case FRAME.headers:
+      case FRAME_TYPE.headers:
         return this.#onHeaders(frame);
-      case FRAME.data:
+      case FRAME_TYPE.data:
         return this.#onData(frame);
-      case FRAME.reset:
+      case FRAME_TYPE.reset:
         return this.#streamOf(streamId)?.close();
-      case FRAME.windowUpdate:
+      case FRAME_TYPE.windowUpdate:
         return this.#onWindowUpdate(streamId, u32At(payload, 0) & WINDOW_BYTES_MAX);
-      case FRAME.settings:
+      case FRAME_TYPE.settings:
         return (flags & FLAG.ack) === 0 ? this.#onSettings(payload) : undefined;
-      case FRAME.ping:
+      case FRAME_TYPE.ping:
         return (flags & FLAG.ack) === 0
           ? this.#output.frame({ type, flags: FLAG.ack, streamId }, payload)
           : this.#output.onPong();
@@ -254,16 +254,16 @@ export class Http2Connection implements Connection {
     if (id <= this.#lastId) {
       // Trailers.
       const stream = this.#streams.get(id);
-      return isLast ? stream?.onEnd() : stream?.reset(ERROR.protocol);
+      return isLast ? stream?.onEnd() : stream?.reset(HTTP2_ERROR_CODE.protocol);
     }
     this.#lastId = id;
     const head = fields === this.#last?.fields
       ? this.#last.head
-      : requestHeadOf(fields, this.#owner.limits.headerBytesMax);
+      : parseRequestHead(fields, this.#owner.limits.headerBytesMax);
     this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
-      const code = head === null ? ERROR.protocol : ERROR.refusedStream;
-      return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
+      const code = head === null ? HTTP2_ERROR_CODE.protocol : HTTP2_ERROR_CODE.refusedStream;
+      return this.#output.control({ type: FRAME_TYPE.reset, streamId: id }, [code]);
     }
     const isCall = this.#owner.handleGrpc !== undefined && isGrpc(head.headers);
     if (isCall && !this.#hasGrpcCalls) {
@@ -286,38 +286,43 @@ export class Http2Connection implements Connection {
     if (this.#receivedBytes < this.#windowBytes / 4) return;
     // The client must learn of smaller windows before it may send more.
     this.#adjustStreamWindows();
-    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
+    this.#output.control({ type: FRAME_TYPE.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
     this.#receivedBytes = 0;
   }
 
   #onWindowUpdate(streamId: number, sizeBytes: number): void {
-    if (sizeBytes === 0) throw new Http2Error(ERROR.protocol);
+    if (sizeBytes === 0) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
     const output = this.#output;
     const stream = this.#streamOf(streamId);
     if (streamId === 0) output.windowBytes += sizeBytes;
-    if (output.windowBytes > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
-    if (output.windowBytes >= 4 * RESERVED_BYTES) output.reservedBytes = RESERVED_BYTES;
+    if (output.windowBytes > WINDOW_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.flowControl);
+    if (output.windowBytes >= 4 * SEND_WINDOW_RESERVE_BYTES) {
+      output.reservedBytes = SEND_WINDOW_RESERVE_BYTES;
+    }
     if (stream === undefined) return;
     stream.creditBytes += sizeBytes;
     if (output.streamWindowBytes + stream.creditBytes > WINDOW_BYTES_MAX) {
-      stream.reset(ERROR.flowControl);
+      stream.reset(HTTP2_ERROR_CODE.flowControl);
     }
   }
 
   #onSettings(payload: Uint8Array): void {
     applySettings(payload, this.#output);
-    this.#output.frame({ type: FRAME.settings, flags: FLAG.ack, streamId: 0 }, new Uint8Array());
+    this.#output.frame(
+      { type: FRAME_TYPE.settings, flags: FLAG.ack, streamId: 0 },
+      new Uint8Array(),
+    );
   }
 
   #sendSettings(streamWindowBytes: number): void {
     this.#owner.streamWindowBytes = streamWindowBytes;
-    const payload = settingsOf({ streamsMax: STREAMS_MAX, streamWindowBytes });
-    this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, payload);
+    const payload = encodeSettings({ streamsMax: STREAMS_MAX, streamWindowBytes });
+    this.#output.frame({ type: FRAME_TYPE.settings, flags: 0, streamId: 0 }, payload);
   }
 
   /** Returns an open stream. Frames for a closed one may have been on their way, and are ignored. */
   #streamOf(id: number): Http2Stream | undefined {
-    if (id > this.#lastId) throw new Http2Error(ERROR.protocol);
+    if (id > this.#lastId) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
     return this.#streams.get(id);
   }
 
@@ -334,7 +339,7 @@ export class Http2Connection implements Connection {
   }
 
   #goAway(code: number): void {
-    this.#output.control({ type: FRAME.goAway, streamId: 0 }, [this.#lastId, code]);
+    this.#output.control({ type: FRAME_TYPE.goAway, streamId: 0 }, [this.#lastId, code]);
     if (this.#state === "ended") return;
     this.#state = "closing";
     if (this.#streams.size === 0) void this.#end();
@@ -353,15 +358,15 @@ export class Http2Connection implements Connection {
   }
 }
 
-function* closeAll(streams: Iterable<Http2Stream>): Steps<void> {
+function* closeStreamsInSteps(streams: Iterable<Http2Stream>): Steps<void> {
   for (const stream of streams) {
     stream.close();
-    yield CLOSE_WORK;
+    yield STREAM_CLOSE_WORK_UNITS;
   }
 }
 
 /** The work units that the scheduler counts for closing a stream and ending its call. */
-const CLOSE_WORK = 32;
+const STREAM_CLOSE_WORK_UNITS = 32;
 /**
  * The maximum number of open streams per connection. Each Deno KV watch uses one, and some of
  * etcd's clients open one for each watch.
@@ -373,12 +378,12 @@ const STREAMS_MAX = 16_384;
  */
 const CONNECTION_WINDOW_DIVISOR = 256;
 const WINDOW_BYTES_MIN = 131_072;
-const LARGE_RESPONSES_MAX = 4;
+const CONCURRENT_LARGE_RESPONSES_MAX = 4;
 /**
  * The part of the client's connection window that streamed responses leave to others. It applies only
  * if it is at most a quarter of that window, since clients replenish a window when half is used.
  */
-const RESERVED_BYTES = 1_048_576;
-const UNREAD_BYTES_MAX = 524_288;
+const SEND_WINDOW_RESERVE_BYTES = 1_048_576;
+const UNSENT_OUTPUT_BYTES_MAX = 524_288;
 const LINGER_MS = 500;
 const DISCARD_BUFFER = new Uint8Array(PAYLOAD_BYTES_MAX);

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 
 /** The types of frames. */
-export const FRAME = {
+export const FRAME_TYPE = {
   data: 0,
   headers: 1,
   priority: 2,
@@ -20,7 +20,7 @@ export const FRAME = {
 export const FLAG = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 
 /** The codes with which a stream or a connection ends. */
-export const ERROR = {
+export const HTTP2_ERROR_CODE = {
   none: 0,
   protocol: 1,
   internal: 2,
@@ -41,7 +41,7 @@ export const PAYLOAD_BYTES_MAX = 16_384;
 
 /** A protocol violation by the client, which ends its connection. */
 export class Http2Error extends Error {
-  /** One of {@linkcode ERROR}. */
+  /** One of {@linkcode HTTP2_ERROR_CODE}. */
   readonly code: number;
 
   constructor(code: number) {
@@ -114,16 +114,18 @@ export class FrameReader {
     for (let frame = this.#take(); frame !== null; frame = this.#take()) {
       const { type, flags, streamId, payload } = frame;
       const isInPlace = this.#block === null
-        ? type !== FRAME.continuation
-        : type === FRAME.continuation && streamId === this.#block.first.streamId;
-      if (!isInPlace) throw new Http2Error(ERROR.protocol);
+        ? type !== FRAME_TYPE.continuation
+        : type === FRAME_TYPE.continuation && streamId === this.#block.first.streamId;
+      if (!isInPlace) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
       const isLast = (flags & FLAG.endHeaders) !== 0;
-      if (this.#block === null && (type !== FRAME.headers || isLast)) return frame;
+      if (this.#block === null && (type !== FRAME_TYPE.headers || isLast)) return frame;
       const block = this.#block ??= { first: frame, parts: [], sizeBytes: 0 };
       block.parts.push(payload.slice());
       // Each frame counts as at least 1 KiB, or a client could send empty continuations for ever.
       block.sizeBytes += Math.max(payload.length, 1_024);
-      if (block.sizeBytes > this.#blockBytesMax) throw new Http2Error(ERROR.enhanceYourCalm);
+      if (block.sizeBytes > this.#blockBytesMax) {
+        throw new Http2Error(HTTP2_ERROR_CODE.enhanceYourCalm);
+      }
       if (!isLast) continue;
       this.#block = null;
       return { ...block.first, payload: Buffer.concat(block.parts) };
@@ -135,62 +137,64 @@ export class FrameReader {
     const bytes = this.#bytes;
     if (this.#awaits === "preface") {
       if (this.#end < PREFACE_END.length) return null;
-      if (PREFACE_END.some((byte, at) => bytes[at] !== byte)) throw new Http2Error(ERROR.protocol);
+      if (PREFACE_END.some((byte, at) => bytes[at] !== byte)) {
+        throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+      }
       this.#start = PREFACE_END.length;
       this.#awaits = "settings";
     }
     const at = this.#start;
     if (this.#end - at < HTTP2_FRAME_HEADER_BYTES) return null;
     const sizeBytes = u32At(bytes, at) >>> 8;
-    if (sizeBytes > PAYLOAD_BYTES_MAX) throw new Http2Error(ERROR.frameSize);
+    if (sizeBytes > PAYLOAD_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.frameSize);
     if (this.#end - at < HTTP2_FRAME_HEADER_BYTES + sizeBytes) return null;
     const type = bytes[at + 3]!;
     const flags = bytes[at + 4]!;
-    if (this.#awaits === "settings" && type !== FRAME.settings) {
-      throw new Http2Error(ERROR.protocol);
+    if (this.#awaits === "settings" && type !== FRAME_TYPE.settings) {
+      throw new Http2Error(HTTP2_ERROR_CODE.protocol);
     }
     this.#awaits = "any";
     let from = at + HTTP2_FRAME_HEADER_BYTES;
     let to = this.#start = from + sizeBytes;
-    if (type <= FRAME.headers && (flags & FLAG.padded) !== 0) to -= bytes[from++] ?? 0;
-    if (type === FRAME.headers && (flags & FLAG.priority) !== 0) from += 5;
+    if (type <= FRAME_TYPE.headers && (flags & FLAG.padded) !== 0) to -= bytes[from++] ?? 0;
+    if (type === FRAME_TYPE.headers && (flags & FLAG.priority) !== 0) from += 5;
     const streamId = u32At(bytes, at + 5) & 0x7fff_ffff;
     const frame = { type, flags, streamId, payload: bytes.subarray(from, to), sizeBytes };
-    if (from > to || !hasValidStreamId(frame)) throw new Http2Error(ERROR.protocol);
-    if (!hasValidSize(frame)) throw new Http2Error(ERROR.frameSize);
+    if (from > to || !hasValidStreamId(frame)) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+    if (!hasValidSize(frame)) throw new Http2Error(HTTP2_ERROR_CODE.frameSize);
     return frame;
   }
 }
 
 function hasValidStreamId({ type, streamId }: Frame): boolean {
   switch (type) {
-    case FRAME.data:
-    case FRAME.headers:
-    case FRAME.reset:
+    case FRAME_TYPE.data:
+    case FRAME_TYPE.headers:
+    case FRAME_TYPE.reset:
       return streamId % 2 === 1;
-    case FRAME.priority:
+    case FRAME_TYPE.priority:
       return streamId !== 0;
-    case FRAME.settings:
-    case FRAME.ping:
-    case FRAME.goAway:
+    case FRAME_TYPE.settings:
+    case FRAME_TYPE.ping:
+    case FRAME_TYPE.goAway:
       return streamId === 0;
     default:
-      return type !== FRAME.pushPromise;
+      return type !== FRAME_TYPE.pushPromise;
   }
 }
 
 function hasValidSize({ type, flags, sizeBytes }: Frame): boolean {
   switch (type) {
-    case FRAME.reset:
-    case FRAME.windowUpdate:
+    case FRAME_TYPE.reset:
+    case FRAME_TYPE.windowUpdate:
       return sizeBytes === 4;
-    case FRAME.priority:
+    case FRAME_TYPE.priority:
       return sizeBytes === 5;
-    case FRAME.ping:
+    case FRAME_TYPE.ping:
       return sizeBytes === 8;
-    case FRAME.goAway:
+    case FRAME_TYPE.goAway:
       return sizeBytes >= 8;
-    case FRAME.settings:
+    case FRAME_TYPE.settings:
       return (flags & FLAG.ack) === 0 ? sizeBytes % 6 === 0 : sizeBytes === 0;
     default:
       return true;

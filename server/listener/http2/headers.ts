@@ -3,7 +3,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf } from "../message.ts";
 import type { Field } from "./hpack.ts";
-import { isAuthority, malformed } from "../http1/headers.ts";
+import { isAuthority, malformedRequestError } from "../http1/headers.ts";
 
 /**
  * The parsed headers of an HTTP/2 request. `failure` is set if they break a rule for which HTTP/1.1
@@ -23,7 +23,10 @@ export interface RequestHead {
 export const USUAL_HEAD_BYTES_MAX = 4_096;
 
 /** Validates the header fields of a request, and returns them by name; null if HTTP/2 forbids them. */
-export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): RequestHead | null {
+export function parseRequestHead(
+  fields: readonly Field[],
+  sizeBytesMax: number,
+): RequestHead | null {
   const headers = new Map<string, string>();
   let sizeBytes = 0;
   let isPastPseudo = false;
@@ -53,8 +56,10 @@ export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): R
 function headFailureOf(headers: RequestHead["headers"], bodyBytes: number): ApiError | null {
   if (bodyBytes > bodyBytesMaxOf(headers.get(":path")!)) return new ApiError("body_too_large");
   const host = headers.get("host");
-  if (host === undefined) return malformed("The Host header is missing.");
-  return isAuthority(host) ? null : malformed("The Host header is not a host and port.");
+  if (host === undefined) return malformedRequestError("The Host header is missing.");
+  return isAuthority(host)
+    ? null
+    : malformedRequestError("The Host header is not a host and port.");
 }
 
 const PSEUDO_HEADERS: ReadonlySet<string> = new Set([":method", ":scheme", ":authority", ":path"]);

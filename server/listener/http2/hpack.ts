@@ -53,14 +53,16 @@ export class HpackDecoder {
         const field = this.#readLiteral(reader, readInteger(reader, first, 0x3f));
         fields.push(field);
         this.#table.unshift(field);
-        this.#sizeBytes += sizeOf(field);
+        this.#sizeBytes += tableEntrySize(field);
       } else if (first >= 0x20) {
         this.#sizeBytesMax = readInteger(reader, first, 0x1f);
         if (fields.length > 0 || this.#sizeBytesMax > TABLE_BYTES_MAX) {
           reader.fail("Size of the table is invalid");
         }
       } else fields.push(this.#readLiteral(reader, readInteger(reader, first, 0x0f)));
-      while (this.#sizeBytes > this.#sizeBytesMax) this.#sizeBytes -= sizeOf(this.#table.pop()!);
+      while (this.#sizeBytes > this.#sizeBytesMax) {
+        this.#sizeBytes -= tableEntrySize(this.#table.pop()!);
+      }
     }
     return fields;
   }
@@ -68,7 +70,11 @@ export class HpackDecoder {
   #readLiteral(reader: ByteReader, nameIndex: number): Field {
     const name = nameIndex === 0 ? readString(reader) : this.#fieldAt(reader, nameIndex).name;
     const value = readString(reader);
-    return { name, value, isValid: NAME.test(name) && !BAD_VALUE.test(value) };
+    return {
+      name,
+      value,
+      isValid: HEADER_NAME_PATTERN.test(name) && !INVALID_HEADER_VALUE_PATTERN.test(value),
+    };
   }
 
   #fieldAt(reader: ByteReader, index: number): Field {
@@ -107,7 +113,7 @@ export class HpackEncoder {
     status: number | null,
     fields: Readonly<Record<string, string>>,
   ): void {
-    if (this.#mustClear) writer.u8(TABLE_SIZE_ZERO);
+    if (this.#mustClear) writer.u8(CLEAR_TABLE_INSTRUCTION);
     this.#mustClear = false;
     if (status === 200) writer.u8(0x80 | STATUS_200_INDEX);
     else if (status !== null) this.#writeField(writer, ":status", `${status}`);
@@ -117,8 +123,8 @@ export class HpackEncoder {
   #writeField(writer: ByteWriter, name: string, value: string): void {
     const known = this.#table.get(name);
     if (known === undefined) {
-      const sizeBytes = sizeOf({ name, value });
-      const fits = sizeBytes <= Math.min(this.#freeBytes, INDEXED_BYTES_MAX);
+      const sizeBytes = tableEntrySize({ name, value });
+      const fits = sizeBytes <= Math.min(this.#freeBytes, TABLE_ENTRY_BYTES_MAX);
       if (fits) {
         this.#freeBytes -= sizeBytes;
         this.#table.set(name, { value, position: this.#table.size });
@@ -170,7 +176,7 @@ function equalsBinaryString(bytes: Uint8Array, text: string): boolean {
   return true;
 }
 
-function sizeOf({ name, value }: Pick<Field, "name" | "value">): number {
+function tableEntrySize({ name, value }: Pick<Field, "name" | "value">): number {
   return name.length + value.length + 32;
 }
 
@@ -178,13 +184,13 @@ function sizeOf({ name, value }: Pick<Field, "name" | "value">): number {
  * The HPACK instruction that sets the dynamic table's size to 0, which satisfies any limit of the
  * client.
  */
-const TABLE_SIZE_ZERO = 0x20;
+const CLEAR_TABLE_INSTRUCTION = 0x20;
 const STATUS_200_INDEX = 8;
-const INDEXED_BYTES_MAX = 256;
+const TABLE_ENTRY_BYTES_MAX = 256;
 const CACHED_BLOCK_BYTES_MAX = 256;
 const TABLE_BYTES_MAX = 4_096;
-const NAME = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;
-const BAD_VALUE = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;
+const HEADER_NAME_PATTERN = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;
+const INVALID_HEADER_VALUE_PATTERN = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;
 
 /** The static table (appendix A). */
 // deno-fmt-ignore

@@ -8,7 +8,7 @@ export function decodeHuffman(bytes: Uint8Array): string | null {
   for (const byte of bytes) {
     for (let bit = 7; bit >= 0; bit--) {
       code = code << 1 | byte >> bit & 1;
-      const { first, symbols } = BY_LENGTH[++length]!;
+      const { first, symbols } = SYMBOLS_BY_CODE_LENGTH[++length]!;
       if (code - first >= symbols.length) continue;
       const symbol = symbols[code - first]!;
       if (symbol === END_OF_STRING) return null;
@@ -23,7 +23,7 @@ const END_OF_STRING = 256;
 
 /** The length in bits of each symbol's Huffman code. */
 // deno-fmt-ignore
-const LENGTHS = [
+const CODE_BITS_BY_SYMBOL = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
   28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5,
   6, 6, 6, 6, 6, 6, 6, 7, 8, 15, 6, 12, 10, 13, 6, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7,
@@ -37,9 +37,12 @@ const LENGTHS = [
 ];
 
 /** For each code length, the symbols of that length. Their codes count up from `first`. */
-const BY_LENGTH: { readonly first: number; readonly symbols: readonly number[] }[] = [];
+const SYMBOLS_BY_CODE_LENGTH: { readonly first: number; readonly symbols: readonly number[] }[] =
+  [];
 for (let length = 0, first = 0; length <= 30; length++) {
-  const symbols = [...LENGTHS.keys()].filter((symbol) => LENGTHS[symbol] === length);
-  BY_LENGTH.push({ first, symbols });
+  const symbols = [...CODE_BITS_BY_SYMBOL.keys()].filter((symbol) =>
+    CODE_BITS_BY_SYMBOL[symbol] === length
+  );
+  SYMBOLS_BY_CODE_LENGTH.push({ first, symbols });
   first = (first + symbols.length) * 2;
 }

@@ -3,10 +3,16 @@
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
-import { SELF_GROWING_BYTES_MAX, withCapacity } from "../joined_parts.ts";
+import { SELF_GROWING_WRITER_BYTES_MAX, withCapacity } from "../joined_parts.ts";
 import { closeQuietly, type CoarseClock, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
-import { FLAG, FRAME, type Frame, HTTP2_FRAME_HEADER_BYTES, PAYLOAD_BYTES_MAX } from "./frames.ts";
+import {
+  FLAG,
+  type Frame,
+  FRAME_TYPE,
+  HTTP2_FRAME_HEADER_BYTES,
+  PAYLOAD_BYTES_MAX,
+} from "./frames.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
@@ -89,9 +95,9 @@ export class Http2Output {
 
   /** Sends a frame whose payload is integers of 32 bits. */
   control(head: Omit<FrameHead, "flags">, words: readonly number[]): void {
-    scratch.clear();
-    for (const word of words) writeU32(scratch, word);
-    this.frame({ ...head, flags: 0 }, scratch.peek(0));
+    payloadScratch.clear();
+    for (const word of words) writeU32(payloadScratch, word);
+    this.frame({ ...head, flags: 0 }, payloadScratch.peek(0));
   }
 
   /** Sends the headers of a response, or its trailers if `status` is null. */
@@ -100,12 +106,12 @@ export class Http2Output {
     { status, headers }: HeaderBlock,
     { isLast }: { readonly isLast: boolean },
   ): void {
-    scratch.clear();
-    this.hpack.encode(scratch, status, headers);
-    for (let at = 0; at < scratch.sizeBytes; at += PAYLOAD_BYTES_MAX) {
-      const rest = scratch.peek(at);
+    payloadScratch.clear();
+    this.hpack.encode(payloadScratch, status, headers);
+    for (let at = 0; at < payloadScratch.sizeBytes; at += PAYLOAD_BYTES_MAX) {
+      const rest = payloadScratch.peek(at);
       const fits = rest.length <= PAYLOAD_BYTES_MAX;
-      const type = at === 0 ? FRAME.headers : FRAME.continuation;
+      const type = at === 0 ? FRAME_TYPE.headers : FRAME_TYPE.continuation;
       const flags = (at === 0 && isLast ? FLAG.endStream : 0) | (fits ? FLAG.endHeaders : 0);
       this.frame({ type, flags, streamId }, fits ? rest : rest.subarray(0, PAYLOAD_BYTES_MAX));
     }
@@ -124,7 +130,7 @@ export class Http2Output {
    * last ping.
    */
   ping(): void {
-    this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
+    this.control({ type: FRAME_TYPE.ping, streamId: 0 }, [0, 0]);
     this.#awaitingPong.push(this.#awaitingPing);
     this.#awaitingPing = [];
   }
@@ -148,7 +154,7 @@ export class Http2Output {
         () => closeQuietly(this.#socket),
       );
       this.writingSinceMs = Infinity;
-      this.#spare = leaving.sizeBytes > SELF_GROWING_BYTES_MAX
+      this.#spare = leaving.sizeBytes > SELF_GROWING_WRITER_BYTES_MAX
         ? new ByteWriter(INITIAL_BUFFER_BYTES)
         : leaving;
       this.#spare.clear();
@@ -169,4 +175,4 @@ function writeU32(writer: ByteWriter, value: number): void {
 
 /** The initial size of each of the two write buffers. A connection reuses them while they are small. */
 const INITIAL_BUFFER_BYTES = 1_024;
-const scratch = new ByteWriter(1_024);
+const payloadScratch = new ByteWriter(1_024);

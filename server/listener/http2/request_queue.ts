@@ -15,7 +15,7 @@ import { isLeasePath, isUrgentPath } from "../urgent_paths.ts";
 import type { Http2Stream } from "./stream.ts";
 
 /** The requests of one priority class. */
-interface Queue {
+interface PriorityClassQueue {
   /** The time of arrival of each waiting request. */
   readonly waiting: Map<Http2Stream, number>;
   /** Since when the queue has been continuously non-empty. */
@@ -79,7 +79,7 @@ export class RequestQueue {
     this.#arrivalMs = null;
   }
 
-  #serve(queue: Queue): void {
+  #serve(queue: PriorityClassQueue): void {
     for (let count; !queue.isAwaitingAdmission && (count = startableCountOf(queue)) > 0;) {
       const admission = this.#options.admit(count * REQUEST_COST);
       if (admission === null) this.#start(queue, count);
@@ -87,7 +87,11 @@ export class RequestQueue {
     }
   }
 
-  async #startWhenAdmitted(queue: Queue, count: number, admission: Promise<void>): Promise<void> {
+  async #startWhenAdmitted(
+    queue: PriorityClassQueue,
+    count: number,
+    admission: Promise<void>,
+  ): Promise<void> {
     queue.isAwaitingAdmission = true;
     await admission;
     queue.isAwaitingAdmission = false;
@@ -96,7 +100,7 @@ export class RequestQueue {
   }
 
   /** Starts at most the `count` requests that were admitted. */
-  #start(queue: Queue, count: number): void {
+  #start(queue: PriorityClassQueue, count: number): void {
     const nowMs = this.#arrivalMs ?? this.#options.host.clock.nowMs();
     const onResponded = () => {
       queue.freeHandlers++;
@@ -112,10 +116,10 @@ export class RequestQueue {
   }
 }
 
-function createQueue(freeHandlers: number): Queue {
+function createQueue(freeHandlers: number): PriorityClassQueue {
   return { waiting: new Map(), sinceMs: 0, freeHandlers, isAwaitingAdmission: false };
 }
 
-function startableCountOf({ waiting, freeHandlers }: Queue): number {
+function startableCountOf({ waiting, freeHandlers }: PriorityClassQueue): number {
   return Math.min(waiting.size, freeHandlers, BATCH_REQUESTS_MAX);
 }

@@ -6,15 +6,15 @@ import { ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
 import { withCapacity } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
-import { targetFailure, targetOf } from "../request_target.ts";
+import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
-import { heldBytesMaxOf } from "../connection.ts";
-import { asciiQueryOf } from "../http1/parser.ts";
-import { ERROR, FLAG, type Frame } from "./frames.ts";
+import { allConnectionsBytesMax } from "../connection.ts";
+import { percentEncodeNonAscii } from "../http1/parser.ts";
+import { FLAG, type Frame, HTTP2_ERROR_CODE } from "./frames.ts";
 import type { RequestHead } from "./headers.ts";
 import {
-  ADMITTED_WINDOW_BYTES,
-  COPIED_BYTES_MAX,
+  ADMITTED_BODY_WINDOW_BYTES,
+  BLOCKED_BODY_COPY_BYTES_MAX,
   type Http2ConnectionContext,
   Http2Stream,
   requestSlab,
@@ -55,7 +55,7 @@ export class RequestStream extends Http2Stream {
   }
 
   onData({ flags, payload, sizeBytes }: Frame): void {
-    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
+    if (this.#isRequestEnded) return this.reset(HTTP2_ERROR_CODE.streamClosed);
     this.#receivedBytes += sizeBytes;
     if ((flags & FLAG.endStream) === 0) this.onNarrowed();
     if (this.#failure !== null) return;
@@ -64,8 +64,8 @@ export class RequestStream extends Http2Stream {
       return this.#queueForHandler(new ApiError("body_too_large"));
     }
     // REFUSED_STREAM tells the client that it may safely retry the request.
-    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
-      return this.reset(ERROR.refusedStream);
+    if (this.owner.heldBytes > allConnectionsBytesMax(this.owner.budget) / 2) {
+      return this.reset(HTTP2_ERROR_CODE.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
     this.#body = withCapacity(this.#body, payload.length);
@@ -80,7 +80,7 @@ export class RequestStream extends Http2Stream {
   }
 
   onEnd(): void {
-    if (this.#isRequestEnded || this.isClosed) return this.reset(ERROR.streamClosed);
+    if (this.#isRequestEnded || this.isClosed) return this.reset(HTTP2_ERROR_CODE.streamClosed);
     this.#isRequestEnded = true;
     this.#reservation?.end();
     this.#releaseAdmittedAbove(this.#receivedBytes);
@@ -89,7 +89,7 @@ export class RequestStream extends Http2Stream {
     const sizeBytes = this.#body?.sizeBytes ?? 0;
     const announcedBytes = Number(this.#head.headers.get("content-length") ?? sizeBytes);
     if (announcedBytes === sizeBytes) this.#queueForHandler(null);
-    else this.reset(ERROR.protocol);
+    else this.reset(HTTP2_ERROR_CODE.protocol);
   }
 
   /**
@@ -123,14 +123,14 @@ export class RequestStream extends Http2Stream {
         // ones half of it. So unread watches cannot block a large response, nor a large response a
         // small one.
         this.reserveShare = response.isEndless === false ? 0.5 : 1;
-        this.#sendStream(body).catch(() => this.reset(ERROR.internal));
+        this.#sendStream(body).catch(() => this.reset(HTTP2_ERROR_CODE.internal));
       } else {
         const blocked = this.sendBody(body, true);
         if (blocked !== null) await blocked;
         if (this.#response === "ended") freeBytes(body);
       }
     } catch {
-      this.reset(ERROR.internal);
+      this.reset(HTTP2_ERROR_CODE.internal);
     } finally {
       this.#onResponded();
       if (this.#largeResponsePermit !== null) this.owner.largeResponses.release();
@@ -138,7 +138,7 @@ export class RequestStream extends Http2Stream {
   }
 
   expire(): void {
-    if (this.#isRequestEnded || this.#failure !== null) this.reset(ERROR.cancel);
+    if (this.#isRequestEnded || this.#failure !== null) this.reset(HTTP2_ERROR_CODE.cancel);
     else this.#queueForHandler(new ApiError("request_timeout"));
   }
 
@@ -171,7 +171,7 @@ export class RequestStream extends Http2Stream {
     if (this.isClosed || this.#isRequestEnded) return admittedBodies.release(sizeBytes);
     this.#admittedBytes = sizeBytes;
     if (sizeBytes > UNRESERVED_BYTES) await (this.#reservation = budget?.reserve())?.ready;
-    if (!this.isClosed) this.widenWindow(ADMITTED_WINDOW_BYTES);
+    if (!this.isClosed) this.widenWindow(ADMITTED_BODY_WINDOW_BYTES);
   }
 
   /** Releases this request's share of `admittedBodies` down to `bytesMax`. */
@@ -193,17 +193,17 @@ export class RequestStream extends Http2Stream {
 
   #request(): HttpRequest {
     const { headers } = this.#head;
-    const { path, query } = targetOf(headers.get(":path") ?? "/");
+    const { path, query } = parseRequestTarget(headers.get(":path") ?? "/");
     const method = headers.get(":method") ?? "";
     return {
       path,
-      query: asciiQueryOf(query),
+      query: percentEncodeNonAscii(query),
       headers,
       connection: this.connection,
       decoding: method === "GET" || this.overtakes ? undefined : this.owner.decoding,
       method: method === "HEAD" ? "GET" : method,
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
-      failure: this.#failure ?? targetFailure(path),
+      failure: this.#failure ?? ambiguousPathFailure(path),
       sendHead: (head) => this.#sendHead(head),
       awaitRoom: () => this.#largeResponsePermit ??= this.owner.largeResponses.acquire(),
       whenSent: (onSent) => this.#onResponded = onSent,
@@ -244,11 +244,11 @@ export class RequestStream extends Http2Stream {
  * next call.
  */
 function bytesOf(text: string): Uint8Array {
-  if (3 * text.length > scratch.length) return Buffer.from(text);
-  return scratch.subarray(0, encoder.encodeInto(text, scratch).written);
+  if (3 * text.length > utf8Scratch.length) return Buffer.from(text);
+  return utf8Scratch.subarray(0, encoder.encodeInto(text, utf8Scratch).written);
 }
 
-const scratch = new Uint8Array(COPIED_BYTES_MAX);
+const utf8Scratch = new Uint8Array(BLOCKED_BODY_COPY_BYTES_MAX);
 const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};

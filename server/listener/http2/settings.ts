@@ -1,14 +1,14 @@
 // The frame SETTINGS of HTTP/2 (RFC 9113, section 6.5).
 
 import { Buffer } from "node:buffer";
-import { ERROR, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
+import { HTTP2_ERROR_CODE, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
 /** The largest flow-control window that HTTP/2 allows. */
 export const WINDOW_BYTES_MAX = 0x7fff_ffff;
 
 /** Returns the payload of the node's settings. */
-export function settingsOf(
+export function encodeSettings(
   { streamsMax, streamWindowBytes }: {
     readonly streamsMax: number;
     readonly streamWindowBytes: number;
@@ -33,10 +33,10 @@ export function applySettings(payload: Uint8Array, output: Http2Output): void {
     const value = u32At(payload, at + 2);
     const isInvalid = (name === SETTING.enablePush && value > 1) ||
       (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
-    if (isInvalid) throw new Http2Error(ERROR.protocol);
+    if (isInvalid) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
     if (name === SETTING.headerTableSize) output.hpack.limitTable(value);
     if (name !== SETTING.initialWindowSize) continue;
-    if (value > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
+    if (value > WINDOW_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.flowControl);
     output.streamWindowBytes = value;
   }
 }

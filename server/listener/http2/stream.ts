@@ -2,8 +2,8 @@
 
 import { ByteSlab } from "@raftkv/core/codec";
 import type { ConnectionOptions } from "../connection.ts";
-import type { Semaphore, Wait } from "../../flow/mod.ts";
-import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
+import type { QueueWaitTimes, Semaphore } from "../../flow/mod.ts";
+import { FLAG, type Frame, FRAME_TYPE, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
 /** The state and callbacks of an HTTP/2 connection that its streams share. */
@@ -46,10 +46,10 @@ export const THROTTLED_WINDOW_BYTES = 256;
  * The flow-control window of a request body that has been admitted. Memory is bounded by the limits
  * on bodies, not by this window.
  */
-export const ADMITTED_WINDOW_BYTES = 67_108_864;
+export const ADMITTED_BODY_WINDOW_BYTES = 67_108_864;
 
 /** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */
-export const COPIED_BYTES_MAX = 8_192;
+export const BLOCKED_BODY_COPY_BYTES_MAX = 8_192;
 
 /** The allocator for the buffers of small requests. */
 export const requestSlab: ByteSlab = new ByteSlab();
@@ -105,7 +105,7 @@ export abstract class Http2Stream {
   /**
    * Handles the request. Resolves when it no longer counts against the connection's limit of handlers.
    */
-  abstract respond(waited: Wait): Promise<void>;
+  abstract respond(waited: QueueWaitTimes): Promise<void>;
 
   /** Called when `deadlineMs` has passed, because the client sends or reads too slowly. */
   abstract expire(): void;
@@ -149,7 +149,7 @@ export abstract class Http2Stream {
       const fits = unsent.length <= Math.max(0, room);
       const part = fits ? unsent : unsent.subarray(0, room);
       output.frame({
-        type: FRAME.data,
+        type: FRAME_TYPE.data,
         flags: fits && this.#isLast ? FLAG.endStream : 0,
         streamId: this.id,
       }, part);
@@ -168,7 +168,9 @@ export abstract class Http2Stream {
 
   /** Closes the stream, and sends the client RST_STREAM with an error code. */
   reset(code: number): void {
-    if (!this.isClosed) this.owner.output.control({ type: FRAME.reset, streamId: this.id }, [code]);
+    if (!this.isClosed) {
+      this.owner.output.control({ type: FRAME_TYPE.reset, streamId: this.id }, [code]);
+    }
     this.close();
   }
 
@@ -194,7 +196,7 @@ export abstract class Http2Stream {
     this.#unsent = bytes;
     this.#isLast = isLast;
     if (this.pump()) return null;
-    if (bytes.length <= COPIED_BYTES_MAX) this.#unsent = new Uint8Array(this.#unsent);
+    if (bytes.length <= BLOCKED_BODY_COPY_BYTES_MAX) this.#unsent = new Uint8Array(this.#unsent);
     this.#holdUnsent(bytes.length);
     this.owner.blocked.add(this);
     return this.wait();
@@ -202,7 +204,7 @@ export abstract class Http2Stream {
 
   /** Sends WINDOW_UPDATE, which lets the client send `sizeBytes` more on this stream. */
   protected widenWindow(sizeBytes: number): void {
-    this.owner.output.control({ type: FRAME.windowUpdate, streamId: this.id }, [sizeBytes]);
+    this.owner.output.control({ type: FRAME_TYPE.windowUpdate, streamId: this.id }, [sizeBytes]);
   }
 
   /** Waits for the client, until {@linkcode Http2Stream.resume}. */

@@ -7,15 +7,22 @@ import { unescapeBytes } from "@raftkv/core/codec";
 import { type Key, KEY_FIRST, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
-import { foldersField, itemsFields, pagingFields } from "./listing.ts";
+import { foldersField, itemsJsonFields, pagingFields } from "./listing.ts";
 import { valueSearcher } from "./matcher.ts";
-import { type Position, takePage } from "./paging.ts";
+import { type PageBounds, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
 import { matchesOf } from "./search.ts";
-import { readLargest } from "./sizes.ts";
-import { bound, callOptionsOf, errorMessage, flag, integer, revision } from "../fields.ts";
-import { RANGE_FIELDS, rangeOf } from "../keys.ts";
-import { operation, type Parsed } from "../operation.ts";
+import { readLargestChildren } from "./sizes.ts";
+import {
+  booleanSchema,
+  callOptionsOf,
+  integerSchema,
+  rangeBoundSchema,
+  revision,
+  zodErrorOption,
+} from "../fields.ts";
+import { parseKeyRange, RANGE_FIELDS } from "../keys.ts";
+import { type ParsedFields, storeOperation } from "../operation.ts";
 import {
   limit,
   rangeReadPermission,
@@ -28,18 +35,22 @@ import type { ReadCall } from "../../service/calls/service_call.ts";
 
 const SCAN_FIELDS = { prefix: RANGE_FIELDS.prefix, revision, limit, ...READ_FIELDS };
 const failures = ["compacted", "future_revision"] as const;
-// A page may end at a key of Deno KV or etcd, which can be longer than `bound` allows, and need not
+// A page may end at a key of Deno KV or etcd, which can be longer than `rangeBoundSchema` allows, and need not
 // be UTF-8.
-const pageBound = z.string(errorMessage("must be a string")).transform(unescapeBytes).refine(
-  (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
-  errorMessage("must not exceed the maximum key length"),
-).transform((bytes) => bytes as Key).optional();
-const nonEmptyBound = bound.refine((bytes) => bytes !== "", errorMessage("must not be empty"));
+const pageBoundSchema = z.string(zodErrorOption("must be a string")).transform(unescapeBytes)
+  .refine(
+    (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
+    zodErrorOption("must not exceed the maximum key length"),
+  ).transform((bytes) => bytes as Key).optional();
+const nonEmptyBound = rangeBoundSchema.refine(
+  (bytes) => bytes !== "",
+  zodErrorOption("must not be empty"),
+);
 
 const PAGING_FIELDS = {
-  startAfter: pageBound.meta({ description: "The `next` of the previous page." }),
-  endBefore: pageBound.meta({ description: "The `previous` of the next page." }),
-  details: flag.optional().meta({
+  startAfter: pageBoundSchema.meta({ description: "The `next` of the previous page." }),
+  endBefore: pageBoundSchema.meta({ description: "The `previous` of the next page." }),
+  details: booleanSchema.optional().meta({
     description: "Whether each key has a preview of its value, its sizes and its time.",
   }),
 };
@@ -49,47 +60,51 @@ const FOLDER_FIELDS = {
     description:
       "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
   }),
-  collapse: flag.optional().meta({
+  collapse: booleanSchema.optional().meta({
     description: "Whether to list the only child of a folder in the place of that folder.",
   }),
 };
 
 /** Lists one page of the keys and subfolders directly below a prefix. */
-export const folder = operation("folder", {
+export const folder = storeOperation("folder", {
   fields: {
     ...SCAN_FIELDS,
     ...PAGING_FIELDS,
     ...FOLDER_FIELDS,
-    sizes: flag.optional().meta({
+    sizes: booleanSchema.optional().meta({
       description: "Whether each folder has its sizes. The node then reads all their keys.",
     }),
   },
   failures,
   call: ({ delimiter, collapse = false, sizes = false, details = false, ...request }) => {
-    const bounds = boundsOf(request);
+    const bounds = parsePageBounds(request);
     return scanCall(request, async (scan, scope) => {
       const page = await readFolder(scan, { ...scope, ...bounds, delimiter, collapse, sizes });
       const folders = foldersField(page.children);
-      const items = await itemsFields(scan, page.children, { ...scope, details });
+      const items = await itemsJsonFields(scan, page.children, { ...scope, details });
       return `{${folders},"count":${page.count},${items},${pagingFields(page)}}`;
     });
   },
 });
 
 /** Finds the largest keys and folders. */
-export const sizes = operation("sizes", {
+export const sizes = storeOperation("sizes", {
   fields: { ...SCAN_FIELDS, ...FOLDER_FIELDS },
   failures,
   call: ({ delimiter, collapse = false, ...request }) =>
     scanCall(request, async (scan, scope) => {
-      const { total, children } = await readLargest(scan, { ...scope, delimiter, collapse });
-      const items = await itemsFields(scan, children, { ...scope, details: true });
+      const { total, children } = await readLargestChildren(scan, {
+        ...scope,
+        delimiter,
+        collapse,
+      });
+      const items = await itemsJsonFields(scan, children, { ...scope, details: true });
       return `{${foldersField(children)},${items},${JSON.stringify(total).slice(1)}`;
     }),
 });
 
 /** Searches keys and values. */
-export const search = operation("search", {
+export const search = storeOperation("search", {
   fields: {
     ...SCAN_FIELDS,
     ...PAGING_FIELDS,
@@ -97,12 +112,12 @@ export const search = operation("search", {
       description:
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
     }),
-    values: flag.optional().meta({ description: "Whether to search the values too." }),
-    wholeKey: flag.optional().meta({
+    values: booleanSchema.optional().meta({ description: "Whether to search the values too." }),
+    wholeKey: booleanSchema.optional().meta({
       description:
         "Whether a match may start inside `prefix`, so that a search for a full key finds it.",
     }),
-    ignoreCase: flag.optional().meta({
+    ignoreCase: booleanSchema.optional().meta({
       description: "Whether to ignore the case of Latin, Greek and Cyrillic letters.",
     }),
   },
@@ -116,56 +131,56 @@ export const search = operation("search", {
       details = false,
       ...request
     } = fields;
-    const bounds = boundsOf(request);
+    const bounds = parsePageBounds(request);
     return scanCall(request, async (scan, scope) => {
       const wanted = { ...scope, ...bounds, contains, values, wholeKey, ignoreCase };
       const page = await takePage(matchesOf(scan, wanted), wanted);
       const indexIn = values ? valueSearcher(wanted) : undefined;
-      const items = await itemsFields(scan, page.entries, { ...scope, details, indexIn });
+      const items = await itemsJsonFields(scan, page.entries, { ...scope, details, indexIn });
       return `{${items},${pagingFields(page)}}`;
     });
   },
 });
 
 /** Lists the latest revisions that changed keys with a prefix. */
-export const changes = operation("changes", {
+export const changes = storeOperation("changes", {
   fields: SCAN_FIELDS,
   failures,
   call: (request) =>
     scanCall(
       request,
       async (scan, { revision: to, limit }) =>
-        JSON.stringify(await readChanges(scan, rangeOf(request), { to, limit })),
+        JSON.stringify(await readChanges(scan, parseKeyRange(request), { to, limit })),
     ),
 });
 
 /** Lists the keys with a prefix that differ between two revisions. */
-export const diff = operation("diff", {
-  fields: { ...SCAN_FIELDS, from: integer(1).meta({ description: "The earlier revision." }) },
+export const diff = storeOperation("diff", {
+  fields: { ...SCAN_FIELDS, from: integerSchema(1).meta({ description: "The earlier revision." }) },
   failures,
   call: (request) =>
     scanCall(request, async (scan, { revision: to, limit }) => {
       const from = readableRevision(scan.view, request.from);
       if (from > to) throw new ApiError("invalid_argument", `Revision ${from} is after ${to}.`);
-      return JSON.stringify(await readDiff(scan, rangeOf(request), { from, to, limit }));
+      return JSON.stringify(await readDiff(scan, parseKeyRange(request), { from, to, limit }));
     }),
 });
 
 /** The fields that every browse request has, with their defaults filled in. */
-interface Scope {
+interface BrowseScope {
   readonly prefix: Key;
   readonly revision: number;
   readonly limit: number;
 }
 
 function scanCall(
-  request: ReadFields & { readonly [Name in keyof Scope]?: Scope[Name] | undefined },
-  respond: (scan: Scan, scope: Scope) => Promise<string>,
+  request: ReadFields & { readonly [Name in keyof BrowseScope]?: BrowseScope[Name] | undefined },
+  respond: (scan: Scan, scope: BrowseScope) => Promise<string>,
 ): ReadCall {
   const { prefix = KEY_FIRST, limit = LIMITS.listItemsDefault } = request;
   return readCall(
     request,
-    rangeReadPermission(rangeOf({ prefix })),
+    rangeReadPermission(parseKeyRange({ prefix })),
     async (reader, { service }) => {
       const revision = readableRevision(reader, request.revision);
       const scan = new Scan(reader, service, callOptionsOf(request));
@@ -174,9 +189,9 @@ function scanCall(
   );
 }
 
-function boundsOf(
-  { startAfter, endBefore }: Partial<Parsed<typeof PAGING_FIELDS>>,
-): Omit<Position, "limit"> {
+function parsePageBounds(
+  { startAfter, endBefore }: Partial<ParsedFields<typeof PAGING_FIELDS>>,
+): Omit<PageBounds, "limit"> {
   if (startAfter !== undefined && endBefore !== undefined) {
     throw new ApiError("invalid_argument", "Specify either startAfter or endBefore, not both.");
   }

@@ -9,23 +9,23 @@ import {
 } from "@raftkv/core/api";
 import type { Key, KeyRange, KvReader, KvView } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
-import { keyOf } from "../watch_message.ts";
+import { keyOfEvent } from "../watch_message.ts";
 import type { Scan } from "./scan.ts";
 
 /** Two readable revisions, the earlier one first. */
-interface Interval {
+interface RevisionInterval {
   readonly from: number;
   readonly to: number;
 }
 
 /** How many of its changed keys each revision shows in a list of revisions. */
-const KEYS_PER_REVISION = 5;
+const KEYS_SHOWN_PER_REVISION = 5;
 
 /** Counts the keys that differ between two revisions, and returns `limit` of them in order. */
 export async function readDiff(
   scan: Scan,
   range: KeyRange,
-  { from, to, limit }: Interval & { readonly limit: number },
+  { from, to, limit }: RevisionInterval & { readonly limit: number },
 ): Promise<DiffAnswer> {
   const { view } = scan;
   const keys: Key[] = [];
@@ -35,14 +35,14 @@ export async function readDiff(
       // Count each key at exactly one of its events, so that no set of keys is needed: the event
       // that wrote its version at `to`, or, if the key is gone by then, the event that ended its
       // version at `from`.
-      const last = view.get(keyOf(event), to);
+      const last = view.get(keyOfEvent(event), to);
       const counts = last === undefined
         ? event.before !== null && event.before.modRevision <= from
         : last.modRevision === revision;
-      if (counts && ++count <= limit) keys.push(keyOf(event));
+      if (counts && ++count <= limit) keys.push(keyOfEvent(event));
     }
   }
-  const changes = keys.sort().map((key) => changeOf(view, key, { from, to }));
+  const changes = keys.sort().map((key) => keyChangeBetween(view, key, { from, to }));
   return { changes, count, ...revisionWithTime(view, to) };
 }
 
@@ -58,8 +58,8 @@ export async function readChanges(
   try {
     for await (const { revision, events } of scan.revisions(range, kept)) {
       if (revisions.length === limit) return { revisions, next: revision, revision: to };
-      const changes = events.slice(0, KEYS_PER_REVISION).map((event) => ({
-        key: keyText(keyOf(event)),
+      const changes = events.slice(0, KEYS_SHOWN_PER_REVISION).map((event) => ({
+        key: keyText(keyOfEvent(event)),
         before: event.before?.modRevision ?? 0,
         after: event.kind === "put" ? revision : 0,
       }));
@@ -81,7 +81,7 @@ export function revisionWithTime(
   return timeMs === undefined ? { revision } : { revision, timeMs };
 }
 
-function changeOf(view: KvReader, key: Key, { from, to }: Interval): ChangeJson {
+function keyChangeBetween(view: KvReader, key: Key, { from, to }: RevisionInterval): ChangeJson {
   return {
     key: keyText(key),
     before: view.get(key, from)?.modRevision ?? 0,

@@ -3,11 +3,11 @@
 import { LIMITS } from "@raftkv/core";
 import { endOfFolder } from "@raftkv/core/deno-kv";
 import { type Key, keyAfter, type KeyRange, type KvRecord, prefixEnd } from "@raftkv/core/kv";
-import type { Position } from "./paging.ts";
+import type { PageBounds } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
 /** A folder whose children are listed: a key prefix at a revision. */
-export interface Parent {
+export interface ParentFolder {
   readonly prefix: Key;
   /**
    * The separator that ends a folder's name. By default it is a slash, except inside a string part
@@ -29,14 +29,17 @@ export interface Child {
  * Yields the keys and subfolders directly in a folder, forwards from `after` or backwards from
  * `before`. It skips the keys inside each subfolder.
  */
-export async function* childrenOf(scan: Scan, request: Parent & Position): AsyncGenerator<Child> {
+export async function* childrenOf(
+  scan: Scan,
+  request: ParentFolder & PageBounds,
+): AsyncGenerator<Child> {
   const { revision } = request;
   const descending = request.before !== undefined;
   for (let bound = request.before ?? request.after;;) {
     const rest = descending ? rangeBefore(bound!, request) : rangeAfter(bound, request);
-    const record = rest && await firstOf(scan, { ...rest, revision, descending });
+    const record = rest && await firstRecordInRange(scan, { ...rest, revision, descending });
     if (record === null) return;
-    const child = childOf(record, request);
+    const child = childContaining(record, request);
     yield child;
     bound = child.key;
   }
@@ -46,8 +49,8 @@ export async function* childrenOf(scan: Scan, request: Parent & Position): Async
  * Returns the child of `parent` that a record belongs to: the key itself, or the subfolder that
  * contains it.
  */
-export function childOf(record: KvRecord, parent: Parent): Child {
-  const folder = folderOf(record.key, parent);
+export function childContaining(record: KvRecord, parent: ParentFolder): Child {
+  const folder = subfolderContaining(record.key, parent);
   return folder === null ? { key: record.key, record } : { key: folder, record: null };
 }
 
@@ -55,7 +58,7 @@ export function childOf(record: KvRecord, parent: Parent): Child {
  * Returns the prefix of the direct subfolder that contains a key; null if the key is directly in
  * the parent.
  */
-export function folderOf(key: Key, { prefix, delimiter }: Parent): Key | null {
+export function subfolderContaining(key: Key, { prefix, delimiter }: ParentFolder): Key | null {
   const at = delimiter === undefined
     ? endOfFolder(key, prefix.length)
     : key.indexOf(delimiter, prefix.length);
@@ -68,17 +71,17 @@ export function folderOf(key: Key, { prefix, delimiter }: Parent): Key | null {
  */
 export async function deepestCommonFolder(
   scan: Scan,
-  parent: Parent,
+  parent: ParentFolder,
 ): Promise<{ readonly prefix: Key; readonly only: KvRecord | null }> {
   const all = { ...rangeOfPrefix(parent.prefix), revision: parent.revision };
-  const first = await firstOf(scan, { ...all, descending: false });
-  const last = await firstOf(scan, { ...all, descending: true });
+  const first = await firstRecordInRange(scan, { ...all, descending: false });
+  const last = await firstRecordInRange(scan, { ...all, descending: true });
   let { prefix } = parent;
   if (first === null || last === null) return { prefix, only: null };
   // No request can name a longer prefix.
   const start = first.key.slice(0, LIMITS.keyBytesMax) as Key;
   while (true) {
-    const inner = folderOf(start, { ...parent, prefix });
+    const inner = subfolderContaining(start, { ...parent, prefix });
     if (inner === null || !last.key.startsWith(inner)) break;
     prefix = inner;
   }
@@ -92,7 +95,7 @@ export async function deepestCommonFolder(
 export async function collapseSingleChildFolders(
   scan: Scan,
   child: Child,
-  parent: Parent,
+  parent: ParentFolder,
 ): Promise<Child> {
   if (child.record !== null) return child;
   const { prefix, only } = await deepestCommonFolder(scan, { ...parent, prefix: child.key });
@@ -107,10 +110,10 @@ export function rangeOfPrefix(prefix: Key): KeyRange {
 /**
  * Returns the range of the parent's keys after `after`, and after the subfolder that contains `after`.
  */
-function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
+function rangeAfter(after: Key | undefined, parent: ParentFolder): KeyRange | null {
   const all = rangeOfPrefix(parent.prefix);
   if (after === undefined || after < parent.prefix) return all;
-  const folder = folderOf(after, parent);
+  const folder = subfolderContaining(after, parent);
   const start = folder === null ? keyAfter(after) : prefixEnd(folder);
   return start === null ? null : { ...all, start };
 }
@@ -119,13 +122,15 @@ function rangeAfter(after: Key | undefined, parent: Parent): KeyRange | null {
  * Returns the range of the parent's keys before `before`, and before the subfolder that contains
  * `before`.
  */
-function rangeBefore(before: Key, parent: Parent): KeyRange | null {
+function rangeBefore(before: Key, parent: ParentFolder): KeyRange | null {
   const { prefix } = parent;
-  if (before.startsWith(prefix)) return { start: prefix, end: folderOf(before, parent) ?? before };
+  if (before.startsWith(prefix)) {
+    return { start: prefix, end: subfolderContaining(before, parent) ?? before };
+  }
   return before < prefix ? null : rangeOfPrefix(prefix);
 }
 
-async function firstOf(
+async function firstRecordInRange(
   scan: Scan,
   range: KeyRange & { readonly revision: number; readonly descending: boolean },
 ): Promise<KvRecord | null> {

@@ -2,14 +2,14 @@
 // bytes, so the offset of a match is also valid in the stored value.
 
 /** The first code point with three bytes in UTF-8. Latin, Greek, Cyrillic and Armenian come before it. */
-const TWO_BYTES_END = 0x800;
+const FIRST_THREE_BYTE_CODE_POINT = 0x800;
 
-let lowerCases: Uint16Array | undefined;
+let lowerCaseTable: Uint16Array | undefined;
 
 /** Returns a copy of UTF-8 in which the letters of one or two bytes are in lower case. */
 export function foldCase(bytes: Uint8Array): Uint8Array {
-  const table = lowerCases ??= Uint16Array.from(
-    { length: TWO_BYTES_END },
+  const table = lowerCaseTable ??= Uint16Array.from(
+    { length: FIRST_THREE_BYTE_CODE_POINT },
     (_, point) => lowerCaseOf(point),
   );
   const folded = new Uint8Array(bytes);
@@ -29,6 +29,7 @@ function lowerCaseOf(point: number): number {
   // By way of upper case, both forms of the Greek sigma become one.
   const lower = String.fromCharCode(point).toUpperCase().toLowerCase();
   const code = lower.charCodeAt(0);
-  const keepsLength = lower.length === 1 && code < TWO_BYTES_END && code < 0x80 === point < 0x80;
+  const keepsLength = lower.length === 1 && code < FIRST_THREE_BYTE_CODE_POINT &&
+    code < 0x80 === point < 0x80;
   return keepsLength ? code : point;
 }

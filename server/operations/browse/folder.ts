@@ -7,17 +7,17 @@ import {
   childrenOf,
   collapseSingleChildFolders,
   deepestCommonFolder,
-  folderOf,
-  type Parent,
+  type ParentFolder,
   rangeOfPrefix,
+  subfolderContaining,
 } from "./children.ts";
 import type { ListedChild } from "./listing.ts";
-import { type AdjacentPages, type Position, takePage } from "./paging.ts";
+import { type AdjacentPages, type PageBounds, takePage } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 import { measureFolder } from "./sizes.ts";
 
 /** A request for one page of a folder. */
-export interface FolderRequest extends Parent, Position {
+export interface FolderRequest extends ParentFolder, PageBounds {
   /** Whether to skip folders that have one child. */
   readonly collapse: boolean;
   /** Whether to add up the sizes of the page's folders. */
@@ -32,14 +32,14 @@ export interface FolderPage extends AdjacentPages {
 }
 
 /** The number of keys below each of some prefixes. */
-type Counts = Map<Key, number>;
+type KeyCountsByPrefix = Map<Key, number>;
 
 /** Reading one change from the history takes about as long as scanning this many keys. */
-const KEYS_PER_CHANGE = 20;
+const CHANGE_COST_IN_SCANNED_KEYS = 20;
 /**
- * How many changes `countByChanges` may read even for a tiny folder, since so few take negligible time.
+ * How many changes `countKeysByUndoingChanges` may read even for a tiny folder, since so few take negligible time.
  */
-const CHANGES_BUDGET_MIN = 16;
+const UNDONE_CHANGES_BUDGET_MIN = 16;
 
 /** Reads one page of a folder. */
 export async function readFolder(scan: Scan, asked: FolderRequest): Promise<FolderPage> {
@@ -48,7 +48,8 @@ export async function readFolder(scan: Scan, asked: FolderRequest): Promise<Fold
   const { entries, ...neighbours } = await takePage(childrenOf(scan, request), request);
   const folders = entries.filter(({ record }) => record === null).map(({ key }) => key);
   const wanted = { ...request, prefixes: [prefix, ...folders] };
-  const counts = await countByChanges(scan, wanted) ?? await countByKeys(scan, wanted);
+  const counts = await countKeysByUndoingChanges(scan, wanted) ??
+    await countKeysByScanning(scan, wanted);
   const children: ListedChild[] = [];
   for (const entry of entries) {
     const child = request.collapse ? await collapseSingleChildFolders(scan, entry, request) : entry;
@@ -60,18 +61,21 @@ export async function readFolder(scan: Scan, asked: FolderRequest): Promise<Fold
   return { children, count: counts.get(prefix)!, ...neighbours };
 }
 
-type CountRequest = Parent & { readonly prefixes: readonly Key[] };
+type CountRequest = ParentFolder & { readonly prefixes: readonly Key[] };
 
 /**
  * Counts the keys of folders at a past revision, by undoing the later changes in the current
  * counts. Returns null if there are too many changes.
  */
-async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts | null> {
+async function countKeysByUndoingChanges(
+  scan: Scan,
+  request: CountRequest,
+): Promise<KeyCountsByPrefix | null> {
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, view.count(rangeOfPrefix(each))]));
   const add = countUpdater(counts, request);
-  let budget = CHANGES_BUDGET_MIN + counts.get(prefix)! / KEYS_PER_CHANGE;
+  let budget = UNDONE_CHANGES_BUDGET_MIN + counts.get(prefix)! / CHANGE_COST_IN_SCANNED_KEYS;
   const since = { from: revision, to: view.revision };
   for await (const { events } of scan.revisions(rangeOfPrefix(prefix), since)) {
     budget -= events.length;
@@ -84,7 +88,7 @@ async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts
   return counts;
 }
 
-async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
+async function countKeysByScanning(scan: Scan, request: CountRequest): Promise<KeyCountsByPrefix> {
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, 0]));
   const add = countUpdater(counts, request);
@@ -97,9 +101,12 @@ async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
  * Returns a function that adds `delta` to the counts of the listed folder and of the subfolder that
  * contains a key.
  */
-function countUpdater(counts: Counts, request: Parent): (key: Key, delta: number) => void {
+function countUpdater(
+  counts: KeyCountsByPrefix,
+  request: ParentFolder,
+): (key: Key, delta: number) => void {
   return (key, delta) => {
-    for (const prefix of [request.prefix, folderOf(key, request)]) {
+    for (const prefix of [request.prefix, subfolderContaining(key, request)]) {
       if (prefix !== null && counts.has(prefix)) counts.set(prefix, counts.get(prefix)! + delta);
     }
   };

@@ -2,7 +2,7 @@
 
 import { memoryBytesOf } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";
-import { keyItemJson, keyJson } from "../../json/kv_json.ts";
+import { keyJson, keyOnlyItemJson } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
 import type { AdjacentPages } from "./paging.ts";
 import { previewOf } from "./preview.ts";
@@ -34,7 +34,7 @@ export function foldersField(children: readonly ListedChild[]): string {
  * Returns the JSON members `items` and `revision` of a listing, and `earliestMs` if details are
  * requested and a revision has a time.
  */
-export async function itemsFields(
+export async function itemsJsonFields(
   scan: Scan,
   children: readonly Child[],
   options: ItemOptions,
@@ -43,7 +43,7 @@ export async function itemsFields(
   const items: string[] = [];
   for (const { record } of children) {
     if (record === null) continue;
-    items.push(details ? await detailedJson(scan, record, options) : keyItemJson(record));
+    items.push(details ? await detailedItemJson(scan, record, options) : keyOnlyItemJson(record));
   }
   const { earliestMs } = scan.view.times;
   const earliest = details && earliestMs !== Infinity ? `,"earliestMs":${earliestMs}` : "";
@@ -56,7 +56,7 @@ export function pagingFields({ previous, next }: AdjacentPages): string {
   return `"next":${next === null ? null : keyJson(next)}${back}`;
 }
 
-async function detailedJson(
+async function detailedItemJson(
   scan: Scan,
   { key }: KvRecord,
   { revision, indexIn }: ItemOptions,
@@ -72,5 +72,5 @@ async function detailedJson(
     memoryBytes: memoryBytesOf(record),
     timeMs: view.times.timeOf(record.modRevision),
   });
-  return `${keyItemJson(record).slice(0, -1)},${details.slice(1)}`;
+  return `${keyOnlyItemJson(record).slice(0, -1)},${details.slice(1)}`;
 }

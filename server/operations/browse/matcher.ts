@@ -17,7 +17,7 @@ import { decodeUtf8 } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
 import { foldCase } from "./fold_case.ts";
-import { readableJsonOf } from "./readable_json.ts";
+import { withoutNeedlessEscapes } from "./readable_json.ts";
 import type { Scan } from "./scan.ts";
 
 /** What a search looks for, and where. */
@@ -72,7 +72,7 @@ export class Matcher {
     if (isInKey) return true;
     if (!values) return false;
     if (this.#isFoundIn(record.value)) return true;
-    const readable = readableJsonOf(record);
+    const readable = withoutNeedlessEscapes(record);
     return readable !== null && this.#isFoundIn(readable);
   }
 
@@ -89,7 +89,7 @@ export class Matcher {
     await scan.maybePause();
     if (!this.#isWord && this.#matchesKey(decodeUtf8(record.key) ?? "")) return true;
     if (!this.#wanted.values) return false;
-    if (!isSerialized(record) && record.value.length > PARSED_BYTES_MAX) return false;
+    if (!isSerialized(record) && record.value.length > PARSED_VALUE_BYTES_MAX) return false;
     let text = "";
     for (const chunk of piecesOfValue(record)) {
       if ((text += chunk).length < STEP_BYTES) continue;
@@ -164,5 +164,5 @@ const ANY_DATABASE = "*";
  * The maximum size of a value that is parsed in order to display it, which is also the limit of
  * Deno's client. Larger text and JSON would take too long to parse at once.
  */
-export const PARSED_BYTES_MAX = 65_536;
+export const PARSED_VALUE_BYTES_MAX = 65_536;
 const encoder = new TextEncoder();

@@ -3,7 +3,7 @@
 import type { Key } from "@raftkv/core/kv";
 
 /** The place and size of a page. It has at most one of the two bounds. */
-export interface Position {
+export interface PageBounds {
   /** The last key or folder of the previous page. */
   readonly after?: Key | undefined;
   /** The first key or folder of the next page. The list is then read backwards. */
@@ -23,7 +23,7 @@ export interface AdjacentPages {
  */
 export async function takePage<Entry extends { readonly key: Key }>(
   found: AsyncIterable<Entry>,
-  { after, before, limit }: Position,
+  { after, before, limit }: PageBounds,
 ): Promise<AdjacentPages & { readonly entries: readonly Entry[] }> {
   const entries: Entry[] = [];
   let hasMore = false;

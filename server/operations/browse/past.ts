@@ -5,24 +5,27 @@ import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
 import {
   joinWithCommas,
-  startText,
+  runFirstTextStep,
   type TextSteps,
   withPrefixAndSuffix,
 } from "../../json/chunked_text.ts";
 import { itemJson } from "../../json/kv_json.ts";
-import { integer, key, revision } from "../fields.ts";
-import { operation } from "../operation.ts";
+import { integerSchema, key, revision } from "../fields.ts";
+import { storeOperation } from "../operation.ts";
 import { limit, READ_FIELDS, readableRevision, readCall } from "../read.ts";
 import { revisionWithTime } from "./changes.ts";
 
 /** Lists the changes of a key. */
-export const history = operation("history", {
+export const history = storeOperation("history", {
   fields: { key, revision, limit, ...READ_FIELDS },
   failures: ["compacted", "future_revision"],
   call: ({ key, limit = LIMITS.listItemsDefault, ...request }) =>
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
       const revision = readableRevision(reader, request.revision);
-      return { json: startText(historyJson(reader.view(), { key, revision, limit })), revision };
+      return {
+        json: runFirstTextStep(historyJson(reader.view(), { key, revision, limit })),
+        revision,
+      };
     }),
 });
 
@@ -61,12 +64,12 @@ function* historyJson(
 const DATE_MS_MAX = 8_640_000_000_000_000;
 
 /** Finds the revision that was current at a given time. */
-export const revisionAt = operation("revisionAt", {
+export const revisionAt = storeOperation("revisionAt", {
   fields: {
-    timeMs: integer(0, DATE_MS_MAX).optional().meta({
+    timeMs: integerSchema(0, DATE_MS_MAX).optional().meta({
       description: "The time, in milliseconds since 1970.",
     }),
-    agoMs: integer(0).optional().meta({
+    agoMs: integerSchema(0).optional().meta({
       description: "The time, in milliseconds before the present by the clocks of the members.",
     }),
     ...READ_FIELDS,
@@ -79,8 +82,8 @@ export const revisionAt = operation("revisionAt", {
     return readCall(request, { kind: "token" }, (reader, { service }) => {
       const nowMs = Math.round(service.guard.dateMs());
       const timeMs = given ?? Math.max(0, nowMs - (agoMs ?? 0));
-      if (timeMs > nowMs + FUTURE_MS_MAX) {
-        const message = `The time is in the future: the cluster's time is ${isoOf(nowMs)}.`;
+      if (timeMs > nowMs + FUTURE_TIME_TOLERANCE_MS) {
+        const message = `The time is in the future: the cluster's time is ${formatIsoTime(nowMs)}.`;
         throw new ApiError("invalid_argument", message);
       }
       const view = reader.view();
@@ -95,7 +98,7 @@ export const revisionAt = operation("revisionAt", {
  * A requested time up to this far in the future is treated as now, since the client's clock may be
  * ahead.
  */
-const FUTURE_MS_MAX = 5_000;
+const FUTURE_TIME_TOLERANCE_MS = 5_000;
 
 function throwTimeNotInHistory(
   { compactRevision, times: { earliestMs } }: KvView,
@@ -105,10 +108,10 @@ function throwTimeNotInHistory(
     ? `Revisions have times only from cluster version ${STATE_VERSIONS.etcd} on`
     : earliestMs === Infinity
     ? "No revision in the history has a timestamp yet"
-    : `The history begins at ${isoOf(earliestMs)}, after ${isoOf(timeMs)}`;
+    : `The history begins at ${formatIsoTime(earliestMs)}, after ${formatIsoTime(timeMs)}`;
   throw new CompactedFailure(compactRevision, `${reason}.`);
 }
 
-function isoOf(timeMs: number): string {
+function formatIsoTime(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }

@@ -6,23 +6,23 @@ import type { KvRecord } from "@raftkv/core/kv";
 /**
  * The length of a `\uXXXX` escape, and so the most bytes of stored JSON that become one readable byte.
  */
-export const ESCAPE_BYTES = 6;
+export const UNICODE_ESCAPE_BYTES = 6;
 
 /**
  * Returns a JSON value with only the escapes that `JSON.stringify` writes; null if it is not JSON, or has
  * no escapes. The value may be cut off anywhere.
  */
-export function readableJsonOf(
+export function withoutNeedlessEscapes(
   { value, encoding }: Pick<KvRecord, "value" | "encoding">,
 ): Uint8Array | null {
   if (encoding !== "json" || !value.includes(BACKSLASH)) return null;
   const readable = new Uint8Array(value.length);
   let length = 0;
   for (let at = 0; at < value.length;) {
-    const point = codePointAt(value, at);
+    const point = escapedCodePointAt(value, at);
     if (point !== NO_ESCAPE) {
       length = writeCharacter(readable, length, point);
-      at += point > 0xffff ? 2 * ESCAPE_BYTES : ESCAPE_BYTES;
+      at += point > 0xffff ? 2 * UNICODE_ESCAPE_BYTES : UNICODE_ESCAPE_BYTES;
       continue;
     }
     if (value[at] === BACKSLASH && at + 1 < value.length) {
@@ -35,16 +35,16 @@ export function readableJsonOf(
 }
 
 /** Reads `\uXXXX`, or a surrogate pair of two. A lone surrogate stays as it is written. */
-function codePointAt(json: Uint8Array, at: number): number {
-  const first = codeUnitAt(json, at);
+function escapedCodePointAt(json: Uint8Array, at: number): number {
+  const first = escapedCodeUnitAt(json, at);
   if (first < 0xd800 || first > 0xdfff) return first;
-  const second = codeUnitAt(json, at + ESCAPE_BYTES);
+  const second = escapedCodeUnitAt(json, at + UNICODE_ESCAPE_BYTES);
   if (first > 0xdbff || second < 0xdc00 || second > 0xdfff) return NO_ESCAPE;
   return 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
 }
 
-function codeUnitAt(json: Uint8Array, at: number): number {
-  const end = at + ESCAPE_BYTES;
+function escapedCodeUnitAt(json: Uint8Array, at: number): number {
+  const end = at + UNICODE_ESCAPE_BYTES;
   if (end > json.length || json[at] !== BACKSLASH || json[at + 1] !== LOWER_U) return NO_ESCAPE;
   let unit = 0;
   for (let digit = at + 2; digit < end; digit++) unit = 16 * unit + HEX_VALUES[json[digit]!]!;

@@ -13,7 +13,7 @@ import type {
 } from "@raftkv/core/kv";
 import type { Host } from "../../host/host.ts";
 
-const PAGE_EVENTS = 256;
+const EVENTS_PER_PAGE = 256;
 const PAGE_BYTES = 131_072;
 
 /**
@@ -58,13 +58,13 @@ export class Scan {
     range: KeyRange,
     { from, to }: { readonly from: number; readonly to: number },
   ): AsyncGenerator<{ readonly revision: number; readonly events: readonly KvEvent[] }> {
-    const isWanted = (key: Key) => isIn(range, key);
+    const isWanted = (key: Key) => isKeyInRange(range, key);
     for (let revision = to; revision > from; revision--) {
       await this.maybePause();
       const events: KvEvent[] = [];
       this.#requireKept(revision);
       for (const event of Iterator.from(this.#history.eventsAt(revision, isWanted))) {
-        if (events.push(event) % PAGE_EVENTS !== 0) continue;
+        if (events.push(event) % EVENTS_PER_PAGE !== 0) continue;
         await this.maybePause();
         this.#requireKept(revision);
       }
@@ -92,6 +92,6 @@ export class Scan {
 }
 
 /** Whether a range includes a key. */
-export function isIn({ start, end }: KeyRange, key: Key): boolean {
+export function isKeyInRange({ start, end }: KeyRange, key: Key): boolean {
   return key >= start && (end === null || key < end);
 }

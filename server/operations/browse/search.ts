@@ -2,11 +2,11 @@
 
 import { type Child, rangeOfPrefix } from "./children.ts";
 import { Matcher, type SearchCriteria } from "./matcher.ts";
-import type { Position } from "./paging.ts";
+import type { PageBounds } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
 /** A search, with the position from which to list its matches. */
-export interface SearchRequest extends SearchCriteria, Position {
+export interface SearchRequest extends SearchCriteria, PageBounds {
   readonly revision: number;
 }
 

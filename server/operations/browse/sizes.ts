@@ -4,10 +4,10 @@ import { memoryBytesOf } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import {
   type Child,
-  childOf,
+  childContaining,
   collapseSingleChildFolders,
   deepestCommonFolder,
-  type Parent,
+  type ParentFolder,
   rangeOfPrefix,
 } from "./children.ts";
 import type { Scan } from "./scan.ts";
@@ -27,9 +27,11 @@ export interface SizedChild extends Child {
 }
 
 /** Returns the number and the total sizes of all keys in a folder. */
-export async function measureFolder(scan: Scan, folder: Parent): Promise<Sizes> {
-  const sizes = noSizes();
-  for await (const page of pagesOf(scan, folder)) for (const record of page) add(sizes, record);
+export async function measureFolder(scan: Scan, folder: ParentFolder): Promise<Sizes> {
+  const sizes = zeroSizes();
+  for await (const page of folderRecordPages(scan, folder)) {
+    for (const record of page) addRecordToSizes(sizes, record);
+  }
   return sizes;
 }
 
@@ -37,31 +39,31 @@ export async function measureFolder(scan: Scan, folder: Parent): Promise<Sizes> 
  * Returns the total sizes of a folder, and the `limit` children that take the most memory, largest
  * first.
  */
-export async function readLargest(
+export async function readLargestChildren(
   scan: Scan,
-  request: Parent & { readonly limit: number; readonly collapse: boolean },
+  request: ParentFolder & { readonly limit: number; readonly collapse: boolean },
 ): Promise<{ readonly total: Sizes; readonly children: readonly SizedChild[] }> {
   const { limit, collapse } = request;
   const { prefix } = collapse ? await deepestCommonFolder(scan, request) : request;
   const parent = { ...request, prefix };
-  const total = noSizes();
+  const total = zeroSizes();
   let candidates: SizedChild[] = [];
   let current: SizedChild | undefined;
-  for await (const page of pagesOf(scan, parent)) {
+  for await (const page of folderRecordPages(scan, parent)) {
     for (const record of page) {
       if (current?.record !== null || !record.key.startsWith(current.key)) {
         // All candidates are complete here. Dropping the small ones bounds the memory.
-        if (candidates.length >= 2 * limit) candidates = largestOf(candidates, limit);
-        const child = childOf(record, parent);
-        current = { key: child.key, record: child.record, sizes: noSizes() };
+        if (candidates.length >= 2 * limit) candidates = largestByMemory(candidates, limit);
+        const child = childContaining(record, parent);
+        current = { key: child.key, record: child.record, sizes: zeroSizes() };
         candidates.push(current);
       }
-      add(current.sizes, record);
-      add(total, record);
+      addRecordToSizes(current.sizes, record);
+      addRecordToSizes(total, record);
     }
   }
   const children: SizedChild[] = [];
-  for (const child of largestOf(candidates, limit)) {
+  for (const child of largestByMemory(candidates, limit)) {
     children.push(
       collapse ? { ...child, ...await collapseSingleChildFolders(scan, child, parent) } : child,
     );
@@ -73,19 +75,22 @@ export async function readLargest(
  * Returns the `limit` children that take the most memory. The sort is stable, so children of equal
  * size stay in the order of their names.
  */
-function largestOf(children: SizedChild[], limit: number): SizedChild[] {
+function largestByMemory(children: SizedChild[], limit: number): SizedChild[] {
   return children.sort((a, b) => b.sizes.memoryBytes - a.sizes.memoryBytes).slice(0, limit);
 }
 
-function pagesOf(scan: Scan, { prefix, revision }: Parent): AsyncGenerator<readonly KvRecord[]> {
+function folderRecordPages(
+  scan: Scan,
+  { prefix, revision }: ParentFolder,
+): AsyncGenerator<readonly KvRecord[]> {
   return scan.pages({ ...rangeOfPrefix(prefix), revision, asViews: true, limit: 1_000 });
 }
 
-function noSizes(): Sizes {
+function zeroSizes(): Sizes {
   return { count: 0, sizeBytes: 0, memoryBytes: 0 };
 }
 
-function add(sizes: Sizes, record: KvRecord): void {
+function addRecordToSizes(sizes: Sizes, record: KvRecord): void {
   sizes.count++;
   sizes.sizeBytes += record.value.length;
   sizes.memoryBytes += memoryBytesOf(record);

@@ -23,9 +23,9 @@ import {
 } from "../services.ts";
 import type { ResponseInfo } from "../response_info.ts";
 import type { ChunkedText } from "../../json/chunked_text.ts";
-import type { Action } from "../../auth/audit_log.ts";
+import type { AuditAction } from "../../auth/audit_log.ts";
 import type { Guard } from "../../auth/guard.ts";
-import type { Pipeline } from "../../flow/mod.ts";
+import type { PipelinedConnection } from "../../flow/mod.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -68,7 +68,7 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
   readonly kind: "propose";
   readonly command: Command;
   /** Creates the response once the command is applied. */
-  readonly respond: (accepted: Accepted) => Result;
+  readonly respond: (accepted: AcceptedResult) => Result;
   /**
    * If set, the node first makes a linearizable read with this timeout, so that the checks before
    * the proposal see the latest state.
@@ -114,7 +114,7 @@ export interface NodeCall<Result = ServiceResponse, Service = StoreService> {
    */
   readonly confirmMs?: number;
   /** The action to record in this node's audit log when the call begins, if auditing is on. */
-  readonly audited?: Action;
+  readonly audited?: AuditAction;
   /** Creates the response. */
   readonly respond: (service: Service, caller: Caller) => Result | Promise<Result>;
 }
@@ -131,28 +131,29 @@ export interface PendingCall<Result> extends Callbacks<Result> {
   /**
    * The client's pipelined connection, if it has one. The writes of such a connection keep their order.
    */
-  readonly client?: Pipeline | undefined;
+  readonly client?: PipelinedConnection | undefined;
 }
 
 /** The parts of a node that check a token. */
-type TokenChecker = Pick<ServingNode, "guard" | "readThen">;
+type TokenCheckingNode = Pick<ServingNode, "guard" | "readThen">;
 
 /** The result of a command that was not refused. */
-export type Accepted = Exclude<CommandResult, Refused>;
+export type AcceptedResult = Exclude<CommandResult, Refused>;
 
 /**
  * Checks the caller's permissions, and executes a call. The `ServiceCall`s of all protocols begin
  * here. It takes callbacks, which cost less than a promise for each of many messages.
  */
-export function start<Result>(
+export function authorizeAndRunCall<Result>(
   service: StoreService,
   call: ServiceCall<Result>,
   pending: PendingCall<Result>,
 ): void {
-  const denial = denialOf(service.guard, call, pending.caller);
+  const denial = permissionDenialOf(service.guard, call, pending.caller);
   if (denial === null && call.confirmMs === undefined) return run(service, call, pending);
-  const timeoutMs = call.confirmMs ?? (call.kind === "node" ? CONFIRM_MS : call.timeoutMs);
-  confirmPermissions(service, { needs: needsOf(call), denial, timeoutMs }, {
+  const timeoutMs = call.confirmMs ??
+    (call.kind === "node" ? PERMISSION_RECHECK_TIMEOUT_MS : call.timeoutMs);
+  confirmPermissions(service, { needs: permissionsNeededBy(call), denial, timeoutMs }, {
     caller: pending.caller,
     client: pending.client,
     resolve: () => run(service, call, pending),
@@ -164,10 +165,14 @@ export function start<Result>(
  * Resolves `pending` if the caller has a valid token or needs none, and else rejects it. Protocols
  * use this before they read a large request, when they do not know its call yet.
  */
-export function requireTokenThen(service: TokenChecker, pending: PendingCall<void>): void {
-  const denial = service.guard.check(pending.caller, ANY_TOKEN);
+export function requireTokenThen(service: TokenCheckingNode, pending: PendingCall<void>): void {
+  const denial = service.guard.check(pending.caller, ANY_TOKEN_PERMISSIONS);
   if (denial === null) return pending.resolve();
-  confirmPermissions(service, { needs: ANY_TOKEN, denial, timeoutMs: TIMEOUT_MS_DEFAULT }, pending);
+  confirmPermissions(service, {
+    needs: ANY_TOKEN_PERMISSIONS,
+    denial,
+    timeoutMs: TIMEOUT_MS_DEFAULT,
+  }, pending);
 }
 
 /**
@@ -175,17 +180,17 @@ export function requireTokenThen(service: TokenChecker, pending: PendingCall<voi
  *
  * @throws {ApiError} if it lacks one, or the node cannot tell
  */
-export function requireToken(service: TokenChecker, caller: Caller): Promise<void> {
+export function requireToken(service: TokenCheckingNode, caller: Caller): Promise<void> {
   return new Promise((resolve, reject) => requireTokenThen(service, { caller, resolve, reject }));
 }
 
-const ANY_TOKEN: readonly Permission[] = [{ kind: "token" }];
+const ANY_TOKEN_PERMISSIONS: readonly Permission[] = [{ kind: "token" }];
 
 /**
  * The timeout of the linearizable read that confirms a denial, for a `NodeCall` without a timeout
  * of its own.
  */
-const CONFIRM_MS = 1_000;
+const PERMISSION_RECHECK_TIMEOUT_MS = 1_000;
 
 /** A check of permissions that waits for the latest tokens and roles. */
 interface PermissionRecheck {
@@ -201,7 +206,7 @@ interface PermissionRecheck {
  * restarted and not yet applied the auth changes in its log.
  */
 function confirmPermissions(
-  service: TokenChecker,
+  service: TokenCheckingNode,
   { needs, denial, timeoutMs }: PermissionRecheck,
   pending: PendingCall<void>,
 ): void {
@@ -226,16 +231,16 @@ function confirmPermissions(
   });
 }
 
-function denialOf(
+function permissionDenialOf(
   guard: Guard,
   call: ServiceCall<unknown>,
   caller: Caller,
 ): ApiError | null {
-  return guard.isEnforced ? guard.check(caller, needsOf(call)) : null;
+  return guard.isEnforced ? guard.check(caller, permissionsNeededBy(call)) : null;
 }
 
 /** Returns the permissions that the caller of a call needs. */
-export function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
+export function permissionsNeededBy(call: ServiceCall<unknown>): readonly Permission[] {
   const needs = call.kind === "propose" ? permissionsOf(call.command) : call.needs;
   return "kind" in needs ? [needs] : needs;
 }
@@ -261,22 +266,23 @@ function run<Result>(
       const { client } = pending;
       const { connection } = call;
       return service.proposeThen(command, { timeoutMs, explain, caller, client, connection }, {
-        resolve: (result, served) => finish(pending, () => respond(acceptedOf(result)), served),
+        resolve: (result, served) =>
+          settleWithResponse(pending, () => respond(requireAcceptedResult(result)), served),
         reject,
       });
     }
     case "read":
       return service.readThen(call.freshness, call, {
         resolve: (reader, served) => {
-          const denial = denialOf(service.guard, call, caller);
+          const denial = permissionDenialOf(service.guard, call, caller);
           if (denial !== null) return reject(denial);
-          finish(pending, () => call.respond(reader, { service, caller }), served);
+          settleWithResponse(pending, () => call.respond(reader, { service, caller }), served);
         },
         reject,
       });
     case "node":
       if (call.audited !== undefined) audit({ service, caller }, call.audited);
-      return finish(pending, () => call.respond(service, caller));
+      return settleWithResponse(pending, () => call.respond(service, caller));
   }
 }
 
@@ -297,7 +303,7 @@ function maybeEndAtPrecheck<Result>(
   return response !== null;
 }
 
-function audit({ service: { guard, auditLog }, caller }: CallContext, action: Action): void {
+function audit({ service: { guard, auditLog }, caller }: CallContext, action: AuditAction): void {
   if (!guard.auth.isAudited) return;
   const { address, requestId } = caller;
   auditLog?.add({
@@ -317,22 +323,22 @@ export function execute<Result>(
   service: StoreService,
   call: ServiceCall<Result>,
   caller: Caller,
-): Promise<Executed<Result>>;
+): Promise<CallResult<Result>>;
 /** Executes a call that needs no store. */
 export function execute<Result>(
   service: ServingNode,
   call: ClusterCall<Result>,
   caller: Caller,
-): Promise<Executed<Result>>;
+): Promise<CallResult<Result>>;
 export function execute<Result>(
   service: ServingNode,
   call: ServiceCall<Result>,
   caller: Caller,
-): Promise<Executed<Result>> {
+): Promise<CallResult<Result>> {
   return new Promise((resolve, reject) =>
     // The cast is safe: the overloads allow a call that uses the store only with a service that has
     // one.
-    start(service as StoreService, call, {
+    authorizeAndRunCall(service as StoreService, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
       reject,
@@ -350,7 +356,7 @@ export function repeatRead<Result>(
   service: StoreService,
   call: ReadCall<Result>,
   caller: Caller,
-): Promise<Executed<Result>> {
+): Promise<CallResult<Result>> {
   return new Promise((resolve, reject) =>
     run(service, call, {
       caller,
@@ -361,13 +367,13 @@ export function repeatRead<Result>(
 }
 
 /** The result of a call. */
-export interface Executed<Result = ServiceResponse> {
+export interface CallResult<Result = ServiceResponse> {
   readonly result: Result;
   /** Details of how the node served it. */
   readonly served: ResponseInfo;
 }
 
-function finish<Result>(
+function settleWithResponse<Result>(
   callbacks: Callbacks<Result>,
   respond: () => Result | Promise<Result>,
   served?: ResponseInfo,
@@ -386,7 +392,7 @@ function finish<Result>(
 }
 
 /** Throws a `TypeError` for a result of a kind that its command can never have. */
-export function throwUnexpectedResult(result: Accepted): never {
+export function throwUnexpectedResult(result: AcceptedResult): never {
   throw new TypeError(`Cannot use the result of a command: It is of kind ${result.kind}`);
 }
 
@@ -395,7 +401,7 @@ export function throwUnexpectedResult(result: Accepted): never {
  *
  * @throws {ApiError} if it is one
  */
-function acceptedOf(result: CommandResult): Accepted {
+function requireAcceptedResult(result: CommandResult): AcceptedResult {
   if (result.kind !== "refused") return result;
   const failure = failureOfRefusal(result);
   throw result.replayed === true && failure instanceof ApiError

@@ -16,7 +16,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
   if (node === undefined) return null;
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
-  const boundBytes = diskBoundBytesOf(node, stateBytes);
+  const boundBytes = worstCaseDiskBytes(node, stateBytes);
   const backups = sources.backups?.directory ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
@@ -41,11 +41,13 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...monitor.stalls.json,
     ...unsavedState === undefined ? {} : { unsavedState },
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
-    ...differenceIn(contents),
+    ...contentDifferenceField(contents),
   };
 }
 
-function differenceIn({ difference, agreement }: ContentStatus): Pick<HostJson, "difference"> {
+function contentDifferenceField(
+  { difference, agreement }: ContentStatus,
+): Pick<HostJson, "difference"> {
   if (difference === null) return {};
   const sides = difference.sides.map((members) => ({ members }));
   const agreed = agreement && { agreedRevision: agreement.revision };
@@ -56,7 +58,7 @@ function differenceIn({ difference, agreement }: ContentStatus): Pick<HostJson, 
  * Returns the disk space that the log and the snapshots may need, by the rule under "Disk" in
  * docs/sizing.md.
  */
-export function diskBoundBytesOf(
+export function worstCaseDiskBytes(
   { snapshotLogBytesMin }: Pick<NodeGauges, "snapshotLogBytesMin">,
   stateBytes: number,
 ): number {

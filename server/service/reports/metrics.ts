@@ -1,25 +1,25 @@
 // The metrics of a node. Where etcd has the same one, the name differs only in its first word.
 //
-// To add a metric, call `metric` in the function of its subject, and run `deno task build
+// To add a metric, call `formatMetric` in the function of its subject, and run `deno task build
 // reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
 // and any other a gauge. Keep a new count or histogram in `Monitor`.
 
-import { diskBoundBytesOf } from "./host_status.ts";
+import { worstCaseDiskBytes } from "./host_status.ts";
 import {
-  clusterBackups,
+  clusterBackupStatus,
   type NodeGauges,
   type ReportSources,
   type StoreGauges,
 } from "./sources.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
-import { metric, type Series } from "../../monitor/prometheus.ts";
+import { formatMetric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
 
 /**
  * How long a scrape waits for the peers and the disk. It is short, since the other metrics matter
  * most when those hang.
  */
-const WAIT_MS_MAX = 500;
+const SCRAPE_WAIT_MS_MAX = 500;
 
 /** Returns all metrics. */
 export async function metricsText(sources: ReportSources): Promise<string> {
@@ -28,7 +28,7 @@ export async function metricsText(sources: ReportSources): Promise<string> {
   const store = sources.store?.();
   const [peers, usedBytes] = await Promise.all([
     peerMetrics(sources),
-    monitor.disk.usedBytes(node?.dataDirectory ?? null, WAIT_MS_MAX),
+    monitor.disk.usedBytes(node?.dataDirectory ?? null, SCRAPE_WAIT_MS_MAX),
   ]);
   // Continue in a time slice: one response of the peers resumes all waiting scrapes, and each
   // writes thousands of lines.
@@ -48,58 +48,58 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
   const { monitor, nodeId: node, clusterId: cluster } = service;
   const { role, leaderId, term, commitIndex, appliedIndex } = service.status();
   return [
-    metric("raftkv_server_info", "The ids of node and cluster.", [[{ node, cluster }, 1]]),
-    metric("raftkv_server_has_leader", "Whether the node knows a leader.", leaderId !== null),
-    metric("raftkv_server_is_leader", "Whether the node leads.", role === "leader"),
-    metric("raftkv_server_is_learner", "Whether the node is a learner.", role === "learner"),
-    metric(
+    formatMetric("raftkv_server_info", "The ids of node and cluster.", [[{ node, cluster }, 1]]),
+    formatMetric("raftkv_server_has_leader", "Whether the node knows a leader.", leaderId !== null),
+    formatMetric("raftkv_server_is_leader", "Whether the node leads.", role === "leader"),
+    formatMetric("raftkv_server_is_learner", "Whether the node is a learner.", role === "learner"),
+    formatMetric(
       "raftkv_cluster_version",
       "The cluster version: the data format that all members must support.",
       service.clusterVersion,
     ),
-    metric("raftkv_server_term", "The node's term.", term),
-    metric(
+    formatMetric("raftkv_server_term", "The node's term.", term),
+    formatMetric(
       "raftkv_server_leader_changes_seen_total",
       "Leader changes that the node has seen.",
       monitor.leaderChanges,
     ),
-    metric("raftkv_server_proposals_committed_total", "The commit index.", commitIndex),
-    metric("raftkv_server_proposals_applied_total", "The applied index.", appliedIndex),
-    metric(
+    formatMetric("raftkv_server_proposals_committed_total", "The commit index.", commitIndex),
+    formatMetric("raftkv_server_proposals_applied_total", "The applied index.", appliedIndex),
+    formatMetric(
       "raftkv_server_proposals_failed_total",
       "Proposals that failed without a result, for example by a timeout.",
       monitor.failedProposals,
     ),
-    metric("raftkv_server_apply_duration_seconds", "Time to apply a batch.", monitor.apply),
-    metric(
+    formatMetric("raftkv_server_apply_duration_seconds", "Time to apply a batch.", monitor.apply),
+    formatMetric(
       "raftkv_disk_wal_fsync_duration_seconds",
       "Time to write and sync a batch.",
       monitor.fsync,
     ),
-    metric(
+    formatMetric(
       "raftkv_disk_sync_pending_seconds",
       "The time for which a sync has been pending.",
       monitor.stalls.sync.ms / 1_000,
     ),
-    metric(
+    formatMetric(
       "raftkv_server_commit_pending_seconds",
       "The time for which entries have waited at this leader without a commit.",
       monitor.stalls.commit.ms / 1_000,
     ),
-    metric(
+    formatMetric(
       "raftkv_server_contents_differ",
       "Whether the contents of members differ.",
       replica.contents.difference !== null,
     ),
-    metric("raftkv_disk_full", "Whether the disk is nearly full.", replica.isShortOfRoom),
-    metric("raftkv_auth_enabled", "Whether requests need a token.", service.guard.isEnforced),
+    formatMetric("raftkv_disk_full", "Whether the disk is nearly full.", replica.isShortOfRoom),
+    formatMetric("raftkv_auth_enabled", "Whether requests need a token.", service.guard.isEnforced),
   ];
 }
 
 async function peerMetrics({ service, replica }: ReportSources): Promise<readonly string[]> {
   const { commitIndex } = service.status();
   // A node that is overloaded or stopping cannot ask, and its other metrics matter most then.
-  const members = await service.memberStatuses({ timeoutMs: WAIT_MS_MAX }).catch(() => []);
+  const members = await service.memberStatuses({ timeoutMs: SCRAPE_WAIT_MS_MAX }).catch(() => []);
   const peers = members.filter(({ member }) => member.id !== service.nodeId);
   const up = peers.map((
     { member, status },
@@ -113,14 +113,18 @@ async function peerMetrics({ service, replica }: ReportSources): Promise<readonl
   const skews = [...replica.reports].filter(([peer]) => peer !== service.nodeId)
     .map(([peer, { skewMs }]): Series => [{ peer }, skewMs / 1_000]);
   return [
-    metric("raftkv_network_peer_clock_skew_seconds", "How far the peer's clock is ahead.", skews),
-    metric("raftkv_network_active_peers", "Whether the peer responds.", up),
-    metric(
+    formatMetric(
+      "raftkv_network_peer_clock_skew_seconds",
+      "How far the peer's clock is ahead.",
+      skews,
+    ),
+    formatMetric("raftkv_network_active_peers", "Whether the peer responds.", up),
+    formatMetric(
       "raftkv_network_peer_lag_entries",
       "Committed entries that the peer has not applied.",
       lags,
     ),
-    metric(
+    formatMetric(
       "raftkv_network_peer_stalled_seconds",
       "The time for which this leader has waited for the peer to store an entry.",
       stalls,
@@ -134,8 +138,8 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   );
   const durations = routes.map(({ labels, durations }): Series => [labels, durations]);
   return [
-    metric("raftkv_server_requests_total", "Responses, by route and HTTP status.", counts),
-    metric(
+    formatMetric("raftkv_server_requests_total", "Responses, by route and HTTP status.", counts),
+    formatMetric(
       "raftkv_server_request_duration_seconds",
       "Time from a request to its response.",
       durations,
@@ -144,21 +148,25 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
 }
 
 function backupMetrics(sources: ReportSources): readonly string[] {
-  const { intervalMs = 0, last = null, failures = [] } = clusterBackups(sources) ?? {};
+  const { intervalMs = 0, last = null, failures = [] } = clusterBackupStatus(sources) ?? {};
   const age: readonly Series[] = last === null ? [] : [[{}, last.ageMs / 1_000]];
   const isFailing = failures.some(({ nodeId }) => nodeId === sources.service.nodeId);
   return [
-    metric("raftkv_backup_age_seconds", "The age of the cluster's newest backup.", age),
-    metric("raftkv_backup_interval_seconds", "The time between backups.", intervalMs / 1_000),
-    metric("raftkv_backup_failing", "Whether the node's last backup failed.", isFailing),
+    formatMetric("raftkv_backup_age_seconds", "The age of the cluster's newest backup.", age),
+    formatMetric("raftkv_backup_interval_seconds", "The time between backups.", intervalMs / 1_000),
+    formatMetric("raftkv_backup_failing", "Whether the node's last backup failed.", isFailing),
   ];
 }
 
 function machineMetrics({ service }: ReportSources): readonly string[] {
   const { machineVersion, stateBytes } = service;
   return machineVersion === undefined ? [] : [
-    metric("raftkv_machine_version", "The version of the state machine.", machineVersion),
-    metric("raftkv_machine_state_bytes", "The size of the state when last encoded.", stateBytes),
+    formatMetric("raftkv_machine_version", "The version of the state machine.", machineVersion),
+    formatMetric(
+      "raftkv_machine_state_bytes",
+      "The size of the state when last encoded.",
+      stateBytes,
+    ),
   ];
 }
 
@@ -169,23 +177,35 @@ function storeMetrics(
   const { quota } = store;
   const parts = Object.entries(store.memory).map(([part, bytes]): Series => [{ part }, bytes]);
   return [
-    metric("raftkv_memory_used_bytes", "The memory of the store, by part.", parts),
-    metric("raftkv_memory_quota_bytes", "The smallest quota of a member.", quota.quotaBytes),
-    metric(
+    formatMetric("raftkv_memory_used_bytes", "The memory of the store, by part.", parts),
+    formatMetric("raftkv_memory_quota_bytes", "The smallest quota of a member.", quota.quotaBytes),
+    formatMetric(
       "raftkv_memory_full",
       "Whether the store has reached its quota, and refuses writes that add data.",
       quota.level === "full",
     ),
-    metric("raftkv_mvcc_keys", "Keys at the current revision.", store.keys),
-    metric(
+    formatMetric("raftkv_mvcc_keys", "Keys at the current revision.", store.keys),
+    formatMetric(
       "raftkv_mvcc_db_total_size_in_use_in_bytes",
       "The size of keys, values and history.",
       stateBytes,
     ),
-    metric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
-    metric("raftkv_mvcc_compact_revision", "The first readable revision.", store.compactRevision),
-    metric("raftkv_mvcc_watchers", "Open watches.", store.socketWatches + monitor.streamedWatches),
-    metric("raftkv_auth_tokens_expiring", "Tokens about to expire.", tokens?.list().length ?? 0),
+    formatMetric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
+    formatMetric(
+      "raftkv_mvcc_compact_revision",
+      "The first readable revision.",
+      store.compactRevision,
+    ),
+    formatMetric(
+      "raftkv_mvcc_watchers",
+      "Open watches.",
+      store.socketWatches + monitor.streamedWatches,
+    ),
+    formatMetric(
+      "raftkv_auth_tokens_expiring",
+      "Tokens about to expire.",
+      tokens?.list().length ?? 0,
+    ),
   ];
 }
 
@@ -198,25 +218,33 @@ function nodeMetrics(
     ? []
     : [[{}, certificate.expiresMs / 1_000]];
   return [
-    metric(
+    formatMetric(
       "raftkv_server_proposals_pending",
       "Requests that wait for the cluster.",
       node.pendingRequests,
     ),
-    metric("raftkv_network_connections", "Accepted connections that are open.", node.connections),
-    metric("raftkv_network_connections_max", "The setting --connections-max.", node.connectionsMax),
-    metric("raftkv_disk_used_bytes", "The size of the data directory.", usedBytes ?? []),
-    metric(
+    formatMetric(
+      "raftkv_network_connections",
+      "Accepted connections that are open.",
+      node.connections,
+    ),
+    formatMetric(
+      "raftkv_network_connections_max",
+      "The setting --connections-max.",
+      node.connectionsMax,
+    ),
+    formatMetric("raftkv_disk_used_bytes", "The size of the data directory.", usedBytes ?? []),
+    formatMetric(
       "raftkv_disk_bound_bytes",
       "The space that log and snapshots may need.",
-      diskBoundBytesOf(node, stateBytes),
+      worstCaseDiskBytes(node, stateBytes),
     ),
-    metric(
+    formatMetric(
       "raftkv_tls_certificate_expiry_timestamp_seconds",
       "The first expiry time in the chain of the certificate.",
       expiry,
     ),
-    metric(
+    formatMetric(
       "raftkv_credentials_unusable",
       "Credential files that the node cannot use, or that others will refuse when it presents them.",
       node.unusable.length + node.faults.length,
@@ -227,16 +255,20 @@ function nodeMetrics(
 function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): readonly string[] {
   const { residentBytes, heapUsedBytes, cpuMs } = resources.usage();
   return [
-    metric("process_resident_memory_bytes", "Resident memory.", residentBytes),
-    metric("process_heap_bytes", "The used part of V8's heap.", heapUsedBytes),
-    metric(
+    formatMetric("process_resident_memory_bytes", "Resident memory.", residentBytes),
+    formatMetric("process_heap_bytes", "The used part of V8's heap.", heapUsedBytes),
+    formatMetric(
       "raftkv_process_memory_limit_bytes",
       "The memory that the process may use.",
       memoryLimits.memoryBytes,
     ),
-    metric("raftkv_process_heap_limit_bytes", "The limit of V8's heap.", memoryLimits.heapBytes),
-    metric("process_cpu_seconds_total", "CPU time.", cpuMs / 1e3),
-    metric(
+    formatMetric(
+      "raftkv_process_heap_limit_bytes",
+      "The limit of V8's heap.",
+      memoryLimits.heapBytes,
+    ),
+    formatMetric("process_cpu_seconds_total", "CPU time.", cpuMs / 1e3),
+    formatMetric(
       "process_start_time_seconds",
       "The start time of the process.",
       clock.originMs / 1e3,

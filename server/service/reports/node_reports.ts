@@ -12,9 +12,9 @@ import type { MemberStatus } from "@raftkv/core/replica";
 import type { ReportService, TimeLimit } from "../services.ts";
 import { hostStatusOf } from "./host_status.ts";
 import { metricsText } from "./metrics.ts";
-import { clusterBackups, type ReportedService, type ReportSources } from "./sources.ts";
+import { clusterBackupStatus, type ReportedService, type ReportSources } from "./sources.ts";
 
-const TOKEN_NAMES_MAX = 10;
+const EXPIRING_TOKEN_NAMES_MAX = 10;
 
 /**
  * Creates a node's health, status and metrics reports. It reads its sources at each call, and keeps
@@ -62,7 +62,7 @@ export class NodeReports implements ReportService {
     const members = await service.memberStatuses(limit);
     const { leaderId, term } = service.status();
     const { machineVersion, memory } = service;
-    const backups = clusterBackups(this.sources);
+    const backups = clusterBackupStatus(this.sources);
     const since = service.monitor.onsets.own;
     return {
       clusterId: service.clusterId,
@@ -99,7 +99,9 @@ export class NodeReports implements ReportService {
   #expiringTokens(mayListTokens: boolean): Pick<ClusterStatusAnswer, "expiringTokens"> {
     const tokens = this.sources.tokens?.list() ?? [];
     if (tokens.length === 0) return {};
-    const names = mayListTokens ? tokens.slice(0, TOKEN_NAMES_MAX).map(({ name }) => name) : [];
+    const names = mayListTokens
+      ? tokens.slice(0, EXPIRING_TOKEN_NAMES_MAX).map(({ name }) => name)
+      : [];
     return { expiringTokens: { count: tokens.length, leftMs: tokens[0]!.leftMs, names } };
   }
 

@@ -73,7 +73,9 @@ export interface QuotaGauges {
 }
 
 /** Returns the scheduled backups of the cluster; null if no connected member writes any. */
-export function clusterBackups({ service, replica, backups }: ReportSources): BackupsJson | null {
+export function clusterBackupStatus(
+  { service, replica, backups }: ReportSources,
+): BackupsJson | null {
   const members = [
     { nodeId: service.nodeId, backups: backups?.state },
     ...Array.from(replica.reports, ([nodeId, { backups }]) => ({ nodeId, backups })),

@@ -27,7 +27,7 @@ interface WaitingWrite extends Callbacks<TimeLimit> {
 }
 
 /** The maximum number of writes that may wait for a cluster version. */
-const WAITING_MAX = 256;
+const WAITING_WRITES_MAX = 256;
 
 /** The version of the cluster, as one node sees it. */
 export class ClusterVersion {
@@ -79,7 +79,9 @@ export class ClusterVersion {
    * half of the timeout, so that the error reaches the client before its own timer fires.
    */
   await(version: number, { timeoutMs }: TimeLimit, callbacks: Callbacks<TimeLimit>): void {
-    if (this.#waiting.size >= WAITING_MAX) return callbacks.reject(new ApiError("overloaded"));
+    if (this.#waiting.size >= WAITING_WRITES_MAX) {
+      return callbacks.reject(new ApiError("overloaded"));
+    }
     this.#waiting.add({
       ...callbacks,
       version,

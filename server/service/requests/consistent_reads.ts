@@ -7,13 +7,13 @@ import type { KvReader } from "@raftkv/core/kv";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../services.ts";
 import { stateLostFailure } from "./refusals.ts";
-import { readSpans, type ResponseInfo } from "../response_info.ts";
+import { type ResponseInfo, timingSpansOfRead } from "../response_info.ts";
 import type { RevisionFeed } from "../watches/revision_feed.ts";
-import { Pacer } from "../../flow/mod.ts";
+import { ThreadTimePacer } from "../../flow/mod.ts";
 import type { Host } from "../../host/host.ts";
 
 /** Dependencies of the reads of a node. */
-export interface ReadingNode {
+export interface ConsistentReadsOptions {
   readonly reader: KvReader;
   readonly events: Pick<RevisionFeed, "reached">;
   readonly isStopping: () => boolean;
@@ -34,12 +34,12 @@ export interface ReadingNode {
 
 /** Serves the reads of one node and tracks the age of its state. */
 export class ConsistentReads {
-  readonly #node: ReadingNode;
+  readonly #node: ConsistentReadsOptions;
   /**
    * Spreads reads over time, since one read index may release thousands. A delayed read may safely
    * see a later state.
    */
-  readonly #pacer: Pacer;
+  readonly #pacer: ThreadTimePacer;
   /**
    * The node's state has all writes that were acknowledged before this monotonic time. Only a read
    * index advances it, since a heartbeat may come from a deposed leader that does not know of its
@@ -47,9 +47,9 @@ export class ConsistentReads {
    */
   #freshAtMs = -Infinity;
 
-  constructor(node: ReadingNode) {
+  constructor(node: ConsistentReadsOptions) {
     this.#node = node;
-    this.#pacer = new Pacer(node.host);
+    this.#pacer = new ThreadTimePacer(node.host);
   }
 
   /** Calls back when the read may see the state; the callback must read at once. */
@@ -73,12 +73,15 @@ export class ConsistentReads {
           // A lease read that a quorum has confirmed is reported as linearizable.
           consistency: timings.proof === "lease" ? "lease" : "linearizable",
           ...(options.explain === true
-            ? { spans: readSpans(timings, { startMs, endMs: this.#node.host.clock.nowMs() }) }
+            ? {
+              spans: timingSpansOfRead(timings, { startMs, endMs: this.#node.host.clock.nowMs() }),
+            }
             : {}),
         });
         this.#whenReached({ wanted, options, startMs }, callbacks, served);
       },
-      reject: (thrown) => callbacks.reject(consistency === "stale" ? tooStale(thrown) : thrown),
+      reject: (thrown) =>
+        callbacks.reject(consistency === "stale" ? mapToTooStaleError(thrown) : thrown),
     });
   }
 
@@ -140,7 +143,7 @@ export class ConsistentReads {
  * Turns `no_leader` and `timeout` into `too_stale`. It is for a stale read with an age limit that
  * got no read index, so that the age of the state is unknown.
  */
-function tooStale(thrown: unknown): unknown {
+function mapToTooStaleError(thrown: unknown): unknown {
   const isUnanswered = thrown instanceof ApiError &&
     (thrown.code === "no_leader" || thrown.code === "timeout");
   return isUnanswered ? new ApiError("too_stale") : thrown;

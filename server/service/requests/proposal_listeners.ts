@@ -9,7 +9,7 @@ import { type Command, requestKeyOf, type SessionRef } from "@raftkv/core/kv";
  *
  * @returns A function that removes the listener. The caller must call it in any case.
  */
-export type WhenProposed = (write: SessionRef, callback: () => void) => () => void;
+export type AddProposalListener = (write: SessionRef, callback: () => void) => () => void;
 
 interface Listener {
   readonly sequence: number;
@@ -20,7 +20,7 @@ interface Listener {
 export class ProposalListeners {
   readonly #listeners = new PendingMap<number, Listener>();
 
-  readonly add: WhenProposed = ({ session, sequence }, callback) => {
+  readonly add: AddProposalListener = ({ session, sequence }, callback) => {
     this.#listeners.set(session, { sequence, callback });
     return () => void this.#take({ session, sequence });
   };

@@ -17,11 +17,11 @@ import type { Monitor } from "../../monitor/monitor.ts";
 import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
-import { writeSpans } from "../response_info.ts";
+import { timingSpansOfWrite } from "../response_info.ts";
 import { PROPOSED_COST_MAX } from "../../flow/limits.ts";
-import { ownerOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
+import { fairnessKeyOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
 import { ProposalListeners } from "./proposal_listeners.ts";
-import type { Renewals } from "./renewals.ts";
+import type { LeaseRenewalBatcher } from "./renewals.ts";
 
 /** The parts of a node that a command passes through on its way to the replica. */
 export interface ProposerOptions {
@@ -31,7 +31,7 @@ export interface ProposerOptions {
   readonly guard: Guard;
   readonly version: ClusterVersion;
   readonly queue: WriteQueue;
-  readonly renewals: Renewals;
+  readonly renewals: LeaseRenewalBatcher;
   readonly requests: ReplicaRequests<CommandResult>;
 }
 
@@ -143,7 +143,7 @@ export class Proposer {
           return this.#send({ ...proposal, namesCaller: true });
         }
         if (trace === undefined) return resolve(result);
-        resolve(result, { spans: writeSpans(trace, { startMs, endMs: clock.nowMs() }) });
+        resolve(result, { spans: timingSpansOfWrite(trace, { startMs, endMs: clock.nowMs() }) });
       },
       reject: (thrown) => {
         monitor.failedProposals++;
@@ -186,7 +186,7 @@ export class Proposer {
       this.listeners.onProposed(command);
     };
     const connection = options.client ?? options.connection;
-    const owner = ownerOf(options.caller ?? ANONYMOUS);
+    const owner = fairnessKeyOf(options.caller ?? ANONYMOUS);
     return { payload, cost, connection, owner, deadlineMs, propose, reject };
   }
 }

@@ -41,20 +41,23 @@ export function catchingUpFailure(): ApiError {
  * The maximum estimated size of the member list: an eighth of what a snapshot's header can hold.
  * The rest is a margin for changes that this node has not seen.
  */
-const MEMBERS_BYTES_MAX = 131_072;
+const MEMBER_LIST_BYTES_MAX = 131_072;
 /** An upper bound on the encoded size of a member, without its URL. */
-const MEMBER_BYTES = 256;
+const MEMBER_OVERHEAD_BYTES = 256;
 
 /**
  * Refuses to add members if the member list might then not fit in the header of a snapshot.
  *
  * @throws {ApiError} `invalid_body`
  */
-export function checkMembersFit(
+export function checkMembersFitInSnapshot(
   members: readonly { readonly url: string }[],
   added: readonly { readonly url: string }[],
 ): void {
-  const bytes = [...members, ...added].reduce((sum, { url }) => sum + MEMBER_BYTES + url.length, 0);
-  if (added.length === 0 || bytes <= MEMBERS_BYTES_MAX) return;
+  const bytes = [...members, ...added].reduce(
+    (sum, { url }) => sum + MEMBER_OVERHEAD_BYTES + url.length,
+    0,
+  );
+  if (added.length === 0 || bytes <= MEMBER_LIST_BYTES_MAX) return;
   throw new ApiError("invalid_body", "The list of members would be too long: remove some first.");
 }

@@ -15,8 +15,8 @@ export interface LeaseLifetime {
   readonly leftMs: number;
 }
 
-/** The dependencies and the heartbeat interval of `Renewals`. */
-export interface RenewalsOptions {
+/** The dependencies and the heartbeat interval of `LeaseRenewalBatcher`. */
+export interface LeaseRenewalBatcherOptions {
   readonly clock: Clock;
   readonly heartbeatMs: number;
   readonly queue: Pick<WriteQueue, "add" | "expedite">;
@@ -28,8 +28,8 @@ export interface RenewalsOptions {
  * Delays lease renewals briefly to batch them, and keeps them in order with the grant and the
  * revocation of their lease.
  */
-export class Renewals {
-  readonly #options: RenewalsOptions;
+export class LeaseRenewalBatcher {
+  readonly #options: LeaseRenewalBatcherOptions;
   /** The renewals of each lease that are held or in the queue. */
   readonly #waiting = new Map<number, Set<QueuedWrite>>();
   /** The number of pending grants and revocations of each lease. */
@@ -42,7 +42,7 @@ export class Renewals {
   #recent = 0;
   #recentAtMs = 0;
 
-  constructor(options: RenewalsOptions) {
+  constructor(options: LeaseRenewalBatcherOptions) {
     this.#options = options;
   }
 
@@ -118,14 +118,14 @@ export class Renewals {
     this.#lastRenewalMs.set(connection, nowMs);
     if (nowMs - lastMs < 2 * heartbeatMs || !this.#countArrival(nowMs)) return false;
     const term = termOf(lease);
-    const spareMs = HEARTBEATS_LEFT_TO_HOLD * heartbeatMs;
+    const spareMs = HELD_RENEWAL_HEARTBEATS_LEFT_MIN * heartbeatMs;
     return term !== null && term.leftMs >= Math.max(term.ttlMs / 2, spareMs) &&
       deadlineMs - nowMs >= spareMs;
   }
 
   /** Counts a renewal, and returns whether they arrive fast enough to be worth batching. */
   #countArrival(nowMs: number): boolean {
-    const leaked = RENEWALS_DRAINED_PER_HEARTBEAT * (nowMs - this.#recentAtMs) /
+    const leaked = UNBATCHED_RENEWALS_PER_HEARTBEAT * (nowMs - this.#recentAtMs) /
       this.#options.heartbeatMs;
     this.#recent = Math.min(Math.max(0, this.#recent - leaked) + 1, 2 * RENEWAL_BATCHING_THRESHOLD);
     this.#recentAtMs = nowMs;
@@ -137,10 +137,10 @@ export class Renewals {
  * How many renewals drain from the leaky bucket per heartbeat interval. Batching begins once
  * `RENEWAL_BATCHING_THRESHOLD` more have arrived than this rate accounts for.
  */
-const RENEWALS_DRAINED_PER_HEARTBEAT = 2;
+const UNBATCHED_RENEWALS_PER_HEARTBEAT = 2;
 const RENEWAL_BATCHING_THRESHOLD = 8;
 /**
  * A renewal is held only if both its lease and its request's timeout have at least this many
  * heartbeat intervals left.
  */
-const HEARTBEATS_LEFT_TO_HOLD = 10;
+const HELD_RENEWAL_HEARTBEATS_LEFT_MIN = 10;

@@ -14,10 +14,10 @@ import type { Clock } from "../../host/host.ts";
 import type { Callbacks, TimeLimit } from "../services.ts";
 
 /** A reply of the replica that is not a failure. */
-export type Success<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
+export type SuccessReply<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
 
 /** A request for the replica, and the callbacks for its end. */
-export interface ReplicaRequest<Result> extends Callbacks<Success<Result>> {
+export interface ReplicaRequest<Result> extends Callbacks<SuccessReply<Result>> {
   readonly inputOf: (requestId: RequestId, deadlineMs: number) => Input;
 }
 
@@ -25,7 +25,7 @@ export interface ReplicaRequest<Result> extends Callbacks<Success<Result>> {
 export class ReplicaRequests<Result> {
   readonly #push: (input: Input) => void;
   readonly #clock: Clock;
-  readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
+  readonly #pending = new PendingMap<RequestId, Callbacks<SuccessReply<Result>>>();
   #lastId = 0;
   #isStopping = false;
 
@@ -49,7 +49,10 @@ export class ReplicaRequests<Result> {
   }
 
   /** Sends a request to the replica and resolves to the reply. */
-  replyTo(limit: TimeLimit, inputOf: ReplicaRequest<Result>["inputOf"]): Promise<Success<Result>> {
+  replyTo(
+    limit: TimeLimit,
+    inputOf: ReplicaRequest<Result>["inputOf"],
+  ): Promise<SuccessReply<Result>> {
     return new Promise((resolve, reject) => this.send(limit, { inputOf, resolve, reject }));
   }
 

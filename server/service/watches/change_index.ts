@@ -2,10 +2,10 @@
 // sorts its changes by key, and all others search that index. So watches that resume together share
 // one pass over the history.
 
-import { countWhile, type EventHistory } from "@raftkv/core/internal";
+import { type EventHistory, partitionPoint } from "@raftkv/core/internal";
 import type { Key, KeyRange } from "@raftkv/core/kv";
-import { STEP_WORK } from "../../steps.ts";
-import { countBefore } from "./range_index.ts";
+import { WORK_UNITS_PER_STEP } from "../../steps.ts";
+import { countKeysBefore } from "./range_index.ts";
 
 /** The changes of a run of consecutive revisions, sorted by key. */
 interface IndexedRevisionSpan {
@@ -19,7 +19,7 @@ interface IndexedRevisionSpan {
 }
 
 /** The result of `ChangeIndex.skip`: where the watch goes on, and how much work the search took. */
-export interface SkipResult {
+export interface NextRevisionSearchResult {
   /** No revision before this one has changed the range. */
   readonly next: number;
   readonly work: number;
@@ -45,11 +45,11 @@ export class ChangeIndex {
   skip(
     range: KeyRange,
     { from, through }: { readonly from: number; readonly through: number },
-  ): SkipResult {
-    if (through - from < REVISIONS_MIN) return { next: from, work: 0 };
-    const at = countWhile(this.#spans, ({ end }) => end <= from);
+  ): NextRevisionSearchResult {
+    if (through - from < REVISIONS_TO_USE_INDEX_MIN) return { next: from, work: 0 };
+    const at = partitionPoint(this.#spans, ({ end }) => end <= from);
     let span = this.#spans[at];
-    let work = SEARCH_WORK;
+    let work = SEARCH_WORK_UNITS;
     if (span === undefined || span.first > from) {
       span = this.#read(from, Math.min(span?.first ?? Infinity, through + 1));
       if (span.end > from) this.#spans.splice(at, 0, span);
@@ -57,8 +57,8 @@ export class ChangeIndex {
     }
     let next = Math.min(span.end, through + 1);
     const { keys, revisions } = span;
-    const to = countBefore(keys, range.end);
-    for (let change = countBefore(keys, range.start); change < to; change++) {
+    const to = countKeysBefore(keys, range.end);
+    for (let change = countKeysBefore(keys, range.start); change < to; change++) {
       if (revisions[change]! >= from) next = Math.min(next, revisions[change]!);
     }
     return { next, work };
@@ -70,15 +70,15 @@ export class ChangeIndex {
   }
 
   /**
-   * Builds a span from revision `first` on, with at most `STEP_WORK` revisions and changes. A
+   * Builds a span from revision `first` on, with at most `WORK_UNITS_PER_STEP` revisions and changes. A
    * revision with more changes is in no span, since its own keys are already sorted.
    */
   #read(first: number, endMax: number): IndexedRevisionSpan {
     const changes: { key: Key; revision: number }[] = [];
     let revision = first;
-    for (; revision < Math.min(endMax, first + STEP_WORK); revision++) {
+    for (; revision < Math.min(endMax, first + WORK_UNITS_PER_STEP); revision++) {
       const keys = this.#history.keysAt(revision);
-      if (keys === null || changes.length + keys.length > STEP_WORK) break;
+      if (keys === null || changes.length + keys.length > WORK_UNITS_PER_STEP) break;
       for (const key of keys) changes.push({ key, revision });
     }
     changes.sort((a, b) => a.key < b.key ? -1 : a.key > b.key ? 1 : 0);
@@ -88,5 +88,5 @@ export class ChangeIndex {
 }
 
 /** A watch with fewer revisions than this to read visits each of them instead of using the index. */
-const REVISIONS_MIN = 16;
-const SEARCH_WORK = 4;
+const REVISIONS_TO_USE_INDEX_MIN = 16;
+const SEARCH_WORK_UNITS = 4;

@@ -1,7 +1,7 @@
 // Finds the ranges that include given keys, at a cost that grows with the matches and with the
 // logarithm of the others. It is an interval tree on a treap.
 
-import { countWhile } from "@raftkv/core/internal";
+import { partitionPoint } from "@raftkv/core/internal";
 import type { Random } from "@raftkv/core";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 
@@ -73,7 +73,7 @@ export class RangeIndex<Item> {
       if (last !== null && !precedes(last, node)) return visit(node.right, first);
       visit(node.left, first);
       if (page.length === pageSize) return;
-      const next = keys?.[countBefore(keys, node.start)];
+      const next = keys?.[countKeysBefore(keys, node.start)];
       if ((keys === null || isBefore(next, node.end)) && page.push(node.item) === pageSize) {
         last = node;
       } else visit(node.right, next);
@@ -87,8 +87,8 @@ export class RangeIndex<Item> {
 }
 
 /** Counts the sorted `keys` that are before `bound`. A null bound is after all keys. */
-export function countBefore(keys: readonly Key[], bound: Key | null): number {
-  return countWhile(keys, (key) => isBefore(key, bound));
+export function countKeysBefore(keys: readonly Key[], bound: Key | null): number {
+  return partitionPoint(keys, (key) => isBefore(key, bound));
 }
 
 function isBefore(key: Key | undefined, end: Key | null): boolean {
@@ -102,11 +102,11 @@ function precedes(node: Node<unknown>, other: Node<unknown>): boolean {
 function insert<Item>(node: Subtree<Item>, added: Node<Item>): Node<Item> {
   if (node === null || added.priority > node.priority) {
     [added.left, added.right] = split(node, added);
-    return withEndMax(added);
+    return updateSubtreeEndMax(added);
   }
   if (precedes(node, added)) node.right = insert(node.right, added);
   else node.left = insert(node.left, added);
-  node.endMax = laterEnd(node.endMax, added);
+  node.endMax = maxEndWithSubtree(node.endMax, added);
   return node;
 }
 
@@ -117,28 +117,28 @@ function split<Item>(node: Subtree<Item>, at: Node<Item>): [Subtree<Item>, Subtr
   if (precedes(node, at)) {
     const [before, after] = split(node.right, at);
     node.right = before;
-    return [withEndMax(node), after];
+    return [updateSubtreeEndMax(node), after];
   }
   const [before, after] = split(node.left, at);
   node.left = after;
-  return [before, withEndMax(node)];
+  return [before, updateSubtreeEndMax(node)];
 }
 
 function merge<Item>(before: Subtree<Item>, after: Subtree<Item>): Subtree<Item> {
   if (before === null || after === null) return before ?? after;
   if (before.priority > after.priority) {
     before.right = merge(before.right, after);
-    return withEndMax(before);
+    return updateSubtreeEndMax(before);
   }
   after.left = merge(before, after.left);
-  return withEndMax(after);
+  return updateSubtreeEndMax(after);
 }
 
-function withEndMax<Item>(node: Node<Item>): Node<Item> {
-  node.endMax = laterEnd(laterEnd(node.end, node.left), node.right);
+function updateSubtreeEndMax<Item>(node: Node<Item>): Node<Item> {
+  node.endMax = maxEndWithSubtree(maxEndWithSubtree(node.end, node.left), node.right);
   return node;
 }
 
-function laterEnd(end: Key | null, child: Subtree<unknown>): Key | null {
+function maxEndWithSubtree(end: Key | null, child: Subtree<unknown>): Key | null {
   return end !== null && child !== null && isBefore(end, child.endMax) ? child.endMax : end;
 }

@@ -31,15 +31,15 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
-import { runSteps, STEP_WORK, type Steps, workOfBytes } from "../../steps.ts";
+import { runSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../../steps.ts";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
-import { countBefore } from "./range_index.ts";
+import { countKeysBefore } from "./range_index.ts";
 import type { RangeWatch, RevisionFeed } from "./revision_feed.ts";
 import { WatchQueue } from "./watch_queue.ts";
 
 /** The parts of a node that its watches use. */
-export interface WatchedNode {
+export interface WatchDependencies {
   readonly events: RevisionFeed;
   readonly guard: Guard;
   readonly host: Host;
@@ -78,7 +78,7 @@ export type WatchNotice<Message, Watch> =
  * The sorted keys that a revision has changed. Those at the indexes from `from` to before `to` are
  * in the range of a watch.
  */
-interface Changes {
+interface RevisionChangedKeys {
   readonly revision: number;
   readonly keys: readonly Key[];
   readonly from: number;
@@ -97,7 +97,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
    * replaces this function.
    */
   countWatches = (): number => this.watches.size;
-  readonly #node: WatchedNode;
+  readonly #node: WatchDependencies;
   #caller: Caller;
   readonly #format: WatchFormat<Message>;
   /** The watches that are awake, which may have revisions to read. */
@@ -109,7 +109,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   #wake: (() => void) | null = null;
   #isInterrupted = false;
 
-  constructor(node: WatchedNode, caller: Caller, format: WatchFormat<Message>) {
+  constructor(node: WatchDependencies, caller: Caller, format: WatchFormat<Message>) {
     this.#node = node;
     this.#caller = caller;
     this.#format = format;
@@ -216,7 +216,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     const timer = idleMs === undefined ? null : clock.setTimer(idleMs, () => this.interrupt());
     let notice: WatchNotice<Message, Watch> | null = null;
     while (notice === null && !this.isEnded) {
-      if (this.#work >= STEP_WORK) await this.#pause();
+      if (this.#work >= WORK_UNITS_PER_STEP) await this.#pause();
       else if (this.#unchecked !== null) notice = this.#checkNext(this.#unchecked);
       else {
         if (this.#ready.size > 0) notice = await this.#read(this.#ready.nextWatch(), Infinity);
@@ -237,7 +237,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     while (events.wokenRevision < revision) await scheduler.pause();
     for (const watch of this.#ready.watches()) {
       while (this.#ready.has(watch) && watch.next <= revision && !this.isEnded) {
-        if (this.#work >= STEP_WORK) await this.#pause();
+        if (this.#work >= WORK_UNITS_PER_STEP) await this.#pause();
         const notice = await this.#read(watch, revision);
         if (notice !== null) yield notice;
       }
@@ -251,7 +251,8 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
 
   /** Whether a watch has never been up to date, or needs batches to catch up again. */
   #isBehind({ isCurrent, next }: Watch): boolean {
-    return !isCurrent || (this.#format.isBatched && this.#node.events.revision - next > LAG_MAX);
+    return !isCurrent ||
+      (this.#format.isBatched && this.#node.events.revision - next > UNBATCHED_LAG_REVISIONS_MAX);
   }
 
   /**
@@ -268,8 +269,8 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     const isEarly = watch.next > Math.min(last, feed.revision);
     const messages: Message[] = [];
     let revision = 0;
-    let found: Changes | "none" | "compacted";
-    this.#work += VISIT_WORK;
+    let found: RevisionChangedKeys | "none" | "compacted";
+    this.#work += WATCH_VISIT_WORK_UNITS;
     while (typeof (found = this.#seek(watch, through)) === "object" && watch.next <= last) {
       if (messages.length > 0 && !isBatch) break;
       const name = this.#nameOf(watch, found);
@@ -298,17 +299,17 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
    * Advances a watch to the next revision that has changed its range, and returns those changes.
    * Returns "none" if there are none, or if the work limit of one notice is reached first.
    */
-  #seek(watch: Watch, throughMax: number): Changes | "none" | "compacted" {
+  #seek(watch: Watch, throughMax: number): RevisionChangedKeys | "none" | "compacted" {
     const feed = this.#node.events;
     const through = Math.min(throughMax, feed.revision);
-    while (watch.next <= through && this.#work < BATCH_WORK) {
+    while (watch.next <= through && this.#work < BATCH_WORK_UNITS_MAX) {
       const { next: revision } = watch;
       const mayRead = watch.isCurrent || revision > feed.compactRevision;
       const keys = mayRead ? feed.history.keysAt(revision) : null;
       if (keys === null) return "compacted";
-      const from = countBefore(keys, watch.start);
-      const to = countBefore(keys, watch.end);
-      this.#work += Math.min(keys.length, VISIT_WORK) + 1;
+      const from = countKeysBefore(keys, watch.start);
+      const to = countKeysBefore(keys, watch.end);
+      this.#work += Math.min(keys.length, WATCH_VISIT_WORK_UNITS) + 1;
       if (from < to) return { revision, keys, from, to };
       const { next, work } = feed.changes.skip(watch, { from: revision + 1, through });
       watch.next = next;
@@ -321,7 +322,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
    * Returns the cache key of a watch's message for one revision. Watches with the same key share
    * the message.
    */
-  #nameOf(watch: Watch, { revision, from, to }: Changes): string {
+  #nameOf(watch: Watch, { revision, from, to }: RevisionChangedKeys): string {
     const { kinds, previous } = watch;
     const only = kinds.length === 1 ? kinds[0] : kinds.length;
     return `${this.#format.nameOf(revision, watch)} ${revision} ${from} ${to} ${only} ${previous}`;
@@ -331,7 +332,10 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
    * Builds a watch's message for one revision. Returns an empty list if the watch wants none of the
    * events, and null if the history no longer has them.
    */
-  *#build(watch: Watch, { revision, keys, from, to }: Changes): Steps<Message[] | null> {
+  *#build(
+    watch: Watch,
+    { revision, keys, from, to }: RevisionChangedKeys,
+  ): Steps<Message[] | null> {
     const query = { revision, previous: watch.previous, keys: keys.slice(from, to) };
     const events: KvEvent[] = [];
     let leftCount = query.keys.length;
@@ -339,7 +343,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
       leftCount--;
       if (watch.kinds.includes(event.kind)) events.push(event);
       const valueBytes = event.kind === "put" ? event.record.value.length : 0;
-      yield EVENT_WORK + workOfBytes(valueBytes + (event.before?.value.length ?? 0));
+      yield EVENT_WORK_UNITS + workUnitsForBytes(valueBytes + (event.before?.value.length ?? 0));
     }
     if (leftCount > 0) return null;
     return events.length === 0 ? [] : [yield* this.#format.build(events, revision, watch)];
@@ -347,7 +351,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
 
   #checkNext(unchecked: Iterator<Watch, undefined>): WatchNotice<Message, Watch> | null {
     const { value: watch } = unchecked.next();
-    this.#work += EVENT_WORK;
+    this.#work += EVENT_WORK_UNITS;
     if (watch === undefined) this.#unchecked = null;
     return watch === undefined ? null : this.denialOf(watch);
   }
@@ -355,7 +359,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   *#removeAll(): Steps<void> {
     for (const watch of this.watches.values()) {
       this.remove(watch);
-      yield EVENT_WORK;
+      yield EVENT_WORK_UNITS;
     }
   }
 
@@ -376,15 +380,15 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
 }
 
 /**
- * The work units for visiting a watch (`VISIT_WORK`), and for reading an event or checking or
- * ending a watch (`EVENT_WORK`).
+ * The work units for visiting a watch (`WATCH_VISIT_WORK_UNITS`), and for reading an event or checking or
+ * ending a watch (`EVENT_WORK_UNITS`).
  */
-const VISIT_WORK = 16;
-const EVENT_WORK = 4;
+const WATCH_VISIT_WORK_UNITS = 16;
+const EVENT_WORK_UNITS = 4;
 /** The work units after which no further revision is added to a notice. */
-const BATCH_WORK = 4 * STEP_WORK;
+const BATCH_WORK_UNITS_MAX = 4 * WORK_UNITS_PER_STEP;
 /**
  * If its format is batched, a watch that was up to date gets its events in batches once it is more
  * than this many revisions behind.
  */
-const LAG_MAX = 1_024;
+const UNBATCHED_LAG_REVISIONS_MAX = 1_024;

@@ -1,12 +1,12 @@
 // Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
 // wakes many of them in slices.
 
-import { EventHistory, type EventQuery, type QuietSpan } from "@raftkv/core/internal";
+import { type EventFreeRevisionSpan, EventHistory, type EventQuery } from "@raftkv/core/internal";
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../../host/host.ts";
 import { seededRandom } from "../../host/random.ts";
 import type { WatchOwner } from "../../monitor/client_monitor.ts";
-import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../../steps.ts";
+import { type RunOptions, runSteps, type Steps, WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
 import { SharedWork } from "./shared_work.ts";
@@ -109,7 +109,7 @@ export class RevisionFeed {
    * Returns the span of revisions around the last compaction in which a watch's range has no event.
    * Watches of the same scope share one scan.
    */
-  async quietSpanOf(scope: WatchScope): Promise<QuietSpan> {
+  async quietSpanOf(scope: WatchScope): Promise<EventFreeRevisionSpan> {
     const { history, compactRevision } = this;
     const { start, end, kinds } = scope;
     const name = JSON.stringify([history.resumeFloor, compactRevision, start, end, kinds]);
@@ -137,7 +137,7 @@ export class RevisionFeed {
    * and further ones in time slices of the scheduler.
    */
   resume(call: () => void): void {
-    if (++this.#resumedCount <= RESUMED_AT_ONCE_MAX) call();
+    if (++this.#resumedCount <= CALLS_RESUMED_AT_ONCE_MAX) call();
     else this.#host.scheduler.defer(call);
   }
 
@@ -146,7 +146,7 @@ export class RevisionFeed {
    * to one connection share a socket write.
    */
   #resumeInGroup(call: () => void): void {
-    if (this.#group !== null && this.#group.length < RESUMED_AT_ONCE_MAX) {
+    if (this.#group !== null && this.#group.length < CALLS_RESUMED_AT_ONCE_MAX) {
       return void this.#group.push(call);
     }
     const group = this.#group = [call];
@@ -206,7 +206,7 @@ export class RevisionFeed {
     const nowMs = this.#host.clock.nowMs();
     this.history.release(nowMs);
     if (nowMs >= this.#tokenCheckAtMs) {
-      this.#tokenCheckAtMs = nowMs + TOKEN_CHECK_MS;
+      this.#tokenCheckAtMs = nowMs + TOKEN_EXPIRY_CHECK_MS;
       for (const session of this.sessions) session.checkToken();
     }
     if (nowMs < this.#trimAtMs) return;
@@ -241,7 +241,7 @@ export class RevisionFeed {
         const page of this.#index.matching(this.history.keysAt(revision), WATCHES_WOKEN_PER_STEP)
       ) {
         for (const watch of page) this.#wakeWatch(watch, revision);
-        yield 1 + STEP_WORK * page.length / WATCHES_WOKEN_PER_STEP;
+        yield 1 + WORK_UNITS_PER_STEP * page.length / WATCHES_WOKEN_PER_STEP;
       }
       this.wokenRevision = revision;
     }
@@ -261,7 +261,7 @@ export class RevisionFeed {
 /** The longest time for which a finished message, or a pass over the history, is shared. */
 const SHARED_CACHE_MS_MAX = 5_000;
 /** The interval of the check for expired tokens. */
-const TOKEN_CHECK_MS = 500;
-const RESUMED_AT_ONCE_MAX = 32;
+const TOKEN_EXPIRY_CHECK_MS = 500;
+const CALLS_RESUMED_AT_ONCE_MAX = 32;
 /** The maximum number of watches that are woken in one step. */
 const WATCHES_WOKEN_PER_STEP = 256;

@@ -1,6 +1,6 @@
 // Builds a message once for all watches that ask for it at about the same time.
 
-import { type RunOptions, runSteps, type Steps, workOfBytes } from "../../steps.ts";
+import { type RunOptions, runSteps, type Steps, workUnitsForBytes } from "../../steps.ts";
 
 /** The result of a computation, and the work units that it took. */
 interface ComputedResult<Result> {
@@ -41,7 +41,7 @@ export class SharedWork {
   trim(weightMax: number): void {
     for (const [name, { work }] of this.#finished) {
       if (this.#weight <= weightMax) return;
-      this.#weight -= work + RESULT_WEIGHT;
+      this.#weight -= work + CACHED_RESULT_BASE_WEIGHT;
       this.#finished.delete(name);
       this.#results.delete(name);
     }
@@ -54,10 +54,10 @@ export class SharedWork {
       work += step.value;
       yield step.value;
     }
-    this.trim(WEIGHT_MAX);
+    this.trim(CACHE_WEIGHT_MAX);
     const built = { result: step.value, work };
     this.#finished.set(name, built);
-    this.#weight += work + RESULT_WEIGHT;
+    this.#weight += work + CACHED_RESULT_BASE_WEIGHT;
     return built;
   }
 }
@@ -66,5 +66,5 @@ export class SharedWork {
  * The limit on the total weight of cached results, besides the newest: about 16 MiB. Each result
  * also has a fixed weight, so that at most 64 are kept.
  */
-const WEIGHT_MAX = workOfBytes(16 * 2 ** 20);
-const RESULT_WEIGHT = WEIGHT_MAX / 64;
+const CACHE_WEIGHT_MAX = workUnitsForBytes(16 * 2 ** 20);
+const CACHED_RESULT_BASE_WEIGHT = CACHE_WEIGHT_MAX / 64;

@@ -1,13 +1,13 @@
 // The order in which the watches of one stream read.
 
-import { countWhile } from "@raftkv/core/internal";
+import { partitionPoint } from "@raftkv/core/internal";
 import type { RangeWatch } from "./revision_feed.ts";
 
 /**
  * Watches that wait to read the same revision, or that are all catching up, in the order of their
  * arrival.
  */
-interface Bucket<Watch> {
+interface RevisionBucket<Watch> {
   /** The next revision of its watches. */
   readonly revision: number;
   readonly watches: Set<Watch>;
@@ -21,10 +21,10 @@ interface Bucket<Watch> {
  * other.
  */
 export class WatchQueue<Watch extends RangeWatch> {
-  readonly #bucketOf = new Map<Watch, Bucket<Watch>>();
+  readonly #bucketOf = new Map<Watch, RevisionBucket<Watch>>();
   /** The buckets of the watches that are up to date, the newest revision first. None is empty. */
-  readonly #current: Bucket<Watch>[] = [];
-  #behind: Bucket<Watch> | null = null;
+  readonly #current: RevisionBucket<Watch>[] = [];
+  #behind: RevisionBucket<Watch> | null = null;
   #prefersBehind = false;
 
   get size(): number {
@@ -65,18 +65,18 @@ export class WatchQueue<Watch extends RangeWatch> {
     return bucket!.iterator.next().value!;
   }
 
-  #bucketAt(revision: number): Bucket<Watch> {
+  #bucketAt(revision: number): RevisionBucket<Watch> {
     const at = this.#indexOf(revision);
     if (this.#current[at]?.revision !== revision) this.#current.splice(at, 0, newBucket(revision));
     return this.#current[at]!;
   }
 
   #indexOf(revision: number): number {
-    return countWhile(this.#current, (bucket) => bucket.revision > revision);
+    return partitionPoint(this.#current, (bucket) => bucket.revision > revision);
   }
 }
 
-function newBucket<Watch>(revision: number): Bucket<Watch> {
+function newBucket<Watch>(revision: number): RevisionBucket<Watch> {
   const watches = new Set<Watch>();
   return { revision, watches, iterator: watches.values() };
 }

@@ -9,7 +9,7 @@
 // A violation:
 // 1. A follower misses a write during a partition.
 // 2. The partition ends, but the follower never receives the write.
-// 3. Its revision still differs after `SERVING_MS_MAX`, which breaks I45.
+// 3. Its revision still differs after `TIME_TO_SERVE_MS_MAX`, which breaks I45.
 //
 // Exceptions:
 // - In a joint configuration, the old and the new voters count together.
@@ -22,12 +22,12 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { storeKeyOf } from "../clients/deno_kv_client.ts";
 import { listEntries } from "../clients/native_client.ts";
 import type { Entry } from "../clients/store_client.ts";
-import type { Job } from "../operator/operator.ts";
+import type { ProcedureRun } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { WRITTEN_ONCE } from "../workloads/numbers.ts";
+import { WRITE_ONCE_PREFIX } from "../workloads/numbers.ts";
 import type { World } from "../world/world.ts";
-import { SERVING_MS_MAX } from "./serving.ts";
+import { TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 
 /**
  * Waits until all members agree on the revision and the membership, and fails the run otherwise.
@@ -36,20 +36,20 @@ export async function checkAgreement(site: VirtualCluster): Promise<void> {
   const members = [...site.members];
   const voters = members.map(({ nodeId }) => nodeId).sort().join();
   const agree = () => {
-    const views = members.map(viewOf);
+    const views = members.map(describeVotersAndRevision);
     return views.every((view) =>
       view === views[0] && view.startsWith(`voters ${voters}; committed`)
     );
   };
-  if (await site.world.until(agree, SERVING_MS_MAX)) return;
-  const views = members.map((machine) => `${machine.name}: ${viewOf(machine)}`);
+  if (await site.world.until(agree, TIME_TO_SERVE_MS_MAX)) return;
+  const views = members.map((machine) => `${machine.name}: ${describeVotersAndRevision(machine)}`);
   site.world.fail(
     "equalStates",
     [`The voters should be ${voters}`, ...views, site.describe()].join("\n"),
   );
 }
 
-function viewOf({ run }: Machine): string {
+function describeVotersAndRevision({ run }: Machine): string {
   if (!run?.node) return "not serving";
   const { service } = run.node;
   const { index, isCommitted, configuration: { voters, votersOutgoing } } = service.membership();
@@ -61,9 +61,9 @@ function viewOf({ run }: Machine): string {
 }
 
 /** Returns the entries of all keys that the simulated clients write only once. */
-export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
+export function listWriteOnceEntries(job: ProcedureRun): Promise<readonly Entry[]> {
   // A client of Deno KV stores the key `a/b` as `deno/data/'a'/'b'`, so it has another prefix.
-  const prefixes = [WRITTEN_ONCE, storeKeyOf(WRITTEN_ONCE.split("/").slice(0, -1))];
+  const prefixes = [WRITE_ONCE_PREFIX, storeKeyOf(WRITE_ONCE_PREFIX.split("/").slice(0, -1))];
   return job.retry(
     "a list",
     () =>
@@ -85,13 +85,13 @@ export function checkRestored(
     revision: number;
   },
 ): void {
-  const wanted = setOf(before.filter((entry) => entry.revision <= revision));
-  const [different] = wanted.symmetricDifference(setOf(after));
+  const wanted = toJsonStringSet(before.filter((entry) => entry.revision <= revision));
+  const [different] = wanted.symmetricDifference(toJsonStringSet(after));
   if (different === undefined) return;
   const verb = wanted.has(different) ? "lacks" : "has";
   world.fail("backup", `The store that continues from revision ${revision} ${verb} ${different}`);
 }
 
-function setOf(entries: readonly Entry[]): Set<string> {
+function toJsonStringSet(entries: readonly Entry[]): Set<string> {
   return new Set(entries.map((entry) => JSON.stringify(entry)));
 }

@@ -21,11 +21,11 @@ import type { Drive } from "../world/drive.ts";
 import type { World } from "../world/world.ts";
 
 /** The directory of scheduled backups on every machine. */
-export const BACKUPS = "/var/lib/raftkv-backups";
+export const BACKUP_DIRECTORY = "/var/lib/raftkv-backups";
 
 /** The flags that turn on scheduled backups in a simulated node. */
 export const BACKUP_FLAGS = {
-  "backup-dir": BACKUPS,
+  "backup-dir": BACKUP_DIRECTORY,
   "backup-interval-ms": "5000",
   "backup-keep": "2",
 };
@@ -74,7 +74,7 @@ export class BackupChecker {
 
   /** The names of the intact backup files, in the order in which they were written. */
   get good(): readonly string[] {
-    const names = this.#drive.files.fileNames(BACKUPS);
+    const names = this.#drive.files.fileNames(BACKUP_DIRECTORY);
     return [...this.#stores.keys()].filter((name) =>
       names.includes(name) && !this.#damaged.has(name)
     );
@@ -120,7 +120,10 @@ export class BackupChecker {
       .sort().at(-1)!;
     if (store && this.goodOf(store).length === 1) this.#saved.delete(store);
     const { files } = this.#drive;
-    files.writeFile(BACKUPS, { name, bytes: files.readFile(BACKUPS, name).slice(0, -1) });
+    files.writeFile(BACKUP_DIRECTORY, {
+      name,
+      bytes: files.readFile(BACKUP_DIRECTORY, name).slice(0, -1),
+    });
     this.#damaged.add(name);
     this.#unreported = store ?? null;
     return true;

@@ -14,7 +14,7 @@
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../clients/native_client.ts";
-import type { Job, Procedure } from "../operator/operator.ts";
+import type { Procedure, ProcedureRun } from "../operator/operator.ts";
 import { shutDown } from "../operator/repair.ts";
 import type { Machine } from "../site/machine.ts";
 
@@ -24,13 +24,13 @@ const HOUR_MS = 3_600_000;
 const KEY_LIFETIMES_MS = { short: 2_000, long: HOUR_MS };
 
 /** The time in which the members compare their clocks, and the leader deletes what is due. */
-const REACTION_MS = 2_500;
+const CLOCK_JUMP_REACTION_MS = 2_500;
 
 /**
  * The operator procedure that makes clocks jump. It checks that keys still expire on time, and that
  * the members report the clock skew.
  */
-export const CLOCK_JUMP: Procedure = {
+export const CLOCK_JUMP_PROCEDURE: Procedure = {
   name: "clock-jump",
   what: "at the end, the clocks of the leader or of all jump by hours while keys wait to expire",
   share: 0.12,
@@ -40,7 +40,7 @@ export const CLOCK_JUMP: Procedure = {
     const members = [...site.members];
     await job.until("a leader", () => site.leader !== undefined);
     if (site.leader!.run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) return;
-    await world.sleep(REACTION_MS);
+    await world.sleep(CLOCK_JUMP_REACTION_MS);
     using denoKv = await openKv(
       connectOptionsOf(operator.programFor(members.map(({ url }) => url))),
     );
@@ -53,7 +53,7 @@ export const CLOCK_JUMP: Procedure = {
     }
     const wrong = prng.chance(0.25) ? members : [site.leader ?? members[0]!];
     await jump(job, wrong);
-    await world.sleep(KEY_LIFETIMES_MS.short + REACTION_MS);
+    await world.sleep(KEY_LIFETIMES_MS.short + CLOCK_JUMP_REACTION_MS);
     for (const key of Object.keys(KEY_LIFETIMES_MS)) {
       const check = (kind: string, isThere: boolean) => {
         if (isThere === (key === "long")) return;
@@ -63,9 +63,9 @@ export const CLOCK_JUMP: Procedure = {
       if (2 * wrong.length >= members.length) continue;
       check("expireIn", (await job.retry("a read", () => denoKv.get([key]))).value !== null);
     }
-    await checkReports(job, wrong);
+    await checkClockSkewReports(job, wrong);
     site.endFaults();
-    await checkReports(job, []);
+    await checkClockSkewReports(job, []);
     world.hit("keys expire in time under wrong clocks");
   },
 };
@@ -74,7 +74,7 @@ export const CLOCK_JUMP: Procedure = {
  * Sets the clocks of `machines` to the same wrong date. In half of the cases, it then restarts one
  * of their nodes and transfers the leadership to it.
  */
-async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
+async function jump(job: ProcedureRun, machines: readonly Machine[]): Promise<void> {
   const { operator, prng } = job;
   const aheadMs = prng.pick([1, -1])! * prng.logUniform(2, 1_000) * HOUR_MS;
   job.note(`${machines.map(({ name }) => name)} are ${aheadMs} ms ahead`);
@@ -88,14 +88,17 @@ async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
 }
 
 /** Checks that each member reports exactly those members whose date differs from its own. */
-async function checkReports({ site }: Job, wrong: readonly Machine[]): Promise<void> {
+async function checkClockSkewReports(
+  { site }: ProcedureRun,
+  wrong: readonly Machine[],
+): Promise<void> {
   const members = [...site.members];
   const reportsRightly = (machine: Machine) =>
     members.every((peer) =>
       machine.run?.skewedPeers.has(peer.nodeId!) ===
         (wrong.includes(machine) !== wrong.includes(peer))
     );
-  if (await site.world.until(() => members.every(reportsRightly), REACTION_MS)) return;
+  if (await site.world.until(() => members.every(reportsRightly), CLOCK_JUMP_REACTION_MS)) return;
   const reports = members.map(({ nodeId, run }) =>
     `${nodeId} reports ${[...run?.skewedPeers ?? []]}`
   );

@@ -23,7 +23,7 @@ import { snapshotName } from "@raftkv/storage/internal";
 import type { World } from "../world/world.ts";
 
 /** Callbacks for each write that a node's storage reports as durable. */
-export interface DurableWrites {
+export interface DurableWriteCallbacks {
   /** Called when a batch is durable, before `DiskLedger.disk` includes it. */
   onPersisting(batch: PersistBatch): void;
   /** Called after `DiskLedger.disk` includes the batch. */
@@ -65,7 +65,7 @@ export class DiskLedger {
    * Checks the state that a node's storage has recovered at a start, and records its writes from
    * now on.
    */
-  follow(store: Storage, writes: DurableWrites): void {
+  follow(store: Storage, writes: DurableWriteCallbacks): void {
     this.#world.check(() => this.#checkStart(store));
     this.#world.spawn(async () => this.#checkSynced("its log", await this.#files.unsyncedLog()));
     this.#followLog(store, writes);
@@ -96,7 +96,7 @@ export class DiskLedger {
     this.#writing = this.#installing = null;
   }
 
-  #followLog(store: Storage, writes: DurableWrites): void {
+  #followLog(store: Storage, writes: DurableWriteCallbacks): void {
     const append = store.append.bind(store);
     let durableBytes = this.provenBytes;
     store.append = async (batch) => {
@@ -123,7 +123,7 @@ export class DiskLedger {
     };
   }
 
-  #followSnapshots(store: Storage, writes: DurableWrites): void {
+  #followSnapshots(store: Storage, writes: DurableWriteCallbacks): void {
     const unsynced = ({ last }: SnapshotMeta) =>
       this.#files.unsynced("snapshot").filter((name) => name === snapshotName(last.index));
     const save = store.saveSnapshot.bind(store);

@@ -15,11 +15,11 @@
 
 import { keyFromText } from "@raftkv/core/kv";
 import { runHealth } from "../operator/health.ts";
-import type { Job } from "../operator/operator.ts";
-import { recoverOn } from "../operator/recover.ts";
+import type { ProcedureRun } from "../operator/operator.ts";
+import { forceNewClusterOnDrive } from "../operator/recover.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Drive } from "../world/drive.ts";
-import { allServe, SERVING_MS_MAX } from "./serving.ts";
+import { allServe, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 
 /**
  * Checks that no committed write is lost silently after an operator's mistake (I72). It first ends
@@ -27,7 +27,10 @@ import { allServe, SERVING_MS_MAX } from "./serving.ts";
  *
  * @param keys Keys that were written at most once, and never deleted.
  */
-export async function checkLastCopies(job: Job, keys: readonly string[]): Promise<void> {
+export async function checkNoSilentWriteLoss(
+  job: ProcedureRun,
+  keys: readonly string[],
+): Promise<void> {
   const { site } = job;
   const { world } = site;
   await site.holdRunning(async () => {
@@ -35,13 +38,15 @@ export async function checkLastCopies(job: Job, keys: readonly string[]): Promis
     const copies = new Map<Machine, Set<string>>();
     for (const machine of site.machines) {
       const revision = machine.run?.status?.revision ?? machine.past.revision;
-      copies.set(machine, await keysOn(job, { machine, keys, revision }));
+      copies.set(machine, await recoverKeysFromDiskCopy(job, { machine, keys, revision }));
     }
     for (const machine of site.machines) if (!machine.hasFailed) machine.start();
-    await world.until(() => isSettled([...site.machines]), SERVING_MS_MAX);
-    await checkReported(job, new Set(copies.values().flatMap((some) => some)));
+    await world.until(() => areAllCaughtUpWithLeader([...site.machines]), TIME_TO_SERVE_MS_MAX);
+    await checkLossIsReported(job, new Set(copies.values().flatMap((some) => some)));
     for (const [machine, before] of copies) {
-      const [gone] = before.difference(await keysOn(job, { machine, keys, revision: Infinity }));
+      const [gone] = before.difference(
+        await recoverKeysFromDiskCopy(job, { machine, keys, revision: Infinity }),
+      );
       if (gone === undefined) continue;
       world.fail("lastCopy", `${machine.name} has lost its copy of ${gone}:\n${site.describe()}`);
     }
@@ -52,18 +57,25 @@ export async function checkLastCopies(job: Job, keys: readonly string[]): Promis
  * If a leader serves without one of the `committed` keys, checks that the loss is reported: a node
  * must exit, or `raftkv health` must have a critical finding.
  */
-async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<void> {
+async function checkLossIsReported(
+  job: ProcedureRun,
+  committed: ReadonlySet<string>,
+): Promise<void> {
   const { site, operator } = job;
   const machines = [...site.machines];
   for (const machine of machines) {
     if (machine.run?.status?.role !== "leader" || !await allServe(operator, [machine])) continue;
-    const present = await keysOn(job, { machine, keys: [...committed], revision: Infinity });
+    const present = await recoverKeysFromDiskCopy(job, {
+      machine,
+      keys: [...committed],
+      revision: Infinity,
+    });
     const [lost] = committed.difference(present);
     if (lost === undefined) continue;
     // If two processes have led in one term, the logs seem to match, and only the state hashes
     // differ.
     const hasExited = () => machines.some(({ hasFailed }) => hasFailed);
-    const isReported = await site.world.until(hasExited, SERVING_MS_MAX) ||
+    const isReported = await site.world.until(hasExited, TIME_TO_SERVE_MS_MAX) ||
       (await runHealth(operator, machines)).some(({ level }) => level === "critical");
     if (isReported) return site.world.hit("a witness keeps the last copy");
     site.world.fail("lastCopy", `${machine.name} lacks ${lost}, unreported:\n${site.describe()}`);
@@ -71,7 +83,7 @@ async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<
 }
 
 /** Whether all nodes that have not exited follow one leader, and have applied its entries. */
-function isSettled(machines: readonly Machine[]): boolean {
+function areAllCaughtUpWithLeader(machines: readonly Machine[]): boolean {
   const statuses = machines.filter(({ hasFailed }) => !hasFailed).map(({ run }) => run?.status);
   const leader = statuses.find((status) => status?.role === "leader");
   return statuses.every((status) =>
@@ -83,8 +95,8 @@ function isSettled(machines: readonly Machine[]): boolean {
  * Runs `recover` on a copy of a machine's data directory. Returns those of `keys` that the
  * recovered state contains, and that were written at or before `revision`.
  */
-async function keysOn(
-  job: Job,
+async function recoverKeysFromDiskCopy(
+  job: ProcedureRun,
   { machine, keys, revision }: {
     readonly machine: Machine;
     readonly keys: readonly string[];
@@ -93,7 +105,11 @@ async function keysOn(
 ): Promise<Set<string>> {
   const drive = new Drive(job.prng, 0);
   machine.drive.copyTo(drive, DATA_DIRECTORY);
-  const { state } = await recoverOn(job, { drive, id: machine.nodeId!, url: machine.url });
+  const { state } = await forceNewClusterOnDrive(job, {
+    drive,
+    id: machine.nodeId!,
+    url: machine.url,
+  });
   return new Set(keys.filter((key) => {
     const record = state.get(keyFromText(key)!);
     return record !== undefined && record.modRevision <= revision;

@@ -1,5 +1,5 @@
 // I38: A connected majority of the current voters serves, while the other members stay broken. Each
-// voter of that majority must serve a write and a read within `SERVING_MS_MAX`. The current voters
+// voter of that majority must serve a write and a read within `TIME_TO_SERVE_MS_MAX`. The current voters
 // are those of the committed configuration, and of every later one that a log holds.
 //
 // A violation:
@@ -20,8 +20,8 @@ import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Prng } from "../world/prng.ts";
-import type { Cut } from "../world/network.ts";
-import { probe, SERVING_MS_MAX } from "./serving.ts";
+import type { PartitionPredicate } from "../world/network.ts";
+import { probeWriteAndRead, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 import { checkStray } from "./strays.ts";
 
 /**
@@ -30,7 +30,7 @@ import { checkStray } from "./strays.ts";
  * off the other members, and asks each chosen voter for a write and a read. Nodes of another store,
  * empty nodes and removed nodes mostly stay up.
  */
-export async function checkMajority(operator: Operator, prng: Prng): Promise<void> {
+export async function checkBareMajorityServes(operator: Operator, prng: Prng): Promise<void> {
   const { site } = operator;
   const { world, network } = site;
   await site.hold(async () => {
@@ -44,13 +44,13 @@ export async function checkMajority(operator: Operator, prng: Prng): Promise<voi
     );
     world.note(`check: ${majority.map(({ name }) => name)} must serve`);
     const cutOff = others.filter(() => prng.chance(0.4)).map(({ address }) => address);
-    const cut: Cut = (from, to) => cutOff.includes(from) || cutOff.includes(to);
+    const cut: PartitionPredicate = (from, to) => cutOff.includes(from) || cutOff.includes(to);
     network.cuts.add(cut);
     for (const machine of others.filter(({ address }) => !cutOff.includes(address))) {
       if (prng.chance(0.5)) machine.kill();
       else machine.cutPower();
     }
-    if (await requireService(operator, majority)) {
+    if (await startAndProbeMajority(operator, majority)) {
       const strays = site.strays.filter((each) => !others.includes(each));
       for (const stray of strays) await checkStray(operator, { stray, majority });
     }
@@ -70,8 +70,9 @@ function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
   // Two members cannot link if neither has the address of the other.
   const canLink = (one: Machine, other: Machine) =>
-    (hasUrlOf(committed, one) && hasUrlOf(committed, other)) ||
-    hasUrlOf(one.configuration, other) || hasUrlOf(other.configuration, one);
+    (hasMemberAtCurrentUrl(committed, one) && hasMemberAtCurrentUrl(committed, other)) ||
+    hasMemberAtCurrentUrl(one.configuration, other) ||
+    hasMemberAtCurrentUrl(other.configuration, one);
   let majority: Machine[] = [];
   for (const machine of prng.shuffled(machines)) {
     if (!machine.isEnabled || machine.isStray || machine.isDamaged || !isListed(machine)) continue;
@@ -91,7 +92,10 @@ function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[
   return majority;
 }
 
-function hasUrlOf(configuration: Configuration | null, { nodeId, url }: Machine): boolean {
+function hasMemberAtCurrentUrl(
+  configuration: Configuration | null,
+  { nodeId, url }: Machine,
+): boolean {
   return configuration?.members.some((each) => each.id === nodeId && each.url === url) ?? false;
 }
 
@@ -99,7 +103,10 @@ function hasUrlOf(configuration: Configuration | null, { nodeId, url }: Machine)
  * Starts the machines of `majority`, and fails the run unless each voter among them serves a write
  * and a read in time. Returns whether they all did, and are still a majority.
  */
-async function requireService(operator: Operator, majority: readonly Machine[]): Promise<boolean> {
+async function startAndProbeMajority(
+  operator: Operator,
+  majority: readonly Machine[],
+): Promise<boolean> {
   const { site } = operator;
   const { world, store: { configurations } } = site;
   await Promise.all(majority.filter(({ run }) => run?.isStopping).map((machine) => machine.stop()));
@@ -112,7 +119,7 @@ async function requireService(operator: Operator, majority: readonly Machine[]):
   for (const machine of majority) {
     world.spawn(async () => {
       while (!isOver && waiting.has(machine)) {
-        const failure = await probe(operator, machine);
+        const failure = await probeWriteAndRead(operator, machine);
         if (failure === null) waiting.delete(machine);
         else waiting.set(machine, `${failure.code}: ${failure.message}`);
         await world.sleep(PROBE_PAUSE_MS);
@@ -123,13 +130,16 @@ async function requireService(operator: Operator, majority: readonly Machine[]):
   const isMajority = () => configurations.isQuorum(majority.map(({ nodeId }) => nodeId));
   const owing = () =>
     [...waiting].filter(([{ nodeId }]) => isVoter(configurations.committed, nodeId!));
-  const hasEnded = await world.until(() => owing().length === 0 || !isMajority(), SERVING_MS_MAX);
+  const hasEnded = await world.until(
+    () => owing().length === 0 || !isMajority(),
+    TIME_TO_SERVE_MS_MAX,
+  );
   isOver = true;
   if (!hasEnded) {
     const reasons = owing().map(([{ name }, reason]) => `${name}: ${reason}`);
     world.fail(
       "majority",
-      [`Not within ${SERVING_MS_MAX} ms:`, ...reasons, site.describe()].join("\n"),
+      [`Not within ${TIME_TO_SERVE_MS_MAX} ms:`, ...reasons, site.describe()].join("\n"),
     );
   } else if (isMajority()) {
     if (majority.length < site.members.size) world.hit("a bare majority serves");

@@ -11,23 +11,23 @@
 
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "@raftkv/server";
-import type { LoopParts } from "@raftkv/server/internal";
+import type { ReplicaLoopParts } from "@raftkv/server/internal";
 import type { World } from "../world/world.ts";
 
-const REPORT_MS_MAX = 10_000;
+const REPORT_DELAY_MS_MAX = 10_000;
 
 /**
  * Checks that one node's process reports `no_majority` and `has_majority` correctly and in time
  * (I94).
  */
-export class MajorityReports {
+export class MajorityReportChecker {
   readonly #world: World;
-  readonly #parts: Pick<LoopParts, "replica" | "transport">;
+  readonly #parts: Pick<ReplicaLoopParts, "replica" | "transport">;
   #lacksMajority = false;
   /** For how long the node should have reported `no_majority` or `has_majority`, and has not. */
   #owedMs = 0;
 
-  constructor(world: World, parts: Pick<LoopParts, "replica" | "transport">) {
+  constructor(world: World, parts: Pick<ReplicaLoopParts, "replica" | "transport">) {
     this.#world = world;
     this.#parts = parts;
   }
@@ -61,7 +61,7 @@ export class MajorityReports {
       ? leaderId !== null
       : leaderId === null && configuration.voters.length > 0 && !isQuorum(configuration, isRunning);
     this.#owedMs = isOwed ? this.#owedMs + passedMs : 0;
-    if (this.#owedMs <= REPORT_MS_MAX) return;
+    if (this.#owedMs <= REPORT_DELAY_MS_MAX) return;
     this.#fail(`does not report ${this.#lacksMajority ? "has_majority" : "no_majority"}`);
   }
 

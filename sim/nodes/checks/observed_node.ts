@@ -23,14 +23,18 @@ import {
   type NodeId,
   type NodeStatus,
 } from "@raftkv/core/raft";
-import { type LoopParts, timingOf } from "@raftkv/server/internal";
+import { type ReplicaLoopParts, timingOf } from "@raftkv/server/internal";
 import {
   type NodeObserver,
   type ObservableDisk,
   type ObservableNode,
   SimulationObservers,
 } from "@raftkv/sim";
-import { DurablePromises, DurableTerms, OneVote } from "@raftkv/sim/internal";
+import {
+  DurableBeforePromisedRule,
+  DurableTermRule,
+  OneVotePerTermRule,
+} from "@raftkv/sim/internal";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { Store } from "../site/store.ts";
@@ -38,9 +42,9 @@ import type { World } from "../world/world.ts";
 import type { DiskLedger } from "./disk_ledger.ts";
 
 /** A node that has opened its storage, and whose event loop is about to start. */
-interface Started {
+interface StartedNodeParts {
   readonly machine: Machine;
-  readonly parts: LoopParts;
+  readonly parts: ReplicaLoopParts;
   readonly ledger: DiskLedger;
 }
 
@@ -54,13 +58,13 @@ export class ObservedNode implements ObservableNode {
   readonly #world: World;
   readonly #store: Store;
   readonly #run: NodeRun;
-  readonly #parts: LoopParts;
+  readonly #parts: ReplicaLoopParts;
   readonly #ledger: DiskLedger;
   readonly #allRules: NodeObserver | null;
   readonly #ownRules = new SimulationObservers([
-    new OneVote(),
-    new DurableTerms(),
-    new DurablePromises(),
+    new OneVotePerTermRule(),
+    new DurableTermRule(),
+    new DurableBeforePromisedRule(),
   ]);
   /**
    * After each `drain` of the replica, the event loop first sends the messages that need not wait
@@ -77,7 +81,7 @@ export class ObservedNode implements ObservableNode {
       readonly begun: ReadonlySet<string>;
       readonly store: Store;
     },
-    { machine, parts, ledger }: Started,
+    { machine, parts, ledger }: StartedNodeParts,
   ) {
     this.id = parts.replica.id;
     this.incarnation = parts.incarnation!;
@@ -92,7 +96,7 @@ export class ObservedNode implements ObservableNode {
     this.#allRules = machine.isStray ? null : store.history.admit(this, { begun, timing, start });
   }
 
-  get replica(): LoopParts["replica"] | null {
+  get replica(): ReplicaLoopParts["replica"] | null {
     return this.#run.process.isAlive ? this.#parts.replica : null;
   }
 

@@ -5,7 +5,7 @@ import type { Key, KvStateMachine } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
 /** One key under the observed prefix, with its value as text. */
-export interface Row {
+export interface ObservedKey {
   /** The key without the prefix. */
   readonly name: string;
   readonly value: string;
@@ -15,16 +15,18 @@ export interface Row {
 }
 
 /** The keys under the observed prefix before and after one revision, as one node applies it. */
-export interface Change {
+export interface PrefixChange {
   readonly revision: number;
-  readonly before: readonly Row[];
-  readonly after: readonly Row[];
+  readonly before: readonly ObservedKey[];
+  readonly after: readonly ObservedKey[];
   /** Whether this revision comes from a client's revocation of a lease. An expiry does not count. */
   readonly isRevocation: boolean;
 }
 
 /** Formats keys with their values and revisions as text. Equal rows give equal text. */
-export function describeRows(rows: readonly Pick<Row, "name" | "value" | "modRevision">[]): string {
+export function describeRows(
+  rows: readonly Pick<ObservedKey, "name" | "value" | "modRevision">[],
+): string {
   return rows.map(({ name, value, modRevision }) => `${name}=${value}@${modRevision}`).join(", ");
 }
 
@@ -34,7 +36,7 @@ export function describeRows(rows: readonly Pick<Row, "name" | "value" | "modRev
  */
 export class PrefixHistory {
   /** Called whenever a node applies a revision. */
-  onChange: (change: Change) => void = () => {};
+  onChange: (change: PrefixChange) => void = () => {};
   readonly #site: VirtualCluster;
   readonly #prefix: string;
   /**
@@ -51,7 +53,7 @@ export class PrefixHistory {
   }
 
   /** The keys under the prefix in the leader's current state; undefined if there is no leader. */
-  get current(): readonly Row[] | undefined {
+  get current(): readonly ObservedKey[] | undefined {
     const run = this.#site.leader?.run;
     const state = run && this.#states.get(run);
     return state ? this.#read(state, state.revision) : undefined;
@@ -84,7 +86,7 @@ export class PrefixHistory {
     };
   }
 
-  #read(state: KvStateMachine, revision: number): readonly Row[] {
+  #read(state: KvStateMachine, revision: number): readonly ObservedKey[] {
     const range = { start: this.#prefix as Key, end: `${this.#prefix}\xff` as Key };
     const { records } = state.range({ ...range, revision, limit: 1_000, bytesMax: Infinity });
     const rows = records.map(({ key, value, createRevision, modRevision, lease }) => ({

@@ -14,7 +14,7 @@ import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
  * The names of the faults that corrupt a node's state on purpose, after which states are not
  * compared.
  */
-const STATES_MAY_DIFFER = ["lost-state", "flipped-bit"];
+const STATE_CORRUPTING_FAULTS = ["lost-state", "flipped-bit"];
 
 /**
  * The circumstances of a node's start. Those of a store's first node configure the store's checker.
@@ -28,7 +28,7 @@ interface Start {
 }
 
 /** Keeps the nodes of one store, and the one checker of Raft's invariants that they share. */
-export class RaftHistory {
+export class SharedInvariantChecker {
   /**
    * The latest process of each node. A lost disk still counts for what its node has acknowledged.
    */
@@ -47,7 +47,7 @@ export class RaftHistory {
       timing,
       start,
       windows: DEFERRING_FLOW_CONTROL,
-      statesMayDiffer: () => STATES_MAY_DIFFER.some((name) => begun.has(name)),
+      statesMayDiffer: () => STATE_CORRUPTING_FAULTS.some((name) => begun.has(name)),
     });
   }
 

@@ -14,7 +14,7 @@
 // - `../clients/fleet.ts` lists the programs that need not be listed.
 
 import type { World } from "../world/world.ts";
-import type { Change, Row } from "./prefix_history.ts";
+import type { ObservedKey, PrefixChange } from "./prefix_history.ts";
 
 /**
  * Checks the writes and lease revocations of the client's `register` (I92). It recognizes each
@@ -42,17 +42,17 @@ export class RegistrationChecker {
   }
 
   /** Whether a row has the value of a registration that has ended. */
-  isLeftOver({ value }: Row): boolean {
+  isLeftOver({ value }: ObservedKey): boolean {
     return this.#isOpen.get(value) === false;
   }
 
   /** Whether a row has a lease, and the value of an open registration. */
-  isListed({ value, hasLease }: Row): boolean {
+  isListed({ value, hasLease }: ObservedKey): boolean {
     return hasLease && this.#isOpen.get(value) === true;
   }
 
   /** Returns the values with which a key was created. There can be several, from different stores. */
-  creatorsOf({ name, createRevision }: Row): Set<string> {
+  creatorsOf({ name, createRevision }: ObservedKey): Set<string> {
     const id = `${name} ${createRevision}`;
     if (!this.#creators.has(id)) this.#creators.set(id, new Set());
     return this.#creators.get(id)!;
@@ -62,7 +62,7 @@ export class RegistrationChecker {
    * Checks that a revision neither lets a registration overwrite another's key, nor revokes the
    * lease of an open registration.
    */
-  onChange({ revision, before, after, isRevocation }: Change): void {
+  onChange({ revision, before, after, isRevocation }: PrefixChange): void {
     for (const row of after.filter(({ modRevision }) => modRevision === revision)) {
       const creators = this.creatorsOf(row);
       if (row.createRevision === revision) creators.add(row.value);

@@ -6,11 +6,14 @@ import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 
 /** The time that connected nodes have to serve, or to exit: ten of the shortest election timeouts. */
-export const SERVING_MS_MAX = 10 * DEFAULT_TIMING.electionTimeoutMsMin;
+export const TIME_TO_SERVE_MS_MAX = 10 * DEFAULT_TIMING.electionTimeoutMsMin;
 
 /** Writes and reads at one node. Returns the failure, if there is one. */
-export async function probe(operator: Operator, machine: Machine): Promise<Failure | null> {
-  const client = operator.curl(machine, PROBE_MS);
+export async function probeWriteAndRead(
+  operator: Operator,
+  machine: Machine,
+): Promise<Failure | null> {
+  const client = operator.curl(machine, PROBE_TIMEOUT_MS);
   const result = await orFailure(operator.site.application.probe(client, machine));
   return result instanceof Failure ? result : null;
 }
@@ -19,9 +22,11 @@ export async function probe(operator: Operator, machine: Machine): Promise<Failu
 export async function allServe(operator: Operator, machines: readonly Machine[]): Promise<boolean> {
   const { application } = operator.site;
   const results = await Promise.all(
-    machines.map((machine) => orFailure(application.read(operator.curl(machine, PROBE_MS)))),
+    machines.map((machine) =>
+      orFailure(application.read(operator.curl(machine, PROBE_TIMEOUT_MS)))
+    ),
   );
   return !results.some((result) => result instanceof Failure);
 }
 
-const PROBE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;

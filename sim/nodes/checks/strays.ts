@@ -27,11 +27,11 @@ import type { Finding } from "@raftkv/core/api/findings";
 import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
-import { isAboutTwoStores, runHealth, saysToStop } from "../operator/health.ts";
+import { advisesStoppingNode, isAboutTwoStores, runHealth } from "../operator/health.ts";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { allServe, SERVING_MS_MAX } from "./serving.ts";
+import { allServe, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 
 /**
  * A node that runs on the data of another store (a stray), and a majority of the real store's
@@ -51,23 +51,23 @@ export async function checkStray(
   { stray, majority }: StrayAndMajority,
 ): Promise<void> {
   operator.site.world.hit("a majority serves beside a stray node");
-  await checkTwoStoresNamed(operator, [...majority, stray]);
-  await checkNewClient(operator, [...majority, stray]);
-  await checkEmptiedFounderExits(operator, { stray, majority });
+  await checkHealthReportsTwoStores(operator, [...majority, stray]);
+  await checkNewClientUsesOneStore(operator, [...majority, stray]);
+  await checkWipedFirstMemberExits(operator, { stray, majority });
 }
 
 /**
  * If `stray` is the cluster's original sole member, which has lost its data and bootstrapped a new
  * store, checks that it exits while the real majority serves (I68).
  */
-export async function checkEmptiedFounderExits(
+export async function checkWipedFirstMemberExits(
   operator: Operator,
   { stray, majority }: StrayAndMajority,
 ): Promise<void> {
   const { site } = operator;
   const { world } = site;
-  if (!isEmptiedFounder(site, stray)) return;
-  if (await world.until(() => !isEmptiedFounder(site, stray), SERVING_MS_MAX)) {
+  if (!isWipedFirstMember(site, stray)) return;
+  if (await world.until(() => !isWipedFirstMember(site, stray), TIME_TO_SERVE_MS_MAX)) {
     if (stray.hasFailed) world.hit("an emptied founder yields");
   } else if (await allServe(operator, majority)) {
     world.fail("founder", `${stray.name} runs on beside its old peers:\n${site.describe()}`);
@@ -78,7 +78,7 @@ export async function checkEmptiedFounderExits(
  * Checks that `raftkv health` reports two stores as critical if these nodes, which belong to two
  * stores, all serve. Its advice must not harm the real store (I70).
  */
-export async function checkTwoStoresNamed(
+export async function checkHealthReportsTwoStores(
   operator: Operator,
   machines: readonly Machine[],
 ): Promise<void> {
@@ -96,7 +96,7 @@ export async function checkTwoStoresNamed(
   if (names.size === 1 && machines.every(({ run }) => run!.status!.revision >= revision)) return;
   const isHarmful = (finding: Finding) =>
     /raftkv recover|snapshot restore|replace it/.test(finding.remedy) ||
-    machines.some((machine) => !machine.isStray && saysToStop(finding, machine));
+    machines.some((machine) => !machine.isStray && advisesStoppingNode(finding, machine));
   if (findings.some(isAboutTwoStores) && !findings.some(isHarmful)) {
     return site.world.hit("health names two stores");
   }
@@ -105,7 +105,7 @@ export async function checkTwoStoresNamed(
 }
 
 /** Checks that a new client gets all its responses from one store, if these nodes all serve (I69). */
-export async function checkNewClient(
+export async function checkNewClientUsesOneStore(
   operator: Operator,
   machines: readonly Machine[],
 ): Promise<void> {
@@ -129,7 +129,7 @@ const READ_PAUSE_MS = 100;
  * Whether a node is the only voter of a store that began empty, and runs at the URL of the member
  * that bootstrapped the real store, while the real configuration still lists that URL.
  */
-function isEmptiedFounder(
+function isWipedFirstMember(
   { store }: VirtualCluster,
   { run, url, configuration }: Machine,
 ): boolean {

@@ -5,23 +5,23 @@
 // or that finds no node, goes over HTTP.
 
 import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
-import type { Feature } from "../plan.ts";
+import type { OptionalRunFeature } from "../plan.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { destinationOf } from "./node_checks.ts";
-import type { Program } from "./store_client.ts";
+import type { ClientProgram } from "./store_client.ts";
 
 /**
  * The optional feature of a run in which clients call their node directly, as an embedding program
  * does.
  */
-export const EMBEDDED: Feature = {
+export const EMBEDDED_CLIENT_FEATURE: OptionalRunFeature = {
   name: "embedded",
   what: "clients of a single node call it directly, as its own program does",
   share: 0.25,
 };
 
 /** Returns the client option `direct`, with which a program calls its node without a connection. */
-export function directChannelOf(site: VirtualCluster, program: Program): DirectChannel {
+export function directChannelOf(site: VirtualCluster, program: ClientProgram): DirectChannel {
   return directChannel((request) => {
     const destination = destinationOf(site, program);
     if (destination === null || destination.machine.isStray) return Promise.resolve(null);

@@ -10,14 +10,14 @@ import {
 } from "@raftkv/server/internal";
 import { GrpcChannel, GrpcFailure } from "../world/grpc_channel.ts";
 import {
+  type ClientProgram,
   type Consistency,
-  type Count,
   type Entry,
   Failure,
   type HeldLock,
+  type KeyCountAtRevision,
   type LockOptions,
-  noResponse,
-  type Program,
+  noResponseFailure,
   type StoreClient,
   timersOf,
   type WatchMessage,
@@ -57,11 +57,11 @@ type Method = keyof typeof ETCD_METHODS;
  */
 export class EtcdClient implements StoreClient {
   readonly isPlain = true;
-  readonly #program: Program;
+  readonly #program: ClientProgram;
   readonly #channel: GrpcChannel;
   readonly #requiresLeader: boolean;
 
-  constructor(program: Program, { requiresLeader = false } = {}) {
+  constructor(program: ClientProgram, { requiresLeader = false } = {}) {
     this.#requiresLeader = requiresLeader;
     this.#program = program;
     this.#channel = new GrpcChannel(
@@ -102,9 +102,9 @@ export class EtcdClient implements StoreClient {
     return { key, value: Number(textOf(value)), version, revision: modRevision };
   }
 
-  async count(prefix: string, consistency: Consistency): Promise<Count> {
+  async count(prefix: string, consistency: Consistency): Promise<KeyCountAtRevision> {
     const serializable = consistency === "stale";
-    const { kvs, header } = await this.#call("range", { ...rangeOf(prefix), serializable });
+    const { kvs, header } = await this.#call("range", { ...prefixRange(prefix), serializable });
     return { count: kvs.length, revision: header.revision };
   }
 
@@ -116,14 +116,18 @@ export class EtcdClient implements StoreClient {
     prefix: string,
     { startRevision, signal }: { startRevision: number; signal: AbortSignal },
   ): AsyncGenerator<EtcdResponse> {
-    return this.#stream("watch", { createRequest: { ...rangeOf(prefix), startRevision } }, signal);
+    return this.#stream(
+      "watch",
+      { createRequest: { ...prefixRange(prefix), startRevision } },
+      signal,
+    );
   }
 
   async *watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const responses = this.watchResponses(prefix, { startRevision: 0, signal });
     for await (const response of responses) {
       if (response.canceled) return;
-      yield* messagesOf(response);
+      yield* toWatchMessages(response);
     }
   }
 
@@ -133,7 +137,12 @@ export class EtcdClient implements StoreClient {
     const put = async (name: string, value: number) => {
       const requestPut = { key: bytesOf(name), value: bytesOf(`${value}`) };
       const { succeeded, responses, header: { revision } } = await this.#call("txn", {
-        compare: [{ key, target: TARGET_CREATE, result: RESULT_GREATER, createRevision: 0 }],
+        compare: [{
+          key,
+          target: COMPARE_TARGET_CREATE,
+          result: COMPARE_RESULT_GREATER,
+          createRevision: 0,
+        }],
         success: [{ requestRange: { key } }, { requestPut }],
       });
       if (!succeeded) return null;
@@ -171,7 +180,9 @@ export class EtcdClient implements StoreClient {
         yield decodeProtobuf(protobufTypeOf(method.response), bytes) as unknown as EtcdResponse;
       }
     } catch (error) {
-      throw error instanceof GrpcFailure ? failureOfMessage(error.message) : noResponse(error);
+      throw error instanceof GrpcFailure
+        ? failureOfMessage(error.message)
+        : noResponseFailure(error);
     }
   }
 }
@@ -180,7 +191,9 @@ export class EtcdClient implements StoreClient {
  * Converts a watch response into messages. etcd's API does not split a revision between responses,
  * so the last message tells up to which revision the watch is complete.
  */
-export function* messagesOf({ created, header, events }: EtcdResponse): Generator<WatchMessage> {
+export function* toWatchMessages(
+  { created, header, events }: EtcdResponse,
+): Generator<WatchMessage> {
   for (const { kv: { key, value, version, modRevision } } of events) {
     yield { kind: "change", key: textOf(key), value, version, revision: modRevision };
   }
@@ -210,7 +223,7 @@ function failureOfMessage(message: string): Failure {
   return new Failure({ code, outcome, message });
 }
 
-function rangeOf(prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } {
+function prefixRange(prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } {
   return { key: bytesOf(prefix), rangeEnd: bytesOf(`${prefix}~`) };
 }
 
@@ -222,5 +235,5 @@ function textOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
-const TARGET_CREATE = 1;
-const RESULT_GREATER = 1;
+const COMPARE_TARGET_CREATE = 1;
+const COMPARE_RESULT_GREATER = 1;

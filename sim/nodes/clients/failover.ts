@@ -4,7 +4,7 @@
 // `../run.ts` checks this with the specialists: programs that each make only one kind of call. They
 // run through a period of faults (the storm), and then lose the nodes that they first connected to.
 //
-// A program could have discovered a member if, for `LEARN_MS` without a fault, the program made
+// A program could have discovered a member if, for `MEMBER_DISCOVERY_MS` without a fault, the program made
 // progress while that member was in the cluster. The program must make progress as long as one such
 // member, or one of its endpoints, is in the serving majority.
 //
@@ -20,9 +20,9 @@
 //   majority.
 
 import { replace } from "../operator/members.ts";
-import type { Feature } from "../plan.ts";
+import type { OptionalRunFeature } from "../plan.ts";
 import type { Storm } from "../storm.ts";
-import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
+import { MEMBER_DISCOVERY_MS, SingleCallClients } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
 import { failUnlessExpected, type VirtualUser } from "./virtual_user.ts";
 
@@ -30,7 +30,7 @@ import { failUnlessExpected, type VirtualUser } from "./virtual_user.ts";
  * The two optional features of a run that test failover: clients lose their first node, or all
  * members are replaced one by one.
  */
-export const FAILOVERS: readonly Feature[] = [
+export const FAILOVER_FEATURES: readonly OptionalRunFeature[] = [
   {
     name: "failover",
     what: "programs with one kind of call live through the storm, and then lose their first node",
@@ -47,7 +47,7 @@ export const FAILOVERS: readonly Feature[] = [
  * Starts client programs that each make only one kind of call. Returns the check of their failover,
  * which the caller must run after the fault phase.
  */
-export async function startSpecialists(
+export async function startSingleCallClients(
   storm: Storm,
   load: VirtualLoad,
 ): Promise<() => Promise<void>> {
@@ -56,7 +56,7 @@ export async function startSpecialists(
   const prng = world.prngFor("specialists");
   const founders = prng.shuffled(members);
   const urls = founders.map(({ url }) => url);
-  const specialists = new Specialists<VirtualUser>(
+  const specialists = new SingleCallClients<VirtualUser>(
     () =>
       load.createUser({ endpoints: prng.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
     (error) => failUnlessExpected(site, error, { who: "a specialist", rule: "failover" }),
@@ -76,7 +76,7 @@ export async function startSpecialists(
       members.has(each)
     );
     for (const old of members.size < 3 ? [] : foundersFirst.slice(0, isTurnover ? Infinity : 1)) {
-      await world.sleep(LEARN_MS);
+      await world.sleep(MEMBER_DISCOVERY_MS);
       if (isTurnover) await storm.finish("turnover", (job) => replace(job, old));
       else if (prng.chance(0.5)) old.kill();
       else old.cutPower();

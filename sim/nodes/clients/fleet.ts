@@ -26,11 +26,11 @@
 
 import { connect, type ConnectedClient, type Mirror, put, type Registration } from "@raftkv/client";
 import { checkStates, describeState } from "../checks/mirrors.ts";
-import { describeRows, PrefixHistory, type Row } from "../checks/prefix_history.ts";
+import { describeRows, type ObservedKey, PrefixHistory } from "../checks/prefix_history.ts";
 import { RegistrationChecker } from "../checks/registrations.ts";
 import type { Operator } from "../operator/operator.ts";
-import type { Feature } from "../plan.ts";
-import type { Rule } from "../rules.ts";
+import type { OptionalRunFeature } from "../plan.ts";
+import type { InvariantKey } from "../rules.ts";
 import type { Store } from "../site/store.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { isFailure } from "../workloads/checkers/failures.ts";
@@ -43,18 +43,18 @@ import { failUnlessExpected, USER_ADDRESSES } from "./virtual_user.ts";
  * The optional feature of a run in which simulated services use the client's `mirror` and
  * `register`.
  */
-export const FLEET: Feature = {
+export const SERVICE_FLEET_FEATURE: OptionalRunFeature = {
   name: "fleet",
   what: "services mirror a prefix and register their keys, while somebody meddles with those",
   share: 0.12,
 };
 
 const PREFIX = "fleet/";
-const NAMES = ["services/a", "services/b", "services/c", "services/d"];
-const SERVICES = 4;
+const REGISTRATION_KEY_NAMES = ["services/a", "services/b", "services/c", "services/d"];
+const SERVICE_COUNT = 4;
 const TTL_SECONDS = 3;
-const LIFE_MS_MEAN = 40_000;
-const MEDDLING_MS_MEAN = 700;
+const SERVICE_LIFETIME_MS_MEAN = 40_000;
+const KEY_TAMPER_INTERVAL_MS_MEAN = 700;
 const POLL_MS = 200;
 
 /** The time in which a service must recover, even if some of its endpoints do not respond. */
@@ -83,7 +83,7 @@ interface Service {
  * The simulated services of a run, which each mirror a prefix and register a key under it. Create
  * it before the first node starts, so that it sees every change.
  */
-export class Fleet {
+export class ServiceFleet {
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
   readonly #prng: Prng;
@@ -111,7 +111,7 @@ export class Fleet {
   /** Starts the services, and the client that edits and deletes their keys at random. */
   start(): void {
     this.#repeat(POLL_MS, () => this.#supervise());
-    this.#repeat(MEDDLING_MS_MEAN, async () => {
+    this.#repeat(KEY_TAMPER_INTERVAL_MS_MEAN, async () => {
       if (!this.#isChecking) await this.#operator.command((kv) => this.#meddle(kv));
     });
   }
@@ -162,11 +162,11 @@ export class Fleet {
   #supervise(): void {
     const prng = this.#prng;
     for (const service of this.#services) {
-      if (this.#isChecking || !prng.chance(POLL_MS / LIFE_MS_MEAN)) continue;
+      if (this.#isChecking || !prng.chance(POLL_MS / SERVICE_LIFETIME_MS_MEAN)) continue;
       if (prng.chance(0.3)) this.#kill(service);
       else this.#site.world.spawn(() => this.#close(service));
     }
-    if (this.#services.size < SERVICES) this.#launch();
+    if (this.#services.size < SERVICE_COUNT) this.#launch();
   }
 
   #launch(): void {
@@ -181,7 +181,7 @@ export class Fleet {
       ...connectOptionsOf(program, prng.pick(["HTTP", "WebSocket"] as const)),
       onError: ({ message }) => world.note(`${name}: ${message}`),
     });
-    const wanted = prng.pick(NAMES)!;
+    const wanted = prng.pick(REGISTRATION_KEY_NAMES)!;
     const service: Service = { name, wanted, kv, process, endpoints, firstStore: store };
     world.note(`${name} starts for ${wanted}`);
     this.#services.add(service);
@@ -197,7 +197,7 @@ export class Fleet {
       .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
   }
 
-  #onRejected(service: Service, { error, rule }: { error: unknown; rule: Rule }): void {
+  #onRejected(service: Service, { error, rule }: { error: unknown; rule: InvariantKey }): void {
     if (!this.#services.has(service) && error instanceof DOMException) return;
     const isSplit = isFailure(error) && error.code === "different_clusters";
     if (!isSplit || !this.#mayHaveMoved(service)) {
@@ -232,7 +232,7 @@ export class Fleet {
   async #meddle(kv: Pick<ConnectedClient, "txn" | "put" | "delete">): Promise<void> {
     const prng = this.#prng;
     const value = `meddler ${++this.#count}`;
-    const key = PREFIX + prng.pick(NAMES)!;
+    const key = PREFIX + prng.pick(REGISTRATION_KEY_NAMES)!;
     if (prng.chance(0.6)) {
       await kv.txn().then(put(`${PREFIX}host`, value), put(`${PREFIX}password`, value)).commit();
       return;
@@ -271,15 +271,19 @@ export class Fleet {
       ![...site.members].some(({ url }) => endpoints.includes(url));
   }
 
-  #isAbandoned(row: Row): boolean {
-    if (row.hasLease || !NAMES.includes(row.name) || !row.value.startsWith("meddler")) return false;
+  #isAbandoned(row: ObservedKey): boolean {
+    if (
+      row.hasLease || !REGISTRATION_KEY_NAMES.includes(row.name) || !row.value.startsWith("meddler")
+    ) return false;
     const creators = this.#checker.creatorsOf(row);
     return ![...this.#services].some((each) =>
       creators.has(each.name) && !this.#mayHaveMoved(each)
     );
   }
 
-  #problemOf(rows: readonly Row[]): { readonly rule: Rule; readonly what: string } | null {
+  #problemOf(
+    rows: readonly ObservedKey[],
+  ): { readonly rule: InvariantKey; readonly what: string } | null {
     const left = rows.find((row) => this.#checker.isLeftOver(row));
     if (left !== undefined) return { rule: "registration", what: `${left.value} stays listed` };
     for (const { name, wanted, mirror, firstStore } of this.#services) {

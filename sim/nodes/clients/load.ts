@@ -17,33 +17,33 @@
 // - Once a clock has been wrong, a `ttl` may end early by 2% of the time since then. The leader's
 //   clock may run that much too fast.
 
-import type { Job } from "../operator/operator.ts";
-import type { Feature } from "../plan.ts";
-import type { Rule } from "../rules.ts";
+import type { ProcedureRun } from "../operator/operator.ts";
+import type { OptionalRunFeature } from "../plan.ts";
+import type { InvariantKey } from "../rules.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
-import { Ledger } from "../workloads/checkers/ledger.ts";
+import { WriteLedger } from "../workloads/checkers/ledger.ts";
 import {
   compareWithLedger,
   createToken,
   LEDGER_PREFIXES,
-  OWN_PREFIXES,
   type Scenario,
+  SELF_CHECKED_PREFIXES,
   type Workload,
 } from "../workloads/workload.ts";
 import { WORKLOADS } from "../workloads/workloads.ts";
 import { DRIFT_MAX } from "../world/hardware_clock.ts";
 import type { Prng } from "../world/prng.ts";
 import { destinationOf, hasStayedUp } from "./node_checks.ts";
-import { NODE_READS, NodeReads } from "./node_reads.ts";
-import { QuietWatch } from "./quiet_watch.ts";
+import { EveryNodeReadChecker, READ_EVERY_NODE_FEATURE } from "./node_reads.ts";
+import { RareChangeWatchChecker } from "./quiet_watch.ts";
 import { failUnlessExpected, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
 /** The workloads that every run has. A run has few of the others, so that each gets enough steps. */
 const MANDATORY_WORKLOADS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a run's plan may enable. With `access`, all clients need tokens. */
-export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
+export const OPTIONAL_WORKLOADS: readonly OptionalRunFeature[] = Object.keys(WORKLOADS)
   .filter((name) => !MANDATORY_WORKLOADS.includes(name))
   .map((name) => ({
     name,
@@ -52,19 +52,19 @@ export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
   }));
 
 /** The protocols of the client slots. Each slot has one current program, which gets new steps. */
-const SLOT_PROTOCOLS = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
+const PROTOCOL_BY_CLIENT_SLOT = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
 
 /**
  * The mean number of steps after which a slot gets a new program, which knows the current
  * addresses.
  */
-const STEPS_OF_A_PROGRAM = 12;
+const STEPS_PER_CLIENT_MEAN = 12;
 
 /**
  * The probability with which a workload other than `numbers` is drawn, if no earlier one was.
  * `numbers` gets the rest.
  */
-const STEP_SHARE = 0.07;
+const WORKLOAD_PICK_PROBABILITY = 0.07;
 
 /** The time in which a request ends by its own timeout, even if its node is gone. */
 const REQUEST_MS_MAX = 7_000;
@@ -77,7 +77,7 @@ interface RunningWorkload extends Workload {
 /** The name under which a step is traced, and the rule that a failed assertion breaks. */
 type StepKind = Pick<RunningWorkload, "name" | "rule">;
 
-interface Step {
+interface RunningStep {
   readonly what: string;
   readonly workload: StepKind;
   /** Whether the run still requires this step to end. */
@@ -89,7 +89,7 @@ interface Step {
  * writes.
  */
 export class VirtualLoad implements Load {
-  readonly ledger: Ledger;
+  readonly ledger: WriteLedger;
   /** The number of steps that have succeeded. */
   answered = 0;
   readonly #site: VirtualCluster;
@@ -98,9 +98,9 @@ export class VirtualLoad implements Load {
   readonly #workloads: readonly RunningWorkload[];
   readonly #users: VirtualUser[] = [];
   readonly #slots: (VirtualUser | undefined)[] = [];
-  readonly #steps = new Set<Step>();
-  readonly #nodeReads: NodeReads | null;
-  #quietWatch: QuietWatch | null = null;
+  readonly #steps = new Set<RunningStep>();
+  readonly #nodeReads: EveryNodeReadChecker | null;
+  #quietWatch: RareChangeWatchChecker | null = null;
   #token: string | undefined;
   #userCount = 0;
 
@@ -114,7 +114,7 @@ export class VirtualLoad implements Load {
     // A key expires by the leader's clock, which may run fast after a clock fault. The ledger
     // therefore gets the latest time that such a clock could have reached.
     const nowMs = () => world.nowMs + DRIFT_MAX * Math.max(0, world.nowMs - site.driftsSinceMs);
-    this.ledger = new Ledger(nowMs, { hasDateJumped });
+    this.ledger = new WriteLedger(nowMs, { hasDateJumped });
     const context = {
       ledger: this.ledger,
       mayBeFull: () => site.begun.has("quota") || site.begun.has("full-disk"),
@@ -124,35 +124,43 @@ export class VirtualLoad implements Load {
     this.#workloads = Object.entries(WORKLOADS)
       .filter(([name]) => MANDATORY_WORKLOADS.includes(name) || faults.includes(name))
       .map(([name, workload]) => ({ ...workload, name, scenario: workload.create(context) }));
-    this.#nodeReads = !faults.includes(NODE_READS.name) ? null : new NodeReads(site, {
-      ledger: this.ledger,
-      prng: world.prngFor(`node reads ${name}`),
-      addUser: (options) => this.#addUser(options),
-      runStep: (user, requests) =>
-        this.#runStep(user, { workload: { name: NODE_READS.name, rule: "fresh" }, requests }),
-    });
+    this.#nodeReads = !faults.includes(READ_EVERY_NODE_FEATURE.name)
+      ? null
+      : new EveryNodeReadChecker(site, {
+        ledger: this.ledger,
+        prng: world.prngFor(`node reads ${name}`),
+        addUser: (options) => this.#addUser(options),
+        runStep: (user, requests) =>
+          this.#runStep(user, {
+            workload: { name: READ_EVERY_NODE_FEATURE.name, rule: "fresh" },
+            requests,
+          }),
+      });
   }
 
-  get open(): ReadonlySet<Step> {
+  get open(): ReadonlySet<RunningStep> {
     return new Set(this.#steps.values().filter(({ mustEnd }) => mustEnd()));
   }
 
   /**
    * Creates the programs' token if the store needs one, and deletes the keys that an earlier load
-   * has left in a restored store. It starts a `QuietWatch` if the nodes keep only a short history.
+   * has left in a restored store. It starts a `RareChangeWatchChecker` if the nodes keep only a short history.
    */
-  async prepare(job: Job): Promise<void> {
+  async prepare(job: ProcedureRun): Promise<void> {
     const { application, plan, world } = this.#site;
     await this.asRoot(job, "exception", async (root) => {
       if (application.token !== undefined) this.#token = await createToken(root);
       if (this.#name === "first") return;
-      for (const prefix of [...LEDGER_PREFIXES, ...OWN_PREFIXES]) {
+      for (const prefix of [...LEDGER_PREFIXES, ...SELF_CHECKED_PREFIXES]) {
         this.ledger.firstRevision = (await root.kv.deletePrefix(prefix)).revision;
       }
     });
     if (plan.historyRevisions === null) return;
     const { program } = this.#addUser({ protocol: "etcd", discover: true });
-    const watch = this.#quietWatch = new QuietWatch(this.#site, { program, ledger: this.ledger });
+    const watch = this.#quietWatch = new RareChangeWatchChecker(this.#site, {
+      program,
+      ledger: this.ledger,
+    });
     world.spawn(() => watch.run());
   }
 
@@ -180,7 +188,7 @@ export class VirtualLoad implements Load {
   }
 
   /** Compares all responses that the programs have received with the final state. */
-  async checkFinalState(job: Job): Promise<void> {
+  async checkFinalState(job: ProcedureRun): Promise<void> {
     const { ledger } = this;
     const isForeign = (key: string) => !LEDGER_PREFIXES.some((prefix) => key.startsWith(prefix));
     await this.asRoot(job, "acknowledged", async ({ kv }) => {
@@ -197,7 +205,11 @@ export class VirtualLoad implements Load {
    * Runs `work` as a root user of all members, and retries it after failed requests. A failed
    * assertion is reported as a violation of `rule`.
    */
-  async asRoot(job: Job, rule: Rule, work: (root: VirtualUser) => Promise<void>): Promise<void> {
+  async asRoot(
+    job: ProcedureRun,
+    rule: InvariantKey,
+    work: (root: VirtualUser) => Promise<void>,
+  ): Promise<void> {
     const site = this.#site;
     const endpoints = [...site.members].map(({ url }) => url);
     const root = this.createUser({ endpoints, token: site.application.token, timeoutMs: 5_000 });
@@ -257,16 +269,18 @@ export class VirtualLoad implements Load {
 
   #drawWorkload(): RunningWorkload {
     const [numbers, ...others] = this.#workloads;
-    const drawn = others.find(() => this.#prng.chance(STEP_SHARE));
+    const drawn = others.find(() => this.#prng.chance(WORKLOAD_PICK_PROBABILITY));
     const { length } = [...this.open].filter(({ workload }) => workload === drawn);
     return drawn !== undefined && length < drawn.users ? drawn : numbers!;
   }
 
   #drawUser(): VirtualUser {
-    const row = Math.floor(this.#prng.between(0, SLOT_PROTOCOLS.length));
+    const row = Math.floor(this.#prng.between(0, PROTOCOL_BY_CLIENT_SLOT.length));
     const known = this.#slots[row];
-    if (known?.program.process.isAlive && !this.#prng.chance(1 / STEPS_OF_A_PROGRAM)) return known;
-    return this.#slots[row] = this.#addUser({ protocol: SLOT_PROTOCOLS[row]! });
+    if (known?.program.process.isAlive && !this.#prng.chance(1 / STEPS_PER_CLIENT_MEAN)) {
+      return known;
+    }
+    return this.#slots[row] = this.#addUser({ protocol: PROTOCOL_BY_CLIENT_SLOT[row]! });
   }
 
   /** Returns a function that tells whether a step which begins now is still required to end. */

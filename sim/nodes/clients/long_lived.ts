@@ -29,7 +29,7 @@ import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
-import { Failure, type Program } from "./store_client.ts";
+import { type ClientProgram, Failure } from "./store_client.ts";
 import { failUnlessExpected } from "./virtual_user.ts";
 
 /** An acknowledged write. */
@@ -41,7 +41,7 @@ interface Write {
 interface LongLivedClient {
   readonly name: string;
   readonly client: Client;
-  readonly program: Program;
+  readonly program: ClientProgram;
   /**
    * Whether a later store than the client's first runs at one of its endpoints, which the client
    * cannot have known as a member.
@@ -107,7 +107,7 @@ export class LongLivedClients {
         (last?.startMs ?? 0) < startMs &&
         [...members].some(({ url }) => program.endpoints.includes(url))
       );
-    if (await world.until(() => stuck() === undefined, FOLLOW_MS_MAX)) {
+    if (await world.until(() => stuck() === undefined, STORE_SWITCH_MS_MAX)) {
       world.hit("a client follows a new store");
     } else world.fail("oneStore", `${stuck()!.name} does not follow the only store that is left`);
   }
@@ -168,7 +168,9 @@ export class LongLivedClients {
     const result = await orFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
-      const askedMs = user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_MEMORY_MS) ?? 0;
+      const askedMs = user.startsMs.findLast((ms) =>
+        ms <= write.startMs - STRAY_GONE_DETECTION_MS
+      ) ?? 0;
       const seesStray = strays.some(({ seenMs }) => !user.hasBegunAtRealStore || seenMs > askedMs);
       const hasTwoStores = seesStray || sawUnknownStore || user.seesUnknownStore();
       if (result.code === "different_clusters" && hasTwoStores) return;
@@ -211,7 +213,7 @@ export class LongLivedClients {
       if (!isCalm || !leadsQuorum(machine)) this.#steadyMs.delete(run);
       else if (!this.#steadyMs.has(run)) this.#steadyMs.set(run, world.nowMs);
     }
-    if (!this.#isOver) world.queue.after(OBSERVE_MS, this.#observe);
+    if (!this.#isOver) world.queue.after(LEADER_POLL_INTERVAL_MS, this.#observe);
   };
 
   /** Whether no fault delays responses, and every leader is at a cluster version with store ids. */
@@ -233,13 +235,13 @@ function leadsQuorum({ run, configuration, nodeId }: Machine): boolean {
   return votersOutgoing.length === 0 && 2 * linked.length > voters.length;
 }
 
-const OBSERVE_MS = 20;
+const LEADER_POLL_INTERVAL_MS = 20;
 
 /** The time in which a client must reach the only store, even if some endpoints do not respond. */
-const FOLLOW_MS_MAX = 30_000;
+const STORE_SWITCH_MS_MAX = 30_000;
 
 /**
  * The time that a client needs to notice that a stray has stopped responding. It counts from a
  * request, because only a request makes the client check.
  */
-const STRAY_MEMORY_MS = 5_000;
+const STRAY_GONE_DETECTION_MS = 5_000;

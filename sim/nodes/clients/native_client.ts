@@ -14,8 +14,8 @@ import { check } from "../workloads/checkers/failures.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { VirtualWebSocket } from "../world/web_socket.ts";
 import {
+  type ClientProgram,
   type Entry,
-  type Program,
   type StoreClient,
   timersOf,
   type WatchMessage,
@@ -26,7 +26,7 @@ import {
  * requests as Deno's does.
  */
 export function connectOptionsOf(
-  program: Program,
+  program: ClientProgram,
   transport: "HTTP" | "WebSocket" = "HTTP",
 ): ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number } {
   const { network, process, prng, endpoints, timeoutMs } = program;
@@ -63,7 +63,7 @@ export function nativeClient(kv: Client, random: () => number): StoreClient {
       const { items, revision } = await kv.listPage({ prefix, consistency, pageSize: 1_000 });
       return { count: items.length, revision };
     },
-    watch: (prefix, signal) => watch(kv, { prefix, signal, random }),
+    watch: (prefix, signal) => watchWithRandomResumes(kv, { prefix, signal, random }),
     async withLock(options, work) {
       await using lock = await kv.lock("lock", options);
       let isLost = false;
@@ -85,7 +85,7 @@ export function nativeClient(kv: Client, random: () => number): StoreClient {
  * Watches a prefix. It closes the watch at random and resumes after the last event, as a program
  * does that restarts.
  */
-async function* watch(
+async function* watchWithRandomResumes(
   kv: Client,
   { random, ...options }: { prefix: string; signal: AbortSignal; random: () => number },
 ): AsyncGenerator<WatchMessage> {
@@ -106,7 +106,7 @@ async function* watch(
         if (after === null && event.type !== "reset") {
           yield { kind: "start", revision: event.revision - (event.type === "bookmark" ? 0 : 1) };
         }
-        yield messageOf(event);
+        yield toWatchMessage(event);
         after = event;
         isRestarted = random() < 0.1;
         if (isRestarted) break;
@@ -119,7 +119,7 @@ async function* watch(
 }
 
 /** Converts a watch event of the real client into a `WatchMessage`. */
-export function messageOf(event: WatchEvent): WatchMessage {
+export function toWatchMessage(event: WatchEvent): WatchMessage {
   const { revision } = event;
   if (event.type === "reset") return { kind: "start", revision, entries: event.entries };
   if (event.type === "bookmark") return { kind: "progress", revision };

@@ -32,7 +32,7 @@ import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { check, isFailure } from "../workloads/checkers/failures.ts";
-import type { Count, Program, StoreClient } from "./store_client.ts";
+import type { ClientProgram, KeyCountAtRevision, StoreClient } from "./store_client.ts";
 
 /** The node that a request goes to, as it was when the request began. */
 export interface Destination {
@@ -44,14 +44,14 @@ export interface Destination {
 export interface Caller {
   readonly site: VirtualCluster;
   readonly name: string;
-  readonly program: Program;
+  readonly program: ClientProgram;
   /** Whether all requests of the program go to its first endpoint. */
   readonly isPinned: boolean;
 }
 
 /** Returns the node at the first endpoint of a program, or null if it is down or still starting. */
-export function destinationOf(site: VirtualCluster, program: Program): Destination | null {
-  const machine = machineOf(site, program);
+export function destinationOf(site: VirtualCluster, program: ClientProgram): Destination | null {
+  const machine = machineAtFirstEndpoint(site, program);
   return machine?.run?.node ? { machine, run: machine.run } : null;
 }
 
@@ -126,7 +126,7 @@ async function checkSurvivesLeaderChange<T>(
   const { run } = destination;
   const { installs, status: before } = run;
   const startMs = world.nowMs;
-  const endMs = startMs + timeoutMs - EARLY_MS;
+  const endMs = startMs + timeoutMs - EARLY_TIMEOUT_MARGIN_MS;
   const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
   if (!hasStayedUp(site, destination) || run.installs > installs) return response;
   if (code === null && isWrite) {
@@ -139,7 +139,7 @@ async function checkSurvivesLeaderChange<T>(
     check.leaderChange(world.nowMs >= endMs, `${code} with ${leftMs} ms left`);
     // The request had reached the node by `arrivedMs`. A node proposes writes in the order of their
     // arrival, so a write that began later must not succeed while this one times out.
-    const arrivedMs = world.nowMs - timeoutMs + EARLY_MS;
+    const arrivedMs = world.nowMs - timeoutMs + EARLY_TIMEOUT_MARGIN_MS;
     const later = run.plainWrites.find((each) => each.startMs > arrivedMs && each.endMs < endMs);
     const evidence = `${code}, although a later write succeeded at ${later?.endMs} ms`;
     check.leaderChange(!isWrite || later === undefined, evidence);
@@ -148,7 +148,10 @@ async function checkSurvivesLeaderChange<T>(
 }
 
 /** Checks that a stale read shows at least the state that the node had before its start (I57). */
-async function checkStaleRead(response: Promise<Count>, request: Request): Promise<Count> {
+async function checkStaleRead(
+  response: Promise<KeyCountAtRevision>,
+  request: Request,
+): Promise<KeyCountAtRevision> {
   const { site, destination } = request;
   const checkRevision = minimumRevisionCheckOf(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
@@ -169,16 +172,19 @@ async function checkStaleRead(response: Promise<Count>, request: Request): Promi
 
 /** Returns a function that fails if a revision is older than the caller's node may show (I57). */
 function minimumRevisionCheckOf({ site, program, isPinned }: Caller): (revision: number) => void {
-  const past = machineOf(site, program)?.past;
+  const past = machineAtFirstEndpoint(site, program)?.past;
   const least = past?.revision ?? 0;
   return (revision) => {
     // The address may have been given to a node with another data directory meanwhile.
-    if (!isPinned || machineOf(site, program)?.past !== past) return;
+    if (!isPinned || machineAtFirstEndpoint(site, program)?.past !== past) return;
     check.time(revision >= least, `Its node shows revision ${revision}, and owes ${least}`);
   };
 }
 
-function machineOf({ machines }: VirtualCluster, { endpoints }: Program): Machine | undefined {
+function machineAtFirstEndpoint(
+  { machines }: VirtualCluster,
+  { endpoints }: ClientProgram,
+): Machine | undefined {
   return [...machines].find(({ url }) => url === endpoints[0]);
 }
 
@@ -192,4 +198,4 @@ const LEADER_CHANGE_CODES: ReadonlySet<string> = new Set([
 /**
  * A node may report a timeout this long before the deadline, so that its response arrives in time.
  */
-const EARLY_MS = 250;
+const EARLY_TIMEOUT_MARGIN_MS = 250;

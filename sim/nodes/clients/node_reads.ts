@@ -14,14 +14,14 @@
 // Exceptions:
 // - A read may fail in the ways that `virtual_user.ts` accepts.
 
-import type { Feature } from "../plan.ts";
+import type { OptionalRunFeature } from "../plan.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { digestOf, type Ledger } from "../workloads/checkers/ledger.ts";
+import { digestOf, type WriteLedger } from "../workloads/checkers/ledger.ts";
 import type { Prng } from "../world/prng.ts";
 import type { VirtualUser, VirtualUserOptions } from "./virtual_user.ts";
 
 /** The optional feature of a run in which a key is written and then read at every node. */
-export const NODE_READS: Feature = {
+export const READ_EVERY_NODE_FEATURE: OptionalRunFeature = {
   name: "node-reads",
   what: "after a write, clients read it at every node, on every transport",
   share: 0.6,
@@ -44,9 +44,9 @@ export const READ_PATHS: readonly ReadPath[] = [
   { protocol: "etcd", transport: "HTTP" },
 ];
 
-/** The parts of a `VirtualLoad` that `NodeReads` uses. */
-export interface NodeReadsContext {
-  readonly ledger: Ledger;
+/** The parts of a `VirtualLoad` that `EveryNodeReadChecker` uses. */
+export interface EveryNodeReadContext {
+  readonly ledger: WriteLedger;
   readonly prng: Prng;
   /** Starts a client program. */
   addUser(options: Partial<VirtualUserOptions>): VirtualUser;
@@ -58,31 +58,31 @@ export interface NodeReadsContext {
 }
 
 /** The mean time between two rounds, each of which writes a key and reads it at every node. */
-const ROUND_MS = 1_200;
+const ROUND_INTERVAL_MS_MEAN = 1_200;
 
 const KEY = "data/node-reads";
 
 /**
  * Repeatedly writes a key and then reads it at every node, to check that each node shows the write.
  */
-export class NodeReads {
+export class EveryNodeReadChecker {
   readonly #site: VirtualCluster;
-  readonly #context: NodeReadsContext;
+  readonly #context: EveryNodeReadContext;
   /** The programs, by their options. They keep their connections from round to round. */
   readonly #users = new Map<string, VirtualUser>();
   #values = 0;
 
-  constructor(site: VirtualCluster, context: NodeReadsContext) {
+  constructor(site: VirtualCluster, context: EveryNodeReadContext) {
     this.#site = site;
     this.#context = context;
   }
 
   /**
-   * Starts a round of a write and reads, about once in `ROUND_MS`. `VirtualLoad` calls it at each
+   * Starts a round of a write and reads, about once in `ROUND_INTERVAL_MS_MEAN`. `VirtualLoad` calls it at each
    * step.
    */
   async act(): Promise<void> {
-    if (!this.#context.prng.chance(this.#site.plan.requestMs / ROUND_MS)) return;
+    if (!this.#context.prng.chance(this.#site.plan.requestMs / ROUND_INTERVAL_MS_MEAN)) return;
     await Promise.all([this.#runRound("native"), this.#runRound("denoKv")]);
   }
 

@@ -7,12 +7,12 @@ import type { FailureBody } from "@raftkv/core/api";
 import { HttpClient } from "../world/fetch.ts";
 import { entryOf } from "./native_client.ts";
 import {
+  type ClientProgram,
   type Consistency,
-  type Count,
   type Entry,
   Failure,
-  noResponse,
-  type Program,
+  type KeyCountAtRevision,
+  noResponseFailure,
   type StoreClient,
   timersOf,
   type WatchMessage,
@@ -26,14 +26,16 @@ interface WatchLine {
 }
 
 /** The URL of the node, and the token, timeout, timers and `fetch` that the client uses. */
-export interface PlainOptions extends Pick<Program, "token" | "timeoutMs"> {
+export interface PlainOptions extends Pick<ClientProgram, "token" | "timeoutMs"> {
   readonly url: string;
   readonly timers: Timers;
   readonly send: Fetch;
 }
 
 /** Returns a client of the node at the first endpoint of a simulated program. */
-export function plainClientOf({ network, process, endpoints, ...options }: Program): PlainClient {
+export function plainClientOf(
+  { network, process, endpoints, ...options }: ClientProgram,
+): PlainClient {
   const { fetch: send } = new HttpClient(network, process, "pooled");
   return new PlainClient({ ...options, url: endpoints[0]!, timers: timersOf(process), send });
 }
@@ -78,7 +80,7 @@ export class PlainClient implements StoreClient {
     }
   }
 
-  count(prefix: string, consistency: Consistency): Promise<Count> {
+  count(prefix: string, consistency: Consistency): Promise<KeyCountAtRevision> {
     return this.request("GET", `/v1/kv?prefix=${prefix}&countOnly=true&consistency=${consistency}`);
   }
 
@@ -86,7 +88,7 @@ export class PlainClient implements StoreClient {
     const headers = { accept: "application/x-ndjson" };
     const response = await this.#send(`/v1/watch?prefix=${prefix}`, { headers, signal });
     let hasStarted = false;
-    for await (const { type, revision, events = [] } of linesOf<WatchLine>(response)) {
+    for await (const { type, revision, events = [] } of readJsonLines<WatchLine>(response)) {
       for (const { kv } of events) yield { ...kv, kind: "change", revision };
       // One line contains all events of its revision, so the watch is complete up to that revision.
       if (type === "bookmark" || type === "events") {
@@ -111,10 +113,10 @@ export class PlainClient implements StoreClient {
 }
 
 function throwNoResponse(error: unknown): never {
-  throw noResponse(error);
+  throw noResponseFailure(error);
 }
 
-async function* linesOf<T>({ body }: Response): AsyncGenerator<T> {
+async function* readJsonLines<T>({ body }: Response): AsyncGenerator<T> {
   let rest = "";
   try {
     for await (const bytes of body!) {
@@ -123,6 +125,6 @@ async function* linesOf<T>({ body }: Response): AsyncGenerator<T> {
       for (const line of lines) if (line !== "") yield JSON.parse(line) as T;
     }
   } catch (error) {
-    throw error instanceof SyntaxError ? error : noResponse(error);
+    throw error instanceof SyntaxError ? error : noResponseFailure(error);
   }
 }

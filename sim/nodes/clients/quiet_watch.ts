@@ -22,15 +22,15 @@
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { check } from "../workloads/checkers/failures.ts";
-import type { Ledger } from "../workloads/checkers/ledger.ts";
+import type { WriteLedger } from "../workloads/checkers/ledger.ts";
 import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
-import { EtcdClient, type EtcdResponse, messagesOf } from "./etcd_client.ts";
+import { EtcdClient, type EtcdResponse, toWatchMessages } from "./etcd_client.ts";
 import { type Destination, destinationOf, hasStayedUp } from "./node_checks.ts";
-import type { Program } from "./store_client.ts";
+import type { ClientProgram } from "./store_client.ts";
 import { failUnlessExpected } from "./virtual_user.ts";
 
 /** The keys of one watch, and the progress of that watch. */
-interface Keys {
+interface WatchedKeysState {
   readonly prefix: string;
   readonly matches: (key: string) => boolean;
   /** The revision at which the watch resumes; 0 until it is created. */
@@ -47,11 +47,11 @@ interface Keys {
  * Runs an etcd watch on a prefix that seldom changes, through compactions and restarts, and checks
  * that it misses no event. After a node cancels the watch, it starts one on a new prefix.
  */
-export class QuietWatch {
+export class RareChangeWatchChecker {
   readonly #site: VirtualCluster;
-  readonly #program: Program;
-  readonly #ledger: Ledger;
-  #keys: Keys;
+  readonly #program: ClientProgram;
+  readonly #ledger: WriteLedger;
+  #keys: WatchedKeysState;
   #count = 0;
   /** Whether the cluster had the version with resumable watches when the watch was created. */
   #isResumable = false;
@@ -60,7 +60,10 @@ export class QuietWatch {
   #isDraining = false;
   #destination: Destination | null = null;
 
-  constructor(site: VirtualCluster, { program, ledger }: { program: Program; ledger: Ledger }) {
+  constructor(
+    site: VirtualCluster,
+    { program, ledger }: { program: ClientProgram; ledger: WriteLedger },
+  ) {
     this.#site = site;
     this.#program = program;
     this.#ledger = ledger;
@@ -102,7 +105,7 @@ export class QuietWatch {
       destination === null ||
       destination !== this.#destination || !hasStayedUp(site, destination) ||
       !this.#program.process.isAlive;
-    if (!await site.world.until(isDone, DRAIN_MS_MAX)) {
+    if (!await site.world.until(isDone, WATCH_CATCH_UP_MS_MAX)) {
       site.world.fail("watch", `The quiet watch stands at revision ${keys.next} of ${revision}`);
     }
     this.#leave.abort();
@@ -133,7 +136,7 @@ export class QuietWatch {
       if (events.length > 0 && isOld) {
         world.hit("a quiet watch resumes after its start was compacted");
       }
-      for (const message of messagesOf(response)) {
+      for (const message of toWatchMessages(response)) {
         // A watch that resumes at its creation also gets the events of that revision.
         const isOfCreation = message.revision === keys.next && keys.next === keys.checker!.revision;
         if (!isOfCreation) keys.checker!.onMessage(message);
@@ -193,12 +196,12 @@ export class QuietWatch {
     await Promise.all(Array.from({ length }, () => client.put("own/busy", 0)));
   }
 
-  #newKeys(): Keys {
+  #newKeys(): WatchedKeysState {
     const prefix = `data/quiet/${++this.#count}/`;
     return { prefix, matches: (key) => key.startsWith(prefix), next: 0, unknownChangeCount: 0 };
   }
 
-  #atAnyNode(): Program {
+  #atAnyNode(): ClientProgram {
     return {
       ...this.#program,
       endpoints: [this.#program.prng.pick([...this.#site.machines])!.url],
@@ -210,4 +213,4 @@ export class QuietWatch {
 }
 
 /** The time after the last fault within which the watch must have received all events. */
-const DRAIN_MS_MAX = 40_000;
+const WATCH_CATCH_UP_MS_MAX = 40_000;

@@ -17,7 +17,7 @@ export interface Entry {
 }
 
 /** The result of counting the keys with a prefix, and the revision at which they were counted. */
-export interface Count {
+export interface KeyCountAtRevision {
   readonly count: number;
   readonly revision: number;
 }
@@ -62,7 +62,9 @@ export interface StoreClient {
   /** Reads a key linearizably. */
   get(key: string): Promise<Entry | null>;
   /** Counts the keys with a prefix, and returns the count with the revision of the read. */
-  readonly count?: ((prefix: string, consistency: Consistency) => Promise<Count>) | undefined;
+  readonly count?:
+    | ((prefix: string, consistency: Consistency) => Promise<KeyCountAtRevision>)
+    | undefined;
   /**
    * Watches a prefix from now on, until the signal aborts. If events that it needs were compacted,
    * the watch yields a new `start` or ends.
@@ -119,12 +121,12 @@ export class Failure extends Error {
  * Returns the `Failure` for a request that got no response, because its connection broke or it
  * timed out.
  */
-export function noResponse(error: unknown): Failure {
+export function noResponseFailure(error: unknown): Failure {
   return new Failure({ code: "no_response", outcome: "unknown", message: String(error) });
 }
 
 /** A simulated client program: its process, its network and its connection settings. */
-export interface Program {
+export interface ClientProgram {
   readonly network: Network;
   readonly process: Process;
   readonly prng: Prng;
@@ -155,7 +157,7 @@ export async function withDeadline<T>(
 ): Promise<T> {
   const late = new AbortController();
   const cancel = timers.after(
-    timeoutMs + LATE_MS,
+    timeoutMs + TIMEOUT_GRACE_MS,
     () => late.abort(new Error("No response in time")),
   );
   try {
@@ -165,4 +167,4 @@ export async function withDeadline<T>(
   }
 }
 
-const LATE_MS = 1_000;
+const TIMEOUT_GRACE_MS = 1_000;

@@ -15,25 +15,26 @@
 //   begun.
 
 import { AssertionError } from "@std/assert";
-import type { Rule } from "../rules.ts";
+import type { InvariantKey } from "../rules.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { BrokenRule, isExpected, isFailure } from "../workloads/checkers/failures.ts";
-import { Draw } from "../workloads/draw.ts";
-import { PROTOCOLS, User } from "../workloads/user.ts";
+import { RandomDataSource } from "../workloads/draw.ts";
+import { CLIENT_FACTORY_BY_PROTOCOL, User } from "../workloads/user.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 import { stackOf } from "../world/world.ts";
-import { directChannelOf, EMBEDDED } from "./embedded.ts";
+import { directChannelOf, EMBEDDED_CLIENT_FEATURE } from "./embedded.ts";
 import { EtcdClient } from "./etcd_client.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { withNodeChecks } from "./node_checks.ts";
-import type { Program } from "./store_client.ts";
+import type { ClientProgram } from "./store_client.ts";
 
 /** The options of a simulated client program. */
-export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" | "timeoutMs"> {
+export interface VirtualUserOptions
+  extends Pick<ClientProgram, "endpoints" | "token" | "timeoutMs"> {
   /** A name that no other user of the run has. */
   readonly name: string;
-  readonly protocol: keyof typeof PROTOCOLS | "etcd";
+  readonly protocol: keyof typeof CLIENT_FACTORY_BY_PROTOCOL | "etcd";
   readonly discover: boolean;
   /**
    * The transport of the program's client libraries. `direct` needs one endpoint. The default is
@@ -69,7 +70,7 @@ class SingleStoreProcess extends Process {
 /** A client program on the virtual network. It uses small keys, values and bursts, for speed. */
 export class VirtualUser extends User {
   readonly name: string;
-  readonly program: Program;
+  readonly program: ClientProgram;
 
   constructor(site: VirtualCluster, options: VirtualUserOptions) {
     const { world, network } = site;
@@ -77,7 +78,8 @@ export class VirtualUser extends User {
     const prng = world.prngFor(options.name);
     const hosts = endpoints.map((url) => new URL(url).hostname);
     const drawn = prng.pick(["HTTP", "WebSocket"] as const)!;
-    const isEmbedded = site.plan.faults.includes(EMBEDDED.name) && endpoints.length === 1 &&
+    const isEmbedded = site.plan.faults.includes(EMBEDDED_CLIENT_FEATURE.name) &&
+      endpoints.length === 1 &&
       !discover;
     const { transport = isEmbedded ? "direct" : drawn } = options;
     const hasLibrary = protocol === "native" || protocol === "denoKv";
@@ -95,10 +97,12 @@ export class VirtualUser extends User {
         discover,
       },
       fetch: new HttpClient(network, process, "pooled").fetch,
-      draw: new Draw(Math.floor(prng.between(0, 2 ** 32)), { isSmall: true }),
+      draw: new RandomDataSource(Math.floor(prng.between(0, 2 ** 32)), { isSmall: true }),
       hit: (mark) => world.hit(mark),
       protocol(user) {
-        const client = protocol === "etcd" ? new EtcdClient(program) : PROTOCOLS[protocol](user);
+        const client = protocol === "etcd"
+          ? new EtcdClient(program)
+          : CLIENT_FACTORY_BY_PROTOCOL[protocol](user);
         const isPinned = endpoints.length === 1 && (client.isPlain || !discover);
         return withNodeChecks(client, { site, name, program, isPinned });
       },
@@ -119,7 +123,7 @@ export class VirtualUser extends User {
 export function failUnlessExpected(
   { world, begun }: VirtualCluster,
   error: unknown,
-  { who, rule }: { readonly who: string; readonly rule: Rule },
+  { who, rule }: { readonly who: string; readonly rule: InvariantKey },
 ): void {
   if (error instanceof BrokenRule) return world.fail(error.rule, `${who}: ${error.message}`);
   if (!isFailure(error)) {

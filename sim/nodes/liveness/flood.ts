@@ -20,19 +20,19 @@ import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import { Process } from "../world/process.ts";
-import { REQUEST_MS, WRITTEN_PREFIX } from "./requests.ts";
+import { REQUEST_TIMEOUT_MS, WRITTEN_PREFIX } from "./requests.ts";
 
 /**
  * The simulated CPU time between two readings of a node's clock during the flood. A request then
  * takes about 2 ms, some 25 times as long as usual.
  */
-const WORK_MS = 0.25;
-/** The rate of the flood of writes. It is about twice what three nodes can serve at `WORK_MS`. */
+const CPU_PER_CLOCK_READ_MS = 0.25;
+/** The rate of the flood of writes. It is about twice what three nodes can serve at `CPU_PER_CLOCK_READ_MS`. */
 const WRITES_PER_SECOND = 1_700;
 const FLOOD_MS = 8_000;
 const CONNECTIONS_PER_NODE = 10;
-const FLOOD_ADDRESS = "10.3.0.2";
-const HOLDERS = 6;
+const FLOOD_CLIENT_ADDRESS = "10.3.0.2";
+const LEASE_HOLDER_COUNT = 6;
 const TTL_SECONDS = 8;
 const KEY = `${WRITTEN_PREFIX}flood`;
 
@@ -52,13 +52,15 @@ export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
   const members = [...site.members];
   const urls = members.map(({ url }) => url);
   await using holders = new AsyncDisposableStack();
-  const leases = await Promise.all(Array.from({ length: HOLDERS }, (_, at) => {
-    const options = operator.programFor([urls[at % urls.length]!], 2 * REQUEST_MS);
-    const kv = connect(connectOptionsOf(options, at < HOLDERS / 2 ? "HTTP" : "WebSocket"));
+  const leases = await Promise.all(Array.from({ length: LEASE_HOLDER_COUNT }, (_, at) => {
+    const options = operator.programFor([urls[at % urls.length]!], 2 * REQUEST_TIMEOUT_MS);
+    const kv = connect(
+      connectOptionsOf(options, at < LEASE_HOLDER_COUNT / 2 ? "HTTP" : "WebSocket"),
+    );
     return holders.use(kv).lease({ ttl: TTL_SECONDS });
   }));
   const { term } = store;
-  for (const machine of members) machine.slowDown(WORK_MS / plan.workMs);
+  for (const machine of members) machine.slowDown(CPU_PER_CLOCK_READ_MS / plan.workMs);
   const outcomes = await flood(operator, urls);
   for (const machine of members) machine.slowDown(1);
   const lost = leases.filter(({ signal }) => signal.aborted).length;
@@ -73,11 +75,11 @@ export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
 async function flood(operator: Operator, urls: readonly string[]): Promise<FloodOutcomes> {
   const { world } = operator.site;
   const prng = world.prngFor("flood");
-  const process = new Process(world, FLOOD_ADDRESS);
+  const process = new Process(world, FLOOD_CLIENT_ADDRESS);
   const clients = urls.flatMap((url) =>
     Array.from(
       { length: CONNECTIONS_PER_NODE },
-      () => new EtcdClient({ ...operator.programFor([url], REQUEST_MS), process }),
+      () => new EtcdClient({ ...operator.programFor([url], REQUEST_TIMEOUT_MS), process }),
     )
   );
   const outcomes = { applied: 0, not_applied: 0, unknown: 0 };

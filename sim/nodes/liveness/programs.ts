@@ -22,27 +22,27 @@
 import { connect, KvError, type Outcome } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../clients/native_client.ts";
-import type { Program } from "../clients/store_client.ts";
-import type { Job, Operator } from "../operator/operator.ts";
+import type { ClientProgram } from "../clients/store_client.ts";
+import type { Operator, ProcedureRun } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import { Process } from "../world/process.ts";
-import { type Outcomes, REQUEST_MS } from "./requests.ts";
+import { type Outcomes, REQUEST_TIMEOUT_MS } from "./requests.ts";
 
-const INTERFACES = ["HTTP", "WebSocket", "Deno KV"] as const;
+const CLIENT_PROTOCOLS = ["HTTP", "WebSocket", "Deno KV"] as const;
 
 /**
  * The timeout of the writes that must succeed although the cluster is slow. It exceeds a node's
  * default timeout by a second, which allows for opening a connection.
  */
-const LONG_TIMEOUT_MS = REQUEST_MS + 1_000;
+const LONG_TIMEOUT_MS = REQUEST_TIMEOUT_MS + 1_000;
 
 /** The mean time between two writes of all programs. */
-const PAUSE_MS = 500;
+const WRITE_INTERVAL_MS_MEAN = 500;
 
-const HASTY_ADDRESS = "10.3.0.1";
+const IMPATIENT_CLIENT_ADDRESS = "10.3.0.1";
 
 /** Increments and reads counters in the store, through one protocol. */
-interface Counters {
+interface CounterClient {
   add(key: string): Promise<unknown>;
   read(key: string): Promise<number>;
 }
@@ -51,9 +51,9 @@ interface Writer {
   readonly what: string;
   readonly isPatient: boolean;
   readonly process: Process;
-  readonly counters: Counters;
+  readonly counters: CounterClient;
   /** The same counters through a client with a long timeout, for the final check. */
-  readonly audited: Counters;
+  readonly audited: CounterClient;
 }
 
 interface Write {
@@ -66,7 +66,7 @@ interface Write {
  * Client programs that write while the cluster is slow, and the check that their reported outcomes
  * are true.
  */
-export class Programs {
+export class CounterWriters {
   readonly #operator: Operator;
   readonly #writers: Writer[] = [];
   readonly #writes: Write[] = [];
@@ -83,15 +83,21 @@ export class Programs {
   async start(core: readonly Machine[]): Promise<void> {
     const { world, network, members } = this.#operator.site;
     const prng = world.prngFor("programs");
-    network.lookupsMs.set(HASTY_ADDRESS, prng.logUniform(1, 5_000));
-    for (const kind of INTERFACES) {
-      const audited = await countersOf(kind, this.#operator.programFor(urlsOf(core), 60_000));
+    network.lookupsMs.set(IMPATIENT_CLIENT_ADDRESS, prng.logUniform(1, 5_000));
+    for (const kind of CLIENT_PROTOCOLS) {
+      const audited = await openCounterClient(
+        kind,
+        this.#operator.programFor(urlsOf(core), 60_000),
+      );
       for (const isPatient of [true, false]) {
         const program = isPatient
           ? this.#operator.programFor(urlsOf(core), LONG_TIMEOUT_MS)
           : this.#operator.programFor(urlsOf(members), Math.round(prng.logUniform(300, 10_000)));
-        const process = new Process(world, isPatient ? program.process.address : HASTY_ADDRESS);
-        const counters = await countersOf(kind, { ...program, process });
+        const process = new Process(
+          world,
+          isPatient ? program.process.address : IMPATIENT_CLIENT_ADDRESS,
+        );
+        const counters = await openCounterClient(kind, { ...program, process });
         const what = `${isPatient ? "A patient" : "A hasty"} write over ${kind}`;
         this.#writers.push({ what, isPatient, process, counters, audited });
         if (isPatient) await counters.add("first");
@@ -110,7 +116,7 @@ export class Programs {
     const pending: Promise<void>[] = [];
     for (const endMs = world.nowMs + durationMs; world.nowMs < endMs;) {
       pending.push(this.#writeOnce(prng.pick(this.#writers)!, outcomes));
-      await world.sleep(prng.waitMs(PAUSE_MS));
+      await world.sleep(prng.waitMs(WRITE_INTERVAL_MS_MEAN));
     }
     await Promise.all(pending);
     return outcomes;
@@ -122,7 +128,7 @@ export class Programs {
   }
 
   /** Checks the reported outcome of each write against the value of its counter. */
-  async checkOutcomes({ site: { world } }: Job): Promise<void> {
+  async checkOutcomes({ site: { world } }: ProcedureRun): Promise<void> {
     await Promise.all(this.#writes.map(async ({ writer: { what, audited }, key, outcome }) => {
       const times = await audited.read(key);
       const told = `${what} of ${key} was ${outcome}, and took effect ${times} times`;
@@ -157,7 +163,10 @@ function urlsOf(machines: Iterable<Machine>): readonly string[] {
   return Array.from(machines, ({ url }) => url);
 }
 
-async function countersOf(kind: typeof INTERFACES[number], program: Program): Promise<Counters> {
+async function openCounterClient(
+  kind: typeof CLIENT_PROTOCOLS[number],
+  program: ClientProgram,
+): Promise<CounterClient> {
   if (kind === "Deno KV") {
     const options = connectOptionsOf(program, program.prng.pick(["HTTP", "WebSocket"] as const));
     const kv = await openKv({ ...options, discover: false, database: "slow" });

@@ -11,16 +11,16 @@ import type { Machine } from "../site/machine.ts";
 export const WRITTEN_PREFIX = "liveness/";
 
 /** The timeout that a node gives a request by default. */
-export const REQUEST_MS = 5_000;
+export const REQUEST_TIMEOUT_MS = 5_000;
 
 /** The mean time between two requests. */
-const PAUSE_MS = 150;
+const REQUEST_INTERVAL_MS_MEAN = 150;
 
 /**
  * The value of a write over HTTP. It is large so that the writes together exceed the few kilobytes
  * that a leader sends to a follower without waiting for an acknowledgement.
  */
-const TEXT = "w".repeat(1_000);
+const HTTP_PUT_VALUE = "w".repeat(1_000);
 
 /** The number of requests that succeeded, and a description of each failure. */
 export interface Outcomes {
@@ -35,7 +35,7 @@ export async function sendRequests(
 ): Promise<Outcomes> {
   const { world } = operator.site;
   const prng = world.prngFor(`requests at ${world.nowMs}`);
-  const requests = machines.flatMap((machine) => requestsTo(operator, machine));
+  const requests = machines.flatMap((machine) => buildRequestSenders(operator, machine));
   const outcomes: Outcomes = { succeeded: 0, failures: [] };
   const pending: Promise<void>[] = [];
   const endMs = world.nowMs + durationMs;
@@ -49,22 +49,22 @@ export async function sendRequests(
         } else outcomes.succeeded++;
       }),
     );
-    await world.sleep(prng.waitMs(PAUSE_MS));
+    await world.sleep(prng.waitMs(REQUEST_INTERVAL_MS_MEAN));
   }
   await Promise.all(pending);
   return outcomes;
 }
 
-function requestsTo(
+function buildRequestSenders(
   operator: Operator,
   machine: Machine,
 ): readonly { readonly what: string; readonly send: () => Promise<unknown> }[] {
   const { name, url } = machine;
-  const http = operator.curl(machine, REQUEST_MS);
-  const grpc = new EtcdClient(operator.programFor([url], REQUEST_MS));
+  const http = operator.curl(machine, REQUEST_TIMEOUT_MS);
+  const grpc = new EtcdClient(operator.programFor([url], REQUEST_TIMEOUT_MS));
   const key = WRITTEN_PREFIX + name;
   return [
-    { what: `A put over HTTP at ${name}`, send: () => http.put(key, TEXT) },
+    { what: `A put over HTTP at ${name}`, send: () => http.put(key, HTTP_PUT_VALUE) },
     { what: `A get over HTTP at ${name}`, send: () => http.get(key) },
     { what: `A put over gRPC at ${name}`, send: () => grpc.put(key, 1) },
     { what: `A get over gRPC at ${name}`, send: () => grpc.get(key) },

@@ -36,27 +36,27 @@ import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement } from "../checks/agreement.ts";
 import { VirtualLoad } from "../clients/load.ts";
 import { runHealth } from "../operator/health.ts";
-import type { Job, Operator } from "../operator/operator.ts";
-import { startEmpty } from "../operator/repair.ts";
+import type { Operator, ProcedureRun } from "../operator/operator.ts";
+import { wipeAndRestart } from "../operator/repair.ts";
 import { drawPlan, type Plan } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
-import { reportOf, type RunOptions, Storm } from "../storm.ts";
+import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
 import { checkFlood } from "./flood.ts";
-import { Programs } from "./programs.ts";
+import { CounterWriters } from "./programs.ts";
 import { sendRequests } from "./requests.ts";
-import { FEATURES, Slowness } from "./slowness.ts";
-import { Waiters } from "./waiters.ts";
+import { FEATURES, SlownessInjector } from "./slowness.ts";
+import { WatchAndLockClients } from "./waiters.ts";
 
 /** The time that a DNS lookup waits for a dead name server. */
-const LOOKUP_MS = 5_000;
+const SLOW_DNS_LOOKUP_MS = 5_000;
 
 /** The length of a round of requests. */
-const ROUND_MS = 20_000;
+const REQUEST_ROUND_MS = 20_000;
 
 /** The mean time between two steps of the workloads. */
-const STEP_MS = 600;
+const WORKLOAD_STEP_INTERVAL_MS = 600;
 
 /** Derives the plan of a run with lasting slowness from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
@@ -89,11 +89,11 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const site = new VirtualCluster(world, plan);
   const storm = new Storm(site, []);
   const load = new VirtualLoad(site, "first");
-  const programs = new Programs(storm.operator);
+  const programs = new CounterWriters(storm.operator);
   let succeeded = 0;
   await world.run(async () => {
     await storm.finish("founding", bootstrap);
-    if (plan.faults.includes("lost-disk")) await storm.finish("healing", heal);
+    if (plan.faults.includes("lost-disk")) await storm.finish("healing", wipeAndHealOneMember);
     await storm.finish("preparation", (job) => load.prepare(job));
     succeeded = await runUnderSlowness(storm.operator, { load, programs });
     await storm.calmDown(load);
@@ -103,31 +103,33 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     await storm.finish("judgement", (job) => load.checkFinalState(job));
     await storm.finish("audit", (job) => programs.checkOutcomes(job));
   });
-  return reportOf(world, { seed, plan, answered: succeeded + load.answered });
+  return buildSeedReport(world, { seed, plan, answered: succeeded + load.answered });
 }
 
-async function bootstrap(job: Job): Promise<void> {
+async function bootstrap(job: ProcedureRun): Promise<void> {
   const { members, network, plan } = job.site;
   for (const machine of members) {
-    if (plan.faults.includes("slow-dns")) network.lookupsMs.set(machine.address, LOOKUP_MS);
+    if (plan.faults.includes("slow-dns")) {
+      network.lookupsMs.set(machine.address, SLOW_DNS_LOOKUP_MS);
+    }
     machine.start();
   }
   for (const machine of members) await job.ready(machine);
-  await untilLinked(job);
+  await untilAllMembersConnected(job);
 }
 
-async function heal(job: Job): Promise<void> {
+async function wipeAndHealOneMember(job: ProcedureRun): Promise<void> {
   const machine = job.take("lose");
   if (machine === undefined) return;
-  await startEmpty(job, machine);
+  await wipeAndRestart(job, machine);
   await job.until("its vote", () => !!machine.configuration?.voters.includes(machine.nodeId!));
-  await untilLinked(job);
+  await untilAllMembersConnected(job);
   job.operator.inRepair.delete(machine);
   job.site.world.hit("a member heals");
 }
 
 /** Waits until each member reaches every other. */
-async function untilLinked(job: Job): Promise<void> {
+async function untilAllMembersConnected(job: ProcedureRun): Promise<void> {
   for (const machine of job.site.members) {
     const curl = job.operator.curl(machine);
     const status = () => curl.request<ClusterStatusAnswer>("GET", "/cluster/status");
@@ -139,11 +141,14 @@ async function untilLinked(job: Job): Promise<void> {
 /** Slows the cluster down, and checks I87 to I89. Returns the number of successful requests. */
 async function runUnderSlowness(
   operator: Operator,
-  { load, programs }: { readonly load: VirtualLoad; readonly programs: Programs },
+  { load, programs }: { readonly load: VirtualLoad; readonly programs: CounterWriters },
 ): Promise<number> {
   const { site, site: { world } } = operator;
-  const slowness = new Slowness(site);
-  const waiters = new Waiters(operator, [...slowness.core, ...slowness.machinesWith("hung-disk")]);
+  const slowness = new SlownessInjector(site);
+  const waiters = new WatchAndLockClients(operator, [
+    ...slowness.core,
+    ...slowness.machinesWith("hung-disk"),
+  ]);
   await waiters.start();
   await programs.start(slowness.core);
   let isOver = false;
@@ -151,12 +156,12 @@ async function runUnderSlowness(
     const prng = world.prngFor("steps");
     while (!isOver) {
       world.spawn(() => load.act());
-      await world.sleep(prng.waitMs(STEP_MS));
+      await world.sleep(prng.waitMs(WORKLOAD_STEP_INTERVAL_MS));
     }
   });
   const succeeded = await checkRequests(operator, { slowness, programs });
   await waiters.check();
-  await checkReports(operator, slowness);
+  await checkHungDiskReports(operator, slowness);
   isOver = true;
   programs.end();
   await slowness.end();
@@ -169,7 +174,10 @@ async function runUnderSlowness(
  */
 async function checkRequests(
   operator: Operator,
-  { slowness, programs }: { readonly slowness: Slowness; readonly programs: Programs },
+  { slowness, programs }: {
+    readonly slowness: SlownessInjector;
+    readonly programs: CounterWriters;
+  },
 ): Promise<number> {
   const { site, site: { world, store, plan, members } } = operator;
   const { core } = slowness;
@@ -186,8 +194,8 @@ async function checkRequests(
       newTermsMax++;
     }
     const outcomes = await Promise.all([
-      sendRequests(operator, { machines: core, durationMs: ROUND_MS }),
-      programs.write(ROUND_MS),
+      sendRequests(operator, { machines: core, durationMs: REQUEST_ROUND_MS }),
+      programs.write(REQUEST_ROUND_MS),
     ]);
     const failures = outcomes.flatMap((each) => each.failures);
     const hasElectedTwice = store.elections > first.elections + 1;
@@ -211,7 +219,7 @@ async function checkRequests(
   }
 }
 
-async function checkReports(operator: Operator, slowness: Slowness): Promise<void> {
+async function checkHungDiskReports(operator: Operator, slowness: SlownessInjector): Promise<void> {
   const { world } = operator.site;
   const problems = (await runHealth(operator, slowness.core)).map(({ problem }) => problem);
   const fail = (what: string) => world.fail("hungDisk", [what, ...problems].join("\n"));

@@ -2,12 +2,12 @@
 // is a majority of the machines, or all of them, and stays within the limits of docs/guarantees.md.
 // The other machines may be far slower, hang or die.
 
-import type { Feature } from "../plan.ts";
+import type { OptionalRunFeature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
 /** The kinds of slowness and faults that the plan of a run may enable. */
-export const FEATURES: readonly Feature[] = [
+export const FEATURES: readonly OptionalRunFeature[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
   { name: "slow-links", what: "round trips in the core take up to 300 ms", share: 0.5 },
@@ -52,13 +52,13 @@ const QUICK_SYNC_MS_MAX = 60;
  * The longest one-way delay on the link of a machine that must keep serving. A round trip has four
  * such delays, since it crosses the links of both machines twice.
  */
-const DELAY_MS_MAX = 70;
+const LINK_DELAY_MS_MAX = 70;
 
 /**
  * Chooses and applies the lasting slowness of each disk and link in one run. `core` is the majority
  * that stays within the promised limits, and must keep serving.
  */
-export class Slowness {
+export class SlownessInjector {
   readonly core: readonly Machine[];
   readonly #minorityFaults = new Map<Machine, MinorityFault>();
   readonly #site: VirtualCluster;
@@ -102,9 +102,11 @@ export class Slowness {
       const { name, drive, address } = machine;
       const fate = this.#minorityFaults.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
-      network.delaysMs.set(address, faults.includes("slow-links") ? upTo(DELAY_MS_MAX) : 0);
+      network.delaysMs.set(address, faults.includes("slow-links") ? upTo(LINK_DELAY_MS_MAX) : 0);
       if (fate === "bad-disk") drive.syncMs = prng.logUniform(SYNC_MS_MAX, 13_000);
-      if (fate === "bad-link") network.delaysMs.set(address, prng.logUniform(DELAY_MS_MAX, 2_000));
+      if (fate === "bad-link") {
+        network.delaysMs.set(address, prng.logUniform(LINK_DELAY_MS_MAX, 2_000));
+      }
       if (fate === "hung-disk") drive[prng.pick(["syncMs", "extraMs"] as const)!] = Infinity;
       if (fate === "dead-node") machine[prng.pick(["kill", "cutPower"] as const)!]();
       const [syncMs, delayMs] = [drive.syncMs, network.delaysMs.get(address)!].map(Math.round);

@@ -21,13 +21,13 @@ import { WRITTEN_PREFIX } from "./requests.ts";
  * The options of the lock for which the programs queue. Its `ttl` is long enough for a renewal to
  * wait out an election on slow disks.
  */
-const LOCK = { ttl: 120 };
-const REQUEST_MS = 60_000;
+const LOCK_OPTIONS = { ttl: 120 };
+const REQUEST_TIMEOUT_MS = 60_000;
 
 /** The time in which a watch must catch up, and in which a lock must reach its next holder. */
-const STEP_MS_MAX = 20_000;
+const PROGRESS_WAIT_MS_MAX = 20_000;
 
-interface Waiter {
+interface WatchAndLockClient {
   readonly home: Machine;
   readonly process: Process;
   readonly kv: Client;
@@ -40,9 +40,9 @@ interface Waiter {
  * Client programs that each watch a prefix and queue for one lock. They must make progress while
  * the cluster is slow.
  */
-export class Waiters {
+export class WatchAndLockClients {
   readonly #operator: Operator;
-  readonly #waiters: readonly Waiter[];
+  readonly #waiters: readonly WatchAndLockClient[];
   readonly #release = Promise.withResolvers<void>();
 
   /** Connects a program to each of these machines. */
@@ -64,7 +64,7 @@ export class Waiters {
         }
       });
       world.spawn(async () => {
-        await using _ = await waiter.kv.lock("liveness", LOCK);
+        await using _ = await waiter.kv.lock("liveness", LOCK_OPTIONS);
         waiter.hasHeldLock = true;
         await this.#release.promise;
       });
@@ -78,22 +78,37 @@ export class Waiters {
   async check(): Promise<void> {
     const waiters = this.#waiters;
     const { revision } = await waiters[0]!.kv.put(`${WRITTEN_PREFIX}last`, 1);
-    await this.#expect(`revision ${revision}`, (each) => each.revision >= revision, STEP_MS_MAX);
+    await this.#expect(
+      `revision ${revision}`,
+      (each) => each.revision >= revision,
+      PROGRESS_WAIT_MS_MAX,
+    );
     this.#release.resolve();
-    await this.#expect("the lock", (each) => each.hasHeldLock, waiters.length * STEP_MS_MAX);
+    await this.#expect(
+      "the lock",
+      (each) => each.hasHeldLock,
+      waiters.length * PROGRESS_WAIT_MS_MAX,
+    );
     for (const { process } of waiters) process.kill({ isPowerCut: false });
   }
 
-  async #expect(what: string, hasGot: (waiter: Waiter) => boolean, limitMs: number): Promise<void> {
+  async #expect(
+    what: string,
+    hasGot: (waiter: WatchAndLockClient) => boolean,
+    limitMs: number,
+  ): Promise<void> {
     const { site } = this.#operator;
     if (await site.world.until(() => this.#waiters.every(hasGot), limitMs)) return;
     const names = this.#waiters.filter((each) => !hasGot(each)).map(({ home }) => home.name);
     site.world.fail("slowMajority", `The programs from ${names} lack ${what}\n${site.describe()}`);
   }
 
-  #connect(home: Machine): Waiter {
+  #connect(home: Machine): WatchAndLockClient {
     const { world, members } = this.#operator.site;
-    const program = this.#operator.programFor(Array.from(members, ({ url }) => url), REQUEST_MS);
+    const program = this.#operator.programFor(
+      Array.from(members, ({ url }) => url),
+      REQUEST_TIMEOUT_MS,
+    );
     const process = new Process(world, program.process.address);
     process.mayDial = (to) => to === home.address;
     const transport = program.prng.pick(["HTTP", "WebSocket"] as const);

@@ -17,20 +17,20 @@
 // - I73 is not checked if the real store does not serve.
 
 import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
-import { checkLastCopies } from "../checks/last_copy.ts";
-import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
-import { checkTwoStoresNamed } from "../checks/strays.ts";
+import { checkNoSilentWriteLoss } from "../checks/last_copy.ts";
+import { allServe, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
+import { checkHealthReportsTwoStores } from "../checks/strays.ts";
 import type { Machine } from "../site/machine.ts";
-import type { Cut } from "../world/network.ts";
+import type { PartitionPredicate } from "../world/network.ts";
 import { runHealth } from "./health.ts";
-import { type Job, orFailure, type Procedure } from "./operator.ts";
+import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
 import { remove, shutDown } from "./repair.ts";
 
 /**
  * The operator's mistakes that break Raft's assumptions, such as starting a node on an old copy of
  * its disk.
  */
-export const BREACHES: readonly Procedure[] = [
+export const ASSUMPTION_BREAKING_MISTAKES: readonly Procedure[] = [
   {
     name: "old-disk",
     what: "at the end, a disk is set back, while other members lag or are away",
@@ -47,32 +47,32 @@ export const BREACHES: readonly Procedure[] = [
     name: "hidden-clone",
     what: "at the end, a clone runs that its original cannot hear, perhaps beside a removed member",
     share: 0.15,
-    run: hideClone,
+    run: runPartitionedClone,
   },
 ];
 
 /** The errors with which a node exits when it detects that Raft's assumptions were broken. */
-const BREACH_ERRORS = [
+const BROKEN_ASSUMPTION_ERRORS = [
   "LogSetBackError",
   "StateDivergedError",
   "RunsTwiceError",
   "InvariantViolation: one leader per term",
 ];
 
-function markAssumptionsBroken({ site }: Job): void {
+function markAssumptionsBroken({ site }: ProcedureRun): void {
   site.store.isBreached = true;
   for (const machine of site.machines) {
-    machine.expectedErrors = [...machine.expectedErrors, ...BREACH_ERRORS];
+    machine.expectedErrors = [...machine.expectedErrors, ...BROKEN_ASSUMPTION_ERRORS];
   }
 }
 
-async function rollBackOneDisk(job: Job): Promise<void> {
+async function rollBackOneDisk(job: ProcedureRun): Promise<void> {
   const { site, operator, prng } = job;
   const [victim, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => prng.chance(0.9));
   const volume = victim.copyVolume();
   for (const machine of lagging) await shutDown(job, machine);
-  const keys = await writeAt(job, victim);
+  const keys = await writeNewKeysThroughNode(job, victim);
   await shutDown(job, victim);
   for (const witness of others) if (prng.chance(0.85)) await shutDown(job, witness);
   markAssumptionsBroken(job);
@@ -82,17 +82,17 @@ async function rollBackOneDisk(job: Job): Promise<void> {
   // After two snapshots, a leader has no entries left to compare with those of a node that still
   // holds the lost writes.
   for (let rounds = prng.pick([0, 1, 3, 3])!; rounds > 0; rounds--) {
-    keys.push(...await writeAt(job, victim));
+    keys.push(...await writeNewKeysThroughNode(job, victim));
     await Promise.all(
       [victim, ...lagging].map((machine) =>
         orFailure(operator.curl(machine).request("POST", "/v1/snapshot"))
       ),
     );
   }
-  await checkLastCopies(job, keys);
+  await checkNoSilentWriteLoss(job, keys);
 }
 
-async function rollBackAllDisks(job: Job): Promise<void> {
+async function rollBackAllDisks(job: ProcedureRun): Promise<void> {
   const { site, operator, prng } = job;
   if (!site.plan.hasBackups) return;
   const members = [...site.members];
@@ -100,7 +100,7 @@ async function rollBackAllDisks(job: Job): Promise<void> {
   // The logs may hold a few entries that no node has applied yet.
   const unapplied = members.map(({ run }) => run!.status!.lastIndex - run!.status!.appliedIndex);
   const revision = site.store.revision + Math.max(...unapplied);
-  await writeAt(job, prng.pick(members)!);
+  await writeNewKeysThroughNode(job, prng.pick(members)!);
   await job.pause(3_000, 7_000);
   for (const machine of members) await shutDown(job, machine);
   markAssumptionsBroken(job);
@@ -122,7 +122,7 @@ async function rollBackAllDisks(job: Job): Promise<void> {
   });
 }
 
-async function hideClone(job: Job): Promise<void> {
+async function runPartitionedClone(job: ProcedureRun): Promise<void> {
   const { site, operator, prng } = job;
   const [original, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   const clone = site.addMachine();
@@ -136,31 +136,34 @@ async function hideClone(job: Job): Promise<void> {
     removed.expectedErrors = ["NotAMemberError"];
   }
   markAssumptionsBroken(job);
-  const hidden = cutBetween([clone], [original, ...others]);
+  const hidden = partitionBetween([clone], [original, ...others]);
   site.network.cuts.add(hidden);
-  const apart = cutBetween(allies.filter(() => prng.chance(0.8)), [original, ...others]);
+  const apart = partitionBetween(allies.filter(() => prng.chance(0.8)), [original, ...others]);
   site.network.cuts.add(apart);
   for (const machine of [clone, ...allies]) machine.start();
   await job.pause(3_000, 8_000);
-  const keys = await Promise.all([writeAt(job, clone), writeAt(job, original)]);
+  const keys = await Promise.all([
+    writeNewKeysThroughNode(job, clone),
+    writeNewKeysThroughNode(job, original),
+  ]);
   await site.hold(async () => {
     site.network.cuts.add(hidden).add(apart);
     site.startEnabled();
     const leaders = [...site.machines].filter(({ run }) => run?.status?.role === "leader");
-    if (leaders.length > 1) await checkTwoStoresNamed(operator, leaders);
+    if (leaders.length > 1) await checkHealthReportsTwoStores(operator, leaders);
     site.network.cuts.delete(apart);
-    if (removed !== undefined) await checkExit(job, { removed, member: original });
+    if (removed !== undefined) await checkRemovedMemberExits(job, { removed, member: original });
   });
-  await checkLastCopies(job, keys.flat());
+  await checkNoSilentWriteLoss(job, keys.flat());
 }
 
 /** Checks that a removed member exits while a member serves, although it may have a leader. */
-async function checkExit(
-  { site, operator }: Job,
+async function checkRemovedMemberExits(
+  { site, operator }: ProcedureRun,
   { removed, member }: { readonly removed: Machine; readonly member: Machine },
 ): Promise<void> {
   const { world } = site;
-  if (await world.until(() => removed.hasFailed, SERVING_MS_MAX)) {
+  if (await world.until(() => removed.hasFailed, TIME_TO_SERVE_MS_MAX)) {
     world.hit("a removed member exits beside a clone");
   } else if (await allServe(operator, [member])) {
     world.fail("removed", `${removed.name} runs on:\n${site.describe()}`);
@@ -170,18 +173,21 @@ async function checkExit(
 /**
  * Tries to write some new keys through a node. Returns all their names, even if a write has failed.
  */
-async function writeAt({ site, operator }: Job, machine: Machine): Promise<string[]> {
+async function writeNewKeysThroughNode(
+  { site, operator }: ProcedureRun,
+  machine: Machine,
+): Promise<string[]> {
   const prefix = `breach/${machine.name}/${Math.floor(site.world.nowMs)}/`;
   const keys = Array.from({ length: 8 }, (_, at) => prefix + at);
   const curl = operator.curl(machine);
-  await Promise.all(keys.map((key) => orFailure(curl.put(key, VALUE))));
+  await Promise.all(keys.map((key) => orFailure(curl.put(key, FILLER_VALUE))));
   return keys;
 }
 
-/** The value that `writeAt` gives each key. Eight of them fill a segment of the log. */
-const VALUE = "x".repeat(2_500);
+/** The value that `writeNewKeysThroughNode` gives each key. Eight of them fill a segment of the log. */
+const FILLER_VALUE = "x".repeat(2_500);
 
-function cutBetween(one: readonly Machine[], other: readonly Machine[]): Cut {
+function partitionBetween(one: readonly Machine[], other: readonly Machine[]): PartitionPredicate {
   const has = (side: readonly Machine[], at: string) => side.some(({ address }) => address === at);
   return (from, to) => (has(one, from) && has(other, to)) || (has(other, from) && has(one, to));
 }

@@ -14,11 +14,11 @@
 // Exceptions:
 // - A rollback may fail, and is then not checked. A fault or a compacted history can cause that.
 
-import { importPairs, writerFor } from "@raftkv/cli/internal";
+import { createNativePairWriter, importPairs } from "@raftkv/cli/internal";
 import { type Client, put, rawJson, when } from "@raftkv/client";
 import { listEntries } from "../clients/native_client.ts";
-import { Failure, noResponse, timersOf } from "../clients/store_client.ts";
-import type { Job, Procedure } from "./operator.ts";
+import { Failure, noResponseFailure, timersOf } from "../clients/store_client.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
 
 /** The operator procedures that change many keys: a rollback and an import. */
 export const BULK_PROCEDURES: readonly Procedure[] = [
@@ -37,9 +37,9 @@ export const BULK_PROCEDURES: readonly Procedure[] = [
 ];
 
 /** Changes some keys, rolls them back and checks the result. It gives up at any failure. */
-async function rollBack(job: Job): Promise<void> {
+async function rollBack(job: ProcedureRun): Promise<void> {
   const { operator, site: { world }, prng } = job;
-  const prefix = prefixOf(job);
+  const prefix = keyPrefixForJob(job);
   const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
   const revision = await operator.command(async (kv) => {
     const written = await Promise.all(keys.slice(1).map((key) => kv.put(key, 1)));
@@ -91,12 +91,12 @@ async function tryLock(kv: Client, key: string): Promise<boolean> {
 const IMPORT_CONCURRENCY = 4;
 
 /** The number of keys in the imported file. They do not all fit into the transactions in flight. */
-const IMPORTED_KEYS = 700;
+const IMPORTED_KEY_COUNT = 700;
 
-async function importFile(job: Job): Promise<void> {
+async function importFile(job: ProcedureRun): Promise<void> {
   const { operator, site: { world }, prng } = job;
-  const prefix = prefixOf(job);
-  const pairs = Array.from({ length: IMPORTED_KEYS }, (_, at) => ({
+  const prefix = keyPrefixForJob(job);
+  const pairs = Array.from({ length: IMPORTED_KEY_COUNT }, (_, at) => ({
     pair: { key: prefix + `${at}`.padStart(3, "0"), value: rawJson(`${at}`), line: at + 1 },
     place: at,
   }));
@@ -105,7 +105,7 @@ async function importFile(job: Job): Promise<void> {
   await job.retry("the import", () => {
     if (skip > 0) world.hit("an import is continued");
     return operator.command(async (kv) => {
-      const writer = writerFor(kv);
+      const writer = createNativePairWriter(kv);
       const interrupt = new AbortController();
       const { failure } = await importPairs({
         pairs,
@@ -114,9 +114,9 @@ async function importFile(job: Job): Promise<void> {
         after,
         writerOf: () => writer,
         signal: interrupt.signal,
-        onStored: () => prng.chance(0.3) && interrupt.abort(noResponse("Ctrl-C")),
+        onStored: () => prng.chance(0.3) && interrupt.abort(noResponseFailure("Ctrl-C")),
       });
-      skip = failure?.before ?? IMPORTED_KEYS;
+      skip = failure?.before ?? IMPORTED_KEY_COUNT;
       if (failure !== null) throw failure.error;
     });
   });
@@ -131,6 +131,6 @@ async function importFile(job: Job): Promise<void> {
   await job.retry("the deletion", () => operator.command((kv) => kv.deletePrefix(prefix)));
 }
 
-function prefixOf({ name }: Job): string {
+function keyPrefixForJob({ name }: ProcedureRun): string {
   return `${name.replace(" ", "")}/`;
 }

@@ -15,14 +15,14 @@
 import { StoredFiles } from "@raftkv/sim";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import type { Prng } from "../world/prng.ts";
-import type { Job, Procedure } from "./operator.ts";
-import { allowLossOfVote, shutDown, startEmpty, untilVoter } from "./repair.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
+import { allowLossOfVote, shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
 
 /**
  * The procedure that corrupts the files of a stopped member while other faults go on, and then
  * waits for its repair or replaces it.
  */
-export const DAMAGED_DISK: Procedure = {
+export const CORRUPT_DISK_PROCEDURE: Procedure = {
   name: "damaged-disk",
   what: "a member's log, snapshots or records are damaged while it is off",
   share: 0.35,
@@ -50,7 +50,7 @@ export const DAMAGED_DISK: Procedure = {
  * The procedure that corrupts the leader's snapshot just before a member needs it. It requires an
  * idle store, because further writes would soon replace the snapshot.
  */
-export const CORRUPT_LEADER_SNAPSHOT: Procedure = {
+export const CORRUPT_SNAPSHOT_PROCEDURE: Procedure = {
   name: "rotten-snapshot",
   what: "at the end, the snapshot of the running leader is damaged, and a member needs it",
   share: 0.08,
@@ -68,7 +68,7 @@ export const CORRUPT_LEADER_SNAPSHOT: Procedure = {
       await job.retry("a snapshot", () => operator.curl(leader).request("POST", "/v1/snapshot"));
     }
     leader.past.ledger!.wasDamaged = true;
-    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, prng));
+    rewrite(leader, dataFileNames(leader, ".bin").at(-1)!, (bytes) => flipRandomBit(bytes, prng));
     machine.expectedReports = ["Check the disk of its sender"];
     machine.start();
     await job.ready(machine);
@@ -97,19 +97,19 @@ const SECTOR_BYTES = 512;
  * cannot, because its settings name no other member.
  */
 function knowsPeers(machine: Machine): boolean {
-  return machine.flags["cluster"]?.includes(",") || namesOn(machine, "joining").length > 0;
+  return machine.flags["cluster"]?.includes(",") || dataFileNames(machine, "joining").length > 0;
 }
 
 /**
  * Starts a member with a corrupt data directory, and waits for its repair. The operator replaces it
  * if it exits with code 5, 7 or 8.
  */
-async function startAndRepair(job: Job, machine: Machine): Promise<void> {
+async function startAndRepair(job: ProcedureRun, machine: Machine): Promise<void> {
   machine.start();
   const isWhole = () => !!machine.run?.status?.leaderId && !machine.run.lacksData;
   await job.until(`the repair of ${machine.name}`, () => machine.hasFailed || isWhole());
   if (machine.hasFailed) {
-    await startEmpty(job, machine);
+    await wipeAndRestart(job, machine);
     await untilVoter(job, machine);
     job.site.world.hit("a damaged member is replaced");
   } else await job.ready(machine);
@@ -128,7 +128,7 @@ function flipBits({ drive, past }: Machine, prng: Prng): string[] {
 }
 
 function blankSector(machine: Machine, prng: Prng): string[] {
-  const name = prng.pick(namesOn(machine, ".log"))!;
+  const name = prng.pick(dataFileNames(machine, ".log"))!;
   const sectors = Math.floor((machine.past.ledger!.provenBytes.get(name) ?? 0) / SECTOR_BYTES);
   if (sectors === 0) return [];
   const start = Math.floor(prng.between(0, sectors)) * SECTOR_BYTES;
@@ -137,35 +137,37 @@ function blankSector(machine: Machine, prng: Prng): string[] {
 }
 
 function damageSnapshots(machine: Machine, prng: Prng): string[] {
-  const names = namesOn(machine, ".bin");
+  const names = dataFileNames(machine, ".bin");
   for (const name of names) rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return names;
 }
 
 function damageRecord(machine: Machine, prng: Prng): string[] {
-  const name = prng.pick(namesOn(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
+  const name = prng.pick(dataFileNames(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
   rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return [name];
 }
 
 function loseFile(machine: Machine, prng: Prng): string[] {
-  const name = prng.pick(namesOn(machine, ""))!;
+  const name = prng.pick(dataFileNames(machine, ""))!;
   machine.drive.files.removeFile(DATA_DIRECTORY, name);
   return [name];
 }
 
 /** Cuts the bytes short, or flips one bit. */
 function truncatedOrFlipped(bytes: Uint8Array, prng: Prng): Uint8Array {
-  return prng.chance(0.3) ? bytes.subarray(0, prng.between(0, bytes.length)) : flipped(bytes, prng);
+  return prng.chance(0.3)
+    ? bytes.subarray(0, prng.between(0, bytes.length))
+    : flipRandomBit(bytes, prng);
 }
 
-function flipped(bytes: Uint8Array, prng: Prng): Uint8Array {
+function flipRandomBit(bytes: Uint8Array, prng: Prng): Uint8Array {
   const at = Math.floor(prng.between(0, bytes.length));
   bytes[at]! ^= 1 << Math.floor(prng.between(0, 8));
   return bytes;
 }
 
-function namesOn({ drive }: Machine, suffix: string): string[] {
+function dataFileNames({ drive }: Machine, suffix: string): string[] {
   return drive.files.fileNames(DATA_DIRECTORY).filter((name) =>
     name.endsWith(suffix) && !name.startsWith("audit")
   );

@@ -19,27 +19,27 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
-import { BACKUP_ROTATION_MS, BACKUPS } from "../checks/backups.ts";
-import { noResponse } from "../clients/store_client.ts";
-import type { Feature } from "../plan.ts";
-import { advisedBackupIn, runHealth } from "./health.ts";
+import { BACKUP_DIRECTORY, BACKUP_ROTATION_MS } from "../checks/backups.ts";
+import { noResponseFailure } from "../clients/store_client.ts";
+import type { OptionalRunFeature } from "../plan.ts";
+import { advisedBackupPath, runHealth } from "./health.ts";
 import { inspectBackup, saveBackup } from "./maintenance.ts";
 import { remountVolume } from "./mistakes.ts";
-import type { Job } from "./operator.ts";
-import { recover } from "./recover.ts";
-import { loseData, shutDown } from "./repair.ts";
-import { chooseScheduled, restoreAll } from "./restore.ts";
+import type { ProcedureRun } from "./operator.ts";
+import { loseMajorityAndRecover } from "./recover.ts";
+import { killAndWipeNode, shutDown } from "./repair.ts";
+import { chooseScheduledBackup, restoreAll } from "./restore.ts";
 
 /**
  * The real or apparent loss of a whole store, with the operator's steps that lead to a serving
  * store again. It begins only once all members have the same state.
  */
-export interface Disaster extends Feature {
+export interface Disaster extends OptionalRunFeature {
   /**
    * Resolves once the new store's members run. The result is the last revision of the old store
    * that the new one has kept, or Infinity if the old store itself serves again.
    */
-  run(job: Job): Promise<number>;
+  run(job: ProcedureRun): Promise<number>;
 }
 
 /** The ways in which a run can lose its whole store, each with the operator's response. */
@@ -54,7 +54,7 @@ export const DISASTERS: readonly Disaster[] = [
     name: "recover",
     what: "a majority loses its data, and one member recovers",
     share: 0.25,
-    run: recover,
+    run: loseMajorityAndRecover,
   },
   {
     name: "total-loss",
@@ -74,11 +74,11 @@ export const DISASTERS: readonly Disaster[] = [
  * Whether a clock has been wrong, so that the dates of backups may put two stores in the wrong
  * order.
  */
-function mayMisdateStores({ site }: Job): boolean {
+function mayMisdateStores({ site }: ProcedureRun): boolean {
   return site.wrongClocks.size > 0;
 }
 
-async function restartAllEmpty(job: Job): Promise<number> {
+async function restartAllEmpty(job: ProcedureRun): Promise<number> {
   const { site, operator } = job;
   const lost = site.store;
   for (const machine of site.members) machine.wipe(0);
@@ -91,8 +91,10 @@ async function restartAllEmpty(job: Job): Promise<number> {
       if (!hasBackup()) return null;
       const findings = await runHealth(operator, site.members);
       const isNamed = findings.some(({ problem }) => problem.includes("of another store"));
-      return advisedBackupIn(findings) ??
-        (isNamed && mayMisdateStores(job) ? null : noResponse("No finding names the restore"));
+      return advisedBackupPath(findings) ??
+        (isNamed && mayMisdateStores(job)
+          ? null
+          : noResponseFailure("No finding names the restore"));
     });
   if (await advice() === null) return 0;
   while (site.store.revision <= lost.revision) {
@@ -107,14 +109,14 @@ async function restartAllEmpty(job: Job): Promise<number> {
   const name = basename(await advice() ?? "");
   const host = [...site.members].find(({ backups }) => backups.goodOf(lost.name).includes(name));
   if (host === undefined) return 0;
-  const backup = await inspectBackup(host.drive.files.readFile(BACKUPS, name));
+  const backup = await inspectBackup(host.drive.files.readFile(BACKUP_DIRECTORY, name));
   await restoreAll(job, backup);
   return backup.revision;
 }
 
-async function restore(job: Job): Promise<number> {
+async function restore(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
-  const scheduled = await chooseScheduled(job, prng.pick([...site.members])!);
+  const scheduled = await chooseScheduledBackup(job, prng.pick([...site.members])!);
   site.world.hit(
     scheduled === null ? "a saved backup is restored" : "a scheduled backup is restored",
   );
@@ -127,7 +129,7 @@ async function restore(job: Job): Promise<number> {
  * Starts all members on empty directories, as if their volumes were not mounted, and then brings
  * the volumes back one by one. A restore from a backup may follow.
  */
-async function startWithoutVolumes(job: Job): Promise<number> {
+async function startWithoutVolumes(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
   const members = prng.shuffled(site.members);
   const { recordsHistory } = site;
@@ -135,7 +137,7 @@ async function startWithoutVolumes(job: Job): Promise<number> {
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
   // Once a majority is back, the other hosts may heal before their volumes return.
   const late = members.slice(Math.floor(members.length / 2) + 1);
-  for (const machine of late) loseData(job, machine);
+  for (const machine of late) killAndWipeNode(job, machine);
   for (const machine of members) {
     machine.wipe(0);
     machine.hasOldSettings = true;
@@ -156,7 +158,7 @@ async function startWithoutVolumes(job: Job): Promise<number> {
   site.world.hit("all volumes return after an accidental store");
   if (!site.plan.hasBackups) return Infinity;
   await job.pause(BACKUP_ROTATION_MS / 2, 1.5 * BACKUP_ROTATION_MS);
-  const advised = advisedBackupIn(await runHealth(operator, members));
+  const advised = advisedBackupPath(await runHealth(operator, members));
   if (advised !== undefined && recordsHistory && !mayMisdateStores(job)) {
     site.world.fail(
       "health",

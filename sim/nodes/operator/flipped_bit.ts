@@ -19,8 +19,8 @@ import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
 import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import type { Machine } from "../site/machine.ts";
 import { runHealth } from "./health.ts";
-import type { Job, Procedure } from "./operator.ts";
-import { shutDown, startEmpty, untilVoter } from "./repair.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
+import { shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
 
 /**
  * The time within which the members of a small store must detect that their contents differ. It
@@ -31,7 +31,7 @@ const DETECTION_MS_MAX = 9_000;
 const KEY = "balance";
 
 /** The procedure that flips a bit in a member's memory. */
-export const FLIPPED_BIT: Procedure = {
+export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
   name: "flipped-bit",
   what: "at the end, a bit of a stored value flips in the memory of a member",
   share: 0.12,
@@ -61,19 +61,19 @@ export const FLIPPED_BIT: Procedure = {
     if (absent.length > 0) {
       await site.world.sleep(DETECTION_MS_MAX);
       if (victim.hasFailed) fail(job, `${victim.name} stops without a majority against it`);
-      await checkFinding(job, true);
+      await checkHealthDivergenceFinding(job, true);
       for (const member of absent) member.start();
     }
     await checkExit(job, victim, "serves a changed value");
     victim.start();
     await checkExit(job, victim, "starts again after it was outvoted");
-    if (site.plan.hasBackups) await checkBackupsStay(job, others, backups);
-    await checkFinding(job, true);
+    if (site.plan.hasBackups) await checkEarlierBackupsKept(job, others, backups);
+    await checkHealthDivergenceFinding(job, true);
 
-    await startEmpty(job, victim);
+    await wipeAndRestart(job, victim);
     await untilVoter(job, victim);
     await site.world.sleep(DETECTION_MS_MAX / 3);
-    await checkFinding(job, false);
+    await checkHealthDivergenceFinding(job, false);
     site.world.hit("an outvoted member is replaced");
   },
 };
@@ -85,12 +85,12 @@ async function flipBit({ run }: Machine): Promise<void> {
   store.range({ ...range, asViews: true }).records[0]!.value[0]! ^= 8;
 }
 
-async function checkExit(job: Job, machine: Machine, otherwise: string): Promise<void> {
+async function checkExit(job: ProcedureRun, machine: Machine, otherwise: string): Promise<void> {
   if (await job.site.world.until(() => machine.hasFailed, DETECTION_MS_MAX)) return;
   fail(job, `${machine.name} ${otherwise}`);
 }
 
-async function checkFinding(job: Job, isExpected: boolean): Promise<void> {
+async function checkHealthDivergenceFinding(job: ProcedureRun, isExpected: boolean): Promise<void> {
   const findings = await runHealth(job.operator, job.site.members);
   const isFound = findings.some(({ level, problem }) =>
     level === "critical" && problem.includes("contents")
@@ -102,8 +102,8 @@ async function checkFinding(job: Job, isExpected: boolean): Promise<void> {
  * Waits for the scheduled backups to rotate, and checks that each machine still has one of its last
  * two backups from before.
  */
-async function checkBackupsStay(
-  job: Job,
+async function checkEarlierBackupsKept(
+  job: ProcedureRun,
   machines: readonly Machine[],
   earlier: readonly (readonly string[])[],
 ): Promise<void> {
@@ -115,6 +115,6 @@ async function checkBackupsStay(
   }
 }
 
-function fail({ site }: Job, evidence: string): void {
+function fail({ site }: ProcedureRun, evidence: string): void {
   site.world.fail("contents", `${evidence}\n${site.describe()}`);
 }

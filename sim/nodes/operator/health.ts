@@ -1,6 +1,6 @@
 // Runs `raftkv health` in the operator's shell.
 
-import { buildHealthReport, type RequestEach, survey } from "@raftkv/cli/internal";
+import { buildHealthReport, type RequestEachEndpoint, survey } from "@raftkv/cli/internal";
 import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
 import { connectOptionsOf } from "../clients/native_client.ts";
@@ -13,7 +13,7 @@ export async function runHealth(
   operator: Operator,
   machines: Iterable<Machine>,
 ): Promise<readonly Finding[]> {
-  const requestEach: RequestEach = (endpoints, request) =>
+  const requestEach: RequestEachEndpoint = (endpoints, request) =>
     Promise.all(endpoints.map(async (endpoint) => {
       await using kv = connect(connectOptionsOf(operator.programFor([endpoint])));
       const view = await orFailure(request(kv));
@@ -34,12 +34,12 @@ export function isAboutTwoStores({ level, problem }: Finding): boolean {
 }
 
 /** Whether a finding says to stop the node of a machine. */
-export function saysToStop({ remedy }: Finding, { url }: Machine): boolean {
+export function advisesStoppingNode({ remedy }: Finding, { url }: Machine): boolean {
   return remedy.startsWith("Stop the node at") && remedy.includes(url);
 }
 
 /** Returns the path of the backup that a critical finding advises to restore, if one does. */
-export function advisedBackupIn(findings: readonly Finding[]): string | undefined {
+export function advisedBackupPath(findings: readonly Finding[]): string | undefined {
   return findings.filter(({ level }) => level === "critical")
     .flatMap(({ remedy }) => /snapshot restore (\/\S+)/.exec(remedy)?.[1] ?? [])[0];
 }

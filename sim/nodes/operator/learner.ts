@@ -3,11 +3,11 @@
 
 import type { MemberJson } from "@raftkv/core/api";
 import type { Machine } from "../site/machine.ts";
-import type { Job, Procedure } from "./operator.ts";
-import { allowLossOfVote, joinFlags, loseData, remove } from "./repair.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
+import { allowLossOfVote, joinFlags, killAndWipeNode, remove } from "./repair.ts";
 
 /** The procedure that replaces a learner. */
-export const LOST_LEARNER: Procedure = {
+export const REPLACE_LEARNER_PROCEDURE: Procedure = {
   name: "lost-learner",
   what: "at the end, a learner is added, loses its data, and is replaced",
   share: 0.12,
@@ -21,10 +21,10 @@ export const LOST_LEARNER: Procedure = {
         const add = [{ url: machine.url, voter: false }];
         await kv.changeMembers({ add, remove, expectedIndex: index });
       }));
-    const former = await startEmpty(job, machine, {});
-    loseData(job, machine);
+    const former = await joinAndAwaitMemberEntry(job, machine, {});
+    killAndWipeNode(job, machine);
     if (prng.chance(0.5)) machine.address = site.newAddress();
-    const successor = await startEmpty(job, machine, { replaces: former.id });
+    const successor = await joinAndAwaitMemberEntry(job, machine, { replaces: former.id });
     const { members } = await job.members();
     if (successor.role !== "learner" || members.some(({ id }) => id === former.id)) {
       site.world.fail("place", `The successor of the learner ${former.id} lacks its role`);
@@ -40,8 +40,8 @@ export const LOST_LEARNER: Procedure = {
  * Starts a machine with `--join`, and returns its entry in the member list once the cluster has
  * recorded the id of its data directory.
  */
-async function startEmpty(
-  job: Job,
+async function joinAndAwaitMemberEntry(
+  job: ProcedureRun,
   machine: Machine,
   flags: { readonly replaces?: string },
 ): Promise<MemberJson> {

@@ -15,9 +15,9 @@
 // - The operator interrupts a download after five seconds, and repeats it.
 
 import { loadBackupFrom } from "@raftkv/cli/internal";
-import { Failure, noResponse } from "../clients/store_client.ts";
-import { shutDown, startEmpty, untilVoter } from "./repair.ts";
-import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
+import { Failure, noResponseFailure } from "../clients/store_client.ts";
+import { shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
+import { type Backup, orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
 
 /**
  * The operator's routine procedures: a rolling restart, a leadership transfer, a backup, and
@@ -73,8 +73,8 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
       const { operator, site, prng } = job;
       if (operator.hasFilledStore) return;
       operator.hasFilledStore = true;
-      if (prng.chance(0.5)) await addSmallHost(job);
-      await fill(job, Infinity);
+      if (prng.chance(0.5)) await rejoinWithSmallQuota(job);
+      await fillStore(job, Infinity);
       await job.pause(100, 3_000);
       await deleteFillerKeys(job);
       await job.retry(
@@ -90,14 +90,14 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
  * Downloads a backup as the operator, and checks that it has every write that was acknowledged
  * before.
  */
-export async function saveBackup(job: Job): Promise<Backup> {
+export async function saveBackup(job: ProcedureRun): Promise<Backup> {
   const { operator, site } = job;
   const least = operator.acknowledgedRevision();
   const bytes = await job.retry("a backup", () =>
     operator.command(async (kv) => {
       const stream = await kv.backup();
-      const broken = noResponse("The download broke off");
-      const late = site.world.sleep(BACKUP_MS_MAX).then(() => broken);
+      const broken = noResponseFailure("The download broke off");
+      const late = site.world.sleep(BACKUP_DOWNLOAD_MS_MAX).then(() => broken);
       return await Promise.race([new Response(stream).bytes().catch(() => broken), late]);
     }));
   const backup = await inspectBackup(bytes);
@@ -120,28 +120,30 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
 }
 
 /** The time after which the operator gives up an unfinished download. */
-const BACKUP_MS_MAX = 5_000;
+const BACKUP_DOWNLOAD_MS_MAX = 5_000;
 
 const FILLER_PREFIX = "ballast/";
 const FILLER_VALUE = "x".repeat(100_000);
 const SMALL_QUOTA_BYTES = 1_048_576;
 
 /** Deletes the filler keys with which the `quota` procedure has filled the store, to free space. */
-export async function deleteFillerKeys(job: Job): Promise<void> {
+export async function deleteFillerKeys(job: ProcedureRun): Promise<void> {
   const remove = () => job.operator.command((kv) => kv.deletePrefix(FILLER_PREFIX));
   await job.retry("the deletion of the ballast", remove);
 }
 
 /** Writes large filler values until the store refuses one, or holds more than `sizeBytes` of them. */
-async function fill(job: Job, sizeBytes: number): Promise<void> {
+async function fillStore(job: ProcedureRun, sizeBytes: number): Promise<void> {
   for (let count = 0; count * FILLER_VALUE.length <= sizeBytes; count++) {
-    if (!await maybePut(job, { key: FILLER_PREFIX + count, value: FILLER_VALUE })) return;
+    if (!await maybePutWithinQuota(job, { key: FILLER_PREFIX + count, value: FILLER_VALUE })) {
+      return;
+    }
   }
 }
 
 /** Retries a write until it succeeds or fails with `quota_exceeded`. Returns whether it succeeded. */
-function maybePut(
-  job: Job,
+function maybePutWithinQuota(
+  job: ProcedureRun,
   { key, value }: { readonly key: string; readonly value: string | number },
 ): Promise<boolean> {
   return job.retry(`a write of ${key}`, async () => {
@@ -154,15 +156,15 @@ function maybePut(
 /**
  * Restarts a member empty, with a quota below the store's size, and later gives it the usual quota.
  */
-async function addSmallHost(job: Job): Promise<void> {
+async function rejoinWithSmallQuota(job: ProcedureRun): Promise<void> {
   const { site } = job;
-  await fill(job, SMALL_QUOTA_BYTES);
+  await fillStore(job, SMALL_QUOTA_BYTES);
   await site.untilReleased();
   const machine = job.take("lose");
   if (machine === undefined) return;
-  await startEmpty(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
+  await wipeAndRestart(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
   await untilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
-  const hasRoom = await maybePut(job, { key: "small", value: 1 });
+  const hasRoom = await maybePutWithinQuota(job, { key: "small", value: 1 });
   if (site.store.configurations.isSettledVoter(machine.nodeId) || !hasRoom) {
     site.world.fail(
       "quota",

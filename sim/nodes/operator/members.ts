@@ -18,19 +18,19 @@
 //   that it knew are replaced. Nothing proves to it that they are its cluster.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { checkMajority } from "../checks/majority.ts";
+import { checkBareMajorityServes } from "../checks/majority.ts";
 import { DATA_DIRECTORY, type Flags, type Machine } from "../site/machine.ts";
-import type { Cut } from "../world/network.ts";
-import type { Job, Procedure } from "./operator.ts";
+import type { PartitionPredicate } from "../world/network.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
 import {
   allowLossOfVote,
-  correctUrls,
   joinFlags,
-  loseData,
+  killAndWipeNode,
   remove,
+  restartIfPeerUrlsOutdated,
   shutDown,
-  startEmpty,
   untilVoter,
+  wipeAndRestart,
 } from "./repair.ts";
 
 const MEMBERS_MAX = 5;
@@ -45,10 +45,10 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       const machine = job.take("lose");
       if (machine === undefined) return;
       const former = job.prng.chance(0.2) ? copyDiskToSpareMachine(job, machine) : null;
-      await startEmpty(job, machine);
+      await wipeAndRestart(job, machine);
       if (job.site.plan.heals && job.prng.chance(0.2)) {
         await job.pause(10, 2_000);
-        await startEmpty(job, machine);
+        await wipeAndRestart(job, machine);
       }
       await untilVoter(job, machine);
       job.site.world.hit(job.site.plan.heals ? "a member heals" : "a member is replaced");
@@ -66,8 +66,8 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
-      if (machine.run?.status) await deleteUnderNode(job, machine);
-      await startEmpty(job, machine);
+      if (machine.run?.status) await deleteDataOfRunningNode(job, machine);
+      await wipeAndRestart(job, machine);
       await untilVoter(job, machine);
     },
   },
@@ -118,7 +118,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       await shutDown(job, machine);
       const former = machine.address;
       site.network.silent.add(former);
-      moveTo(machine, site.newAddress());
+      changeAddress(machine, site.newAddress());
       machine.start();
       await untilVoter(job, machine);
       site.freeAddresses.push(former);
@@ -136,8 +136,8 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       await shutDown(job, one);
       await shutDown(job, other);
       const { address } = one;
-      moveTo(one, other.address);
-      moveTo(other, address);
+      changeAddress(one, other.address);
+      changeAddress(other, address);
       one.start();
       await job.pause(1, 3_000);
       other.start();
@@ -170,13 +170,13 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
  * Lets the planned number of new machines join the cluster's single initial member, one after the
  * other.
  */
-export async function grow(job: Job): Promise<void> {
+export async function joinPlannedMembers(job: ProcedureRun): Promise<void> {
   const { members, plan } = job.site;
   for (let count = 0; count < plan.joiners; count++) members.add(await join(job, {}));
 }
 
 /** Replaces a member by a new machine. */
-export async function replace(job: Job, old: Machine): Promise<void> {
+export async function replace(job: ProcedureRun, old: Machine): Promise<void> {
   expectRemoval(job, old);
   if (job.prng.chance(0.25)) {
     old.isEnabled = false;
@@ -190,16 +190,16 @@ export async function replace(job: Job, old: Machine): Promise<void> {
   await retireAfterExit(job, old);
 }
 
-function moveTo(machine: Machine, address: string): void {
+function changeAddress(machine: Machine, address: string): void {
   machine.address = address;
   machine.flags = { ...machine.flags, advertise: machine.url };
 }
 
 /** Empties the data directory of a running node, and checks that the node exits in time (I65). */
-async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
+async function deleteDataOfRunningNode(job: ProcedureRun, machine: Machine): Promise<void> {
   const { site: { world } } = job;
   const run = machine.run!;
-  const endMs = run.healthyMs + NOTICE_MS_MAX;
+  const endMs = run.healthyMs + DATA_LOSS_DETECTION_MS_MAX;
   allowLossOfVote(job, machine);
   machine.isEnabled = false;
   machine.expectedErrors = ["LostLogError"];
@@ -211,13 +211,13 @@ async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
 }
 
 /** The time in which a healthy node must notice that its directory is empty. */
-const NOTICE_MS_MAX = 5_000;
+const DATA_LOSS_DETECTION_MS_MAX = 5_000;
 
 /**
  * Kills a member, and copies its data directory to a new machine that stays off for now. Returns
  * the new machine.
  */
-function copyDiskToSpareMachine({ site }: Job, machine: Machine): Machine {
+function copyDiskToSpareMachine({ site }: ProcedureRun, machine: Machine): Machine {
   const former = site.addMachine();
   machine.kill();
   former.mount(machine.copyVolume());
@@ -227,18 +227,18 @@ function copyDiskToSpareMachine({ site }: Job, machine: Machine): Machine {
 }
 
 /** Starts a new machine with `--join`, and waits until it votes. */
-async function join(job: Job, flags: Flags): Promise<Machine> {
+async function join(job: ProcedureRun, flags: Flags): Promise<Machine> {
   const { site } = job;
   const machine = site.addMachine();
   job.machines.set(machine, "restart");
-  loseData(job, machine);
+  killAndWipeNode(job, machine);
   machine.flags = { ...joinFlags(job, machine), ...flags };
   machine.start();
   await untilVoter(job, machine);
   return machine;
 }
 
-function expectRemoval(job: Job, machine: Machine): void {
+function expectRemoval(job: ProcedureRun, machine: Machine): void {
   allowLossOfVote(job, machine);
   machine.expectedErrors = ["NotAMemberError"];
 }
@@ -247,14 +247,14 @@ function expectRemoval(job: Job, machine: Machine): void {
  * Removes the machine of a former member. First it starts the node and waits for its exit, unless the
  * node cannot verify its removal. It skips that for half of the machines whose service is disabled.
  */
-async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
+async function retireAfterExit(job: ProcedureRun, machine: Machine): Promise<void> {
   const { site } = job;
   await site.untilReleased();
   if (machine.isEnabled || job.prng.chance(0.5)) {
     machine.start();
     while (!await site.world.until(() => machine.hasFailed, EXIT_WAIT_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
-      await correctUrls(job, machine);
+      await restartIfPeerUrlsOutdated(job, machine);
       if (cannotVerifyRemoval(job, machine)) return site.retire(machine);
     }
     site.world.hit("a removed node exits");
@@ -267,7 +267,7 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
  * Whether a removed node cannot verify that the current members are its cluster, and so need not
  * exit. That is so if it has no store id, and knows the data directory of none of them.
  */
-function cannotVerifyRemoval({ site }: Job, { run, configuration }: Machine): boolean {
+function cannotVerifyRemoval({ site }: ProcedureRun, { run, configuration }: Machine): boolean {
   if (!run?.node || run.node.service.clusterVersion >= STATE_VERSIONS.storeId) return false;
   const known = configuration!.members.flatMap(({ incarnation }) => incarnation ?? []);
   const { members } = site.store.configurations.committed;
@@ -277,7 +277,7 @@ function cannotVerifyRemoval({ site }: Job, { run, configuration }: Machine): bo
 const EXIT_WAIT_MS = 3_000;
 
 /** Runs an empty clone for a while. Procedures and faults may restart its original meanwhile. */
-async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
+async function runEmptyClone(job: ProcedureRun, clone: Machine): Promise<void> {
   const { site } = job;
   clone.wipe(site.store.revision);
   clone.hasOldSettings = true;
@@ -288,7 +288,7 @@ async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
     () => !!clone.run?.waitsFor || !!clone.run?.node || clone.hasFailed,
   );
   if (clone.run?.waitsFor) site.world.hit("an empty clone waits");
-  if (clone.isStray) await checkMajority(job.operator, job.prng);
+  if (clone.isStray) await checkBareMajorityServes(job.operator, job.prng);
 }
 
 /**
@@ -296,7 +296,7 @@ async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
  * breaks Raft's assumptions, and belongs to `breaches.ts`.
  */
 async function runCloneWithData(
-  job: Job,
+  job: ProcedureRun,
   { original, clone }: { readonly original: Machine; readonly clone: Machine },
 ): Promise<void> {
   const { site } = job;
@@ -308,18 +308,19 @@ async function runCloneWithData(
       original.run?.isStopping === false &&
       others.every((other) => hasLink(other, original) && hasLink(original, other));
     await site.world.until(() => !site.network.mayBeStalled);
-    if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
+    if (!await site.world.until(isLinked, CLONE_CHECK_WAIT_MS_MAX)) return;
     // No other member could tell the copy of a single node from its original.
     if (others.length === 0 || original.configuration!.members.length === 1) return;
     clone.mount(original.copyVolume());
     clone.expectedErrors = ["RunsTwiceError"];
     // A hidden clone cannot reach its original. No clone is hidden during a removal: the removed
     // member hears neither, and would form a majority with the clone.
-    const isHidden = job.prng.chance(0.6) && !isRemoving(job);
-    const firewall: Cut = (from, to) => from === clone.address && to === original.address;
+    const isHidden = job.prng.chance(0.6) && !isAnyRemovalInProgress(job);
+    const firewall: PartitionPredicate = (from, to) =>
+      from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();
-    if (await site.world.until(() => clone.hasFailed, CLONE_MS_MAX)) {
+    if (await site.world.until(() => clone.hasFailed, CLONE_CHECK_WAIT_MS_MAX)) {
       site.world.hit("a clone with data exits");
     } else if (!isHidden || clone.run!.peers.size > 0) {
       site.world.fail("place", `${clone.name} runs on beside its original:\n${site.describe()}`);
@@ -329,8 +330,8 @@ async function runCloneWithData(
   });
 }
 
-function isRemoving({ operator }: Job): boolean {
+function isAnyRemovalInProgress({ operator }: ProcedureRun): boolean {
   return [...operator.jobs].some(({ machines }) => [...machines.values()].includes("remove"));
 }
 
-const CLONE_MS_MAX = 5_000;
+const CLONE_CHECK_WAIT_MS_MAX = 5_000;

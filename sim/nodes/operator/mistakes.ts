@@ -17,18 +17,28 @@
 // - Healing is checked only without faults. A founder that its peers cannot reach may bootstrap a
 //   store, and must exit later (`../checks/strays.ts`).
 
-import { checkMajority } from "../checks/majority.ts";
-import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
-import { checkEmptiedFounderExits, checkNewClient, checkTwoStoresNamed } from "../checks/strays.ts";
-import type { Machine, Volume } from "../site/machine.ts";
-import type { Cut } from "../world/network.ts";
+import { checkBareMajorityServes } from "../checks/majority.ts";
+import { allServe, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
+import {
+  checkHealthReportsTwoStores,
+  checkNewClientUsesOneStore,
+  checkWipedFirstMemberExits,
+} from "../checks/strays.ts";
+import type { DataDirectoryCopy, Machine } from "../site/machine.ts";
+import type { PartitionPredicate } from "../world/network.ts";
 import { saveBackup } from "./maintenance.ts";
-import type { Job, Procedure } from "./operator.ts";
-import { correctUrls, isVoterIn, loseData, shutDown, untilVoter } from "./repair.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
+import {
+  isVoterIn,
+  killAndWipeNode,
+  restartIfPeerUrlsOutdated,
+  shutDown,
+  untilVoter,
+} from "./repair.ts";
 import { maybeRestore } from "./restore.ts";
 
 /** The operator's mistakes that affect only one member, such as starting it without its volume. */
-export const MISTAKES: readonly Procedure[] = [
+export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
   {
     name: "forgotten-volume",
     what: "a member starts without its volume, which returns later",
@@ -39,7 +49,7 @@ export const MISTAKES: readonly Procedure[] = [
       await shutDown(job, machine);
       const volume = machine.copyVolume();
       startWithOldSettings(job, machine);
-      await leaveRunning(job, machine);
+      await letMisstartedNodeRun(job, machine);
       await remountVolume(job, { machine, volume });
       job.site.world.hit("a forgotten volume returns");
     },
@@ -52,18 +62,18 @@ export const MISTAKES: readonly Procedure[] = [
       const { site, prng } = job;
       const backup = await saveBackup(job);
       await site.untilReleased();
-      const isFounded = () => ![...site.members].some(isEmptyFounder);
+      const isFounded = () => ![...site.members].some(isAwaitingFirstEntries);
       if (!isFounded()) await job.until("the first entries at each founder", isFounded);
       const machine = job.take("lose");
       if (machine === undefined) return;
       await shutDown(job, machine);
       const id = machine.nodeId!.split(".")[0]!;
       if (prng.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
-      loseData(job, machine);
+      killAndWipeNode(job, machine);
       const isRestored = await maybeRestore(machine, backup);
       machine.hasOldSettings = !isRestored && !site.plan.heals;
       machine.start();
-      await leaveRunning(job, machine);
+      await letMisstartedNodeRun(job, machine);
       // A node that has joined the restored store may have replaced it.
       const isListed = machine.configuration?.voters.includes(machine.nodeId!) ?? true;
       if (isRestored && machine.hasFailed && isListed) {
@@ -84,15 +94,15 @@ export const MISTAKES: readonly Procedure[] = [
       );
       const founder = job.take("lose", founders);
       if (founder === undefined) return;
-      if (site.plan.heals && prng.chance(0.3)) await checkHealing(job, founder);
+      if (site.plan.heals && prng.chance(0.3)) await checkWipedFirstMemberHeals(job, founder);
       else await startBehindFirewall(job, founder);
       await untilVoter(job, founder);
     },
   },
 ];
 
-function startWithOldSettings(job: Job, machine: Machine): void {
-  loseData(job, machine);
+function startWithOldSettings(job: ProcedureRun, machine: Machine): void {
+  killAndWipeNode(job, machine);
   machine.hasOldSettings = !job.site.plan.heals;
   machine.start();
 }
@@ -101,9 +111,11 @@ function startWithOldSettings(job: Job, machine: Machine): void {
  * Lets a wrongly started node run for a while. If it runs as a separate store, this checks that a
  * majority of the real store still serves.
  */
-async function leaveRunning(job: Job, machine: Machine): Promise<void> {
+async function letMisstartedNodeRun(job: ProcedureRun, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
-  if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.prng);
+  if (machine.isStray && machine.run !== null) {
+    await checkBareMajorityServes(job.operator, job.prng);
+  }
   await job.site.untilReleased();
 }
 
@@ -113,10 +125,10 @@ async function leaveRunning(job: Job, machine: Machine): Promise<void> {
  * anew.
  */
 export async function remountVolume(
-  job: Job,
-  { machine, volume }: { readonly machine: Machine; readonly volume: Volume },
+  job: ProcedureRun,
+  { machine, volume }: { readonly machine: Machine; readonly volume: DataDirectoryCopy },
 ): Promise<void> {
-  loseData(job, machine);
+  killAndWipeNode(job, machine);
   machine.mount(volume);
   machine.expectedErrors = ["NotAMemberError"];
   machine.start();
@@ -128,7 +140,7 @@ export async function remountVolume(
     const successor = atUrl.find(({ id }) => id !== volume.nodeId);
     if (!isVoterIn(list, machine)) {
       if (hasFailed) return await untilVoter(job, machine);
-      await correctUrls(job, machine);
+      await restartIfPeerUrlsOutdated(job, machine);
     } else if (hasFailed) {
       job.site.world.fail("place", `${machine.name} is a voter, and has exited`);
     } else if (successor === undefined) break;
@@ -148,14 +160,14 @@ export async function remountVolume(
  * Restarts the node that bootstrapped the cluster on an empty directory, while there are no faults.
  * If its peers serve, it must heal, and not bootstrap a second store.
  */
-async function checkHealing(job: Job, founder: Machine): Promise<void> {
+async function checkWipedFirstMemberHeals(job: ProcedureRun, founder: Machine): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
   await site.holdRunning(async () => {
     await world.until(() => !site.network.mayBeStalled);
     const havePeersServed = await allServe(operator, operator.trusted);
     startWithOldSettings(job, founder);
-    await world.until(() => founder.nodeId !== null, SERVING_MS_MAX);
+    await world.until(() => founder.nodeId !== null, TIME_TO_SERVE_MS_MAX);
     if (!havePeersServed || founder.nodeId === null) return;
     if (!founder.isStray) return world.hit("an emptied founder heals");
     world.fail("founder", `${founder.name} founds a store beside its peers:\n${site.describe()}`);
@@ -166,35 +178,36 @@ async function checkHealing(job: Job, founder: Machine): Promise<void> {
  * Restarts the node that bootstrapped the cluster on an empty directory, behind a firewall. Its
  * peers can reach it only after it has had time to bootstrap a second store.
  */
-async function startBehindFirewall(job: Job, founder: Machine): Promise<void> {
+async function startBehindFirewall(job: ProcedureRun, founder: Machine): Promise<void> {
   const { site, operator, prng } = job;
   const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
     address
   );
-  const firewall: Cut = (from, to) => to === founder.address && others.includes(from);
+  const firewall: PartitionPredicate = (from, to) =>
+    to === founder.address && others.includes(from);
   site.network.cuts.add(firewall);
   startWithOldSettings(job, founder);
-  await site.world.until(() => founder.nodeId !== null, SERVING_MS_MAX);
+  await site.world.until(() => founder.nodeId !== null, TIME_TO_SERVE_MS_MAX);
   await job.pause(100, 3_000);
   await site.holdRunning(async () => {
     site.network.cuts.add(firewall);
     if (!founder.isStray) return;
-    await checkTwoStoresNamed(operator, [...operator.trusted, founder]);
-    await checkNewClient(operator, [...operator.trusted, founder]);
+    await checkHealthReportsTwoStores(operator, [...operator.trusted, founder]);
+    await checkNewClientUsesOneStore(operator, [...operator.trusted, founder]);
     site.network.cuts.delete(firewall);
     if (prng.chance(0.5)) {
-      await checkEmptiedFounderExits(operator, { stray: founder, majority: operator.trusted });
+      await checkWipedFirstMemberExits(operator, { stray: founder, majority: operator.trusted });
     }
   });
   site.network.cuts.delete(firewall);
-  if (prng.chance(0.5)) await checkMajority(operator, prng);
+  if (prng.chance(0.5)) await checkBareMajorityServes(operator, prng);
 }
 
 /**
  * Whether an initial member has not received its first entries yet. It then looks like a member
  * that has lost its data.
  */
-function isEmptyFounder({ isStray, configuration }: Machine): boolean {
+function isAwaitingFirstEntries({ isStray, configuration }: Machine): boolean {
   if (isStray || configuration === null) return false;
   return configuration.members.every(({ incarnation }) => incarnation === undefined);
 }

@@ -9,8 +9,8 @@ import { type Client, connect, KvError } from "@raftkv/client";
 import type { MembersAnswer } from "@raftkv/core/api";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { type PlainClient, plainClientOf } from "../clients/plain_client.ts";
-import { Failure, type Program } from "../clients/store_client.ts";
-import type { Feature } from "../plan.ts";
+import { type ClientProgram, Failure } from "../clients/store_client.ts";
+import type { OptionalRunFeature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Prng } from "../world/prng.ts";
@@ -21,11 +21,11 @@ import { Process } from "../world/process.ts";
  * Something that the simulated operator does, usually by following the manual, such as replacing a
  * member.
  */
-export interface Procedure extends Feature {
+export interface Procedure extends OptionalRunFeature {
   /** The sum of the procedure's fixed pauses, which do not count against its time limit. */
   readonly pausesMs?: number;
   /** Runs the procedure. It ends early if the state of the cluster does not allow it. */
-  run(job: Job): Promise<void>;
+  run(job: ProcedureRun): Promise<void>;
 }
 
 /** A backup file. */
@@ -43,7 +43,7 @@ export interface Backup {
 export class Operator {
   readonly site: VirtualCluster;
   /** The procedures in progress. */
-  readonly jobs = new Set<Job>();
+  readonly jobs = new Set<ProcedureRun>();
   /**
    * The backups of the current store that the operator has downloaded, as opposed to scheduled
    * ones.
@@ -74,8 +74,8 @@ export class Operator {
   }
 
   /** Runs steps as one job, which reserves its machines until it ends. */
-  async carryOut<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
-    const job = new Job(this, `${name} ${++this.#count}`);
+  async carryOut<T>(name: string, steps: (job: ProcedureRun) => Promise<T>): Promise<T> {
+    const job = new ProcedureRun(this, `${name} ${++this.#count}`);
     this.jobs.add(job);
     job.note("begins");
     const result = await steps(job);
@@ -85,13 +85,13 @@ export class Operator {
   }
 
   /** Returns the options of a client in the operator's shell, with these endpoints. */
-  programFor(endpoints: readonly string[], timeoutMs = COMMAND_MS): Program {
+  programFor(endpoints: readonly string[], timeoutMs = COMMAND_TIMEOUT_MS): ClientProgram {
     const { network, application: { token } } = this.site;
     return { network, token, process: this.#process, prng: this.#prng, endpoints, timeoutMs };
   }
 
   /** Returns a client that talks to one machine. */
-  curl({ url }: Machine, timeoutMs = COMMAND_MS): PlainClient {
+  curl({ url }: Machine, timeoutMs = COMMAND_TIMEOUT_MS): PlainClient {
     return plainClientOf(this.programFor([url], timeoutMs));
   }
 
@@ -109,7 +109,7 @@ export class Operator {
   }
 }
 
-const COMMAND_MS = 3_000;
+const COMMAND_TIMEOUT_MS = 3_000;
 
 /** Returns the result of a request, or its failure. */
 export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
@@ -125,7 +125,7 @@ export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
 export type ReservationPurpose = "restart" | "lose" | "remove";
 
 /** One operator procedure in progress, with the machines that it has reserved. */
-export class Job {
+export class ProcedureRun {
   readonly name: string;
   readonly operator: Operator;
   readonly site: VirtualCluster;
@@ -189,7 +189,7 @@ export class Job {
       if (!(result instanceof Failure)) return result;
       this.waitsFor = `${what}, which fails with ${result.code}: ${result.message}`;
       if (result.code === "internal") this.site.world.fail("exception", this.waitsFor);
-      await this.site.world.sleep(RETRY_MS);
+      await this.site.world.sleep(RETRY_PAUSE_MS);
     }
   }
 
@@ -207,4 +207,4 @@ export class Job {
   }
 }
 
-const RETRY_MS = 300;
+const RETRY_PAUSE_MS = 300;

@@ -20,30 +20,30 @@
 import { rebuildFrom } from "@raftkv/cli/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf, type Member } from "@raftkv/core/raft";
-import { WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
-import { SERVING_MS_MAX } from "../checks/serving.ts";
+import { TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
 import { Failure } from "../clients/store_client.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
-import { PastState } from "../site/past_state.ts";
+import { RequiredRevisionTracker } from "../site/past_state.ts";
 import { Store } from "../site/store.ts";
 import type { Drive } from "../world/drive.ts";
 import { inspectBackup } from "./maintenance.ts";
-import { type Job, orFailure } from "./operator.ts";
-import { loseData, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
+import { orFailure, type ProcedureRun } from "./operator.ts";
+import { killAndWipeNode, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
 
 /** The only member that still has its data, and the members that have lost theirs. */
-interface LostMajority {
+interface SurvivorAndLostMembers {
   readonly survivor: Machine;
   readonly lost: readonly Machine[];
 }
 
 /** Lets all members but one lose their data, and recovers. Returns the last revision that is kept. */
-export async function recover(job: Job): Promise<number> {
+export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number> {
   const { site, prng } = job;
   const [survivor, ...lost] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   for (const machine of lost) {
-    loseData(job, machine);
+    killAndWipeNode(job, machine);
     machine.hasOldSettings = true;
   }
   if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
@@ -55,9 +55,9 @@ export async function recover(job: Job): Promise<number> {
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await shutDown(job, survivor);
   const member = { id: survivor.nodeId!, url: survivor.url };
-  const { revision } = await recoverOn(job, { ...member, drive: survivor.drive });
+  const { revision } = await forceNewClusterOnDrive(job, { ...member, drive: survivor.drive });
   site.store = new Store(site.world, configurationOf([member]));
-  survivor.past = new PastState(revision);
+  survivor.past = new RequiredRevisionTracker(revision);
   survivor.start();
   await Promise.all(lost.map((machine) => untilVoter(job, machine)));
   site.world.hit("a cluster is recovered from one member");
@@ -65,11 +65,11 @@ export async function recover(job: Job): Promise<number> {
 }
 
 /** Does what `raftkv recover --force-new-cluster` does. Returns the state, and the last revision kept. */
-export async function recoverOn(
-  { site, prng }: Job,
+export async function forceNewClusterOnDrive(
+  { site, prng }: ProcedureRun,
   { drive, ...member }: Member & { readonly drive: Drive },
 ): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
-  const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
+  const nowMs = Math.floor(SIMULATION_START_DATE_MS + site.world.nowMs);
   const clusterId = prng.bytes(16).toHex();
   drive.clearFaults();
   let kept;
@@ -90,7 +90,7 @@ export async function recoverOn(
  * Downloads a stale backup from the only member that still has its data, and checks the backup's
  * revision and stale flag. That member was up to date before the others lost their data.
  */
-async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
+async function saveStaleBackup(job: ProcedureRun, survivor: Machine): Promise<void> {
   const { site: { world, store }, operator } = job;
   const { run } = survivor;
   const agreed = run!.status!.revision;
@@ -112,8 +112,8 @@ async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
 
 /** Returns the empty nodes whose `--cluster` names the survivor. The others cannot know of it. */
 function emptyNodesThatListSurvivor(
-  { site }: Job,
-  { survivor, lost }: LostMajority,
+  { site }: ProcedureRun,
+  { survivor, lost }: SurvivorAndLostMembers,
 ): readonly Machine[] {
   const entry = `${site.plan.heals ? "" : survivor.nodeId}=${survivor.url}`;
   return lost.filter((machine) =>
@@ -125,7 +125,10 @@ function emptyNodesThatListSurvivor(
  * Starts the empty nodes while the only member with data is down. With `--heal on`, they must elect
  * no leader. With `--heal off`, they must exit once that member returns.
  */
-async function startWhileSurvivorIsDown(job: Job, remains: LostMajority): Promise<void> {
+async function startWhileSurvivorIsDown(
+  job: ProcedureRun,
+  remains: SurvivorAndLostMembers,
+): Promise<void> {
   const { site } = job;
   const { world, plan } = site;
   const { survivor, lost } = remains;
@@ -141,14 +144,17 @@ async function startWhileSurvivorIsDown(job: Job, remains: LostMajority): Promis
   if (plan.heals) return;
   await site.holdRunning(async () => {
     const haveExited = () => empty.every(({ hasFailed }) => hasFailed);
-    if (await world.until(haveExited, SERVING_MS_MAX)) return;
+    if (await world.until(haveExited, TIME_TO_SERVE_MS_MAX)) return;
     world.fail("secondStore", `Empty nodes run on beside ${survivor.name}:\n${site.describe()}`);
   });
   if (founder !== undefined) world.hit("a second store serves until a member with data returns");
 }
 
 /** Checks that the empty nodes serve no read until each has exited or said what it waits for. */
-async function checkNoSecondStore(job: Job, remains: LostMajority): Promise<void> {
+async function checkNoSecondStore(
+  job: ProcedureRun,
+  remains: SurvivorAndLostMembers,
+): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
   const { survivor, lost } = remains;

@@ -7,11 +7,11 @@ import type { MembersAnswer } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
 import type { Flags, Machine } from "../site/machine.ts";
-import { runHealth, saysToStop } from "./health.ts";
-import { type Job, orFailure } from "./operator.ts";
+import { advisesStoppingNode, runHealth } from "./health.ts";
+import { orFailure, type ProcedureRun } from "./operator.ts";
 
 /** Stops a node and disables its service. */
-export async function shutDown(job: Job, machine: Machine): Promise<void> {
+export async function shutDown(job: ProcedureRun, machine: Machine): Promise<void> {
   machine.isEnabled = false;
   job.waitsFor = `the stop of ${machine.name}`;
   await machine.stop();
@@ -22,12 +22,12 @@ export async function shutDown(job: Job, machine: Machine): Promise<void> {
  * Records that the operator has written off the member on a machine, so that losing its vote is no
  * violation.
  */
-export function allowLossOfVote({ site }: Job, { nodeId, isStray }: Machine): void {
+export function allowLossOfVote({ site }: ProcedureRun, { nodeId, isStray }: Machine): void {
   if (!isStray) site.store.dismissed.add(nodeId);
 }
 
 /** Kills the node of a machine, and empties its data directory. */
-export function loseData(job: Job, machine: Machine): void {
+export function killAndWipeNode(job: ProcedureRun, machine: Machine): void {
   allowLossOfVote(job, machine);
   job.operator.inRepair.add(machine);
   machine.wipe(job.site.store.revision);
@@ -37,9 +37,13 @@ export function loseData(job: Job, machine: Machine): void {
  * Empties a member's directory, and starts it again. Without healing, the operator either gives it
  * `--join` or leaves its old settings by mistake.
  */
-export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}): Promise<void> {
+export async function wipeAndRestart(
+  job: ProcedureRun,
+  machine: Machine,
+  flags: Flags = {},
+): Promise<void> {
   const { nodeId } = machine;
-  loseData(job, machine);
+  killAndWipeNode(job, machine);
   await job.pause(10, 3_000);
   if (!job.site.plan.heals) {
     machine.hasOldSettings = job.prng.chance(0.5);
@@ -50,7 +54,7 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
 }
 
 /** Returns the `--join` flag for a machine. It lists all other members, or sometimes only one. */
-export function joinFlags({ site, prng }: Job, machine: Machine): Flags {
+export function joinFlags({ site, prng }: ProcedureRun, machine: Machine): Flags {
   const urls = otherUrls(prng.shuffled(site.members), machine);
   return { join: urls.slice(0, prng.chance(0.2) ? 1 : undefined).join() };
 }
@@ -61,7 +65,7 @@ export function joinFlags({ site, prng }: Job, machine: Machine): Flags {
  * remedies.
  */
 export async function untilVoter(
-  job: Job,
+  job: ProcedureRun,
   machine: Machine,
   hasReason = () => false,
 ): Promise<void> {
@@ -97,7 +101,7 @@ export function isVoterIn({ members, committed, joint }: MembersAnswer, machine:
 }
 
 /** Removes a member, until `member list` does not show it. */
-export async function remove(job: Job, id: string): Promise<void> {
+export async function remove(job: ProcedureRun, id: string): Promise<void> {
   job.site.store.dismissed.add(id as NodeId);
   await job.retry(`the removal of ${id}`, () =>
     job.operator.command(async (kv) => {
@@ -107,40 +111,47 @@ export async function remove(job: Job, id: string): Promise<void> {
     }));
 }
 
-async function troubleshoot(job: Job, machine: Machine): Promise<void> {
+async function troubleshoot(job: ProcedureRun, machine: Machine): Promise<void> {
   const { operator, site } = job;
-  if (machine.hasFailed) return await joinAnew(job, machine);
+  if (machine.hasFailed) return await wipeAndRejoin(job, machine);
   if (machine.run?.node && operator.inRepair.has(machine)) {
     const { nodeId } = machine;
     const findings = await runHealth(operator, [...operator.trusted, machine]);
-    if (findings.some((finding) => saysToStop(finding, machine))) {
+    if (findings.some((finding) => advisesStoppingNode(finding, machine))) {
       site.world.hit("the operator stops a second store on the advice of health");
-      return await joinAnew(job, machine);
+      return await wipeAndRejoin(job, machine);
     }
     // If `health` does not say which store to stop, the operator keeps that of the untouched hosts.
     const { members } = await job.members();
     const hasPlace = !site.store.dismissed.has(nodeId) &&
       members.some(({ id, url }) => id === nodeId && url === machine.url);
-    if (!hasPlace) return await joinAnew(job, machine);
+    if (!hasPlace) return await wipeAndRejoin(job, machine);
   }
-  await correctUrls(job, machine);
+  await restartIfPeerUrlsOutdated(job, machine);
 }
 
 /** Starts a node on an empty directory, with `--join` and the member that it replaces. */
-async function joinAnew(job: Job, machine: Machine): Promise<void> {
+async function wipeAndRejoin(job: ProcedureRun, machine: Machine): Promise<void> {
   await job.site.untilReleased();
-  loseData(job, machine);
+  killAndWipeNode(job, machine);
   const { members } = await job.members();
   const { id: _id, cluster: _cluster, replaces, ...kept } = machine.flags;
   const former = members.find(({ id, url }) => url === machine.url || id === replaces);
   await job.site.untilReleased();
-  machine.flags = { ...kept, ...trustedFlags(job, machine), ...former && { replaces: former.id } };
+  machine.flags = {
+    ...kept,
+    ...joinFlagsForTrustedPeers(job, machine),
+    ...former && { replaces: former.id },
+  };
   machine.expectedErrors = [];
   machine.start();
 }
 
 /** Restarts a node with `--join` if no member is at any URL in its settings or its own member list. */
-export async function correctUrls(job: Job, machine: Machine): Promise<void> {
+export async function restartIfPeerUrlsOutdated(
+  job: ProcedureRun,
+  machine: Machine,
+): Promise<void> {
   const { operator, site } = job;
   const { run } = machine;
   const known = await urlsKnownTo(job, machine);
@@ -150,7 +161,7 @@ export async function correctUrls(job: Job, machine: Machine): Promise<void> {
   const present = otherUrls(staying, machine);
   if (present.length === 0 || present.some((url) => known.includes(url))) return;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
-  machine.flags = { ...kept, ...trustedFlags(job, machine) };
+  machine.flags = { ...kept, ...joinFlagsForTrustedPeers(job, machine) };
   machine.kill();
   machine.start();
 }
@@ -159,7 +170,7 @@ export async function correctUrls(job: Job, machine: Machine): Promise<void> {
  * Returns the URLs at which a node looks for other members. Returns null if the node neither
  * responds nor has reported a reason to wait.
  */
-async function urlsKnownTo({ operator }: Job, machine: Machine): Promise<string[] | null> {
+async function urlsKnownTo({ operator }: ProcedureRun, machine: Machine): Promise<string[] | null> {
   if (!machine.run?.node) return machine.run?.waitsFor ? urlsInSettingsOf(machine) : null;
   const list = await orFailure(
     operator.curl(machine).request<MembersAnswer>("GET", "/cluster/members?consistency=stale"),
@@ -175,7 +186,7 @@ export function urlsInSettingsOf({ flags: { id, cluster, join } }: Machine): str
   return join?.split(",") ?? listed.filter(([name]) => name !== id).map(([, url]) => url!);
 }
 
-function trustedFlags({ operator, prng }: Job, machine: Machine): Flags {
+function joinFlagsForTrustedPeers({ operator, prng }: ProcedureRun, machine: Machine): Flags {
   return { join: otherUrls(prng.shuffled(operator.trusted), machine).join() };
 }
 

@@ -16,15 +16,15 @@ import { storeToRestore } from "@raftkv/core/identity/internal";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { parseClusterList } from "@raftkv/server";
 import { storesOf } from "@raftkv/server/backup-files";
-import { scheduledAmong } from "@raftkv/server/internal";
+import { parseScheduledBackupNames } from "@raftkv/server/internal";
 import { BackupDamagedError } from "@raftkv/storage/backup";
 import { basename } from "node:path/posix";
-import { BACKUPS } from "../checks/backups.ts";
+import { BACKUP_DIRECTORY } from "../checks/backups.ts";
 import { Failure } from "../clients/store_client.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";
 import { inspectBackup } from "./maintenance.ts";
-import type { Backup, Job } from "./operator.ts";
+import type { Backup, ProcedureRun } from "./operator.ts";
 import { remove, shutDown, untilVoter } from "./repair.ts";
 
 /**
@@ -32,16 +32,21 @@ import { remove, shutDown, untilVoter } from "./repair.ts";
  * or if the host has no good backup of the current store. Among several stores, the operator chooses
  * the id that `member list` has printed.
  */
-export async function chooseScheduled(job: Job, host: Machine): Promise<Backup | null> {
+export async function chooseScheduledBackup(
+  job: ProcedureRun,
+  host: Machine,
+): Promise<Backup | null> {
   const { world, storeName } = job.site;
   const { drive: { files }, backups } = host;
   const { storeId } = await job.members();
-  const stores = storesOf(scheduledAmong(files.fileNames(BACKUPS), BACKUPS));
+  const stores = storesOf(
+    parseScheduledBackupNames(files.fileNames(BACKUP_DIRECTORY), BACKUP_DIRECTORY),
+  );
   const store = storeToRestore(stores) ?? stores.find(({ name }) => name === storeId);
   const good = backups.goodOf(storeName);
   for (const { path } of store?.backups.toReversed() ?? []) {
     const name = basename(path);
-    const backup = await inspectBackup(files.readFile(BACKUPS, name)).catch(nullIfCorrupt);
+    const backup = await inspectBackup(files.readFile(BACKUP_DIRECTORY, name)).catch(nullIfCorrupt);
     if (backup === null) continue;
     // A host with nothing but the backups of an accidental store offers no choice.
     if (good.length === 0) return null;
@@ -74,10 +79,10 @@ export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup)
 }
 
 /** Replaces the store with a backup, by restoring it on all members. */
-export async function restoreAll(job: Job, backup: Backup): Promise<void> {
+export async function restoreAll(job: ProcedureRun, backup: Backup): Promise<void> {
   const { site, prng } = job;
   if (prng.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
-  await emptyAll(job, backup);
+  await stopAndWipeAllMembers(job, backup);
   site.store = site.bootstrap();
   await restoreAndStart(job, backup);
 }
@@ -86,14 +91,14 @@ export async function restoreAll(job: Job, backup: Backup): Promise<void> {
  * Restores with the old settings, and returns whether the store serves. If so, the hosts that could
  * not restore join it.
  */
-async function maybeRestoreWithOldSettings(job: Job, backup: Backup): Promise<boolean> {
+async function maybeRestoreWithOldSettings(job: ProcedureRun, backup: Backup): Promise<boolean> {
   const { site, operator } = job;
   const [list, otherList] = new Set(
     [...site.members].flatMap(({ flags }) => flags["cluster"] ?? []),
   );
   if (list === undefined || otherList !== undefined) return false;
   const listed = parseClusterList(list)!;
-  await emptyAll(job, backup);
+  await stopAndWipeAllMembers(job, backup);
   site.store = new Store(site.world, configurationOf(listed));
   const absent = listed.filter(({ id }) =>
     [...site.members].every(({ flags }) => flags["id"] !== id)
@@ -109,13 +114,13 @@ async function maybeRestoreWithOldSettings(job: Job, backup: Backup): Promise<bo
   return true;
 }
 
-async function emptyAll(job: Job, { revision }: Backup): Promise<void> {
+async function stopAndWipeAllMembers(job: ProcedureRun, { revision }: Backup): Promise<void> {
   for (const machine of job.site.members) await shutDown(job, machine);
   for (const machine of job.site.members) machine.wipe(revision);
   job.operator.inRepair.clear();
 }
 
-async function restoreAndStart(job: Job, backup: Backup): Promise<void> {
+async function restoreAndStart(job: ProcedureRun, backup: Backup): Promise<void> {
   const { site, operator, prng } = job;
   for (const machine of site.members) {
     if (await maybeRestore(machine, backup)) continue;

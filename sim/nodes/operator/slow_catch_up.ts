@@ -14,8 +14,8 @@ import { LIMITS } from "@raftkv/core";
 import { Failure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
 import { QUOTA_BYTES } from "../site/virtual_cluster.ts";
-import { type Job, orFailure, type Procedure } from "./operator.ts";
-import { joinFlags, loseData, shutDown } from "./repair.ts";
+import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
+import { joinFlags, killAndWipeNode, shutDown } from "./repair.ts";
 
 const BITS_PER_SECOND = 1_000_000;
 
@@ -32,15 +32,15 @@ export const CATCH_UP_MS_MAX = 120_000;
  * The value that the client writes while the member catches up, and the pause between its writes.
  * They take about a tenth of the link's bandwidth.
  */
-const WRITE = { text: "w".repeat(3_000), pauseMs: 300 };
+const BACKGROUND_WRITE = { text: "w".repeat(3_000), pauseMs: 300 };
 
 /** The factor by which catching up may take longer than the missed bytes alone. */
-const SLOWDOWN_MAX = 1.5;
+const TRANSFER_TIME_FACTOR_MAX = 1.5;
 
 /**
  * The writes that a member misses before it catches up over a slow link, and which member that is.
  */
-export interface Backlog {
+export interface CatchUpScenario {
   /** The number of missed values. */
   readonly count: number;
   /** The size of each value. */
@@ -54,7 +54,7 @@ export interface Backlog {
 }
 
 /** The procedure that lets a member catch up over a slow link. */
-export const SLOW_CATCH_UP: Procedure = {
+export const SLOW_CATCH_UP_PROCEDURE: Procedure = {
   name: "slow-catch-up",
   what: "at the end, a member that has missed megabytes catches up at 1 Mbit/s",
   share: 0.1,
@@ -72,7 +72,7 @@ export const SLOW_CATCH_UP: Procedure = {
 };
 
 /** Lets a member fall behind and catch up, and checks that. Returns the bytes that it was sent. */
-export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number> {
+export async function catchUpSlowly(job: ProcedureRun, backlog: CatchUpScenario): Promise<number> {
   const { site, operator, prng } = job;
   await restartWithLargeQuota(job, backlog);
   const leader = site.leader!;
@@ -98,7 +98,7 @@ export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number>
     member,
     leader,
     isNeeded,
-    limitMs: SLOWDOWN_MAX * link.durationMsOf(missedBytes),
+    limitMs: TRANSFER_TIME_FACTOR_MAX * link.durationMsOf(missedBytes),
   });
   site.members.add(member);
   operator.inRepair.delete(member);
@@ -111,7 +111,7 @@ export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number>
  * Restarts the members with a quota large enough for the missed values. It sets their snapshot
  * threshold so that their logs keep those values as entries or compact them, as `form` says.
  */
-async function restartWithLargeQuota(job: Job, { form }: Backlog): Promise<void> {
+async function restartWithLargeQuota(job: ProcedureRun, { form }: CatchUpScenario): Promise<void> {
   const { site } = job;
   site.flags = {
     ...site.flags,
@@ -126,14 +126,14 @@ async function restartWithLargeQuota(job: Job, { form }: Backlog): Promise<void>
   for (const member of site.members) await job.ready(member);
 }
 
-function prepareJoin(job: Job): Machine {
+function prepareJoin(job: ProcedureRun): Machine {
   const machine = job.site.addMachine();
-  loseData(job, machine);
+  killAndWipeNode(job, machine);
   machine.flags = joinFlags(job, machine);
   return machine;
 }
 
-interface CatchUp {
+interface CatchUpCheckOptions {
   readonly member: Machine;
   readonly leader: Machine;
   /** Whether writes must wait for the member. */
@@ -146,8 +146,8 @@ interface CatchUp {
  * too long, or if the leader changes, or if a write fails although it need not wait for the member.
  */
 async function checkCatchUp(
-  { site, operator }: Job,
-  { member, leader, isNeeded, limitMs }: CatchUp,
+  { site, operator }: ProcedureRun,
+  { member, leader, isNeeded, limitMs }: CatchUpCheckOptions,
 ): Promise<void> {
   const { world, store } = site;
   const fail = (what: string) => world.fail("slowLink", `${what}\n${site.describe()}`);
@@ -156,8 +156,8 @@ async function checkCatchUp(
   const curl = operator.curl(leader);
   let hasFollowed = false;
   for (;;) {
-    const written = await orFailure(curl.put("meanwhile", WRITE.text));
-    await world.sleep(WRITE.pauseMs);
+    const written = await orFailure(curl.put("meanwhile", BACKGROUND_WRITE.text));
+    await world.sleep(BACKGROUND_WRITE.pauseMs);
     const { status, waitsFor } = member.run!;
     if (site.leader !== leader || store.term !== term) fail(`${leader.name} was deposed`);
     if (written instanceof Failure && !isNeeded) fail(`A write fails: ${written.message}`);

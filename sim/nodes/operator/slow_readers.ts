@@ -10,21 +10,21 @@
 // 2. Their responses use up the node's budget for requests in flight.
 // 3. A third client's read times out, which breaks I38.
 
-import { Failure, noResponse } from "../clients/store_client.ts";
+import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
 import { HttpClient } from "../world/fetch.ts";
-import { type Job, orFailure, type Procedure } from "./operator.ts";
+import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
 
 const KEY = "slow/value";
 const VALUE = "x".repeat(200_000);
 /** The number of copies of the value in a long response. */
-const COPIES = 20;
+const VALUE_COPIES_PER_RESPONSE = 20;
 
 /**
  * The procedure that checks that clients which read long responses slowly do not delay another
  * read.
  */
-export const SLOW_READERS: Procedure = {
+export const SLOW_READERS_PROCEDURE: Procedure = {
   name: "slow-readers",
   what: "at the end, clients read long responses slowly while another reads and writes their key",
   share: 0.05,
@@ -34,35 +34,37 @@ export const SLOW_READERS: Procedure = {
     const curl = operator.curl(member);
     await job.retry("a large write", () => curl.put(KEY, VALUE));
     const bodies: ReadableStream<Uint8Array>[] = [];
-    while (bodies.length < 2) bodies.push(await job.retry("a long read", () => begin(job, member)));
+    while (bodies.length < 2) {
+      bodies.push(await job.retry("a long read", () => requestLongResponse(job, member)));
+    }
     // A stale read needs no leader, so only the slow readers could delay it.
     const read = await orFailure(curl.request("GET", `/v1/kv/${KEY}?consistency=stale`));
     if (read instanceof Failure) {
       site.world.fail("majority", `Slow readers delay a read at ${member.name}: ${read.message}`);
     }
     await job.retry("a small write", () => curl.put(KEY, 1));
-    await Promise.all(bodies.map((body) => finish(job, body)));
+    await Promise.all(bodies.map((body) => readSlowlyAndCheck(job, body)));
     site.world.hit("a read passes slow readers");
   },
 };
 
-async function begin(
-  { operator }: Job,
+async function requestLongResponse(
+  { operator }: ProcedureRun,
   { url }: Machine,
 ): Promise<ReadableStream<Uint8Array> | Failure> {
   const { network, process, token } = operator.programFor([url]);
-  const success = Array(COPIES).fill({ request_range: { key: btoa(KEY) } });
+  const success = Array(VALUE_COPIES_PER_RESPONSE).fill({ request_range: { key: btoa(KEY) } });
   const headers = token === undefined ? {} : { authorization: token };
   const init = { method: "POST", headers, body: JSON.stringify({ success }) };
   const response = await new HttpClient(network, process, "single").fetch(`${url}/v3/kv/txn`, init);
-  return response.ok ? response.body! : noResponse(await response.text());
+  return response.ok ? response.body! : noResponseFailure(await response.text());
 }
 
 /**
  * Reads a body late and with pauses, and checks that it holds the value from before the overwrite.
  */
-async function finish(
-  { site: { world }, prng }: Job,
+async function readSlowlyAndCheck(
+  { site: { world }, prng }: ProcedureRun,
   body: ReadableStream<Uint8Array>,
 ): Promise<void> {
   await world.sleep(prng.logUniform(100, 10_000));
@@ -72,7 +74,7 @@ async function finish(
     await world.sleep(prng.logUniform(1, 100));
   }
   const count = text.split(`"${btoa(VALUE)}"`).length - 1;
-  if (count !== COPIES) {
-    world.fail("serializable", `A slow reader got ${count} of ${COPIES} values`);
+  if (count !== VALUE_COPIES_PER_RESPONSE) {
+    world.fail("serializable", `A slow reader got ${count} of ${VALUE_COPIES_PER_RESPONSE} values`);
   }
 }

@@ -10,18 +10,18 @@
 // 3. The store refuses a small write with `quota_exceeded`.
 
 import { findingsOf } from "@raftkv/core/api/findings";
-import { Failure, noResponse } from "../clients/store_client.ts";
+import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
 import { shutDown } from "./repair.ts";
-import type { Job, Procedure } from "./operator.ts";
+import type { Procedure, ProcedureRun } from "./operator.ts";
 
 /** A machine with this much memory gives its node the smallest default quota, 8 MiB. */
 const SMALL_MEMORY_BYTES = 256 * 2 ** 20;
 /** A filler value. Nine of them exceed the smallest default quota. */
-const VALUE = "x".repeat(1_000_000);
+const FILLER_VALUE = "x".repeat(1_000_000);
 
 /** The procedure that moves all members to hosts with less memory. */
-export const SMALLER_HOSTS: Procedure = {
+export const SMALLER_HOSTS_PROCEDURE: Procedure = {
   name: "smaller-hosts",
   what: "at the end, all members restart with too little memory for their store",
   share: 0.03,
@@ -34,13 +34,13 @@ export const SMALLER_HOSTS: Procedure = {
       // The larger quotas count once the leader has recorded them.
       await job.retry(
         "a large write",
-        () => operator.command((kv) => kv.put(`big/${count}`, VALUE)),
+        () => operator.command((kv) => kv.put(`big/${count}`, FILLER_VALUE)),
       );
     }
     for (const member of job.prng.shuffled(site.members)) {
       member.memoryBytes = SMALL_MEMORY_BYTES;
       await restart(job, member);
-      await checkWrite(job, member);
+      await checkQuotaAllowsWrite(job, member);
     }
     await job.retry(
       "the finding about the small hosts",
@@ -49,22 +49,22 @@ export const SMALLER_HOSTS: Procedure = {
           findingsOf(await kv.status()).some(({ kind, level }) =>
             kind === "quota" && level === "critical"
           ) ||
-          noResponse("No finding names a host")
+          noResponseFailure("No finding names a host")
         ),
     );
-    await checkWrite(job, job.prng.pick([...site.members])!);
+    await checkQuotaAllowsWrite(job, job.prng.pick([...site.members])!);
     site.world.hit("a store outgrows the memory of its hosts, and takes writes");
   },
 };
 
-async function restart(job: Job, member: Machine): Promise<void> {
+async function restart(job: ProcedureRun, member: Machine): Promise<void> {
   if (job.prng.chance(0.5)) await shutDown(job, member);
   else member.cutPower();
   member.start();
   await job.ready(member);
 }
 
-async function checkWrite(job: Job, member: Machine): Promise<void> {
+async function checkQuotaAllowsWrite(job: ProcedureRun, member: Machine): Promise<void> {
   await job.pause(10, 3_000);
   await job.retry("a small write", async () => {
     const result = await job.operator.command((kv) => kv.put(`small/${member.name}`, 1));

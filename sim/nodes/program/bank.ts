@@ -48,10 +48,10 @@ export interface BankState {
 }
 
 /** The state machine of one release. A query returns the whole state. */
-export type Bank = DefinedStateMachine<BankState, Payment, Receipt, void, BankState>;
+export type BankStateMachine = DefinedStateMachine<BankState, Payment, Receipt, void, BankState>;
 
 /** Returns the fee that the bank charges for a payment under a version of its state machine. */
-export function feeOf(version: number): number {
+export function feeForVersion(version: number): number {
   return version - 1;
 }
 
@@ -60,7 +60,7 @@ export function receiptsOf({ receipts }: BankState): ReadonlyMap<string, Receipt
   return receipts instanceof Map ? receipts : new Map(Object.entries(receipts));
 }
 
-/** Options of {@linkcode bankOf}. */
+/** Options of {@linkcode defineBankStateMachine}. */
 export interface BankOptions {
   /** Whether the deliberate bug is fixed, so that `apply` returns the state after a refund too. */
   readonly isCorrected: boolean;
@@ -71,14 +71,17 @@ export interface BankOptions {
 }
 
 /** Returns the bank's state machine as this release of the program defines it. */
-export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOptions): Bank {
+export function defineBankStateMachine(
+  release: number,
+  { isCorrected, onApply, onLoss }: BankOptions,
+): BankStateMachine {
   const initial = (): BankState => ({ receipts: {}, total: 0 });
   return defineStateMachine({
     versions: Array.from({ length: release }, (_, at) => at + 1),
     initial,
     apply(books, payment: Payment, context) {
       onApply(context);
-      const applied = pay(books ?? initial(), payment, context);
+      const applied = applyPayment(books ?? initial(), payment, context);
       if (isCorrected || payment.amount >= 0) return applied;
       onLoss();
       return { result: applied.result } as Applied<BankState, Receipt>;
@@ -87,13 +90,13 @@ export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOp
   });
 }
 
-function pay(
+function applyPayment(
   books: BankState,
   { id, amount }: Payment,
   { version, timeMs }: ApplyContext,
 ): { readonly state: BankState; readonly result: Receipt } {
   const before = receiptsOf(books);
-  const charged = amount + feeOf(version);
+  const charged = amount + feeForVersion(version);
   const result = { version, charged, times: (before.get(id)?.times ?? 0) + 1 };
   if (version === 1) {
     const receipts = { ...books.receipts, [id]: result };

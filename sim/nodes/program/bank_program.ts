@@ -22,21 +22,27 @@
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
 import type { MachineNode } from "@raftkv/server";
-import { startMachineOn, type StoreNode } from "@raftkv/server/internal";
+import { startMachineOnHost, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
-import { Failure, noResponse } from "../clients/store_client.ts";
+import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
 import { type Machine, SECRET } from "../site/machine.ts";
-import type { NodeRun, NodeStart } from "../site/node_run.ts";
-import type { PastState } from "../site/past_state.ts";
+import type { NodeRun, NodeStartOptions } from "../site/node_run.ts";
+import type { RequiredRevisionTracker } from "../site/past_state.ts";
 import type { World } from "../world/world.ts";
-import { type Bank, bankOf, type BankState, type Payment, type Receipt } from "./bank.ts";
+import {
+  type BankState,
+  type BankStateMachine,
+  defineBankStateMachine,
+  type Payment,
+  type Receipt,
+} from "./bank.ts";
 
 /** One running process of the bank program, with its state machine and its embedded node. */
 export interface BankProcess {
   readonly run: NodeRun;
   readonly release: number;
-  readonly bank: Bank;
+  readonly bank: BankStateMachine;
   readonly machine: RunningMachine<BankState, Receipt, void, BankState>;
   readonly node: MachineNode<MachineResult<Receipt>>;
 }
@@ -59,7 +65,7 @@ export class BankProgram implements Application {
   /** The newest release that has run on each host. */
   readonly #newest = new Map<Machine, number>();
   /** The revision at the last clean stop on each data directory. */
-  readonly #stoppedAt = new WeakMap<PastState, number>();
+  readonly #stoppedAt = new WeakMap<RequiredRevisionTracker, number>();
   /** Every system date that any node has passed to its replica. */
   readonly #dates = new Set<number | undefined>();
   #probes = 0;
@@ -69,7 +75,7 @@ export class BankProgram implements Application {
     this.release = release;
   }
 
-  async start(host: Machine, options: NodeStart): Promise<StoreNode> {
+  async start(host: Machine, options: NodeStartOptions): Promise<StoreNode> {
     const { past } = host;
     const run = host.run!;
     const release = this.installed.get(host) ?? this.release;
@@ -98,9 +104,13 @@ export class BankProgram implements Application {
       host.expectedReports = ["apply returned no state", "The snapshot would not load"];
     };
     host.expectedReports = [];
-    const bank = bankOf(release, { isCorrected: this.isCorrected, onApply, onLoss });
+    const bank = defineBankStateMachine(release, {
+      isCorrected: this.isCorrected,
+      onApply,
+      onLoss,
+    });
     const machine = bank.create();
-    const node = await startMachineOn(machine, options.config, {
+    const node = await startMachineOnHost(machine, options.config, {
       ...options,
       beforeRun: (parts) => {
         const step = parts.replica.step.bind(parts.replica);
@@ -126,7 +136,7 @@ export class BankProgram implements Application {
   }
 
   async probe(client: PlainClient, machine: Machine): Promise<unknown> {
-    await this.pay(machine, { id: `probe ${++this.#probes}`, amount: 0 }, PROBE_MS);
+    await this.pay(machine, { id: `probe ${++this.#probes}`, amount: 0 }, PROBE_TIMEOUT_MS);
     return await this.read(client);
   }
 
@@ -165,7 +175,7 @@ export class BankProgram implements Application {
       throw new Failure({ code: "no_response", outcome: "not_applied", message: "It is down" });
     }
     const { run } = process;
-    const ended = run.ended.then(() => Promise.reject(noResponse("The process has ended")));
+    const ended = run.ended.then(() => Promise.reject(noResponseFailure("The process has ended")));
     const called = new Promise<T>((resolve, reject) =>
       run.process.after(0, () => void call(process).then(resolve, reject))
     );
@@ -192,4 +202,4 @@ export class BankProgram implements Application {
   }
 }
 
-const PROBE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;

@@ -30,15 +30,15 @@ import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
-import { UNAVAILABLE } from "../workloads/checkers/failures.ts";
+import { UNAVAILABLE_ERROR_CODES } from "../workloads/checkers/failures.ts";
 import type { Prng } from "../world/prng.ts";
-import { type BankState, feeOf, type Receipt, receiptsOf } from "./bank.ts";
+import { type BankState, feeForVersion, type Receipt, receiptsOf } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
-const CALL_MS = 3_000;
+const CALL_TIMEOUT_MS = 3_000;
 
 /** A call that fails within this time before its deadline counts as timed out. */
-const EARLY_MS = 250;
+const EARLY_TIMEOUT_MARGIN_MS = 250;
 
 /** The amount of a payment, and its receipt or the outcome of its failure. */
 interface Attempt {
@@ -47,7 +47,7 @@ interface Attempt {
 }
 
 /** Makes payments and queries in the bank program on all members, and records their results. */
-export class Payments implements Load {
+export class PaymentLoad implements Load {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
   answered = 0;
@@ -94,7 +94,9 @@ export class Payments implements Load {
       if (found === undefined) continue;
       if (end === "not_applied") world.fail("phantom", evidence);
       if (found.times !== 1) world.fail("exactlyOnce", evidence);
-      if (found.charged !== amount + feeOf(found.version)) world.fail("machineVersion", evidence);
+      if (found.charged !== amount + feeForVersion(found.version)) {
+        world.fail("machineVersion", evidence);
+      }
     }
     const sum = receipts.values().reduce((sum, { charged }) => sum + charged, 0);
     if (sum !== Number(books.total)) {
@@ -124,7 +126,10 @@ export class Payments implements Load {
     const request = { what: "the payments before a new version" };
     this.open.add(request);
     this.#isRacing = true;
-    for (const endMs = world.nowMs + CALL_MS; world.nowMs < endMs && this.#isVersionDue();) {
+    for (
+      const endMs = world.nowMs + CALL_TIMEOUT_MS;
+      world.nowMs < endMs && this.#isVersionDue();
+    ) {
       await world.sleep(plan.latencyMs + plan.syncMs);
       const status = this.#site.leader?.run?.status;
       if (!status || status.lastIndex === status.appliedIndex) continue;
@@ -148,15 +153,15 @@ export class Payments implements Load {
     const hasIds = (process?.run.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.proposalIds;
     const result = await this.#call(
       `${machine.name} pays ${id}`,
-      this.#program.pay(machine, { id, amount }, CALL_MS),
+      this.#program.pay(machine, { id, amount }, CALL_TIMEOUT_MS),
     );
     attempt.end = result instanceof Failure ? result.outcome : result;
     const { world } = this.#site;
     if (result instanceof Failure) {
       const mayBeInDoubt = !hasIds || process === undefined || process.run.installs !== installs ||
-        hasJustInstalled(process.run) ||
+        hasJustInstalledSnapshot(process.run) ||
         !hasStayedUp(this.#site, { machine, run: process.run });
-      const isEarly = world.nowMs < startMs + CALL_MS - EARLY_MS;
+      const isEarly = world.nowMs < startMs + CALL_TIMEOUT_MS - EARLY_TIMEOUT_MARGIN_MS;
       if (result.code === "leadership_lost" && isEarly && !mayBeInDoubt) {
         world.fail("leaderChange", `${machine.name} pays ${id}: ${result.code}`);
       }
@@ -173,7 +178,7 @@ export class Payments implements Load {
     if (id === null) return;
     const what = `${machine.name} looks for ${id}`;
     const look = (books: BankState) => receiptsOf(books).has(id);
-    const isFound = await this.#call(what, this.#program.query(machine, look, CALL_MS));
+    const isFound = await this.#call(what, this.#program.query(machine, look, CALL_TIMEOUT_MS));
     if (isFound === false) this.#site.world.fail("fresh", `${what}, which was acknowledged`);
   }
 
@@ -190,13 +195,13 @@ export class Payments implements Load {
   }
 
   #isExpected({ code }: Failure): boolean {
-    return UNAVAILABLE.has(code) ||
+    return UNAVAILABLE_ERROR_CODES.has(code) ||
       (code === "storage_full" && this.#site.begun.has("full-disk"));
   }
 }
 
 /** Whether a node has just installed a snapshot that `NodeRun.installs` does not count yet. */
-function hasJustInstalled({ node, status }: NodeRun): boolean {
+function hasJustInstalledSnapshot({ node, status }: NodeRun): boolean {
   return node !== null && status !== null &&
     node.service.status().snapshotIndex > status.appliedIndex;
 }

@@ -3,14 +3,14 @@
 // docs/guides/state-machines.md. Release N supports versions 1 to N of the state machine.
 
 import { shutDown } from "../operator/repair.ts";
-import type { Job, Procedure } from "../operator/operator.ts";
+import type { Procedure, ProcedureRun } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import { RELEASE_MAX } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
 /** A procedure that also takes the program whose release it changes. */
 export interface ReleaseProcedure extends Omit<Procedure, "run"> {
-  run(job: Job, program: BankProgram): Promise<void>;
+  run(job: ProcedureRun, program: BankProgram): Promise<void>;
 }
 
 /**
@@ -50,7 +50,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
 ];
 
 /** Installs the next release on every member, and restarts each. */
-async function upgrade(job: Job, program: BankProgram): Promise<void> {
+async function upgrade(job: ProcedureRun, program: BankProgram): Promise<void> {
   const { site, prng } = job;
   const release = ++program.release;
   for (;;) {
@@ -81,7 +81,7 @@ async function upgrade(job: Job, program: BankProgram): Promise<void> {
  * sends it.
  */
 async function startOldRelease(
-  job: Job,
+  job: ProcedureRun,
   { machine, program }: { readonly machine: Machine; readonly program: BankProgram },
 ): Promise<void> {
   const { site } = job;
@@ -98,7 +98,7 @@ async function startOldRelease(
   site.world.hit("a release without the cluster's version stops");
 }
 
-function isOnlyReleaseJob(job: Job): boolean {
+function isOnlyReleaseJob(job: ProcedureRun): boolean {
   return [...job.operator.jobs].every((other) =>
     other === job || !RELEASE_PROCEDURES.some(({ name }) => other.name.startsWith(`${name} `))
   );

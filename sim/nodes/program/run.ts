@@ -12,47 +12,47 @@ import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
-import { DAMAGED_DISK } from "../operator/damage.ts";
+import { CORRUPT_DISK_PROCEDURE } from "../operator/damage.ts";
 import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "../operator/members.ts";
-import type { Job } from "../operator/operator.ts";
+import type { ProcedureRun } from "../operator/operator.ts";
 import { shutDown } from "../operator/repair.ts";
 import { restoreAll } from "../operator/restore.ts";
-import { drawPlan, type Feature, type Plan } from "../plan.ts";
+import { drawPlan, type OptionalRunFeature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
-import { reportOf, type RunOptions, Storm } from "../storm.ts";
+import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
 import { type BankState, receiptsOf } from "./bank.ts";
 import { BankProgram } from "./bank_program.ts";
-import { Payments } from "./payments.ts";
+import { PaymentLoad } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
 
 /**
  * The key-value store's procedures for members, maintenance and a corrupt disk, except `quota`: a
  * custom state machine has no quota.
  */
-const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
+const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, CORRUPT_DISK_PROCEDURE]
   .filter(({ name }) => name !== "quota");
 
-const RESTORE: Feature = {
+const RESTORE_FEATURE: OptionalRunFeature = {
   name: "restore",
   what: "all members lose their data, and restore a backup",
   share: 0.25,
 };
 
-const LOST_STATE: Feature = {
+const LOST_STATE_FEATURE: OptionalRunFeature = {
   name: "lost-state",
   what: "the program loses its state, goes on under faults, and is corrected",
   share: 0.25,
 };
 
 /** The faults, procedures and other optional parts that the plan of a run may enable. */
-export const FEATURES: readonly Feature[] = [
+export const FEATURES: readonly OptionalRunFeature[] = [
   ...FAULTS,
   ...SHARED_PROCEDURES,
   ...RELEASE_PROCEDURES,
-  RESTORE,
-  LOST_STATE,
+  RESTORE_FEATURE,
+  LOST_STATE_FEATURE,
 ];
 
 /** Derives the plan of a run with a custom state machine from its seed. */
@@ -68,7 +68,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const program = new BankProgram(world, world.prngFor("release").pick([1, 1, 1, 2])!);
   const run = new Run(new VirtualCluster(world, plan, program), program);
   await world.run(() => run.carryOut());
-  return reportOf(world, { seed, plan, answered: run.answered });
+  return buildSeedReport(world, { seed, plan, answered: run.answered });
 }
 
 class Run {
@@ -88,7 +88,10 @@ class Run {
       );
     this.#storm = new Storm(site, [
       ...SHARED_PROCEDURES,
-      ...RELEASE_PROCEDURES.map((each) => ({ ...each, run: (job: Job) => each.run(job, program) })),
+      ...RELEASE_PROCEDURES.map((each) => ({
+        ...each,
+        run: (job: ProcedureRun) => each.run(job, program),
+      })),
     ]);
   }
 
@@ -96,8 +99,8 @@ class Run {
     const site = this.#site;
     await this.#storm.setUp();
     const before = await this.#runStorm("first", site.plan.stormMs);
-    if (!site.plan.faults.includes(RESTORE.name)) return;
-    await this.#storm.finish(RESTORE.name, async (job) => {
+    if (!site.plan.faults.includes(RESTORE_FEATURE.name)) return;
+    await this.#storm.finish(RESTORE_FEATURE.name, async (job) => {
       await restore(job);
       if (isDeepStrictEqual(await this.#read(job), before)) return;
       site.world.fail("backup", "The restored state differs from that of the backup");
@@ -107,10 +110,10 @@ class Run {
 
   /** Runs a fault phase on the current cluster, checks the results, and returns the final state. */
   async #runStorm(name: string, stormMs: number): Promise<BankState> {
-    const payments = new Payments(this.#site, this.#program, name);
+    const payments = new PaymentLoad(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
     await checkAgreement(this.#site);
-    if (this.#site.plan.faults.includes(LOST_STATE.name) && !this.#program.isCorrected) {
+    if (this.#site.plan.faults.includes(LOST_STATE_FEATURE.name) && !this.#program.isCorrected) {
       await this.#loseStateAndCorrect(payments, stormMs / 2);
     }
     const books = await this.#storm.finish("inspection", async (job) => {
@@ -130,11 +133,11 @@ class Run {
    * restarts all members with the corrected program, as "Snapshots" in
    * docs/guides/state-machines.md describes.
    */
-  async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
+  async #loseStateAndCorrect(payments: PaymentLoad, stormMs: number): Promise<void> {
     const site = this.#site;
-    site.begun.add(LOST_STATE.name);
+    site.begun.add(LOST_STATE_FEATURE.name);
     payments.hasRefunds = true;
-    await new Storm(site, []).run(payments, { name: LOST_STATE.name, stormMs });
+    await new Storm(site, []).run(payments, { name: LOST_STATE_FEATURE.name, stormMs });
     await this.#storm.finish("correction", async (job) => {
       for (const machine of site.members) await shutDown(job, machine);
       this.#program.isCorrected = true;
@@ -148,7 +151,7 @@ class Run {
    * Waits until the members use the newest version that all of them support. It does not wait if a
    * node runs with `--cluster-version-max`.
    */
-  async #awaitVersion(job: Job): Promise<void> {
+  async #awaitVersion(job: ProcedureRun): Promise<void> {
     const { members, world } = this.#site;
     const processes = [...members].map((member) => this.#program.processOf(member)!);
     if (processes.some(({ run }) => run.config.clusterVersionMax !== undefined)) return;
@@ -160,10 +163,11 @@ class Run {
   }
 
   /** Reads the bank's state on every member, checks that all are equal, and returns it. */
-  async #read(job: Job): Promise<BankState> {
+  async #read(job: ProcedureRun): Promise<BankState> {
     const states: BankState[] = [];
     for (const member of this.#site.members) {
-      const query = () => this.#program.query(member, (books) => structuredClone(books), READ_MS);
+      const query = () =>
+        this.#program.query(member, (books) => structuredClone(books), READ_TIMEOUT_MS);
       states.push(await job.retry(`the state of ${member.name}`, query));
     }
     if (!states.every((state) => isDeepStrictEqual(state, states[0]))) {
@@ -173,9 +177,9 @@ class Run {
   }
 }
 
-const READ_MS = 3_000;
+const READ_TIMEOUT_MS = 3_000;
 
-async function restore(job: Job): Promise<void> {
+async function restore(job: ProcedureRun): Promise<void> {
   const { site } = job;
   await restoreAll(job, await saveBackup(job));
   site.world.hit("a saved backup is restored");

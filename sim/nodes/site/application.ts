@@ -2,10 +2,10 @@
 // for the key-value store. `../program/bank_program.ts` implements it for a program with its own
 // state machine. Machines, the operator and the checks use it, so they work with either.
 
-import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
+import { startNodeOnHost, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
-import type { NodeStart } from "./node_run.ts";
+import type { NodeStartOptions } from "./node_run.ts";
 
 /**
  * The software that simulated machines run: it starts a node, and tests whether the node serves. A
@@ -15,7 +15,7 @@ export interface Application {
   /** The access token that the simulated operator must send, if the nodes require one. */
   readonly token?: string;
   /** Starts the node of a machine. */
-  start(machine: Machine, options: NodeStart): Promise<StoreNode>;
+  start(machine: Machine, options: NodeStartOptions): Promise<StoreNode>;
   /** Makes a linearizable read at the node that `client` talks to. */
   read(client: PlainClient): Promise<unknown>;
   /** Makes a write and then a read at the node of `machine`, which `client` talks to. */
@@ -23,8 +23,8 @@ export interface Application {
 }
 
 /** The key-value store, as `raftkv serve` runs it. */
-export const STORE: Application = {
-  start: (_, { host, config, ...options }) => startNodeOn(host, config, options),
+export const KV_STORE_APPLICATION: Application = {
+  start: (_, { host, config, ...options }) => startNodeOnHost(host, config, options),
   read: (client) => client.get("ready"),
   // The write is a deletion, because even a full store accepts that.
   probe: (client) => client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),
@@ -33,9 +33,12 @@ export const STORE: Application = {
 const ROOT_TOKEN = "the-root-token-of-a-simulated-cluster";
 
 /** `raftkv serve` with a root token, so that every client needs a token. */
-export const STORE_WITH_AUTH: Application = {
-  ...STORE,
+export const KV_STORE_APPLICATION_WITH_AUTH: Application = {
+  ...KV_STORE_APPLICATION,
   token: ROOT_TOKEN,
   start: (machine, options) =>
-    STORE.start(machine, { ...options, config: { ...options.config, rootToken: ROOT_TOKEN } }),
+    KV_STORE_APPLICATION.start(machine, {
+      ...options,
+      config: { ...options.config, rootToken: ROOT_TOKEN },
+    }),
 };

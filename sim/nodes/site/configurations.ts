@@ -12,7 +12,7 @@ export interface Membership {
 }
 
 /** The newest committed configuration, and the later ones that some log has held. */
-export class Configurations {
+export class ConfigurationTracker {
   #committed: Membership;
   readonly #uncommitted = new Map<Configuration, number>();
 

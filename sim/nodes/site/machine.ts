@@ -32,20 +32,20 @@
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import type { LoopParts, StoreNode } from "@raftkv/server/internal";
+import type { ReplicaLoopParts, StoreNode } from "@raftkv/server/internal";
 import { CorruptLogError } from "@raftkv/storage";
 import { SAVING_SNAPSHOT_NAME } from "@raftkv/storage/internal";
 import { BackupChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
-import { Drive, type FileCopy, IO_ERROR } from "../world/drive.ts";
+import { Drive, type FileCopy, IO_ERROR_MESSAGE } from "../world/drive.ts";
 import { HardwareClock } from "../world/hardware_clock.ts";
 import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
 import { stackOf, type World } from "../world/world.ts";
-import { type Exit, NodeRun, type NodeStart } from "./node_run.ts";
-import { PastState } from "./past_state.ts";
+import { type Exit, NodeRun, type NodeStartOptions } from "./node_run.ts";
+import { RequiredRevisionTracker } from "./past_state.ts";
 
 /** The settings of a node, by the names of their command-line flags. */
 export type Flags = Readonly<Record<string, string>>;
@@ -63,7 +63,7 @@ export interface MachineContext {
   readonly plan: Plan;
   /** The names of the faults and operator procedures that have begun so far in this run. */
   readonly begun: ReadonlySet<string>;
-  readonly application: { start(machine: Machine, options: NodeStart): Promise<StoreNode> };
+  readonly application: { start(machine: Machine, options: NodeStartOptions): Promise<StoreNode> };
   /** The settings that all machines share. */
   readonly flags: Flags;
   /** The name of the cluster's current store. It changes when a disaster destroys the store. */
@@ -71,7 +71,7 @@ export interface MachineContext {
   /** Whether a fault excuses members that have different contents at the same log index. */
   readonly mayContentsDiffer: boolean;
   /** Attaches the checks to the node of a machine, before the node's event loop starts. */
-  onStarted(machine: Machine, parts: LoopParts): void;
+  onStarted(machine: Machine, parts: ReplicaLoopParts): void;
   /**
    * Returns the strays that a process has connected to: nodes whose data directory does not belong
    * to the current store.
@@ -80,7 +80,7 @@ export interface MachineContext {
 }
 
 /** A copy of a data directory, with what the simulator knew about it when it was copied. */
-export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isStray"> {
+export interface DataDirectoryCopy extends Pick<Machine, "nodeId" | "configuration" | "isStray"> {
   readonly files: readonly FileCopy[];
   /** The lowest revision that a node on this copy may show to readers. */
   readonly revision: number;
@@ -110,7 +110,7 @@ export class Machine {
   /** The last Raft configuration that the machine's node had. */
   configuration: Configuration | null = null;
   /** Tracks the revision that the machine's node must still have after a restart. */
-  past = new PastState(0);
+  past = new RequiredRevisionTracker(0);
   /** The errors with which the node may exit. Each is a prefix of the text `Name: message`. */
   expectedErrors: readonly string[] = [];
   /**
@@ -250,11 +250,11 @@ export class Machine {
     this.isEnabled = false;
     this.isStray = this.hasOldSettings = this.isDamaged = false;
     this.nodeId = this.configuration = null;
-    this.past = new PastState(revision);
+    this.past = new RequiredRevisionTracker(revision);
   }
 
   /** Copies the data directory, as a snapshot of the machine does. */
-  copyVolume(): Volume {
+  copyVolume(): DataDirectoryCopy {
     const { nodeId, configuration, isStray, past: { revision } } = this;
     const wasDamaged = this.past.ledger?.wasDamaged ?? this.past.beganDamaged;
     return {
@@ -271,7 +271,7 @@ export class Machine {
    * Kills the node, disables the service, and replaces the data directory with the copy in
    * `volume`.
    */
-  mount(volume: Volume): void {
+  mount(volume: DataDirectoryCopy): void {
     this.wipe(volume.revision);
     this.#note(`gets a volume of ${volume.nodeId}`);
     this.drive.write(DATA_DIRECTORY, volume.files);
@@ -327,7 +327,7 @@ export class Machine {
   }
 
   #isOfDiskFault(message: string): boolean {
-    return message.includes(IO_ERROR) ||
+    return message.includes(IO_ERROR_MESSAGE) ||
       (message.includes("No space left") && this.#site.begun.has("full-disk"));
   }
 
@@ -363,10 +363,10 @@ export class Machine {
    */
   #restartLater({ process, node }: NodeRun, error: unknown): void {
     const { world } = this.#site;
-    if (String(error).includes(IO_ERROR)) world.hit("a node exits for an I/O error");
+    if (String(error).includes(IO_ERROR_MESSAGE)) world.hit("a node exits for an I/O error");
     else if (node !== null) world.fail("fullDisk", `${this.name} exits: ${stackOf(error)}`);
     this.#restart = process;
-    world.queue.after(RESTART_MS, () => {
+    world.queue.after(RESTART_DELAY_MS, () => {
       if (this.#restart === process && this.isEnabled) this.start();
     });
   }
@@ -391,7 +391,7 @@ const JOIN_ERROR_NAMES = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
  * The pause before the service manager restarts a node. It is `RestartSec` of
  * deploy/raftkv.service.
  */
-const RESTART_MS = 1_000;
+const RESTART_DELAY_MS = 1_000;
 
 const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;

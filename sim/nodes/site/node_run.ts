@@ -4,7 +4,7 @@
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
 import type { Host, HostedStartOptions, StoreNode } from "@raftkv/server/internal";
-import type { MajorityReports } from "../checks/majority_reports.ts";
+import type { MajorityReportChecker } from "../checks/majority_reports.ts";
 import type { Process } from "../world/process.ts";
 
 /** The way in which a process has ended. */
@@ -13,7 +13,7 @@ export type Exit =
   | { readonly kind: "failed"; readonly error: unknown };
 
 /** Everything that is needed to start a node. */
-export interface NodeStart extends HostedStartOptions {
+export interface NodeStartOptions extends HostedStartOptions {
   readonly host: Host;
   readonly config: NodeConfig;
 }
@@ -24,7 +24,7 @@ export interface NodeRunOptions {
   readonly host: Host;
   readonly config: NodeConfig;
   readonly segmentBytesMax: number;
-  readonly start: (options: NodeStart) => Promise<StoreNode>;
+  readonly start: (options: NodeStartOptions) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called once, after the process has exited. */
   readonly onExit: (exit: Exit) => void;
@@ -51,7 +51,7 @@ export class NodeRun {
    * Checks whether the node correctly reports that it cannot reach a majority; null while it
    * starts.
    */
-  majorityReports: MajorityReports | null = null;
+  majorityReports: MajorityReportChecker | null = null;
   /** Whether the node has reported corrupt data, and has not reported a repair since. */
   lacksData = false;
   /** Whether the node has reported an error that an injected disk fault caused. */
@@ -121,7 +121,7 @@ export class NodeRun {
 
   async #serve(): Promise<void> {
     const { host, config, segmentBytesMax, start, onEvent } = this.#options;
-    const storeSizes = { segmentBytesMax, reserveBytes: RESERVE_BYTES };
+    const storeSizes = { segmentBytesMax, reserveBytes: DISK_RESERVE_BYTES };
     const { signal } = this.#start;
     this.node = await start({ host, config, onEvent, signal, storeSizes });
     if (signal.aborted) void this.node.close();
@@ -136,4 +136,4 @@ export class NodeRun {
   }
 }
 
-const RESERVE_BYTES = 4_096;
+const DISK_RESERVE_BYTES = 4_096;

@@ -9,7 +9,7 @@ import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
 
 /** Tracks the revision that a node must still have after a restart on one data directory. */
-export class PastState {
+export class RequiredRevisionTracker {
   /**
    * The record of all writes that storage has reported as durable. Null until a node has run here.
    */
@@ -56,7 +56,7 @@ export class PastState {
     { exit, isDiskFull }: { readonly exit: Exit; readonly isDiskFull: boolean },
   ): void {
     const isClean = exit.kind === "stopped";
-    const keptMs = isClean ? Infinity : run.healthyMs - LOST_MS_MAX;
+    const keptMs = isClean ? Infinity : run.healthyMs - CRASH_LOSS_WINDOW_MS;
     const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
     this.#revision = Math.max(this.#revision, last?.revision ?? 0);
     // A full disk may have refused the last entries, or the record that they were committed.
@@ -69,4 +69,4 @@ export class PastState {
  * After a crash, a node may lack the revisions that it applied during this much time before the
  * crash. Time in which its machine had a fault does not count.
  */
-const LOST_MS_MAX = 1_500;
+const CRASH_LOSS_WINDOW_MS = 1_500;

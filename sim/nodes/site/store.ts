@@ -25,9 +25,9 @@ import {
   type NodeStatus,
   RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
-import { RaftHistory } from "../checks/raft_history.ts";
+import { SharedInvariantChecker } from "../checks/raft_history.ts";
 import type { World } from "../world/world.ts";
-import { Configurations, type Membership } from "./configurations.ts";
+import { ConfigurationTracker, type Membership } from "./configurations.ts";
 
 /**
  * What the simulator knows about one replicated store, from its start until a disaster destroys it.
@@ -38,9 +38,9 @@ export class Store {
   readonly name: string;
   /** The URL of the first member, if that member bootstrapped the store alone and without data. */
   soleFounderUrl: string | null = null;
-  readonly configurations: Configurations;
+  readonly configurations: ConfigurationTracker;
   /** Checks Raft's invariants for the nodes of this store. */
-  readonly history = new RaftHistory();
+  readonly history = new SharedInvariantChecker();
   /**
    * The members that may lose their vote: the operator removes or replaces them, or their disk is
    * lost.
@@ -79,7 +79,7 @@ export class Store {
   constructor(world: World, first: Configuration) {
     this.#world = world;
     this.name = `the store that began at ${Math.floor(world.nowMs)} ms`;
-    this.configurations = new Configurations(first);
+    this.configurations = new ConfigurationTracker(first);
   }
 
   /** The number of terms that have had a leader. */

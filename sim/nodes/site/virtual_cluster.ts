@@ -10,18 +10,18 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
-import type { LoopParts } from "@raftkv/server/internal";
+import type { ReplicaLoopParts } from "@raftkv/server/internal";
 import { StoredFiles } from "@raftkv/sim";
 import { BACKUP_FLAGS } from "../checks/backups.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";
-import { MajorityReports } from "../checks/majority_reports.ts";
+import { MajorityReportChecker } from "../checks/majority_reports.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
 import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
-import { type Application, STORE } from "./application.ts";
+import { type Application, KV_STORE_APPLICATION } from "./application.ts";
 import { DATA_DIRECTORY, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
@@ -57,7 +57,7 @@ export class VirtualCluster {
   /** The IP addresses that retired or moved machines have given up. `newAddress` may reuse them. */
   readonly freeAddresses: string[] = [];
   /** Called with the state machine of each node, before the node's event loop starts. */
-  onStateMachine: (run: NodeRun, state: LoopParts["machine"]) => void = () => {};
+  onStateMachine: (run: NodeRun, state: ReplicaLoopParts["machine"]) => void = () => {};
   /** All processes that have run on a data directory that does not belong to the current store. */
   readonly #strays = new Set<NodeRun>();
   readonly #prng: Prng;
@@ -68,7 +68,7 @@ export class VirtualCluster {
   #observedMs = 0;
 
   /** Creates the machines of the initial members, without starting them. */
-  constructor(world: World, plan: Plan, application: Application = STORE) {
+  constructor(world: World, plan: Plan, application: Application = KV_STORE_APPLICATION) {
     this.application = application;
     this.world = world;
     this.plan = plan;
@@ -186,7 +186,7 @@ export class VirtualCluster {
    * machines and the network, until its next `await`.
    */
   async untilReleased(): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);
+    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_HOLD_POLL_MS);
   }
 
   /**
@@ -194,7 +194,7 @@ export class VirtualCluster {
    * `untilReleased` wait meanwhile.
    */
   async hold(work: () => Promise<void>): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);
+    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_HOLD_POLL_MS);
     this.#isHeld = true;
     this.endFaults();
     try {
@@ -281,13 +281,13 @@ export class VirtualCluster {
    * Decides whether a starting node belongs to the current store or is a stray, and attaches the
    * checks to it. It is called before the node's event loop starts.
    */
-  onStarted(machine: Machine, parts: LoopParts): void {
+  onStarted(machine: Machine, parts: ReplicaLoopParts): void {
     if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {
       machine.isStray = true;
       this.world.note(`${machine.name} is a stray`);
     }
     machine.run!.incarnation = parts.incarnation ?? null;
-    machine.run!.majorityReports = new MajorityReports(this.world, parts);
+    machine.run!.majorityReports = new MajorityReportChecker(this.world, parts);
     const ledger = machine.past.ledger ??= new DiskLedger(this.world, {
       name: machine.name,
       files: new StoredFiles(machine.drive.files, DATA_DIRECTORY),
@@ -346,7 +346,7 @@ export class VirtualCluster {
   }
 }
 
-const HOLD_POLL_MS = 50;
+const EXCLUSIVE_HOLD_POLL_MS = 50;
 
 function sharedFlags(plan: Plan): Flags {
   return {

@@ -18,13 +18,13 @@ import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
 const KEY = "own/guarded";
-const KEPT_MAX = 6;
+const KEPT_CREDENTIALS_MAX = 6;
 
 /**
  * A token or a client certificate, with the expected result of a read that uses it. Its role has
  * the same name.
  */
-interface Grant {
+interface CredentialExpectation {
   readonly name: string;
   readonly credentials: Pick<ConnectOptions, "token" | "tls">;
   readonly answer: "allowed" | "permission_denied" | "unauthenticated";
@@ -34,13 +34,13 @@ interface Grant {
  * The workload that tests that a change of a role, a token or a client certificate takes effect at
  * once.
  */
-export const ACCESS: Workload = {
+export const ACCESS_CONTROL_WORKLOAD: Workload = {
   rule: "access",
   users: 3,
   pauseMs: 2_000,
   isRoot: true,
   create({ certify }) {
-    const kept: Grant[] = [];
+    const kept: CredentialExpectation[] = [];
     return {
       async step(user) {
         const { kv: { auth }, draw } = user;
@@ -58,19 +58,19 @@ export const ACCESS: Workload = {
         if (credentials === null) return;
         const revoke = (token: string) =>
           auth.revokeToken(token).catch(ignoreRefusalOfDuplicate(user, "token_not_found"));
-        await check(user, { name, credentials, answer: "allowed" });
+        await checkReadWithCredential(user, { name, credentials, answer: "allowed" });
         const answer = draw.pick(["allowed", "permission_denied", "unauthenticated"] as const);
         if (answer === "permission_denied") await auth.putRole(name, { read: others });
         if (answer === "unauthenticated") await revoke(name);
-        await check(user, { name, credentials, answer });
+        await checkReadWithCredential(user, { name, credentials, answer });
         kept.push({ name, credentials, answer });
-        for (const old of kept.splice(0, kept.length - KEPT_MAX)) {
+        for (const old of kept.splice(0, kept.length - KEPT_CREDENTIALS_MAX)) {
           await auth.deleteRole(old.name).catch(ignoreRefusalOfDuplicate(user, "role_not_found"));
           if (old.answer !== "unauthenticated") await revoke(old.name);
         }
       },
       async verify(user) {
-        for (const grant of kept) await check(user, grant);
+        for (const grant of kept) await checkReadWithCredential(user, grant);
       },
     };
   },
@@ -90,7 +90,10 @@ function ignoreRefusalOfDuplicate(user: User, code: KvError["code"]): (error: un
   };
 }
 
-async function check(user: User, { name, credentials, answer }: Grant): Promise<void> {
+async function checkReadWithCredential(
+  user: User,
+  { name, credentials, answer }: CredentialExpectation,
+): Promise<void> {
   const { token: _, fetch: send, ...common } = user.options.connect;
   // The user's own `fetch` presents no certificate, so a read with a certificate cannot use it.
   const transport = send === undefined || credentials.tls !== undefined ? {} : { fetch: send };

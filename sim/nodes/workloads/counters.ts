@@ -5,8 +5,8 @@
 // `checkers/tally.ts` checks the counts, and `workload.ts` explains how workloads run.
 
 import type { KvU64 } from "@raftkv/denokv";
-import { allEnded } from "./checkers/failures.ts";
-import { Tally } from "./checkers/tally.ts";
+import { awaitAllAndThrowWorst } from "./checkers/failures.ts";
+import { CounterBoundsChecker } from "./checkers/tally.ts";
 import type { Workload } from "./workload.ts";
 
 const KEY = "own/counter";
@@ -14,13 +14,13 @@ const KEY = "own/counter";
 /**
  * The workload that tests that each of many concurrent additions to a counter counts exactly once.
  */
-export const COUNTERS: Workload = {
+export const COUNTERS_WORKLOAD: Workload = {
   rule: "exactlyOnce",
   users: 3,
   pauseMs: 1_500,
   create() {
-    const increments = new Tally("exactlyOnce");
-    const sums = new Tally("exactlyOnce");
+    const increments = new CounterBoundsChecker("exactlyOnce");
+    const sums = new CounterBoundsChecker("exactlyOnce");
     return {
       async step(user) {
         const { kv, draw } = user;
@@ -29,7 +29,7 @@ export const COUNTERS: Workload = {
           () => increments.add(() => kv.increment(KEY)),
           () => sums.add(() => database.atomic().sum([KEY], 1n).commit()),
         ]);
-        await allEnded(Array.from({ length: draw.size(100) }, add));
+        await awaitAllAndThrowWorst(Array.from({ length: draw.size(100) }, add));
       },
       async verify(user) {
         const { kv } = user;

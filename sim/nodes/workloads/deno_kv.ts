@@ -2,23 +2,23 @@
 // "folder", a group of keys with the same first part, and waits until a watch reports the write.
 // `checkers/ledger.ts` checks every value that the watch or a list returns.
 //
-// `DENO_KV` runs the step with `@raftkv/denokv`. The endurance tests run the same step,
-// `runFolderStep`, with Deno's own client against real processes.
+// `DENO_KV_WORKLOAD` runs the step with `@raftkv/denokv`. The endurance tests run the same step,
+// `runWatchWriteListStep`, with Deno's own client against real processes.
 
 import { AssertionError } from "@std/assert";
 import type { Value } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import type { DenoKv, KvEntryMaybe } from "@raftkv/denokv";
 import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
-import type { Draw } from "./draw.ts";
-import { type Contents, digestOf, type Ledger } from "./checkers/ledger.ts";
+import type { RandomDataSource } from "./draw.ts";
+import { digestOf, type ObservedValuesByKey, type WriteLedger } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /**
  * The workload that tests Deno KV's watches, atomic writes and lists, with `@raftkv/denokv` as its
  * client.
  */
-export const DENO_KV: Workload = {
+export const DENO_KV_WORKLOAD: Workload = {
   rule: "watch",
   users: 3,
   pauseMs: 1_000,
@@ -26,7 +26,7 @@ export const DENO_KV: Workload = {
     async step(user) {
       const { draw } = user;
       await using kv = await user.openKv("data");
-      await runFolderStep(kv, {
+      await runWatchWriteListStep(kv, {
         ledger,
         draw,
         valueBytesMax: LIMITS.valueBytesMax,
@@ -36,10 +36,10 @@ export const DENO_KV: Workload = {
   }),
 };
 
-/** The options of `runFolderStep`. */
-export interface FolderStepOptions {
-  readonly ledger: Ledger;
-  readonly draw: Draw;
+/** The options of `runWatchWriteListStep`. */
+export interface WatchWriteListOptions {
+  readonly ledger: WriteLedger;
+  readonly draw: RandomDataSource;
   readonly valueBytesMax: number;
   /** Whether the client may retry a write that has no check, so that it takes effect twice. */
   readonly mayRepeat: boolean;
@@ -49,9 +49,9 @@ export interface FolderStepOptions {
  * Runs one step of the Deno KV workload on a "folder", a group of keys with the same first part. It
  * watches the folder's first key, writes all its keys, waits for the watch, and lists the folder.
  */
-export async function runFolderStep(
+export async function runWatchWriteListStep(
   kv: DenoKv,
-  { ledger, draw, ...client }: FolderStepOptions,
+  { ledger, draw, ...client }: WatchWriteListOptions,
 ): Promise<void> {
   const length = draw.chance(0.03) ? draw.limit(1_000) : draw.pick([1, 2, 20]);
   const folder = `${length}-${draw.between(1, 2)}`;
@@ -88,12 +88,12 @@ export async function runFolderStep(
  * Returns bytes of at most `bytesMax`, or any value of a third of that size. The margin allows for
  * V8's serialization, which can take more bytes.
  */
-function drawValue(draw: Draw, bytesMax: number): Value {
+function drawValue(draw: RandomDataSource, bytesMax: number): Value {
   if (draw.chance(0.5)) return draw.value(Math.floor(bytesMax / 3));
   return new TextEncoder().encode(draw.text(draw.size(bytesMax)));
 }
 
-function contentsOf(entries: readonly KvEntryMaybe<Value>[]): Contents {
+function contentsOf(entries: readonly KvEntryMaybe<Value>[]): ObservedValuesByKey {
   return new Map(
     entries.filter((entry) => entry.versionstamp !== null).map((entry) => [
       storeKeyOf(entry.key),

@@ -11,7 +11,7 @@ import { pcg32, type Random } from "@raftkv/core";
 const SPECIAL_CHARACTERS = '"\\\né€🦕';
 
 /** A seeded source of random numbers, names and values for the workloads. */
-export class Draw {
+export class RandomDataSource {
   readonly random: Random;
   readonly #isSmall: boolean;
 
@@ -25,8 +25,8 @@ export class Draw {
    * Returns a separate sequence for a concurrent task, so that the task's timing does not change
    * the choices of other tasks.
    */
-  fork(): Draw {
-    return new Draw(this.between(0, 2 ** 32 - 1), { isSmall: this.#isSmall });
+  fork(): RandomDataSource {
+    return new RandomDataSource(this.between(0, 2 ** 32 - 1), { isSmall: this.#isSmall });
   }
 
   /** Returns an integer from `min` to `max`, both included. */

@@ -10,7 +10,7 @@ import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /** The workload that tests that keys with a time to live expire, and not too early. */
-export const EXPIRY: Workload = {
+export const EXPIRY_WORKLOAD: Workload = {
   rule: "lease",
   users: 6,
   pauseMs: 500,

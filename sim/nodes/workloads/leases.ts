@@ -15,7 +15,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { KvError, put } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { noResponse } from "../clients/store_client.ts";
+import { noResponseFailure } from "../clients/store_client.ts";
 import type { Workload } from "./workload.ts";
 
 const TTL_SECONDS = 3;
@@ -24,7 +24,7 @@ const TTL_SECONDS = 3;
  * The workload that tests that a lease keeps its keys while it is renewed, and deletes them when
  * revoked.
  */
-export const LEASES: Workload = {
+export const LEASES_WORKLOAD: Workload = {
   rule: "lease",
   users: 3,
   pauseMs: 500,
@@ -43,7 +43,7 @@ export const LEASES: Workload = {
       const count = await kv.count({ prefix });
       // The timer that aborts the signal may be due, but not have run yet. Let it run first.
       await user.sleep(1);
-      if (count === 0 && lease.signal.aborted) throw noResponse(lease.signal.reason);
+      if (count === 0 && lease.signal.aborted) throw noResponseFailure(lease.signal.reason);
       assert(count === length, `Lease ${lease.id} has ${count} of its ${length} keys`);
       await lease.revoke();
       assertEquals(await kv.count({ prefix }), 0, `Keys outlive lease ${lease.id}`);

@@ -1,10 +1,10 @@
 // The two workloads that test locks. `workload.ts` explains how workloads run.
 //
 // I29: Only the current holder of a lock can write under it, and fencing tokens only increase.
-// `LOCKS` tests this with a counter that nothing but a lock protects, in each protocol that has
+// `LOCKS_WORKLOAD` tests this with a counter that nothing but a lock protects, in each protocol that has
 // locks.
 //
-// I76: A holder learns that it has lost a lock before a rival acquires the lock. `LOST_LOCKS` tests
+// I76: A holder learns that it has lost a lock before a rival acquires the lock. `LOST_LOCKS_WORKLOAD` tests
 // this by cutting a holder off from the cluster.
 //
 // A violation:
@@ -14,15 +14,15 @@
 
 import type { FencedWrite, HeldLock, StoreClient } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
-import { Tally } from "./checkers/tally.ts";
-import { PROTOCOLS, type User } from "./user.ts";
+import { CounterBoundsChecker } from "./checkers/tally.ts";
+import { CLIENT_FACTORY_BY_PROTOCOL, type User } from "./user.ts";
 import type { Scenario, Workload } from "./workload.ts";
 
 /**
  * Users increment a counter under a lock. Two holders at a time would lose an addition, or write
  * with tokens that are out of order.
  */
-export const LOCKS: Workload = {
+export const LOCKS_WORKLOAD: Workload = {
   rule: "fencing",
   users: 3,
   pauseMs: 2_000,
@@ -41,7 +41,7 @@ export const LOCKS: Workload = {
  * Each step cuts off the holder of a lock or the winner of an election. The holder must notice its
  * loss before a rival takes over.
  */
-export const LOST_LOCKS: Workload = {
+export const LOST_LOCKS_WORKLOAD: Workload = {
   rule: "loss",
   users: 1,
   pauseMs: 1_000,
@@ -82,7 +82,7 @@ export class LockedCounter implements Scenario {
   lastHolder: User | null = null;
   readonly #key: string;
   readonly #times: LockTimes;
-  readonly #tally = new Tally("fencing");
+  readonly #tally = new CounterBoundsChecker("fencing");
   #lastHold: HeldLock | null = null;
 
   constructor(key: string, times: LockTimes) {
@@ -127,5 +127,5 @@ export class LockedCounter implements Scenario {
 }
 
 function lockingClientOf(user: User): StoreClient {
-  return user.client.withLock === undefined ? PROTOCOLS.native(user) : user.client;
+  return user.client.withLock === undefined ? CLIENT_FACTORY_BY_PROTOCOL.native(user) : user.client;
 }

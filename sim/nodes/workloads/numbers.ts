@@ -1,6 +1,6 @@
 // The workload that tests strict serializability (I23) through every client protocol. Its users
 // write, read, count and watch keys whose values are unique numbers. `workload.ts` explains how
-// workloads run. `tests/process/load.ts` uses `Numbers` too.
+// workloads run. `tests/process/load.ts` uses `UniqueNumbersScenario` too.
 //
 // Most keys are written only once. The final state therefore shows whether each such write took
 // effect, and at which revision, so every reported outcome, count and watch can be checked against
@@ -15,9 +15,9 @@
 //   if that revision is older than the ledger (`checkers/ledger.ts`).
 
 import { put } from "@raftkv/client";
-import type { Consistency, Count } from "../clients/store_client.ts";
+import type { Consistency, KeyCountAtRevision } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
-import { contentsOf, digestOf, type Ledger } from "./checkers/ledger.ts";
+import { contentsOf, digestOf, type WriteLedger } from "./checkers/ledger.ts";
 import { WatchChecker } from "./checkers/watch_checker.ts";
 import type { User } from "./user.ts";
 import type { Scenario, Workload } from "./workload.ts";
@@ -25,29 +25,29 @@ import type { Scenario, Workload } from "./workload.ts";
 const PREFIX = "data/numbers/";
 const SHARED_KEY = `${PREFIX}shared`;
 /** The prefix of the keys that are written once. */
-export const WRITTEN_ONCE = `${PREFIX}once/`;
+export const WRITE_ONCE_PREFIX = `${PREFIX}once/`;
 /** The number of keys in a folder, the prefix that one count covers. They fit into one page. */
-const FOLDER_KEYS = 500;
+const KEYS_PER_FOLDER = 500;
 
 /**
  * The workload that tests strict serializability, by writing, reading, counting and watching keys
  * whose values are unique numbers.
  */
-export const NUMBERS: Workload = {
+export const UNIQUE_NUMBERS_WORKLOAD: Workload = {
   rule: "serializable",
   users: 6,
   pauseMs: 200,
-  create: ({ ledger }) => new Numbers(ledger),
+  create: ({ ledger }) => new UniqueNumbersScenario(ledger),
 };
 
-/** The steps and the final check of the `NUMBERS` workload, with the state that its clients share. */
-export class Numbers implements Scenario {
-  readonly #ledger: Ledger;
-  readonly #counts: (Count & { readonly prefix: string })[] = [];
+/** The steps and the final check of the `UNIQUE_NUMBERS_WORKLOAD` workload, with the state that its clients share. */
+export class UniqueNumbersScenario implements Scenario {
+  readonly #ledger: WriteLedger;
+  readonly #counts: (KeyCountAtRevision & { readonly prefix: string })[] = [];
   #keys = 0;
   #values = 0;
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: WriteLedger) {
     this.#ledger = ledger;
   }
 
@@ -66,7 +66,7 @@ export class Numbers implements Scenario {
   }
 
   async verify({ kv }: User): Promise<void> {
-    const entries = await Array.fromAsync(kv.list({ prefix: WRITTEN_ONCE, pageSize: 1_000 }));
+    const entries = await Array.fromAsync(kv.list({ prefix: WRITE_ONCE_PREFIX, pageSize: 1_000 }));
     for (const { prefix, count, revision } of this.#counts.splice(0)) {
       const { length } = entries
         .filter(({ key, modRevision }) => modRevision <= revision && key.startsWith(prefix));
@@ -135,7 +135,7 @@ export class Numbers implements Scenario {
 }
 
 function folderOf(number: number): string {
-  return `${WRITTEN_ONCE}${Math.floor(number / FOLDER_KEYS)}/`;
+  return `${WRITE_ONCE_PREFIX}${Math.floor(number / KEYS_PER_FOLDER)}/`;
 }
 
 function keyOf(number: number): string {

@@ -17,10 +17,10 @@ import { digestOf } from "./checkers/ledger.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
-const BYTES = "application/octet-stream";
+const BINARY_CONTENT_TYPE = "application/octet-stream";
 
 /** The workload that tests idempotency keys with plain HTTP requests, without the client library. */
-export const PLAIN_HTTP: Workload = {
+export const PLAIN_HTTP_WORKLOAD: Workload = {
   rule: "exactlyOnce",
   users: 3,
   pauseMs: 1_500,
@@ -35,7 +35,7 @@ export const PLAIN_HTTP: Workload = {
         const key = `data/plain/${draw.between(1, 4)}`;
         const body = draw.text(draw.size(LIMITS.valueBytesMax));
         const name = draw.word().padEnd(draw.size(LIMITS.idempotencyKeyBytesMax), "k");
-        const headers = { "content-type": BYTES, "idempotency-key": name };
+        const headers = { "content-type": BINARY_CONTENT_TYPE, "idempotency-key": name };
         const send = async (sender: User): Promise<PutAnswer> => {
           const request = { method: "PUT", headers, body };
           return (await sender.plain().fetch(`/v1/kv/${key}?prevKv=true`, request)).json();
@@ -47,7 +47,9 @@ export const PLAIN_HTTP: Workload = {
         });
         await repeatLast(user);
         const path = `/v1/kv/${key}?consistency=stale&minRevision=${revision}`;
-        const response = await user.plain().fetch(path, { headers: { accept: BYTES } });
+        const response = await user.plain().fetch(path, {
+          headers: { accept: BINARY_CONTENT_TYPE },
+        });
         const found = Number(response.headers.get("raftkv-mod-revision"));
         assertEquals(Math.min(found, revision), revision, "A read is older than its minRevision");
         ledger.checkSeen(key, { digest: digestOf(await response.bytes()), revision: found });

@@ -8,7 +8,7 @@
 import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
 import { type DenoKv, type KvDelivery, openKv } from "@raftkv/denokv";
-import { allEnded } from "./checkers/failures.ts";
+import { awaitAllAndThrowWorst } from "./checkers/failures.ts";
 import { type Listener, type Message, QueueChecker, type Span } from "./checkers/queue_checker.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
@@ -19,20 +19,20 @@ const LEASE_MS = 4_000;
  * The duration of a slow handler. It is long enough for another listener to take over the message
  * if the lease is not renewed.
  */
-const SLOW_MS = 1.75 * LEASE_MS;
+const SLOW_HANDLER_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
 /**
  * The number of writes in a step of the queue workload. It is `many` while the run must still
  * enqueue more messages and the queue's backlog is below `BACKLOG_MAX`, and `few` otherwise.
  */
-const WRITES = { few: 2, many: 300 };
+const WRITES_PER_STEP = { few: 2, many: 300 };
 const BACKLOG_MAX = 5_000;
 
 /**
  * The workload that tests Deno KV's queues. Each step enqueues messages while it runs a listener of
  * its own.
  */
-export const QUEUES: Workload = {
+export const QUEUES_WORKLOAD: Workload = {
   rule: "queue",
   users: 3,
   pauseMs: 400,
@@ -45,10 +45,10 @@ export const QUEUES: Workload = {
       async step(user) {
         await using kv = await user.openKv("own");
         const isHurried = isUnfinished() && (await kv.queueStats()).ready < BACKLOG_MAX;
-        const length = isHurried ? WRITES.many : WRITES.few;
+        const length = isHurried ? WRITES_PER_STEP.many : WRITES_PER_STEP.few;
         const writes = Array.from({ length }, () => enqueue(kv, { user, checker }));
         const end = user.sleep(user.draw.between(200, LEASE_MS));
-        await allEnded([...writes, listen(user, { checker, end, isFaulty: true })]);
+        await awaitAllAndThrowWorst([...writes, listen(user, { checker, end, isFaulty: true })]);
       },
       async verify(user) {
         await using kv = await user.openKv("own");
@@ -56,9 +56,12 @@ export const QUEUES: Workload = {
         // clocks. So each round here runs a listener whose date is one more hour ahead.
         for (let aheadMs = HOUR_MS; !await isEmpty(kv); aheadMs += HOUR_MS) {
           const end = waitForEmpty(kv, user);
-          await allEnded([end, listen(user, { checker, end, isFaulty: false, aheadMs })]);
+          await awaitAllAndThrowWorst([
+            end,
+            listen(user, { checker, end, isFaulty: false, aheadMs }),
+          ]);
         }
-        const failed = await failedIn(kv, { mayHaveExpired: hasDateJumped() });
+        const failed = await checkAndListFailedMessages(kv, { mayHaveExpired: hasDateJumped() });
         if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
         checker.check(failed, { mayBeFull: mayBeFull() });
       },
@@ -79,7 +82,7 @@ function enqueue(kv: DenoKv, { user: { draw }, checker }: { user: User; checker:
   });
 }
 
-interface Listening {
+interface ListenOptions {
   readonly checker: QueueChecker;
   /** Settles when the listener should stop. */
   readonly end: Promise<void>;
@@ -93,7 +96,7 @@ interface Listening {
 
 async function listen(
   user: User,
-  { checker, end, isFaulty, aheadMs = 0 }: Listening,
+  { checker, end, isFaulty, aheadMs = 0 }: ListenOptions,
 ): Promise<void> {
   const { draw } = user;
   const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map(), outages: [] };
@@ -103,7 +106,7 @@ async function listen(
     isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
   await using program = user.forkDisconnectable(
     death.signal,
-    timed(notingOutages(send, { user, listener }), { user, listener }),
+    withWriteTiming(withOutageRecording(send, { user, listener }), { user, listener }),
   );
   let rival = Promise.resolve();
   const { connect, connect: { timers } } = program.options;
@@ -124,9 +127,9 @@ async function listen(
     }
     if (fault === "slow" || fault === "cut") {
       isCutOff = fault === "cut";
-      rival = listen(user, { checker, end: user.sleep(SLOW_MS), isFaulty: false });
+      rival = listen(user, { checker, end: user.sleep(SLOW_HANDLER_MS), isFaulty: false });
       rival.catch(() => {});
-      for (; user.nowMs() < delivery.atMs + SLOW_MS; await user.sleep(200)) {
+      for (; user.nowMs() < delivery.atMs + SLOW_HANDLER_MS; await user.sleep(200)) {
         if (!claim.signal.aborted) delivery.heldMs = user.nowMs();
       }
       isCutOff = false;
@@ -147,7 +150,10 @@ async function listen(
 }
 
 /** Returns a `fetch` that notes how long each write of a listener takes. */
-function timed(send: Fetch, { user, listener }: { user: User; listener: Listener }): Fetch {
+function withWriteTiming(
+  send: Fetch,
+  { user, listener }: { user: User; listener: Listener },
+): Fetch {
   return async (url, init) => {
     const key = new Headers(init.headers).get("idempotency-key");
     if (key === null) return await send(url, init);
@@ -162,7 +168,10 @@ function timed(send: Fetch, { user, listener }: { user: User; listener: Listener
 }
 
 /** Returns a `fetch` that records the periods in which a listener reaches no node. */
-function notingOutages(send: Fetch, { user, listener }: { user: User; listener: Listener }): Fetch {
+function withOutageRecording(
+  send: Fetch,
+  { user, listener }: { user: User; listener: Listener },
+): Fetch {
   let outage: Span | undefined;
   return async (url, init) => {
     try {
@@ -197,7 +206,7 @@ async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
  * Returns the ids of the messages that the queue gave up on, each with the number of attempts that
  * listeners lost. It checks that exactly these messages were written to their `keysIfUndelivered`.
  */
-async function failedIn(
+async function checkAndListFailedMessages(
   kv: DenoKv,
   { mayHaveExpired }: { readonly mayHaveExpired: boolean },
 ): Promise<ReadonlyMap<number, number>> {

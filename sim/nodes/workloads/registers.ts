@@ -9,25 +9,25 @@ import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /** A workload that often writes and reads a few shared keys, with values of up to 1 KiB. */
-export const SMALL_VALUES: Workload = {
+export const SMALL_VALUES_WORKLOAD: Workload = {
   rule: "serializable",
   users: 6,
   pauseMs: 120,
-  create: registers("data/small/", 1_024),
+  create: registerScenarioFactory("data/small/", 1_024),
 };
 
 /**
  * A workload that writes and reads a few shared keys, with values of every size up to the store's
  * limit.
  */
-export const LARGE_VALUES: Workload = {
+export const LARGE_VALUES_WORKLOAD: Workload = {
   rule: "serializable",
   users: 3,
   pauseMs: 600,
-  create: registers("data/large/", LIMITS.valueBytesMax),
+  create: registerScenarioFactory("data/large/", LIMITS.valueBytesMax),
 };
 
-function registers(prefix: string, valueBytesMax: number): Workload["create"] {
+function registerScenarioFactory(prefix: string, valueBytesMax: number): Workload["create"] {
   const keys = [
     prefix.padEnd(LIMITS.keyBytesMax, "k"),
     `${prefix}../é ?#%2F`,

@@ -18,7 +18,7 @@ import { type Client, put } from "@raftkv/client";
 import type { Workload } from "./workload.ts";
 
 /** The workload that tests that rolling a prefix back to a revision restores its exact values. */
-export const ROLLBACKS: Workload = {
+export const ROLLBACKS_WORKLOAD: Workload = {
   rule: "backup",
   users: 1,
   pauseMs: 3_000,
@@ -39,7 +39,7 @@ export const ROLLBACKS: Workload = {
         };
         await writeSome();
         const { revision } = await writeSome();
-        const before = await valuesOf(kv, prefix);
+        const before = await listKeyValuePairs(kv, prefix);
         const [written] = (await kv.changes({ prefix, revision, limit: 1 })).revisions;
         if (draw.chance(0.5)) await kv.deletePrefix(prefix);
         await writeSome();
@@ -52,12 +52,12 @@ export const ROLLBACKS: Workload = {
           if (!hasDateJumped()) throw error;
         }
         const { skipped } = await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
-        assertEquals([skipped, await valuesOf(kv, prefix)], [[], before]);
+        assertEquals([skipped, await listKeyValuePairs(kv, prefix)], [[], before]);
       },
     };
   },
 };
 
-async function valuesOf(kv: Client, prefix: string): Promise<string[][]> {
+async function listKeyValuePairs(kv: Client, prefix: string): Promise<string[][]> {
   return (await Array.fromAsync(kv.list({ prefix }))).map(({ key, raw }) => [key, raw.json]);
 }

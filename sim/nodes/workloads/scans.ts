@@ -18,7 +18,7 @@ import type {
   KeyJson,
   SearchAnswer,
 } from "@raftkv/core/api";
-import { noResponse } from "../clients/store_client.ts";
+import { noResponseFailure } from "../clients/store_client.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
@@ -29,7 +29,7 @@ const LIMIT = 50;
  * The workload that tests that the routes for browsing the store agree at one revision. It only
  * reads.
  */
-export const SCANS: Workload = {
+export const SCANS_WORKLOAD: Workload = {
   rule: "serializable",
   users: 3,
   pauseMs: 2_000,
@@ -37,7 +37,7 @@ export const SCANS: Workload = {
     async step(user) {
       const revision = await user.revision();
       const at = `prefix=${PREFIX}&revision=${revision}`;
-      const keys = await listAsLines(user, at);
+      const keys = await listKeysViaNdjson(user, at);
       const browse = <T>(route: string, query = "") =>
         user.plain().request<T>("GET", `/v1/${route}?${at}&limit=${LIMIT}${query}`);
 
@@ -72,12 +72,12 @@ export const SCANS: Workload = {
   }),
 };
 
-async function listAsLines(user: User, query: string): Promise<KeyJson[]> {
+async function listKeysViaNdjson(user: User, query: string): Promise<KeyJson[]> {
   const headers = { accept: "application/x-ndjson" };
   const response = await user.plain().fetch(`/v1/kv?${query}&keysOnly=true`, { headers });
   const lines = (await response.text()).split("\n").slice(0, -1).map((line) => JSON.parse(line));
   const count = lines.pop()?.count;
-  if (count === undefined) throw noResponse("The list broke off");
+  if (count === undefined) throw noResponseFailure("The list broke off");
   assertEquals(lines.length, count);
   return lines;
 }

@@ -29,19 +29,19 @@ const PROGRESS_MS_MAX = 30_000;
 /**
  * The time within which a client that is making progress must learn of a new member of the cluster.
  */
-export const LEARN_MS = 6_000;
+export const MEMBER_DISCOVERY_MS = 6_000;
 
-interface Rounds {
+interface ProgressReporter {
   /** Returns the number of the current round, for programs that read no key. */
   readonly current: () => number;
   readonly report: (round: number | null | undefined) => void;
 }
 
 /**
- * The kinds of calls, one for each program of `Specialists`. A program repeats its call whenever
+ * The kinds of calls, one for each program of `SingleCallClients`. A program repeats its call whenever
  * the call ends or fails.
  */
-const CALLS = {
+const CALLS_BY_CLIENT_KIND = {
   async "watch"({ kv }, { report }) {
     for await (const event of kv.watch<number>({ key: KEY })) {
       if (event.type === "put") report(event.entry.value);
@@ -53,11 +53,11 @@ const CALLS = {
   },
   async "lock"(user, rounds) {
     await using lock = await user.kv.lock(user.draw.word(), { ttl: TTL_SECONDS });
-    await hold(lock, { user, ...rounds });
+    await reportProgressWhileHeld(lock, { user, ...rounds });
   },
   async "lease"(user, rounds) {
     await using lease = await user.kv.lease({ ttl: TTL_SECONDS });
-    await hold(lease, { user, ...rounds });
+    await reportProgressWhileHeld(lease, { user, ...rounds });
   },
   async "watch of Deno KV"(user, { report }) {
     const kv = user.resources.use(await user.openKv("rounds"));
@@ -67,13 +67,13 @@ const CALLS = {
     const kv = user.resources.use(await user.openKv("rounds"));
     await kv.listenQueue(report, { onError: () => {} });
   },
-} satisfies Record<string, (user: User, rounds: Rounds) => Promise<void>>;
+} satisfies Record<string, (user: User, rounds: ProgressReporter) => Promise<void>>;
 
 /**
  * Runs client programs that each make only one kind of call, and checks that all of them make
  * progress.
  */
-export class Specialists<U extends User> implements AsyncDisposable {
+export class SingleCallClients<U extends User> implements AsyncDisposable {
   /**
    * The programs, by the names of their calls. Delete one to exempt it from later calls of `probe`.
    */
@@ -87,10 +87,10 @@ export class Specialists<U extends User> implements AsyncDisposable {
    * @param onError Receives each error that is not among those expected under faults.
    */
   constructor(createUser: () => U, onError: (error: unknown) => void) {
-    for (const [name, call] of Object.entries(CALLS)) {
+    for (const [name, call] of Object.entries(CALLS_BY_CLIENT_KIND)) {
       const user = createUser();
       this.users.set(name, user);
-      const rounds: Rounds = {
+      const rounds: ProgressReporter = {
         current: () => this.#round,
         report: (round) => this.#reported.set(name, Math.max(round ?? 0, this.#roundOf(name))),
       };
@@ -134,9 +134,9 @@ export class Specialists<U extends User> implements AsyncDisposable {
  * Reports progress for a program that holds a lock or a lease, until it loses it. A round counts if
  * the hold lasts for a whole time to live after the round began, which requires a renewal.
  */
-async function hold(
+async function reportProgressWhileHeld(
   held: { readonly signal: AbortSignal },
-  { user, current, report }: Rounds & { readonly user: User },
+  { user, current, report }: ProgressReporter & { readonly user: User },
 ): Promise<void> {
   while (!held.signal.aborted) {
     const round = current();

@@ -14,17 +14,17 @@
 import { assert } from "@std/assert";
 import { put, range, type StoredEntry } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { type Contents, contentsOf } from "./checkers/ledger.ts";
+import { contentsOf, type ObservedValuesByKey } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /**
  * The largest total size of the values that one transaction writes. The old and the new values,
  * with their keys, then nearly fill the response of the transaction.
  */
-const FOLDER_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
+const TRANSACTION_VALUE_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
 
 /** The workload that tests that no reader sees half of a transaction. */
-export const TRANSACTIONS: Workload = {
+export const TRANSACTIONS_WORKLOAD: Workload = {
   rule: "atomic",
   users: 3,
   pauseMs: 1_000,
@@ -36,8 +36,8 @@ export const TRANSACTIONS: Workload = {
       const changes = Array.from({ length }, (_, index) => ({
         key: prefix + index,
         value: isFull
-          ? draw.text(draw.limit(FOLDER_BYTES_MAX / length))
-          : draw.value(FOLDER_BYTES_MAX / length),
+          ? draw.text(draw.limit(TRANSACTION_VALUE_BYTES_MAX / length))
+          : draw.value(TRANSACTION_VALUE_BYTES_MAX / length),
       }));
       const prevKv = draw.chance(0.5);
       await ledger.write(changes, async () => {
@@ -58,8 +58,8 @@ export const TRANSACTIONS: Workload = {
   }),
 };
 
-/** Asserts that one transaction wrote all the entries, and returns them as `Contents`. */
-function assertOneRevision(entries: readonly StoredEntry[]): Contents {
+/** Asserts that one transaction wrote all the entries, and returns them as `ObservedValuesByKey`. */
+function assertOneRevision(entries: readonly StoredEntry[]): ObservedValuesByKey {
   const revisions = new Set(entries.map(({ modRevision }) => modRevision));
   assert(
     revisions.size <= 1,

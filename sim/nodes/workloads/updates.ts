@@ -5,8 +5,8 @@
 // `checkers/tally.ts` checks the count, and `workload.ts` explains how workloads run.
 
 import type { StoredEntry } from "@raftkv/client";
-import { allEnded } from "./checkers/failures.ts";
-import { Tally } from "./checkers/tally.ts";
+import { awaitAllAndThrowWorst } from "./checkers/failures.ts";
+import { CounterBoundsChecker } from "./checkers/tally.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
@@ -15,26 +15,27 @@ const KEY = "own/document";
 /**
  * The workload that tests that concurrent calls of `kv.update` are neither lost nor applied twice.
  */
-export const UPDATES: Workload = {
+export const UPDATES_WORKLOAD: Workload = {
   rule: "exactlyOnce",
   users: 3,
   pauseMs: 1_500,
   create() {
-    const tally = new Tally("exactlyOnce");
-    const verify = ({ kv }: User) => tally.read(async () => countOf(await kv.get(KEY)));
+    const tally = new CounterBoundsChecker("exactlyOnce");
+    const verify = ({ kv }: User) =>
+      tally.read(async () => updateCountInDocument(await kv.get(KEY)));
     return {
       verify,
       async step(user) {
         const { kv, draw } = user;
         const text = draw.text(draw.size(131_072));
-        const update = () => kv.update(KEY, (found) => [countOf(found) + 1, text]);
-        await allEnded(Array.from({ length: draw.size(10) }, () => tally.add(update)));
+        const update = () => kv.update(KEY, (found) => [updateCountInDocument(found) + 1, text]);
+        await awaitAllAndThrowWorst(Array.from({ length: draw.size(10) }, () => tally.add(update)));
         await verify(user);
       },
     };
   },
 };
 
-function countOf(found: StoredEntry | null): number {
+function updateCountInDocument(found: StoredEntry | null): number {
   return found === null ? 0 : (found.value as [number, string])[0];
 }

@@ -9,7 +9,7 @@ import { nativeClient } from "../clients/native_client.ts";
 import { PlainClient } from "../clients/plain_client.ts";
 import type { StoreClient } from "../clients/store_client.ts";
 import type { Mark } from "../rules.ts";
-import type { Draw } from "./draw.ts";
+import type { RandomDataSource } from "./draw.ts";
 
 /** The environment of a user, which may be real or simulated. */
 export interface UserOptions {
@@ -17,7 +17,7 @@ export interface UserOptions {
   readonly connect: ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number };
   /** Sends an HTTP request without a client library. */
   readonly fetch: Fetch;
-  readonly draw: Draw;
+  readonly draw: RandomDataSource;
   /** Creates `User.client`, which decides the protocol for workloads that can use any protocol. */
   readonly protocol: (user: User) => StoreClient;
   /** Counts a coverage mark: a situation that a batch of runs must reach at least once. */
@@ -25,7 +25,7 @@ export interface UserOptions {
 }
 
 /** The values for `UserOptions.protocol` that need no setup beyond the user itself. */
-export const PROTOCOLS = {
+export const CLIENT_FACTORY_BY_PROTOCOL = {
   native: ({ kv, draw }: User): StoreClient => nativeClient(kv, draw.random),
   plain: (user: User): StoreClient => user.plain(),
   denoKv: (user: User): StoreClient =>
@@ -38,7 +38,7 @@ export const PROTOCOLS = {
  */
 export class User implements AsyncDisposable {
   readonly options: UserOptions;
-  readonly draw: Draw;
+  readonly draw: RandomDataSource;
   readonly kv: Client;
   readonly client: StoreClient;
   /** Everything that the program has opened. It is closed when the user is disposed of. */
@@ -86,7 +86,7 @@ export class User implements AsyncDisposable {
       death.aborted ? Promise.resolve(new Response("", { status: 400 })) : send(url, init);
     const { tls: _tls, fetchOnce: _fetchOnce, ...shared } = this.options.connect;
     const connect = { ...shared, fetch: untilDeath, webSocket: false as const, direct: undefined };
-    return new User({ ...this.options, connect, protocol: PROTOCOLS.native });
+    return new User({ ...this.options, connect, protocol: CLIENT_FACTORY_BY_PROTOCOL.native });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

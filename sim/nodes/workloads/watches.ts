@@ -5,14 +5,14 @@
 // `checkers/watch_checker.ts` checks the events, and `workload.ts` explains how workloads run.
 
 import type { WatchEvent, WatchOptions } from "@raftkv/client";
-import { messageOf } from "../clients/native_client.ts";
-import { allEnded } from "./checkers/failures.ts";
+import { toWatchMessage } from "../clients/native_client.ts";
+import { awaitAllAndThrowWorst } from "./checkers/failures.ts";
 import { WatchChecker } from "./checkers/watch_checker.ts";
 import type { Workload } from "./workload.ts";
 
 type Selection = readonly [WatchOptions, (key: string) => boolean];
 
-const BUSY_FOLDERS = [
+const OFTEN_WRITTEN_PREFIXES = [
   "data/numbers/",
   "data/small/",
   "data/large/",
@@ -22,14 +22,14 @@ const BUSY_FOLDERS = [
 const QUIET_WATCHES_MAX = 100;
 
 /** The workload that tests that watches deliver every event, once and in order. */
-export const WATCHES: Workload = {
+export const WATCHES_WORKLOAD: Workload = {
   rule: "watch",
   users: 6,
   pauseMs: 500,
   create: ({ ledger }) => ({
     async step(user) {
       const { kv, draw } = user;
-      const folder = draw.pick(BUSY_FOLDERS);
+      const folder = draw.pick(OFTEN_WRITTEN_PREFIXES);
       const [key, value] = [`${folder}last-${draw.between(0, 9)}`, draw.word()];
       const [start, end] = [`${folder}5`, `${folder}m`];
       const quiet: Selection[] = [
@@ -44,28 +44,31 @@ export const WATCHES: Workload = {
       const after = await user.revision();
       const failed = new AbortController();
       const watches = selections.map(([selection, matches]) =>
-        follow(kv.watch({ ...selection, revision: after + 1, signal: failed.signal }), {
-          checker: new WatchChecker(ledger, { matches, after }),
-          lastValue: value,
-        })
+        checkEventsUntilLastWrite(
+          kv.watch({ ...selection, revision: after + 1, signal: failed.signal }),
+          {
+            checker: new WatchChecker(ledger, { matches, after }),
+            lastValue: value,
+          },
+        )
       );
       const lastWrite = user.sleep(draw.between(0, 5_000))
         .then(() => ledger.write([{ key, value }], async () => (await kv.put(key, value)).revision))
         .catch((error) => failed.abort(error));
-      await allEnded([...watches, lastWrite]);
+      await awaitAllAndThrowWorst([...watches, lastWrite]);
       failed.signal.throwIfAborted();
     },
   }),
 };
 
-async function follow(
+async function checkEventsUntilLastWrite(
   events: AsyncIterable<WatchEvent>,
   { checker, lastValue }: { readonly checker: WatchChecker; readonly lastValue: string },
 ): Promise<void> {
   for await (const event of events) {
     // The revisions that the watch needed next were compacted, so it cannot be checked further.
     if (event.type === "reset") return;
-    checker.onMessage(messageOf(event));
+    checker.onMessage(toWatchMessage(event));
     if (event.type === "put" && event.entry.value === lastValue) return;
   }
   throw new Error("A watch ended by itself");

@@ -10,18 +10,23 @@
 // virtual nodes (../clients/load.ts) and on real processes (tests/endurance, tests/process).
 
 import type { Client, TlsOptions } from "@raftkv/client";
-import type { Rule } from "../rules.ts";
-import { contentsOf, type Ledger } from "./checkers/ledger.ts";
+import type { InvariantKey } from "../rules.ts";
+import { contentsOf, type WriteLedger } from "./checkers/ledger.ts";
 import type { User } from "./user.ts";
 
 /**
- * The prefixes whose keys the `Ledger` checks. Every write to such a key must go through
- * `Ledger.write`.
+ * The prefixes whose keys the `WriteLedger` checks. Every write to such a key must go through
+ * `WriteLedger.write`.
  */
 export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
 
-/** The prefixes whose keys the workloads check themselves, without the `Ledger`. */
-export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "deno/rounds/", "raftkv/"];
+/** The prefixes whose keys the workloads check themselves, without the `WriteLedger`. */
+export const SELF_CHECKED_PREFIXES: readonly string[] = [
+  "own/",
+  "deno/own/",
+  "deno/rounds/",
+  "raftkv/",
+];
 
 /** The definition of a workload. */
 export interface Workload<Context = WorkloadContext> {
@@ -29,7 +34,7 @@ export interface Workload<Context = WorkloadContext> {
    * The invariant under which a failed `assert` of the workload is reported. A `BrokenRule` names
    * its own.
    */
-  readonly rule: Rule;
+  readonly rule: InvariantKey;
   /** The number of concurrent users. */
   readonly users: number;
   /** The mean pause of a user between two steps. */
@@ -45,7 +50,7 @@ export interface Workload<Context = WorkloadContext> {
 
 /** The parts of a run that workloads share. */
 export interface WorkloadContext {
-  readonly ledger: Ledger;
+  readonly ledger: WriteLedger;
   /** The least number of messages that the queue workload must enqueue in the run. */
   readonly messages?: number;
   /** Returns whether the store may have been full at any time so far. */
@@ -62,7 +67,7 @@ export interface WorkloadContext {
 export interface Scenario {
   /** Makes a few requests, and checks their responses. It throws if a request fails. */
   step(user: User): Promise<void>;
-  /** Makes the final checks that the `Ledger` does not cover. It runs as root, while no step runs. */
+  /** Makes the final checks that the `WriteLedger` does not cover. It runs as root, while no step runs. */
   verify?(user: User): Promise<void>;
   /** Whether the workload has work left, so that the run needs another round of steps. */
   isUnfinished?(): boolean;
@@ -72,7 +77,7 @@ export interface Scenario {
 
 /** Turns the audit on, and returns a new token whose role covers the keys of the workloads. */
 export async function createToken({ kv: { auth }, draw }: User): Promise<string> {
-  const prefixes = [...LEDGER_PREFIXES, ...OWN_PREFIXES];
+  const prefixes = [...LEDGER_PREFIXES, ...SELF_CHECKED_PREFIXES];
   await auth.configure({ audit: true });
   await auth.putRole("programs", { read: prefixes, write: prefixes });
   return (await auth.createToken(draw.word(), { roles: ["programs"] })).token;
@@ -80,16 +85,16 @@ export async function createToken({ kv: { auth }, draw }: User): Promise<string>
 
 /**
  * Lists the store, checks the result against the ledger, and returns it. It skips the keys under
- * `OWN_PREFIXES`, and those for which `isForeign` is true.
+ * `SELF_CHECKED_PREFIXES`, and those for which `isForeign` is true.
  */
 export function compareWithLedger(
   kv: Client,
-  ledger: Ledger,
+  ledger: WriteLedger,
   { isForeign }: { readonly isForeign?: (key: string) => boolean } = {},
-): ReturnType<Ledger["read"]> {
+): ReturnType<WriteLedger["read"]> {
   return ledger.read({ prefix: "" }, async () => {
     const entries = await Array.fromAsync(kv.list({ pageSize: 1_000 }));
-    const isOwn = (key: string) => OWN_PREFIXES.some((prefix) => key.startsWith(prefix));
+    const isOwn = (key: string) => SELF_CHECKED_PREFIXES.some((prefix) => key.startsWith(prefix));
     return contentsOf(entries.filter(({ key }) => !isOwn(key) && !isForeign?.(key)));
   });
 }

@@ -3,39 +3,39 @@
 // and a row here.
 
 import type { Workload } from "./workload.ts";
-import { ACCESS } from "./access.ts";
-import { COUNTERS } from "./counters.ts";
-import { DENO_KV } from "./deno_kv.ts";
-import { EXPIRY } from "./expiry.ts";
-import { LEASES } from "./leases.ts";
-import { LOCKS, LOST_LOCKS } from "./locks.ts";
-import { NUMBERS } from "./numbers.ts";
-import { PLAIN_HTTP } from "./plain_http.ts";
-import { QUEUES } from "./queues.ts";
-import { LARGE_VALUES, SMALL_VALUES } from "./registers.ts";
-import { ROLLBACKS } from "./rollbacks.ts";
-import { SCANS } from "./scans.ts";
-import { TRANSACTIONS } from "./transactions.ts";
-import { UPDATES } from "./updates.ts";
-import { WATCHES } from "./watches.ts";
+import { ACCESS_CONTROL_WORKLOAD } from "./access.ts";
+import { COUNTERS_WORKLOAD } from "./counters.ts";
+import { DENO_KV_WORKLOAD } from "./deno_kv.ts";
+import { EXPIRY_WORKLOAD } from "./expiry.ts";
+import { LEASES_WORKLOAD } from "./leases.ts";
+import { LOCKS_WORKLOAD, LOST_LOCKS_WORKLOAD } from "./locks.ts";
+import { UNIQUE_NUMBERS_WORKLOAD } from "./numbers.ts";
+import { PLAIN_HTTP_WORKLOAD } from "./plain_http.ts";
+import { QUEUES_WORKLOAD } from "./queues.ts";
+import { LARGE_VALUES_WORKLOAD, SMALL_VALUES_WORKLOAD } from "./registers.ts";
+import { ROLLBACKS_WORKLOAD } from "./rollbacks.ts";
+import { SCANS_WORKLOAD } from "./scans.ts";
+import { TRANSACTIONS_WORKLOAD } from "./transactions.ts";
+import { UPDATES_WORKLOAD } from "./updates.ts";
+import { WATCHES_WORKLOAD } from "./watches.ts";
 
 /** All workloads, by the names that the flag `--only` takes. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
-  "numbers": NUMBERS,
-  "small-values": SMALL_VALUES,
-  "large-values": LARGE_VALUES,
-  "updates": UPDATES,
-  "counters": COUNTERS,
-  "transactions": TRANSACTIONS,
-  "plain-http": PLAIN_HTTP,
-  "scans": SCANS,
-  "watches": WATCHES,
-  "leases": LEASES,
-  "expiry": EXPIRY,
-  "locks": LOCKS,
-  "lost-locks": LOST_LOCKS,
-  "deno-kv": DENO_KV,
-  "queues": QUEUES,
-  "access": ACCESS,
-  "rollbacks": ROLLBACKS,
+  "numbers": UNIQUE_NUMBERS_WORKLOAD,
+  "small-values": SMALL_VALUES_WORKLOAD,
+  "large-values": LARGE_VALUES_WORKLOAD,
+  "updates": UPDATES_WORKLOAD,
+  "counters": COUNTERS_WORKLOAD,
+  "transactions": TRANSACTIONS_WORKLOAD,
+  "plain-http": PLAIN_HTTP_WORKLOAD,
+  "scans": SCANS_WORKLOAD,
+  "watches": WATCHES_WORKLOAD,
+  "leases": LEASES_WORKLOAD,
+  "expiry": EXPIRY_WORKLOAD,
+  "locks": LOCKS_WORKLOAD,
+  "lost-locks": LOST_LOCKS_WORKLOAD,
+  "deno-kv": DENO_KV_WORKLOAD,
+  "queues": QUEUES_WORKLOAD,
+  "access": ACCESS_CONTROL_WORKLOAD,
+  "rollbacks": ROLLBACKS_WORKLOAD,
 };

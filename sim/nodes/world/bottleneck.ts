@@ -13,7 +13,7 @@ export const CHUNK_BYTES_MAX = 16_384;
  * A link with limited bandwidth. It carries chunks of bytes at a fixed rate, first come, first
  * served.
  */
-export class Bottleneck {
+export class BandwidthLimitedLink {
   /** The total number of bytes passed to `carry`. */
   carriedBytes = 0;
   readonly #world: World;

@@ -4,14 +4,14 @@
 
 import { basename, dirname } from "node:path/posix";
 import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
-import { type DiskWait, virtualVfs } from "@raftkv/sim/internal";
+import { type DiskWait, vfsWithLatency } from "@raftkv/sim/internal";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import type { Prng } from "./prng.ts";
 import type { Process } from "./process.ts";
 
 /** The message of an injected I/O error. */
-export const IO_ERROR = "Input/output error";
+export const IO_ERROR_MESSAGE = "Input/output error";
 
 /** The kind of an operation on a disk. */
 export type OperationKind = DiskOperation["kind"] | "read";
@@ -64,14 +64,15 @@ export class Drive {
   mount(process: Process): Disk {
     const wait: DiskWait = async (kind) => {
       while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
-      const usualMs = this.#prng.between(0.5, 1.5) * (kind === "sync" ? this.syncMs : CACHED_MS);
+      const usualMs = this.#prng.between(0.5, 1.5) *
+        (kind === "sync" ? this.syncMs : CACHED_OPERATION_MS_MEAN);
       while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
       await process.wait(usualMs + this.extraMs);
       if (kind === "read") this.#maybeFail(kind);
     };
     return new MountedDisk({
       files: this.files,
-      vfs: virtualVfs(this.files, wait),
+      vfs: vfsWithLatency(this.files, wait),
       wait,
       modifiedMs: this.#modifiedMs,
       dateMs: () => process.dateMs(),
@@ -107,7 +108,7 @@ export class Drive {
   }
 
   #maybeFail(kind: OperationKind): void {
-    if (this.fails?.(kind)) throw new Error(IO_ERROR);
+    if (this.fails?.(kind)) throw new Error(IO_ERROR_MESSAGE);
   }
 }
 
@@ -124,10 +125,10 @@ export interface FileCopy {
 export const CAPACITY_BYTES = 2 ** 30;
 
 /** The mean duration of a disk operation other than a sync, which the page cache serves. */
-const CACHED_MS = 0.05;
+const CACHED_OPERATION_MS_MEAN = 0.05;
 const HANG_POLL_MS = 20;
 
-interface Mount {
+interface MountedDiskOptions {
   readonly files: MemoryVfs;
   readonly vfs: Vfs;
   readonly wait: DiskWait;
@@ -139,9 +140,9 @@ interface Mount {
 
 class MountedDisk implements Disk {
   readonly vfs: Vfs;
-  readonly #mount: Mount;
+  readonly #mount: MountedDiskOptions;
 
-  constructor(mount: Mount) {
+  constructor(mount: MountedDiskOptions) {
     this.#mount = mount;
     this.vfs = mount.vfs;
   }

@@ -4,7 +4,7 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
-import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts";
+import { encodeRequestHead, type ResponseHead, SocketReader } from "./socket_reader.ts";
 
 /**
  * The way in which a client reuses its connections.
@@ -15,17 +15,17 @@ import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts
  *   reused connection breaks before any byte of the response. The caller sees only the result of
  *   the last attempt, although the server may have executed an earlier one.
  */
-export type ConnectionUse = "single" | "pooled" | "resending";
+export type ConnectionReuseMode = "single" | "pooled" | "resending";
 
 /** The HTTP/1.1 client of a process. */
 export class HttpClient {
   readonly #network: Network;
   readonly #process: Process;
-  readonly #use: ConnectionUse;
+  readonly #use: ConnectionReuseMode;
   /** The idle connections by host and port. */
   readonly #pool = new Map<string, SocketReader[]>();
 
-  constructor(network: Network, process: Process, use: ConnectionUse) {
+  constructor(network: Network, process: Process, use: ConnectionReuseMode) {
     this.#network = network;
     this.#process = process;
     this.#use = use;
@@ -59,12 +59,14 @@ export class HttpClient {
       try {
         signal.throwIfAborted();
         reader.socket.send(request);
-        return await responseOf(await reader.head(), { reader, signal, finish });
+        return await readResponse(await reader.head(), { reader, signal, finish });
       } catch (error) {
         finish(false);
         signal.throwIfAborted();
         const isUnanswered = kept !== undefined && reader.receivedBytes === receivedBytes;
-        if (this.#use !== "resending" || !isUnanswered) throw failure(url, "SendRequest", error);
+        if (this.#use !== "resending" || !isUnanswered) {
+          throw fetchFailedError(url, "SendRequest", error);
+        }
       }
     }
   }
@@ -80,7 +82,7 @@ export class HttpClient {
     try {
       return new SocketReader(await this.#network.connect(this.#process, url));
     } catch (error) {
-      throw failure(url, "Connect", error);
+      throw fetchFailedError(url, "Connect", error);
     }
   }
 }
@@ -91,7 +93,7 @@ function encodeRequest(url: URL, { method = "GET", headers, body }: RequestInit)
     : body as Uint8Array | null | undefined ?? new Uint8Array();
   const all = new Headers(headers);
   if (method !== "GET") all.set("content-length", `${bytes.length}`);
-  return concatBytes([requestHead(method, url, all), bytes]);
+  return concatBytes([encodeRequestHead(method, url, all), bytes]);
 }
 
 /** An HTTP request whose response has begun to arrive, with the connection that carries it. */
@@ -102,16 +104,18 @@ interface Exchange {
   readonly finish: (isReusable: boolean) => void;
 }
 
-async function responseOf(head: ResponseHead, exchange: Exchange): Promise<Response> {
+async function readResponse(head: ResponseHead, exchange: Exchange): Promise<Response> {
   const { headers } = head;
   const isKept = headers.get("connection") !== "close";
-  if (headers.has("transfer-encoding")) return new Response(chunksOf(exchange, isKept), head);
+  if (headers.has("transfer-encoding")) {
+    return new Response(chunkedBodyStream(exchange, isKept), head);
+  }
   const body = await exchange.reader.bytes(Number(headers.get("content-length")));
   exchange.finish(isKept);
   return new Response(body.length === 0 ? null : body.slice(), head);
 }
 
-function chunksOf(
+function chunkedBodyStream(
   { reader, signal, finish }: Exchange,
   isKept: boolean,
 ): ReadableStream<Uint8Array> {
@@ -134,7 +138,7 @@ function chunksOf(
   });
 }
 
-function failure(url: URL, phase: "Connect" | "SendRequest", error: unknown): TypeError {
+function fetchFailedError(url: URL, phase: "Connect" | "SendRequest", error: unknown): TypeError {
   const reason = `${phase === "Connect" ? "tcp connect error: " : ""}${(error as Error).message}`;
   const cause = new Error(
     `Error sending request for url (${url}): client error (${phase}): ${reason}`,

@@ -6,7 +6,7 @@ import { HpackDecoder } from "@raftkv/server/internal";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
-import { integerOf, SocketReader } from "./socket_reader.ts";
+import { decodeBigEndianUint, SocketReader } from "./socket_reader.ts";
 
 /** The error of a call that the node has ended with a gRPC status other than OK. */
 export class GrpcFailure extends Error {
@@ -75,7 +75,7 @@ export class GrpcChannel {
     call.signal.addEventListener("abort", onAbort);
     try {
       const connection = await Promise.race([connecting, aborted.promise]);
-      yield* messagesOf(connection.open(this.#authority, call));
+      yield* readGrpcMessages(connection.open(this.#authority, call));
     } catch (error) {
       if (!(error instanceof GrpcFailure)) forget();
       throw error;
@@ -85,14 +85,15 @@ export class GrpcChannel {
   }
 }
 
-async function* messagesOf(data: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* readGrpcMessages(data: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   let rest: Uint8Array = new Uint8Array();
   for await (const piece of data) {
     rest = concatBytes([rest, piece]);
-    while (rest.length >= PREFIX_BYTES) {
-      const end = PREFIX_BYTES + integerOf(rest.subarray(1, PREFIX_BYTES));
+    while (rest.length >= MESSAGE_PREFIX_BYTES) {
+      const end = MESSAGE_PREFIX_BYTES +
+        decodeBigEndianUint(rest.subarray(1, MESSAGE_PREFIX_BYTES));
       if (rest.length < end) break;
-      yield rest.subarray(PREFIX_BYTES, end);
+      yield rest.subarray(MESSAGE_PREFIX_BYTES, end);
       rest = rest.subarray(end);
     }
   }
@@ -113,8 +114,13 @@ class Connection {
     this.#socket = socket;
     socket.send(new TextEncoder().encode(PREFACE));
     const windowSetting = Uint8Array.of(0, 4, ...bytesOf(WINDOW_BYTES));
-    this.#send({ type: TYPE.settings, flags: 0, stream: 0, payload: windowSetting });
-    this.#send({ type: TYPE.windowUpdate, flags: 0, stream: 0, payload: bytesOf(WINDOW_BYTES) });
+    this.#send({ type: FRAME_TYPE.settings, flags: 0, stream: 0, payload: windowSetting });
+    this.#send({
+      type: FRAME_TYPE.windowUpdate,
+      flags: 0,
+      stream: 0,
+      payload: bytesOf(WINDOW_BYTES),
+    });
     this.#readAll(new SocketReader(socket)).catch((error) => {
       this.#failure = error;
       socket.close();
@@ -131,7 +137,7 @@ class Connection {
   open(authority: string, call: GrpcCall): ReadableStream<Uint8Array> {
     if (this.#failure !== null) throw this.#failure;
     const stream = this.#lastStream += 2;
-    const payload = encodeFields({
+    const payload = encodeHpackHeaders({
       ":method": "POST",
       ":scheme": "http",
       ":authority": authority,
@@ -141,14 +147,19 @@ class Connection {
       ...call.requiresLeader && { hasleader: "true" },
       ...call.timeoutMs === null ? {} : { "grpc-timeout": `${call.timeoutMs}m` },
     });
-    this.#send({ type: TYPE.headers, flags: END_HEADERS, stream, payload });
+    this.#send({ type: FRAME_TYPE.headers, flags: END_HEADERS, stream, payload });
     const flags = call.staysOpen ? 0 : END_STREAM;
-    this.#send({ type: TYPE.data, flags, stream, payload: call.message });
+    this.#send({ type: FRAME_TYPE.data, flags, stream, payload: call.message });
     return new ReadableStream({
       start: (controller) => void this.#streams.set(stream, controller),
       cancel: () => {
         if (!this.#streams.delete(stream)) return;
-        this.#send({ type: TYPE.reset, flags: 0, stream, payload: bytesOf(CANCEL) });
+        this.#send({
+          type: FRAME_TYPE.reset,
+          flags: 0,
+          stream,
+          payload: bytesOf(CANCEL_ERROR_CODE),
+        });
       },
     });
   }
@@ -156,26 +167,27 @@ class Connection {
   async #readAll(reader: SocketReader): Promise<never> {
     for (;;) {
       const head = await reader.bytes(9);
-      const payload = await reader.bytes(integerOf(head.subarray(0, 3)));
+      const payload = await reader.bytes(decodeBigEndianUint(head.subarray(0, 3)));
       this.#onFrame({
         type: head[3]!,
         flags: head[4]!,
-        stream: integerOf(head.subarray(5)),
+        stream: decodeBigEndianUint(head.subarray(5)),
         payload,
       });
     }
   }
 
   #onFrame({ type, flags, stream, payload }: Frame): void {
-    if (type === TYPE.data) this.#streams.get(stream)?.enqueue(payload);
-    else if (type === TYPE.reset) this.#end(stream, new Error("The node has reset the stream"));
-    else if (type === TYPE.headers) {
+    if (type === FRAME_TYPE.data) this.#streams.get(stream)?.enqueue(payload);
+    else if (type === FRAME_TYPE.reset) {
+      this.#end(stream, new Error("The node has reset the stream"));
+    } else if (type === FRAME_TYPE.headers) {
       const fields = new Map(this.#headers.decode(payload).map(({ name, value }) => [name, value]));
       if ((flags & END_STREAM) === 0) return;
       const message = decodeURIComponent(fields.get("grpc-message") ?? "");
       this.#end(stream, fields.get("grpc-status") === "0" ? null : new GrpcFailure(message));
-    } else if ((type === TYPE.settings || type === TYPE.ping) && (flags & ACK) === 0) {
-      const echo = type === TYPE.ping ? payload : new Uint8Array();
+    } else if ((type === FRAME_TYPE.settings || type === FRAME_TYPE.ping) && (flags & ACK) === 0) {
+      const echo = type === FRAME_TYPE.ping ? payload : new Uint8Array();
       this.#send({ type, flags: ACK, stream: 0, payload: echo });
     }
   }
@@ -202,7 +214,7 @@ class Connection {
  * Encodes header fields as HPACK literals without indexing (RFC 7541, section 6.2.2). Each name and
  * value must be shorter than 127 bytes.
  */
-function encodeFields(fields: Readonly<Record<string, string>>): Uint8Array {
+function encodeHpackHeaders(fields: Readonly<Record<string, string>>): Uint8Array {
   const counted = (text: string) => String.fromCharCode(text.length) + text;
   const literals = Object.entries(fields).map(([name, value]) =>
     `\0${counted(name)}${counted(value)}`
@@ -215,10 +227,17 @@ function bytesOf(integer: number): Uint8Array {
 }
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-const TYPE = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, windowUpdate: 8 } as const;
+const FRAME_TYPE = {
+  data: 0,
+  headers: 1,
+  reset: 3,
+  settings: 4,
+  ping: 6,
+  windowUpdate: 8,
+} as const;
 const END_STREAM = 0x1;
 const ACK = 0x1;
 const END_HEADERS = 0x4;
-const CANCEL = 8;
+const CANCEL_ERROR_CODE = 8;
 const WINDOW_BYTES = 2 ** 30;
-const PREFIX_BYTES = 5;
+const MESSAGE_PREFIX_BYTES = 5;

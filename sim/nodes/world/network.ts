@@ -2,7 +2,7 @@
 // connections, and holds the state that faults change: latency, bandwidth and partitions.
 // `socket.ts` carries the bytes of an open connection.
 
-import { Bottleneck } from "./bottleneck.ts";
+import { BandwidthLimitedLink } from "./bottleneck.ts";
 import type { Prng } from "./prng.ts";
 import type { Process, Resource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
@@ -12,7 +12,7 @@ import type { World } from "./world.ts";
  * A network partition, as a function that returns true if packets from one IP address to the other
  * are dropped.
  */
-export type Cut = (from: string, to: string) => boolean;
+export type PartitionPredicate = (from: string, to: string) => boolean;
 
 /** A listening port. Like a kernel, it queues new connections even while its process is paused. */
 export class Port implements Resource {
@@ -67,7 +67,7 @@ export class Port implements Resource {
 /** The simulated TCP network between all nodes and clients of a run. */
 export class Network {
   /** The network partitions that are currently active. */
-  readonly cuts = new Set<Cut>();
+  readonly cuts = new Set<PartitionPredicate>();
   /** The addresses of machines that have no power or are gone. Packets to them are dropped. */
   readonly silent = new Set<string>();
   /** The upper bound of a random delay that a fault adds to every packet. */
@@ -81,7 +81,10 @@ export class Network {
   readonly #latencyMs: number;
   readonly #ports = new Map<string, Port>();
   /** The links with limited bandwidth, by the IP address of their machine. */
-  readonly #slowLinks = new Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }>();
+  readonly #slowLinks = new Map<
+    string,
+    { readonly up: BandwidthLimitedLink; readonly down: BandwidthLimitedLink }
+  >();
   #lastDropMs = -Infinity;
 
   /** @param latencyMs The mean one-way delay of a packet. */
@@ -111,9 +114,9 @@ export class Network {
   }
 
   /** Limits the bandwidth of a machine in each direction. Returns the link towards the machine. */
-  throttle(address: string, bitsPerSecond: number): Bottleneck {
-    const up = new Bottleneck(this.#world, bitsPerSecond);
-    const down = new Bottleneck(this.#world, bitsPerSecond);
+  throttle(address: string, bitsPerSecond: number): BandwidthLimitedLink {
+    const up = new BandwidthLimitedLink(this.#world, bitsPerSecond);
+    const down = new BandwidthLimitedLink(this.#world, bitsPerSecond);
     this.#slowLinks.set(address, { up, down });
     return down;
   }
@@ -141,8 +144,8 @@ export class Network {
     const there = this.#routeOf(process.address, hostname);
     const back = this.#routeOf(hostname, process.address);
     await process.wait((this.lookupsMs.get(process.address) ?? 0) + there.latencyMs());
-    for (let pauseMs = SYN_MS_MIN; !there.isOpen() || !back.isOpen(); pauseMs *= 2) {
-      if (pauseMs > SYN_MS_MAX) throw new Error("Connection timed out (os error 110)");
+    for (let pauseMs = SYN_RETRY_MS_MIN; !there.isOpen() || !back.isOpen(); pauseMs *= 2) {
+      if (pauseMs > SYN_RETRY_MS_MAX) throw new Error("Connection timed out (os error 110)");
       await process.wait(pauseMs);
     }
     const port = this.#ports.get(host);
@@ -168,14 +171,16 @@ export class Network {
         this.#latencyMs * prng.between(0.5, 1.5) + prng.between(0, this.extraMsMax) +
         (this.delaysMs.get(from) ?? 0) + (this.delaysMs.get(to) ?? 0),
       packetBytes: (sizeBytes) =>
-        prng.chance(SPLIT_SHARE) ? Math.ceil(prng.between(0.01, 1) * sizeBytes) : sizeBytes,
+        prng.chance(PACKET_SPLIT_PROBABILITY)
+          ? Math.ceil(prng.between(0.01, 1) * sizeBytes)
+          : sizeBytes,
     };
   }
 }
 
 /** The first pause before a SYN is retransmitted. Linux pauses for 1, 2, 4, … 64 seconds. */
-const SYN_MS_MIN = 1_000;
-const SYN_MS_MAX = 64_000;
+const SYN_RETRY_MS_MIN = 1_000;
+const SYN_RETRY_MS_MAX = 64_000;
 
 /** The probability that the bytes of a write are split into two packets. */
-const SPLIT_SHARE = 0.03;
+const PACKET_SPLIT_PROBABILITY = 0.03;

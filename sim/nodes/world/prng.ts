@@ -2,7 +2,7 @@
 // its own `Prng`.
 
 import { pcg32, type Random } from "@raftkv/core";
-import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";
+import { randomExponentialMs, randomLogUniform } from "@raftkv/sim/internal";
 
 /**
  * The random generator of one part of a run, such as the network or one disk. The parts do not
@@ -34,7 +34,7 @@ export class Prng {
 
   /** Returns a number from `least` up to `most`, with each order of magnitude equally likely. */
   logUniform(least: number, most: number): number {
-    return logUniform(this.random, { least, most });
+    return randomLogUniform(this.random, { least, most });
   }
 
   /** Returns an exponentially distributed delay with the mean `meanMs`. */

@@ -5,7 +5,7 @@
 // process busy for `workMs`. A busy process is ahead of the world's clock, and runs its next
 // callback once the world has caught up.
 
-import { WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
 /** A socket or a listening port, which the operating system closes when its process ends. */
@@ -69,7 +69,7 @@ export class Process {
 
   /** Returns `nowMs()` as a date, in whole milliseconds since 1970. */
   dateMs(): number {
-    return Math.floor(WALL_AT_START_MS + this.nowMs());
+    return Math.floor(SIMULATION_START_DATE_MS + this.nowMs());
   }
 
   /** Runs a callback after a delay, unless the returned function is called first. */
@@ -113,7 +113,7 @@ export class Process {
     const { queue } = this.#world;
     // `owesTurn` means that this event has already run a callback. A second one must wait for
     // another event, or the microtasks of the two would interleave.
-    if (this.aheadMs > ROUNDING_MS || queue.owesTurn) return this.#wakeLater();
+    if (this.aheadMs > ROUNDING_TOLERANCE_MS || queue.owesTurn) return this.#wakeLater();
     const run = this.#backlog.shift()!;
     if (this.#backlog.length > 0) this.#wakeLater();
     queue.owesTurn = true;
@@ -127,4 +127,4 @@ export class Process {
 }
 
 /** The tolerance for floating-point errors in sums of times. */
-const ROUNDING_MS = 1e-6;
+const ROUNDING_TOLERANCE_MS = 1e-6;

@@ -4,7 +4,7 @@
 // Bytes arrive in order or not at all. During a partition, packets are held back and retransmitted
 // with exponential backoff. The window limits the bytes that were sent and not yet read.
 
-import { type Bottleneck, CHUNK_BYTES_MAX } from "./bottleneck.ts";
+import { type BandwidthLimitedLink, CHUNK_BYTES_MAX } from "./bottleneck.ts";
 import type { Process, Resource } from "./process.ts";
 import type { World } from "./world.ts";
 
@@ -16,7 +16,7 @@ export interface Route {
    * Returns the link that limits the bandwidth of this route; undefined if the bandwidth is
    * unlimited.
    */
-  bottleneck(): Bottleneck | undefined;
+  bottleneck(): BandwidthLimitedLink | undefined;
   /** Returns a random delay for one packet. */
   latencyMs(): number;
   /** Decides at random how many of the remaining `sizeBytes` bytes go into the next packet. */

@@ -68,12 +68,12 @@ export class SocketReader {
 const LINE_FEED = 10;
 
 /** Decodes a big-endian unsigned integer. */
-export function integerOf(bytes: Uint8Array): number {
+export function decodeBigEndianUint(bytes: Uint8Array): number {
   return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 }
 
 /** Encodes the head of an HTTP/1.1 request. */
-export function requestHead(method: string, url: URL, headers: Headers): Uint8Array {
+export function encodeRequestHead(method: string, url: URL, headers: Headers): Uint8Array {
   let text = `${method} ${url.pathname}${url.search} HTTP/1.1\r\nhost: ${url.host}\r\n`;
   for (const [name, value] of headers) text += `${name}: ${value}\r\n`;
   return new TextEncoder().encode(`${text}\r\n`);

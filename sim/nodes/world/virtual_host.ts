@@ -36,7 +36,7 @@ export function virtualHost(
     }),
     randomBytes: (count) => prng.bytes(count),
     disk: drive.mount(process),
-    network: networkOf(process, network),
+    network: createHostNetwork(process, network),
     resources: {
       memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),
       usage: () => ({ residentBytes: 0, heapUsedBytes: 0, cpuMs: 0 }),
@@ -47,7 +47,7 @@ export function virtualHost(
 
 const GIB = 2 ** 30;
 
-function networkOf(process: Process, network: Network): Host["network"] {
+function createHostNetwork(process: Process, network: Network): Host["network"] {
   const http = new HttpClient(network, process, "single");
   const lookups = new WeakMap<AbortSignal, () => boolean>();
   /** Simulates the DNS lookup of a new connection. The result tells whether it is still pending. */

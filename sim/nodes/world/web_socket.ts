@@ -5,7 +5,7 @@ import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
-import { integerOf, requestHead, SocketReader } from "./socket_reader.ts";
+import { decodeBigEndianUint, encodeRequestHead, SocketReader } from "./socket_reader.ts";
 
 /** An event of a `VirtualWebSocket`. All types of events share these fields. */
 interface SocketEvent {
@@ -86,9 +86,9 @@ export class VirtualWebSocket {
   async *#frames(network: Network, url: URL, protocol?: string): AsyncGenerator<Frame | "open"> {
     const socket = this.#socket = await network.connect(this.#process, url);
     if (this.readyState === CLOSED) return socket.close();
-    const headers = new Headers(UPGRADE);
+    const headers = new Headers(UPGRADE_HEADERS);
     if (protocol !== undefined) headers.set("sec-websocket-protocol", protocol);
-    socket.send(requestHead("GET", url, headers));
+    socket.send(encodeRequestHead("GET", url, headers));
     const reader = new SocketReader(socket);
     const { status } = await reader.head();
     if (status !== 101) throw new Error(`Unexpected server response: ${status}`);
@@ -115,11 +115,13 @@ export class VirtualWebSocket {
   #sendFrame(opcode: number, payload: Uint8Array): void {
     const { length } = payload;
     const size = length < 126
-      ? [MASKED | length]
+      ? [MASK_BIT | length]
       : length < 65_536
-      ? [MASKED | 126, length >> 8, length]
-      : [MASKED | 127, 0, 0, 0, 0, length >> 24, length >> 16, length >> 8, length];
-    this.#socket?.send(concatBytes([Uint8Array.of(FINAL | opcode, ...size, 0, 0, 0, 0), payload]));
+      ? [MASK_BIT | 126, length >> 8, length]
+      : [MASK_BIT | 127, 0, 0, 0, 0, length >> 24, length >> 16, length >> 8, length];
+    this.#socket?.send(
+      concatBytes([Uint8Array.of(FIN_BIT | opcode, ...size, 0, 0, 0, 0), payload]),
+    );
   }
 
   #fail({ message }: Error): undefined {
@@ -148,7 +150,9 @@ interface Frame {
 
 async function readFrame(reader: SocketReader): Promise<Frame> {
   const [first = 0, short = 0] = await reader.bytes(2);
-  const length = short < 126 ? short : integerOf(await reader.bytes(short === 126 ? 2 : 8));
+  const length = short < 126
+    ? short
+    : decodeBigEndianUint(await reader.bytes(short === 126 ? 2 : 8));
   return { opcode: first & 0x0f, payload: await reader.bytes(length) };
 }
 
@@ -158,11 +162,11 @@ const CLOSING = 2;
 const CLOSED = 3;
 const CLOSE_CODE = { normal: 1_000, noStatus: 1_005, abnormal: 1_006 } as const;
 const OPCODE = { text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
-const FINAL = 0x80;
-const MASKED = 0x80;
+const FIN_BIT = 0x80;
+const MASK_BIT = 0x80;
 const CLOSE_MS_MAX = 30_000;
 
-const UPGRADE = {
+const UPGRADE_HEADERS = {
   "connection": "Upgrade",
   "upgrade": "websocket",
   "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==",

@@ -9,7 +9,7 @@ import { crc32 } from "node:zlib";
 import { InvariantViolation } from "@raftkv/core";
 import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
-import { type Mark, type Rule, RULES } from "../rules.ts";
+import { INVARIANT_NAMES, type InvariantKey, type Mark } from "../rules.ts";
 import { Prng } from "./prng.ts";
 
 /** The event loop of one simulated run, with its virtual time, its trace and its first violation. */
@@ -70,8 +70,8 @@ export class World {
    * Records a violation, which ends the run after the current event. It does not throw, and only
    * the first violation is kept.
    */
-  fail(rule: Rule, evidence: string): void {
-    this.#violation ??= { invariant: RULES[rule], evidence };
+  fail(rule: InvariantKey, evidence: string): void {
+    this.#violation ??= { invariant: INVARIANT_NAMES[rule], evidence };
   }
 
   /** Runs checks that throw. An exception ends the run, and never reaches the code under test. */
@@ -111,7 +111,7 @@ export class World {
     const endMs = this.nowMs + limitMs;
     while (!holds()) {
       if (this.nowMs >= endMs) return false;
-      await this.sleep(POLL_MS);
+      await this.sleep(CONDITION_POLL_MS);
     }
     return true;
   }
@@ -144,7 +144,7 @@ export class World {
   }
 }
 
-const POLL_MS = 50;
+const CONDITION_POLL_MS = 50;
 
 /** Returns the stack trace of an exception, or else its text, as the evidence of a violation. */
 export function stackOf(error: unknown): string {

@@ -1,7 +1,7 @@
 // The exit code of every command is true, whatever happens to its output.
 
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { walk } from "../../../cli/command.ts";
+import { walkCommands } from "../../../cli/command.ts";
 import { loadCommands } from "../../../cli/commands.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
@@ -24,7 +24,7 @@ const BREAKAGES: Readonly<Record<string, Breakage>> = {
 const SAMPLE = ["put", "list", "lock", "sync", "health", "token create", "auth enable", "proxy"];
 
 Deno.test("every command has a test case for closed or full output streams", async () => {
-  const leaves = walk(await loadCommands()).filter(({ command }) => !command.subcommands);
+  const leaves = walkCommands(await loadCommands()).filter(({ command }) => !command.subcommands);
   const covered = Object.keys(CASES).filter((path) => CASES[path]!.length > 0);
   assertEquals(covered.sort(), leaves.map(({ path }) => path).toArray().sort());
 });

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
 import { checkUntil } from "../../../cli/commands/register/check.ts";
 import { RegisteredKey } from "../../../cli/commands/register/registered_key.ts";
-import { anyAborted } from "../../../cli/stop_signal.ts";
+import { waitForAnyAbort } from "../../../cli/stop_signal.ts";
 import { Ports } from "../../support/harness/ports.ts";
 
 /** A listing whose store and time belong to the test. */
@@ -21,7 +21,7 @@ class Stage {
   }, (durationMs, signal) =>
     new Promise((end) => {
       this.#pauses.push({ endMs: this.#nowMs + durationMs, end });
-      anyAborted(signal).then(end);
+      waitForAnyAbort(signal).then(end);
     }));
 
   async isListedAfter(durationMs: number): Promise<boolean> {

@@ -2,7 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import type { CliContext } from "@raftkv/cli";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { anyAborted } from "../../../cli/stop_signal.ts";
+import { waitForAnyAbort } from "../../../cli/stop_signal.ts";
 import { withNode, withToken } from "../in_process_node.ts";
 import { startCommand } from "../started_command.ts";
 
@@ -12,7 +12,7 @@ class Server {
 
   readonly runProgram: CliContext["runProgram"] = async (_, { signal }) => {
     this.isRunning = true;
-    await anyAborted(signal);
+    await waitForAnyAbort(signal);
     this.isRunning = false;
     return 42;
   };

@@ -1,5 +1,10 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { checkArity, findCommand, parseLine, splitLine } from "../../../cli/parse/arguments.ts";
+import {
+  checkArity,
+  findCommand,
+  parseLine,
+  splitOffCommandName,
+} from "../../../cli/parse/arguments.ts";
 import { UsageError } from "../../../cli/failures.ts";
 
 async function parseAs(name: string, ...rest: string[]) {
@@ -11,31 +16,31 @@ async function parseAs(name: string, ...rest: string[]) {
 
 const parse = (...args: string[]) => parseAs("put", ...args);
 
-Deno.test("splitLine takes the first word that is neither a flag nor a flag's value as the command", () => {
-  assertEquals(splitLine(["put", "a", "b"]), { name: "put", rest: ["a", "b"] });
-  assertEquals(splitLine(["--timeout", "5s", "put", "a"]), {
+Deno.test("splitOffCommandName takes the first word that is neither a flag nor a flag's value as the command", () => {
+  assertEquals(splitOffCommandName(["put", "a", "b"]), { name: "put", rest: ["a", "b"] });
+  assertEquals(splitOffCommandName(["--timeout", "5s", "put", "a"]), {
     name: "put",
     rest: ["--timeout", "5s", "a"],
   });
-  assertEquals(splitLine(["--json", "put", "put", "--", "-5"]), {
+  assertEquals(splitOffCommandName(["--json", "put", "put", "--", "-5"]), {
     name: "put",
     rest: ["--json", "put", "--", "-5"],
   });
-  assertEquals(splitLine(["--json"]), { name: undefined, rest: ["--json"] });
-  assertEquals(splitLine([]), { name: undefined, rest: [] });
-  assertEquals(splitLine(["put", "--help"]), { name: "put", rest: ["--help"] });
+  assertEquals(splitOffCommandName(["--json"]), { name: undefined, rest: ["--json"] });
+  assertEquals(splitOffCommandName([]), { name: undefined, rest: [] });
+  assertEquals(splitOffCommandName(["put", "--help"]), { name: "put", rest: ["--help"] });
 });
 
 Deno.test("--version, -V and -v run the version command, unless they follow another command", () => {
   for (const flag of ["--version", "-V", "-v"]) {
-    assertEquals(splitLine([flag]), { name: "version", rest: [] });
-    assertEquals(splitLine(["--json", flag]), { name: "version", rest: ["--json"] });
-    assertEquals(splitLine(["get", flag]), { name: "get", rest: [flag] });
+    assertEquals(splitOffCommandName([flag]), { name: "version", rest: [] });
+    assertEquals(splitOffCommandName(["--json", flag]), { name: "version", rest: ["--json"] });
+    assertEquals(splitOffCommandName(["get", flag]), { name: "get", rest: [flag] });
   }
 });
 
-Deno.test("splitLine rejects a flag before the command unless it is a global flag", () => {
-  assertThrows(() => splitLine(["--bogus", "put"]), UsageError, 'Unknown flag "--bogus"');
+Deno.test("splitOffCommandName rejects a flag before the command unless it is a global flag", () => {
+  assertThrows(() => splitOffCommandName(["--bogus", "put"]), UsageError, 'Unknown flag "--bogus"');
 });
 
 Deno.test("positional arguments stay strings, and everything after -- is positional", async () => {

@@ -2,9 +2,9 @@
 
 import { assert, assertEquals, assertGreater, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../../cli/failures.ts";
-import { findCommand, parseLine, splitLine } from "../../../cli/parse/arguments.ts";
-import { HABITS } from "../../../cli/parse/etcdctl_habits.ts";
-import { translationOf } from "../../../cli/run.ts";
+import { findCommand, parseLine, splitOffCommandName } from "../../../cli/parse/arguments.ts";
+import { ETCDCTL_TRANSLATION_RULES } from "../../../cli/parse/etcdctl_habits.ts";
+import { translateIfEtcdctl } from "../../../cli/run.ts";
 import { ETCDCTL } from "../../support/etcd/servers.ts";
 import { needs } from "../../support/needs.ts";
 import { run } from "../../../tools/run.ts";
@@ -12,14 +12,14 @@ import { withNode } from "../in_process_node.ts";
 
 /** @throws if the program knows no such command or flag */
 async function checkIsOurs(args: readonly string[]): Promise<void> {
-  const { name = "", rest } = splitLine(args);
+  const { name = "", rest } = splitOffCommandName(args);
   await parseLine(await findCommand({ name, rest }), rest);
 }
 
 /** @throws unless a line is ours, has a translation, or gets an answer */
 async function checkIsHandled(args: readonly string[]): Promise<void> {
   try {
-    await checkIsOurs(await translationOf(args) ?? args);
+    await checkIsOurs(await translateIfEtcdctl(args) ?? args);
   } catch (error) {
     assertMatch((error as Error).message, /^Unsupported .* of etcdctl: /, args.join(" "));
   }
@@ -53,15 +53,15 @@ Deno.test(
 );
 
 Deno.test("every etcdctl compatibility entry translates to a valid command or gives advice that names existing commands", async () => {
-  for (const habit of HABITS) {
+  for (const habit of ETCDCTL_TRANSLATION_RULES) {
     const [, paths = "", flag] = /^([a-z |-]*?) ?(--\S+)?$/.exec(habit.typed) ?? [];
     for (const path of (paths || "get").split("|")) {
       const args = [...path.split(" "), ...flag ? [flag.replace("*", "7")] : []];
       if ("means" in habit) {
-        await checkIsOurs(await translationOf(args) ?? args);
+        await checkIsOurs(await translateIfEtcdctl(args) ?? args);
         continue;
       }
-      await assertRejects(() => translationOf(args), UsageError, habit.answer, habit.typed);
+      await assertRejects(() => translateIfEtcdctl(args), UsageError, habit.answer, habit.typed);
       for (
         const [, named = ""] of habit.answer.matchAll(
           /raftkv ((?:lease|member|role|token) [a-z]+|[a-z]+)/g,
@@ -73,7 +73,7 @@ Deno.test("every etcdctl compatibility entry translates to a valid command or gi
   }
 });
 
-Deno.test("translationOf converts etcdctl command lines to raftkv command lines", async () => {
+Deno.test("translateIfEtcdctl converts etcdctl command lines to raftkv command lines", async () => {
   const lines = {
     "get a --prefix --keys-only --limit 0 --rev=0": "list a --keys-only",
     "get --prefix=true a --count-only --rev 5 -w fields": null,
@@ -89,12 +89,12 @@ Deno.test("translationOf converts etcdctl command lines to raftkv command lines"
     "del a --keepalive-time --dry-run": "del a --dry-run",
   };
   for (const [line, ours] of Object.entries(lines)) {
-    const translate = () => translationOf(line.split(" "));
+    const translate = () => translateIfEtcdctl(line.split(" "));
     if (ours === null) await assertRejects(translate, UsageError, "JSON with --json");
     else assertEquals((await translate())?.join(" "), ours);
   }
   for (const line of ["watch --key a", "serve --cert c", "import url --user u", "put a --bogus"]) {
-    assertEquals(await translationOf(line.split(" ")), null, line);
+    assertEquals(await translateIfEtcdctl(line.split(" ")), null, line);
   }
 });
 

@@ -1,11 +1,11 @@
 // A folder that changes while it is read. The test of exclusions runs between two reads, and makes the change.
 
 import { assertEquals, assertThrows } from "@std/assert";
-import { type Folder, readFolder } from "../../../cli/sources/folder.ts";
+import { type FolderContents, readFolder } from "../../../cli/sources/folder.ts";
 import { folderOf } from "../commands/sync/sources.ts";
 import { unlessWindows } from "../../support/windows.ts";
 
-function textsOf({ values }: Folder): Record<string, string> {
+function textsOf({ values }: FolderContents): Record<string, string> {
   return Object.fromEntries(Array.from(values, ([name, { json }]) => [name, JSON.parse(json)]));
 }
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { readYaml } from "../../../cli/sources/yaml.ts";
-import { YamlText } from "../../../cli/sources/yaml_documents.ts";
+import { BoundedYamlParser } from "../../../cli/sources/yaml_documents.ts";
 import { MemoryBudget, TooComplex } from "../../../cli/sources/yaml_memory.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -30,7 +30,12 @@ Deno.test("every memory-hungry YAML construct counts against the memory budget",
     `a: "${"x".repeat(35_000)}"`,
   ];
   for (const text of texts) {
-    assertThrows(() => new YamlText(text, smallBudget()), TooComplex, ADVICE, text.slice(0, 9));
+    assertThrows(
+      () => new BoundedYamlParser(text, smallBudget()),
+      TooComplex,
+      ADVICE,
+      text.slice(0, 9),
+    );
   }
 });
 
@@ -41,7 +46,7 @@ Deno.test("ordinary YAML of the maximum size fits the memory budget", () => {
     "key123456: 1\n",
     `script: |\n${"  [1,2,3,4,5,6,7,8,9]\n".repeat(20)}`,
   ];
-  for (const unit of units) new YamlText(unit.repeat(8_389 / unit.length), smallBudget());
+  for (const unit of units) new BoundedYamlParser(unit.repeat(8_389 / unit.length), smallBudget());
 });
 
 Deno.test("YAML merges and nesting count against the memory budget that remains after parsing", () => {
@@ -51,7 +56,7 @@ Deno.test("YAML merges and nesting count against the memory budget that remains 
     `a: ${"[1,".repeat(100)}${"x".repeat(8_000)}${"]".repeat(100)}`,
   ];
   for (const text of texts) {
-    new YamlText(text, smallBudget());
+    new BoundedYamlParser(text, smallBudget());
     assertThrows(() => readYaml(text, smallBudget()), TooComplex, ADVICE);
     assertEquals(readYaml(text).length, 1);
   }
@@ -59,7 +64,7 @@ Deno.test("YAML merges and nesting count against the memory budget that remains 
 
 Deno.test("the YAML parser records only the first of many warnings", () => {
   const counts: number[] = [];
-  new YamlText(`[${"!x a,".repeat(100)}]`)
+  new BoundedYamlParser(`[${"!x a,".repeat(100)}]`)
     .forEachDocument(({ warnings }) => counts.push(warnings.length));
   assertEquals(counts, [1]);
 });

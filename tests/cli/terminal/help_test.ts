@@ -1,4 +1,4 @@
-import { examplesOf, walk } from "../../../cli/command.ts";
+import { examplesOf, walkCommands } from "../../../cli/command.ts";
 import { assert, assertEquals } from "@std/assert";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { COMMAND_NAMES, loadCommands } from "../../../cli/commands.ts";
@@ -20,7 +20,7 @@ Deno.test("the help names every command", async () => {
 });
 
 Deno.test("every command prints its usage and examples for both --help and help COMMAND, even with an invalid flag", async () => {
-  for (const { path, command } of walk(COMMANDS)) {
+  for (const { path, command } of walkCommands(COMMANDS)) {
     const [words, examples] = [path.split(" "), examplesOf(command)];
     const { code, stdout } = await raftkv([...words, "--help", "--bogus"]);
     assertEquals(code, 0);
@@ -120,7 +120,7 @@ Deno.test("version and --version print the version in cli/deno.json", async () =
 Deno.test("the help has groups and fits a terminal of 60 columns", async () => {
   assert((await raftkv([])).stdout.includes("\nAccess:\n  auth "));
   const examples = COMMANDS.flatMap(examplesOf);
-  for (const { path } of [{ path: "help" }, ...walk(COMMANDS)]) {
+  for (const { path } of [{ path: "help" }, ...walkCommands(COMMANDS)]) {
     const { stdout } = await raftkv([...path.split(" "), "--help"], {
       isTerminal: true,
       columns: 60,

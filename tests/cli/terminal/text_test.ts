@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { rawJson, RawValue } from "@raftkv/client";
 import { describeStatus } from "../../../cli/commands/status.ts";
 import { parseDurationMs } from "../../../cli/parse/units.ts";
-import { printable, printablePair, printableValue } from "../../../cli/terminal/printable.ts";
+import { formatPairForPipe, printable, printableValue } from "../../../cli/terminal/printable.ts";
 import { progressLine } from "../../../cli/terminal/progress.ts";
 import { styleOf } from "../../../cli/terminal/style.ts";
 import { closestString, levenshteinDistance } from "../../../core/closest_string.ts";
@@ -56,9 +56,12 @@ Deno.test("printable leaves text unchanged unless it contains newlines or termin
   assertEquals(printable("\x1b[31mred"), '"\\u001b[31mred"');
   assertEquals(printable("\x9b31m"), '"\\u009b31m"');
   assertEquals(printable("abc\u202edef"), '"abc\\u202edef"');
-  assertEquals(printablePair({ key: "k", raw: rawJson('{"a":[1,2.50]}') }), 'k = {"a":[1,2.50]}');
+  assertEquals(
+    formatPairForPipe({ key: "k", raw: rawJson('{"a":[1,2.50]}') }),
+    'k = {"a":[1,2.50]}',
+  );
   assertEquals(printableValue(rawJson('{ "a": "Zo\\u00eb \\u001b" }')), '{"a":"Zoë \\u001b"}');
-  assertEquals(printablePair({ key: "a\tb", raw: rawJson("5") }), '"a\\tb" = 5');
+  assertEquals(formatPairForPipe({ key: "a\tb", raw: rawJson("5") }), '"a\\tb" = 5');
   assertEquals(printableValue(new RawValue('"/w=="', "base64")), "base64:/w==");
   assertEquals(printableValue(rawJson('"\\ud800x"')), '"\\ud800x"');
 });

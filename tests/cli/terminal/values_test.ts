@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from 
 import { run } from "@raftkv/cli";
 import { rawJson } from "@raftkv/client";
 import { describeBytes, hexdump } from "../../../cli/terminal/binary.ts";
-import { terminalValue } from "../../../cli/terminal/printable.ts";
+import { formatValueForTerminal } from "../../../cli/terminal/printable.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
@@ -17,7 +17,7 @@ const POD = bytesOf("k8s\0\n\x02v1\x12\x03Pod\xff\x1b[2Jnginx");
 const READABLE = "23 bytes |k8s...v1..Pod..[2Jnginx|";
 const TERMINAL = { isTerminal: true };
 
-Deno.test("terminalValue quotes strings so that they cannot be mistaken for numbers, JSON or bytes", () => {
+Deno.test("formatValueForTerminal quotes strings so that they cannot be mistaken for numbers, JSON or bytes", () => {
   const shown = {
     "5": "5",
     '"5"': '"5"',
@@ -36,7 +36,7 @@ Deno.test("terminalValue quotes strings so that they cannot be mistaken for numb
     '"k8s\\u0000\\u0012Pod"': "8 bytes |k8s..Pod|",
   };
   for (const [json, text] of Object.entries(shown)) {
-    assertEquals(terminalValue({ key: "k", raw: rawJson(json) }), text);
+    assertEquals(formatValueForTerminal({ key: "k", raw: rawJson(json) }), text);
   }
 });
 

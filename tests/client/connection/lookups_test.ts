@@ -1,11 +1,14 @@
 import { assertEquals } from "@std/assert";
-import { ShadowLookups } from "../../../client/runtime/deno_lookups.ts";
+import { ProbingDnsTracker } from "../../../client/runtime/deno_lookups.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 function standIns() {
   const answers: ((hasAddress: boolean) => void)[] = [];
   const time = new VirtualTime();
-  const lookups = new ShadowLookups(() => new Promise((resolve) => answers.push(resolve)), time);
+  const lookups = new ProbingDnsTracker(
+    () => new Promise((resolve) => answers.push(resolve)),
+    time,
+  );
   return { answers, time, lookups };
 }
 
@@ -38,7 +41,7 @@ Deno.test("a successful DNS lookup unblocks waiting dials", async () => {
 
 Deno.test("a DNS lookup that throws, as without permission, does not block dials", async () => {
   const time = new VirtualTime();
-  const lookups = new ShadowLookups(() => Promise.reject(new Error("No permission")), time);
+  const lookups = new ProbingDnsTracker(() => Promise.reject(new Error("No permission")), time);
   lookups.onRedial("http://n1.test");
   await time.settle();
   assertEquals(lookups.waitReasonOf("http://n1.test"), null);

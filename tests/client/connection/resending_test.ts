@@ -8,7 +8,7 @@ import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { NodeConnection } from "@raftkv/client/node-connection";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { clientTransport } from "../../../cli/connect/client_transport.ts";
-import { sendingOnce } from "../../../client/runtime/choice.ts";
+import { nonResendingFetch } from "../../../client/runtime/choice.ts";
 import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
@@ -120,7 +120,7 @@ Deno.test("NodeConnection.send does not resend a request whose connection breaks
 
 Deno.test("sendingOnce provides a fetch that never resends only in Deno and Node", () => {
   const process = { versions: { node: "22.0.0" } };
-  const sendsOnce = (scope: object) => sendingOnce(fetch, scope) !== null;
+  const sendsOnce = (scope: object) => nonResendingFetch(fetch, scope) !== null;
   const named = (userAgent: string) => sendsOnce({ process, navigator: { userAgent } });
   assertEquals([{ Deno }, { process }, {}].map(sendsOnce), [true, true, false]);
   assertEquals(

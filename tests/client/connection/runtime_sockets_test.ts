@@ -4,7 +4,10 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import type { ConnectOptions } from "@raftkv/client";
-import { IDLE_MS, IDLE_SOCKET_MS_MAX } from "../../../client/connection/limits.ts";
+import {
+  REFERENCED_SOCKET_IDLE_MS_MAX,
+  UNREFERENCED_SOCKET_IDLE_MS_MAX,
+} from "../../../client/connection/limits.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -203,8 +206,12 @@ Deno.test(
         readonly number = sockets.push(this);
       },
       setTimeout(ring: () => void, delayMs: number) {
-        if (delayMs === IDLE_SOCKET_MS_MAX - IDLE_MS) kept.resolve(ring);
-        return delayMs <= IDLE_MS ? setTimeout(ring, delayMs) : { unref() {} };
+        if (delayMs === UNREFERENCED_SOCKET_IDLE_MS_MAX - REFERENCED_SOCKET_IDLE_MS_MAX) {
+          kept.resolve(ring);
+        }
+        return delayMs <= REFERENCED_SOCKET_IDLE_MS_MAX
+          ? setTimeout(ring, delayMs)
+          : { unref() {} };
       },
     };
     const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
@@ -370,7 +377,7 @@ Deno.test(
     for (let count = 0; count < 100; count++) rest(idleSocketCloser(), "once");
     for (const name of ["first", "second"]) rest(lasting, name);
     // Timers of the same delay ring in their order.
-    await new Promise((resolve) => setTimeout(resolve, ${IDLE_MS}));
+    await new Promise((resolve) => setTimeout(resolve, ${REFERENCED_SOCKET_IDLE_MS_MAX}));
     console.log(closed.length, closed.at(-1));`);
     assertEquals(printed, "69 first");
   },

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { encodeFrame, joined, OPCODES } from "../../../client/runtime/frames.ts";
+import { concatBytes, encodeFrame, OPCODES } from "../../../client/runtime/frames.ts";
 import { TcpWebSocket } from "../../../client/runtime/tcp_web_socket.ts";
 import { until } from "../../support/harness/until.ts";
 
@@ -16,7 +16,7 @@ function frameOf(first: number, payload: Uint8Array): Uint8Array {
     : length < 65_536
     ? [126, length >> 8, length]
     : [127, 0, 0, 0, 0, 0, length >> 16, length >> 8, length];
-  return joined([Uint8Array.of(first, ...size), payload]);
+  return concatBytes([Uint8Array.of(first, ...size), payload]);
 }
 
 /** Returns the opcode and the text of a client's short frame. */
@@ -58,7 +58,10 @@ Deno.test("TcpWebSocket decodes messages of every length encoding, however the b
   for (const [size, sent] of [[1, texts.slice(0, 4)], [997, texts], [Infinity, texts]] as const) {
     const { socket, request, accepted, events, writer } = await dialed();
     assertStringIncludes(request, "GET /store/v1/ws HTTP/1.1\r\nHost: kv.test:81\r\n");
-    const bytes = joined([encode(accepted), ...sent.map((text) => frameOf(0x81, encode(text)))]);
+    const bytes = concatBytes([
+      encode(accepted),
+      ...sent.map((text) => frameOf(0x81, encode(text))),
+    ]);
     for (let at = 0; at < bytes.length; at += size) void writer.write(bytes.slice(at, at + size));
     void writer.close();
     await until("the end", () => events.includes("close"));
@@ -70,7 +73,7 @@ Deno.test("TcpWebSocket decodes messages of every length encoding, however the b
 Deno.test("TcpWebSocket responds to a ping between message fragments, and joins a character split across them", async () => {
   const { socket, accepted, written, events, writer } = await dialed();
   const euro = encode("€");
-  void writer.write(joined([
+  void writer.write(concatBytes([
     encode(accepted),
     frameOf(0x01, euro.subarray(0, 1)),
     frameOf(0x89, encode("there?")),
@@ -85,7 +88,7 @@ Deno.test("TcpWebSocket responds to a ping between message fragments, and joins 
 
 Deno.test("TcpWebSocket emits an empty message event for a partial frame as a sign of life", async () => {
   const { socket, accepted, events, writer } = await dialed();
-  void writer.write(joined([encode(accepted), frameOf(0x81, encode("large")).subarray(0, 4)]));
+  void writer.write(concatBytes([encode(accepted), frameOf(0x81, encode("large")).subarray(0, 4)]));
   await until("a sign of life", () => events.length > 1);
   assertEquals(events, ["open", undefined]);
   socket.close();
@@ -118,7 +121,7 @@ for (const [name, bytes] of Object.entries(ENDINGS)) {
   Deno.test(`${name} closes the WebSocket, and later frames are ignored`, async () => {
     const { accepted, written, events, writer, signal } = await dialed();
     void writer.write(
-      joined([encode(accepted), Uint8Array.from(bytes), frameOf(0x81, encode("x"))]),
+      concatBytes([encode(accepted), Uint8Array.from(bytes), frameOf(0x81, encode("x"))]),
     );
     await until("the end", () => signal.aborted);
     assertEquals(events, ["open", "close"]);

@@ -1,6 +1,6 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { anyAborted } from "../../../cli/stop_signal.ts";
+import { waitForAnyAbort } from "../../../cli/stop_signal.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** Three nodes, of which only the last responds after the first watch has begun. A watch gets one bookmark. */
@@ -12,7 +12,7 @@ function twoFallSilent() {
     const { hostname, pathname } = new URL(address);
     if (pathname === "/v1/watch") watched.push(hostname);
     const isLater = watched.length > 1 || time.nowMs() > 0;
-    if (isLater && hostname !== "n3.test") await anyAborted(signal!);
+    if (isLater && hostname !== "n3.test") await waitForAnyAbort(signal!);
     signal!.throwIfAborted();
     const body = pathname === "/health"
       ? '{"status":"ok"}'

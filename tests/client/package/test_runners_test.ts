@@ -3,7 +3,7 @@
 import { runInNewContext } from "node:vm";
 import { assertEquals } from "@std/assert";
 import { classifyNetworkError } from "../../../client/wire/network_failure.ts";
-import { Subchannel } from "../../../client/connection/subchannel.ts";
+import { SocketConnection } from "../../../client/connection/subchannel.ts";
 import { withCause } from "../../../client/kv_error.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
@@ -16,7 +16,7 @@ Deno.test("a socket sends a request although queueMicrotask is replaced", async 
     addEventListener() {},
   });
   const context = { open, timers, onAnnounced() {}, onPart() {}, onChange() {} };
-  const { socket } = new Subchannel("http://n1.test", context);
+  const { socket } = new SocketConnection("http://n1.test", context);
   const { queueMicrotask } = globalThis;
   globalThis.queueMicrotask = () => {};
   try {

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertLess, assertMatch, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
-import { anyAborted } from "../../../cli/stop_signal.ts";
+import { waitForAnyAbort } from "../../../cli/stop_signal.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
 import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
@@ -73,7 +73,7 @@ Deno.test("a lease that cannot be renewed aborts its signal with the cause of th
     const { signal } = await time.run(kv.lease({ ttl: 6 }));
     // The last renewal has too little time for a response.
     cluster.fault = () => time.nowMs() > 5_700 ? "hang" : fault();
-    await time.run(anyAborted(signal));
+    await time.run(waitForAnyAbort(signal));
     assertEquals(signal.reason.code, "lease_not_found");
     assertMatch(signal.reason.message, text);
     assertMatch(signal.reason.cause.message, text);

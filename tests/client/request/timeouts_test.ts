@@ -4,8 +4,8 @@ import type { ClaimStore } from "../../../client/lease/claim_store.ts";
 import { claim } from "../../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
-import { follow } from "../../../client/watch/watcher.ts";
-import { QueuePlaces } from "../../../client/lease/places.ts";
+import { watchWithReconnects } from "../../../client/watch/watcher.ts";
+import { LockQueuePositions } from "../../../client/lease/places.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
@@ -84,11 +84,15 @@ Deno.test("a watch retries its initial listing after a timeout or a compaction, 
       return answer instanceof KvError ? Promise.reject(answer) : Promise.resolve(answer);
     },
   };
-  const events = follow(parts, { initial: true });
+  const events = watchWithReconnects(parts, { initial: true });
   assertEquals((await events.next()).value, { type: "reset", revision: 7, entries: [] });
   await events.return();
   answers.push(failed("invalid_key"));
-  await assertRejects(() => follow(parts, { initial: true }).next(), KvError, "invalid_key");
+  await assertRejects(
+    () => watchWithReconnects(parts, { initial: true }).next(),
+    KvError,
+    "invalid_key",
+  );
 });
 
 Deno.test("aborting a watch's signal rejects next() and cancels a response body that never ends", async () => {
@@ -113,7 +117,7 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
   const store: Partial<ClaimStore> = {
     timers: time,
     random: () => 0,
-    places: new QueuePlaces({
+    places: new LockQueuePositions({
       timers: time,
       lastUnknownMs: () => -Infinity,
       revoke: () => Promise.resolve(),

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { RequestScope } from "../../../client/time/request_scope.ts";
 import {
-  SESSION_LENGTH_MAX,
+  IN_FLIGHT_WRITE_LENGTH_MAX,
   SESSION_WINDOW,
   type SessionSequence,
   WriteSession,
@@ -126,7 +126,7 @@ Deno.test("large writes wait in order for the session's size budget, and an over
   const session = new WriteSession();
   const started: string[] = [];
   const write = async (name: string, share: number) => {
-    const ticket = await session.take(scope, open, SESSION_LENGTH_MAX * share);
+    const ticket = await session.take(scope, open, IN_FLIGHT_WRITE_LENGTH_MAX * share);
     started.push(name);
     return ticket;
   };
@@ -151,7 +151,7 @@ Deno.test("aborting a waiting large write unblocks the write behind it", async (
   const take = (giveUp: AbortController, length: number) =>
     session.take(new RequestScope(time, 1_000, [giveUp.signal]), open, length);
   await take(patient, 1);
-  const long = take(impatient, SESSION_LENGTH_MAX);
+  const long = take(impatient, IN_FLIGHT_WRITE_LENGTH_MAX);
   const next = take(patient, 1);
   impatient.abort(new RangeError("Enough"));
   await assertRejects(() => long, RangeError);

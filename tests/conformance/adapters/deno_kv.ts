@@ -3,15 +3,15 @@
 import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
-import { MAX } from "../../../client/denokv/refusal.ts";
-import { WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
-import { ORDERED_BYTES_MAX } from "../../../server/node/direct_calls.ts";
+import { KV_LIMITS } from "../../../client/denokv/refusal.ts";
+import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
+import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import type { Client, Transport } from "../transport.ts";
 import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
 import { REASONS } from "./reasons.ts";
 
 const DENO_KV = {
-  limits: { keyBytesMax: MAX.writeKeyBytes, valueBytesMax: MAX.valueBytes },
+  limits: { keyBytesMax: KV_LIMITS.writeKeyBytes, valueBytesMax: KV_LIMITS.valueBytes },
   storedKeyOf: (key: string) =>
     `deno/default/${key.split("/").map((part) => part && `'${part}'`).join("/")}`,
 };
@@ -38,7 +38,7 @@ export const DENO_KV_WEBSOCKET: Transport = {
       return { routes: [valueBytes > MESSAGE_BYTES_MAX ? HTTP_WRITE : "WebSocket atomicWrite"] };
     }
     const first = "WebSocket snapshotRead";
-    return { routes: valueBytes > WINDOW_BYTES ? [first, HTTP_READ] : [first] };
+    return { routes: valueBytes > RESPONSE_MEMORY_WINDOW_BYTES ? [first, HTTP_READ] : [first] };
   },
   open: remote("WebSocket"),
 };
@@ -50,8 +50,10 @@ export const DENO_KV_IN_PROCESS: Transport = {
   exceptions: { separatesTraces: REASONS.notRemote },
   mayHedge: true,
   pathOf(call, valueBytes) {
-    if (call !== "get") return { routes: [HTTP_WRITE], usesHono: valueBytes > ORDERED_BYTES_MAX };
-    const usesHono = valueBytes > WINDOW_BYTES;
+    if (call !== "get") {
+      return { routes: [HTTP_WRITE], usesHono: valueBytes > ORDERED_WRITE_BYTES_MAX };
+    }
+    const usesHono = valueBytes > RESPONSE_MEMORY_WINDOW_BYTES;
     return { routes: usesHono ? [HTTP_READ, HTTP_READ] : [HTTP_READ], usesHono };
   },
   async open(options, owned) {

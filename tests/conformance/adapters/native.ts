@@ -3,7 +3,7 @@
 import { connect, type Kv } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { RaftKV } from "@raftkv/embed";
-import { ORDERED_BYTES_MAX } from "../../../server/node/direct_calls.ts";
+import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import { MARGIN_BYTES } from "../sizes.ts";
 import type { Client, Transport } from "../transport.ts";
 import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
@@ -50,7 +50,7 @@ export const NATIVE_IN_PROCESS: Transport = {
   exceptions: { separatesTraces: REASONS.notRemote },
   pathOf: (call, valueBytes) => ({
     routes: [HTTP_ROUTES[call]],
-    usesHono: call === "put" && valueBytes > ORDERED_BYTES_MAX,
+    usesHono: call === "put" && valueBytes > ORDERED_WRITE_BYTES_MAX,
   }),
   async open(options, owned) {
     const kv = owned.use(await RaftKV.open(options));

@@ -1,9 +1,9 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { freeBytes, transientBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
 
 Deno.test("freeBytes makes all views of the buffer unreadable, and a second call does nothing", () => {
-  const bytes = transientBytes(100).fill(7);
+  const bytes = allocateTransientBytes(100).fill(7);
   const view = bytes.subarray(10, 20);
   freeBytes(bytes.subarray(50));
   freeBytes(bytes);

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
-  predecessorOf,
-  storesToRollBackFrom,
+  backupGroupsForRollback,
+  backupsOfPreviousStore,
   storeToRestore,
 } from "@raftkv/core/identity/internal";
 
@@ -35,13 +35,13 @@ Deno.test("a rollback uses the running store's backups, or else those of the onl
   for (const [running, found, read] of rows) {
     const stores = found.split(" ").map(storeOf);
     for (const order of [stores, stores.toReversed()]) {
-      const chosen = storesToRollBackFrom(order, storeOf(running).latest);
+      const chosen = backupGroupsForRollback(order, storeOf(running).latest);
       assertEquals(chosen.map(({ name }) => name).join(" "), read, found);
     }
   }
 });
 
-Deno.test("predecessorOf returns the only store whose backups ended before the running store began", () => {
+Deno.test("backupsOfPreviousStore returns the only store whose backups ended before the running store began", () => {
   const taken = (storeId: string, times: { sinceMs: number; takenAtMs: number }) => {
     const latest = { revision: 9, clusterId: "c", storeId, ...times };
     return { latest, backups: [latest] };
@@ -50,7 +50,7 @@ Deno.test("predecessorOf returns the only store whose backups ended before the r
   const second = taken("b", { sinceMs: 30, takenAtMs: 40 });
   const running = taken("c", { sinceMs: 50, takenAtMs: 90 });
   const accidental = taken("d", { sinceMs: 60, takenAtMs: 70 });
-  assertEquals(predecessorOf([running], [second, running, accidental]), [second]);
-  assertEquals(predecessorOf([running], [running, accidental]), []);
-  assertEquals(predecessorOf([running], [first, second, running]), []);
+  assertEquals(backupsOfPreviousStore([running], [second, running, accidental]), [second]);
+  assertEquals(backupsOfPreviousStore([running], [running, accidental]), []);
+  assertEquals(backupsOfPreviousStore([running], [first, second, running]), []);
 });

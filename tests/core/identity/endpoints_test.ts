@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import {
-  beganEmpty,
   decodeStoreMediaRange,
   encodeStoreMediaRange,
   findReplacementStore,
   groupByStore,
   type NodeStoreReport,
+  replacementBeganEmpty,
   type StoreIdentity,
 } from "@raftkv/core/identity/internal";
 
@@ -54,7 +54,7 @@ Deno.test("decodeStoreMediaRange reads the store id only from the RaftKV media t
   assertEquals(encodeStoreMediaRange({ clusterId: "a, b", storeId: null }), null);
 });
 
-Deno.test("beganEmpty detects a fresh replacement store by its low log index, or else by an equal cluster id", () => {
+Deno.test("replacementBeganEmpty detects a fresh replacement store by its low log index, or else by an equal cluster id", () => {
   const cases = [
     { clusterId: "a", membersIndex: 3, isEmpty: true },
     { clusterId: "b", membersIndex: 3, isEmpty: true },
@@ -63,6 +63,10 @@ Deno.test("beganEmpty detects a fresh replacement store by its low log index, or
     { clusterId: "b", membersIndex: null, isEmpty: false },
   ];
   for (const { isEmpty, ...successor } of cases) {
-    assertEquals(beganEmpty(successor, { clusterId: "a" }), isEmpty, JSON.stringify(successor));
+    assertEquals(
+      replacementBeganEmpty(successor, { clusterId: "a" }),
+      isEmpty,
+      JSON.stringify(successor),
+    );
   }
 });

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
-import { type CommittedPoint, compareHistories } from "../../../core/identity/history.ts";
+import { type CommitWithTermHistory, compareHistories } from "../../../core/identity/history.ts";
 import { type Pair, position } from "../../support/harness/raft_messages.ts";
 
 type Start = readonly [index: number, term: number, timeMs?: number];
 
-function point(last: Pair, ...starts: Start[]): CommittedPoint {
+function point(last: Pair, ...starts: Start[]): CommitWithTermHistory {
   const terms = starts.map(([index, term, timeMs = 0]) => ({ ...position([index, term]), timeMs }));
   return { last: position(last), ...terms.length > 0 && { history: { sinceMs: 0, terms } } };
 }

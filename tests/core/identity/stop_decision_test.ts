@@ -6,8 +6,8 @@ import {
   checkNodeIdentity,
   ContentsOutvotedError,
   type IdentityObservation,
-  type ListedNode,
   type MemberList,
+  type NodeWithClusterSetting,
   type OwnMembership,
 } from "@raftkv/core/internal";
 import {
@@ -199,7 +199,7 @@ Deno.test("an empty node waits if a listed member follows another cluster, and e
 Deno.test("a node that ran alone exits once the cluster in its settings exists, unless it was restored", () => {
   const listed = { clusterId: "d", members: members("n1 n2") };
   const alone = { clusterId: "c", nodeId: N1, members: members("n1=A"), snapshotIndex: 0, listed };
-  const verdictOf = (own: ListedNode, index: number) => {
+  const verdictOf = (own: NodeWithClusterSetting, index: number) => {
     const surveys = [{ member: listed.members[1]!, answer: { ...listed, nodeId: N2, index } }];
     return verdictOn({ kind: "listed_cluster", own, surveys });
   };

@@ -10,7 +10,7 @@ import {
   STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
-import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
+import { FIRST_VERSIONS_OF_COMMAND_PARTS } from "../../../core/kv/commands/part_versions.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
 import { clusterVersionOf, RELEASES } from "../../compat/release.ts";
 
@@ -52,7 +52,9 @@ Deno.test("the command and operation kinds of each released state version never 
     rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
   );
   for (const [at, released] of RELEASED.entries()) {
-    for (const [table, versions] of Object.entries({ command, ...PART_VERSIONS })) {
+    for (
+      const [table, versions] of Object.entries({ command, ...FIRST_VERSIONS_OF_COMMAND_PARTS })
+    ) {
       const kinds = Object.keys(versions).filter((kind) => versions[kind] === at + 1);
       assertEquals(kinds.join(" "), released[table] ?? "", `${table} of version ${at + 1}`);
     }
@@ -74,7 +76,7 @@ Deno.test("requiredStateVersion is that of a command's newest part, however deep
   const inner = { kind: "commit", operations: [{ kind: "get", key: "k" }] } as const;
   const nested = { kind: "commit", operations: [], otherwise: [inner] } as unknown as Command;
   assertEquals(requiredStateVersion(nested), 1);
-  const operations: Record<string, number> = PART_VERSIONS["operation"]!;
+  const operations: Record<string, number> = FIRST_VERSIONS_OF_COMMAND_PARTS["operation"]!;
   operations["get"] = 5;
   try {
     assertEquals(requiredStateVersion(nested), 5);

@@ -1,7 +1,7 @@
 import { assertEquals, assertLess, assertThrows } from "@std/assert";
 import { DecodeError } from "@raftkv/core/codec";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { FRAME_BYTES, REPLY_BYTES_MAX } from "../../../core/kv/snapshot/frame_bounds.ts";
+import { FRAME_TARGET_BYTES, REPLY_BYTES_MAX } from "../../../core/kv/snapshot/frame_bounds.ts";
 import { snapshotOf } from "../../../core/kv/snapshot/snapshot.ts";
 import { emptyState } from "../../../core/kv/state.ts";
 import { joined, put, restored, snapshotBytes } from "./apply.ts";
@@ -32,14 +32,14 @@ Deno.test(
 Deno.test("a snapshot frame holds at most one of a session's large cached replies", heavy, () => {
   const store = new Subject(STATE_VERSIONS.latest);
   cacheLargestReplies(store, 3);
-  assertLess(store.restart(), FRAME_BYTES + REPLY_BYTES_MAX);
+  assertLess(store.restart(), FRAME_TARGET_BYTES + REPLY_BYTES_MAX);
 });
 
 Deno.test("a snapshot splits a long history's revision timestamps into normal-sized frames", () => {
   const marks = Array.from({ length: 50_000 }, (_, at) => ({ revision: at, timeMs: at * 60_000 }));
   const state = { ...emptyState(), version: STATE_VERSIONS.latest, resumeFloor: 1, marks };
   const frames = [...snapshotOf(state)];
-  for (const { length } of frames) assertLess(length, FRAME_BYTES + 16);
+  for (const { length } of frames) assertLess(length, FRAME_TARGET_BYTES + 16);
   assertEquals(snapshotBytes(restored(joined(frames))), joined(frames));
 });
 

@@ -4,8 +4,8 @@ import { Arena } from "../../../core/kv/records/arena.ts";
 import {
   History,
   type HistoryReader,
+  type OldKeyVersions,
   type PastRecord,
-  type Versions,
 } from "../../../core/kv/mvcc/history.ts";
 import { RecordTable } from "../../../core/kv/mvcc/record_table.ts";
 import { Tree } from "../../../core/kv/records/tree.ts";
@@ -59,7 +59,7 @@ Deno.test("adding or dropping a version of a key copies amortized O(1) other ver
 /** A past, and the plain list that it stands for. */
 class Written {
   readonly #arena = new Arena();
-  readonly #tree = new Tree<Versions>();
+  readonly #tree = new Tree<OldKeyVersions>();
   readonly history = new History(this.#arena, this.#tree);
   readonly #records = new RecordTable(this.#arena);
   #ended: { readonly key: Key; readonly modRevision: number; readonly endRevision: number }[] = [];

@@ -1,7 +1,7 @@
 // A range of etcd's API that is read page by page has the result of one that is read whole.
 
 import { assert, assertEquals } from "@std/assert";
-import { finishSteps, pagingReader } from "@raftkv/core/internal";
+import { createPagedRangeReader, finishSteps } from "@raftkv/core/internal";
 import {
   type EtcdRange,
   type EtcdReader,
@@ -49,7 +49,7 @@ Deno.test(
     for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
       const asked = range(under("k/"), each);
       const whole = finishSteps(readEtcdRange(reader, asked));
-      const { pages, count, more } = finishSteps(pagingReader(2)(reader, asked));
+      const { pages, count, more } = finishSteps(createPagedRangeReader(2)(reader, asked));
       assertEquals(
         [count, more, summaryOf([...pages!.read()].flat())],
         [whole.count, whole.more, summaryOf(whole.records)],
@@ -60,7 +60,7 @@ Deno.test(
 );
 
 Deno.test("the ranges of one request share a budget of records in memory, and larger ones are paged", () => {
-  const [reader, read] = [filled(), pagingReader(1_000)];
+  const [reader, read] = [filled(), createPagedRangeReader(1_000)];
   const results = [600, 600, 400, 1].map((limit) =>
     finishSteps(read(reader, range(under("k/"), { limit })))
   );
@@ -70,7 +70,7 @@ Deno.test("the ranges of one request share a budget of records in memory, and la
 });
 
 Deno.test("a request caches only its most recently sorted range, and rereads it without sorting", () => {
-  const [reader, read] = [filled(), pagingReader(0)];
+  const [reader, read] = [filled(), createPagedRangeReader(0)];
   const [first, second] = [1, 2].map(() =>
     finishSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!
   );

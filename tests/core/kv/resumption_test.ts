@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { EventHistory, eventsToResume, finishSteps } from "@raftkv/core/internal";
+import { EventHistory, finishSteps, missedEventsIfResumable } from "@raftkv/core/internal";
 import {
   type Command,
   type Key,
@@ -13,9 +13,9 @@ import {
   type WatchScope,
 } from "@raftkv/core/kv";
 import {
-  BOUND_BYTES_MAX,
   CompactedDeletions,
   DELETED_RANGES_MAX,
+  RANGE_BOUND_BYTES_MAX,
 } from "../../../core/kv/mvcc/compacted_deletions.ts";
 import { del, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -69,7 +69,7 @@ class Store {
   /** Returns the events that a resumed watch gets, or null if it is refused. */
   resume(watch: KeyRange & Partial<WatchScope> & { needsPrevious?: true }, next: number) {
     const { needsPrevious = false } = watch;
-    return eventsToResume(finishSteps(this.spanOf(watch)), { next, needsPrevious })
+    return missedEventsIfResumable(finishSteps(this.spanOf(watch)), { next, needsPrevious })
       ?.map(({ key, record }) => `${record === null ? "delete" : "put"} ${key}`) ?? null;
   }
 }
@@ -174,7 +174,11 @@ Deno.test("a full CompactedDeletions table still covers every deletion, and its 
     seed: 1,
     numRuns: 8 * DELETED_RANGES_MAX,
   });
-  const heads = ["k", "\xff".repeat(BOUND_BYTES_MAX - 2), "l".repeat(BOUND_BYTES_MAX - 5)];
+  const heads = [
+    "k",
+    "\xff".repeat(RANGE_BOUND_BYTES_MAX - 2),
+    "l".repeat(RANGE_BOUND_BYTES_MAX - 5),
+  ];
   const table = new CompactedDeletions();
   const newest = new Map<string, number>();
   tails.forEach((tail, at) => {
@@ -189,7 +193,7 @@ Deno.test("a full CompactedDeletions table still covers every deletion, and its 
     assertEquals(others, []);
   }
   for (const { start, end, isExact, deleteRevision } of table.capture()) {
-    assert(Math.max(start.length, end?.length ?? 0) <= BOUND_BYTES_MAX);
+    assert(Math.max(start.length, end?.length ?? 0) <= RANGE_BOUND_BYTES_MAX);
     if (isExact) assertEquals(deleteRevision, newest.get(start));
   }
 });

@@ -11,9 +11,9 @@ import {
   type NodeId,
 } from "@raftkv/core/raft";
 import {
+  learnerPromotionChange,
   leaveJoint,
   nextConfiguration,
-  promotionOf,
   withIncarnations,
 } from "../../../core/raft/membership/membership.ts";
 import { voteResult } from "../../../core/raft/quorum.ts";
@@ -177,7 +177,7 @@ Deno.test("a new member that will vote, or replace a voter, is a learner first",
   assertEquals(candidates({ votes: true }), [{ id: N3, replaces: null }]);
   const [, waiting] = path(current, { add: [newcomer(N3, { replaces: N2 })] });
   assertEquals(waiting!.candidates, [{ id: N3, replaces: N2 }]);
-  const done = path(waiting!, promotionOf(waiting!.candidates[0]!)).at(-1);
+  const done = path(waiting!, learnerPromotionChange(waiting!.candidates[0]!)).at(-1);
   assertEquals(done, configuration([N1, N3]));
 });
 

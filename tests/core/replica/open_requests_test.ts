@@ -1,19 +1,19 @@
 import { assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
-import { OpenRequests } from "../../../core/replica/open_requests.ts";
+import { UnansweredRequestTracker } from "../../../core/replica/open_requests.ts";
 
 const READ = { kind: "read", requestId: 1, deadlineMs: 0 } as const;
 const REPLY = { kind: "failed", requestId: 1, reason: "timeout" } as const;
 
 // [P-1]
-Deno.test("OpenRequests throws InvariantViolation on a duplicate reply, a missing reply or a reused request id", () => {
-  const mistakes: [string, (open: OpenRequests) => void][] = [
+Deno.test("UnansweredRequestTracker throws InvariantViolation on a duplicate reply, a missing reply or a reused request id", () => {
+  const mistakes: [string, (open: UnansweredRequestTracker) => void][] = [
     ["one reply at most", (open) => open.onReplies([REPLY, REPLY], 0)],
     ["without a reply", (open) => open.onReplies([], 0)],
     ["distinct ids", (open) => open.onInput(READ)],
   ];
   for (const [rule, make] of mistakes) {
-    const open = new OpenRequests();
+    const open = new UnansweredRequestTracker();
     open.onInput(READ);
     open.onReplies([], 1);
     assertThrows(() => make(open), InvariantViolation, rule);

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { Term } from "@raftkv/core/raft";
-import { PeriodicCommands } from "../../../core/replica/periodic_commands.ts";
+import { MaintenanceCommandProposer } from "../../../core/replica/periodic_commands.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 
 const HEARTBEAT_MS = 100;
@@ -9,7 +9,7 @@ const HEARTBEAT_MS = 100;
 function busy() {
   const machine = Object.assign(new JournalMachine(), { maintenance: () => line("due") });
   const node = { heartbeatDueMs: HEARTBEAT_MS };
-  const maintenance = new PeriodicCommands(machine, { node, random: () => 0 });
+  const maintenance = new MaintenanceCommandProposer(machine, { node, random: () => 0 });
   const proposals = { isOwnPending: false, proposed: 0, addOwn: () => void proposals.proposed++ };
   const flush = (monotonicMs: number) => {
     if (monotonicMs >= node.heartbeatDueMs) node.heartbeatDueMs = monotonicMs + HEARTBEAT_MS;

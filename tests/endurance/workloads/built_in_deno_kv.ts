@@ -4,9 +4,9 @@
 
 import { AssertionError } from "@std/assert";
 import type { DenoKv } from "@raftkv/denokv";
-import { noResponse } from "../../../sim/nodes/clients/store_client.ts";
+import { noResponseFailure } from "../../../sim/nodes/clients/store_client.ts";
 import { BrokenRule } from "../../../sim/nodes/workloads/checkers/failures.ts";
-import { runFolderStep } from "../../../sim/nodes/workloads/deno_kv.ts";
+import { runWatchWriteListStep } from "../../../sim/nodes/workloads/deno_kv.ts";
 import type { Workload } from "../../../sim/nodes/workloads/workload.ts";
 
 /** The largest value that Deno's client sends. */
@@ -23,15 +23,16 @@ export const BUILT_IN_DENO_KV: Workload = {
     async step({ draw, options: { connect } }) {
       Deno.env.set("DENO_KV_ACCESS_TOKEN", connect.token!);
       using kv = await Deno.openKv(`${draw.pick(connect.endpoints)}/deno/data`)
-        .catch((error) => Promise.reject(noResponse(error)));
+        .catch((error) => Promise.reject(noResponseFailure(error)));
       const valueBytesMax = BUILT_IN_VALUE_BYTES_MAX;
-      await runFolderStep(kv as DenoKv, { ledger, draw, valueBytesMax, mayRepeat: true }).catch(
-        (error) => {
-          const isBroken = !(error instanceof AssertionError || error instanceof BrokenRule) &&
-            BROKEN.test(error.message);
-          throw isBroken ? noResponse(error) : error;
-        },
-      );
+      await runWatchWriteListStep(kv as DenoKv, { ledger, draw, valueBytesMax, mayRepeat: true })
+        .catch(
+          (error) => {
+            const isBroken = !(error instanceof AssertionError || error instanceof BrokenRule) &&
+              BROKEN.test(error.message);
+            throw isBroken ? noResponseFailure(error) : error;
+          },
+        );
     },
   }),
 };

@@ -12,13 +12,13 @@ import {
 } from "../../support/etcd/client.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
 import { GrpcClient } from "../../support/etcd/grpc.ts";
-import { noResponse } from "../../../sim/nodes/clients/store_client.ts";
+import { noResponseFailure } from "../../../sim/nodes/clients/store_client.ts";
 import {
-  type Contents,
   digestOf,
-  type Ledger,
+  type ObservedValuesByKey,
+  type WriteLedger,
 } from "../../../sim/nodes/workloads/checkers/ledger.ts";
-import type { Draw } from "../../../sim/nodes/workloads/draw.ts";
+import type { RandomDataSource } from "../../../sim/nodes/workloads/draw.ts";
 import type { Workload } from "../../../sim/nodes/workloads/workload.ts";
 import type { ProcessContext } from "../site/installation.ts";
 
@@ -44,7 +44,10 @@ export const ETCD: Workload<ProcessContext> = {
 };
 
 /** Lists the folder, replaces a key if it is unchanged, and waits for that in a watch. */
-async function update(client: EtcdClient, { ledger, draw }: { ledger: Ledger; draw: Draw }) {
+async function update(
+  client: EtcdClient,
+  { ledger, draw }: { ledger: WriteLedger; draw: RandomDataSource },
+) {
   let listed = 0;
   const contents = await ledger.read({ prefix: FOLDER }, async () => {
     const reply = await succeeded(client.call("range", prefix(FOLDER)));
@@ -73,7 +76,7 @@ async function update(client: EtcdClient, { ledger, draw }: { ledger: Ledger; dr
   }
 }
 
-async function holdLease(client: EtcdClient, draw: Draw): Promise<void> {
+async function holdLease(client: EtcdClient, draw: RandomDataSource): Promise<void> {
   const ID = `${BigInt(draw.between(-(2 ** 31), 2 ** 31 - 1)) * 2n ** 32n + 1n}`;
   const key = `own/etcd/${ID}`;
   await succeeded(client.call("grant", { ID, TTL: 86_400 }));
@@ -86,16 +89,16 @@ async function holdLease(client: EtcdClient, draw: Draw): Promise<void> {
 
 /** Returns a response, or throws what the checker of failures knows. */
 async function succeeded(call: Promise<Reply | null>): Promise<Reply> {
-  const reply = await call.catch((error) => Promise.reject(noResponse(error)));
-  if (reply === null) throw noResponse("A stream has ended");
+  const reply = await call.catch((error) => Promise.reject(noResponseFailure(error)));
+  if (reply === null) throw noResponseFailure("A stream has ended");
   // The gateway wraps the failure of a stream.
   const { code, message } = typeof reply.error === "object" ? reply.error as Reply : reply;
   if (message === undefined) return reply;
   assert(TRANSIENT.test(`${code} ${message}`), `${code} ${message}`);
-  throw noResponse(message);
+  throw noResponseFailure(message);
 }
 
-function contentsOf(kvs: readonly KeyValue[]): Contents {
+function contentsOf(kvs: readonly KeyValue[]): ObservedValuesByKey {
   return new Map(kvs.map(({ key, value = "", mod_revision }) => [
     key,
     { digest: digestOf(bytesOf(value)), revision: Number(mod_revision) },

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { VOUCHED } from "@raftkv/core/kv";
-import { hashOf } from "../../../server/auth/tokens.ts";
+import { hashToken } from "../../../server/auth/tokens.ts";
 import { type Route, ROUTES } from "../../../server/operations/routes.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
@@ -46,7 +46,7 @@ Deno.test(
     await using site = new InProcessCluster();
     const { node, token } = await site.withTenant();
     for (
-      const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]
+      const wrong of [undefined, "rkv_wrong", hashToken(token), VOUCHED.root, site.read("secret")]
     ) {
       assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
     }

@@ -6,7 +6,7 @@ import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/
 import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
-import type { DataNeeds } from "../../../server/backups/disk_space.ts";
+import type { DataDirectorySpaceNeeds } from "../../../server/backups/disk_space.ts";
 import { usedBytesOf } from "@raftkv/core/internal";
 import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";
@@ -72,7 +72,7 @@ export class BackupSite extends TemporaryDirectory {
   readonly disk: Disk = { ...systemHost.disk };
   readonly contents: ContentStatus = { isCompared: false, agreement: null, difference: null };
   store = new Store(FIRST);
-  dataNeeds: DataNeeds | null = null;
+  dataNeeds: DataDirectorySpaceNeeds | null = null;
 
   /** Returns the schedule of a member of the present store. */
   start(nodeId = "n1", clusterId = "c0ffee"): ScheduledBackups {

@@ -4,7 +4,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { NoSpaceError } from "@raftkv/storage";
-import { sizeBytesOf } from "../../../server/monitor/disk_gauge.ts";
+import { directorySizeBytes } from "../../../server/monitor/disk_gauge.ts";
 import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
 
 const UNIT = 100_000;
@@ -20,7 +20,7 @@ class SmallSite extends BackupSite {
     Deno.mkdirSync(this.data);
     this.dataNeeds = { directory: this.data, boundBytes: LOG_BYTES, isFull: false };
     this.disk.freeBytes = async () =>
-      LOG_BYTES + this.units * UNIT - await sizeBytesOf(this.disk, this.directory);
+      LOG_BYTES + this.units * UNIT - await directorySizeBytes(this.disk, this.directory);
   }
 }
 

@@ -3,8 +3,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import type { NodeEvent } from "@raftkv/server";
-import { DefaultWarnings, ERRORS_MAX, QUIET_MS } from "../../../server/embed/default_warnings.ts";
-import { Wording } from "../../../server/embed/wording.ts";
+import {
+  DefaultWarnings,
+  DISTINCT_ERRORS_PRINTED_MAX,
+  ERROR_DEDUP_RESET_MS,
+} from "../../../server/embed/default_warnings.ts";
+import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { run } from "../../../tools/run.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { Program } from "../../support/harness/program.ts";
@@ -18,7 +22,7 @@ const [OK, HIGH, FULL] = (["memory_ok", "memory_high", "memory_full"] as const)
   .map((kind): NodeEvent => ({ kind, ...MEMORY }));
 
 function newWarnings(): DefaultWarnings {
-  return new DefaultWarnings(new Wording(new Map()), null);
+  return new DefaultWarnings(new FlagRewriter(new Map()), null);
 }
 
 Deno.test("DefaultWarnings warns once per problem, and again only after the problem has cleared and recurred", () => {
@@ -84,15 +88,20 @@ Deno.test("DefaultWarnings repeats an internal error only after a minute without
   const warnings = newWarnings();
   const warn = (text: string, nowMs: number) =>
     warnings.of({ kind: "internal_error", error: new Error(text) }, nowMs);
-  const times = [0, QUIET_MS - 1, 2 * QUIET_MS - 2, 3 * QUIET_MS - 2];
+  const times = [
+    0,
+    ERROR_DEDUP_RESET_MS - 1,
+    2 * ERROR_DEDUP_RESET_MS - 2,
+    3 * ERROR_DEDUP_RESET_MS - 2,
+  ];
   assertEquals(times.map((nowMs) => warn("a", nowMs)), [
     "RaftKV: Error: a",
     null,
     null,
     "RaftKV: Error: a",
   ]);
-  const flood = Array.from({ length: 100 }, (_, at) => warn(`${at}`, 5 * QUIET_MS));
-  assertEquals(flood.filter((warning) => warning !== null).length, ERRORS_MAX);
+  const flood = Array.from({ length: 100 }, (_, at) => warn(`${at}`, 5 * ERROR_DEDUP_RESET_MS));
+  assertEquals(flood.filter((warning) => warning !== null).length, DISTINCT_ERRORS_PRINTED_MAX);
 });
 
 /** Fills a store in each way of opening it. Only those named `loud` have no listener at that time. */

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
 import { ConfigError, loadNodeConfig } from "@raftkv/server";
-import { optionOf, SETTINGS } from "../../../server/embed/option_names.ts";
+import { optionNameOfSetting, SETTINGS } from "../../../server/embed/option_names.ts";
 import { readOptions } from "../../../server/embed/read_options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -84,7 +84,7 @@ function refusalOf(options: object): string {
 }
 
 Deno.test("node settings and typed OpenOptions fields correspond one to one", () => {
-  assertEquals(Object.keys(SAMPLES).toSorted(), SETTINGS.map(optionOf).toSorted());
+  assertEquals(Object.keys(SAMPLES).toSorted(), SETTINGS.map(optionNameOfSetting).toSorted());
 });
 
 Deno.test("each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case", () => {
@@ -99,7 +99,7 @@ Deno.test("each option gives the same config as its flag, whether passed directl
   const flagged = SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
   for (const setting of flagged) {
     const { name } = setting;
-    const option = optionOf(setting) as SettingOption;
+    const option = optionNameOfSetting(setting) as SettingOption;
     const [value, text] = SAMPLES[option];
     const needed = name === "replaces" ? { ...base, join: "https://a.test" } : base;
     const expected = loadNodeConfig({ flags: { ...needed, [name]: text }, env: {}, file: null });

@@ -1,9 +1,9 @@
 // The remedies of `raftkv health` and the dashboard serve embedded nodes, too.
 
 import { assertEquals } from "@std/assert";
-import { nameSetting } from "@raftkv/core/api/setting-names/internal";
+import { describeSettingNames } from "@raftkv/core/api/setting-names/internal";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { optionOf } from "../../../server/embed/option_names.ts";
+import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 
 /** The settings that remedies name. */
 const NAMED = /^(?:advertise|backup-dir|backup-keep|cluster-version-max|quota-bytes|tls-mode)$/;
@@ -14,8 +14,8 @@ Deno.test("a remedy names a setting as the command line, the environment and an 
   for (const setting of settings) {
     const { name } = setting;
     assertEquals(
-      nameSetting(`--${name}`),
-      `--${name} (${variableOf(name)}, or the option ${optionOf(setting)})`,
+      describeSettingNames(`--${name}`),
+      `--${name} (${variableOf(name)}, or the option ${optionNameOfSetting(setting)})`,
     );
   }
 });

@@ -5,7 +5,7 @@ import { KvError } from "@raftkv/client";
 import type { NodeId } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { ConfigError } from "@raftkv/server";
-import { Wording } from "../../../server/embed/wording.ts";
+import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { explainFence } from "../../../server/membership/stop_errors.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
@@ -14,7 +14,7 @@ Deno.test("a fenced embedded node's advice names options instead of flags, but k
   const [lost = "", ...others] =
     (["other_directory", "restored", "other_cluster", "removed"] as const)
       .map((kind) => explainFence({ kind, witness: "n2" as NodeId }, self))
-      .map((advice) => new Wording(new Map()).ofText(advice));
+      .map((advice) => new FlagRewriter(new Map()).ofText(advice));
   assertStringIncludes(lost, '`{ join: [URL], replaces: "n1", advertise: "http://a.test:1" }`. If');
   assertStringIncludes(lost, "raftkv recover --force-new-cluster");
   for (const advice of others) assertNotMatch(advice, /--/);

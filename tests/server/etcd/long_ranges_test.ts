@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ANONYMOUS, KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { kvMethods } from "../../../server/etcd/kv.ts";
-import { typeOf } from "../../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../../server/etcd/protocol/message_type.ts";
 import type { RangeRequest } from "../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../server/etcd/protocol/paged_list.ts";
 import { EtcdStore } from "../../../server/etcd/store.ts";
@@ -36,7 +36,7 @@ Deno.test("a large Range result, alone or in a Txn, is a lazy PagedList unaffect
     largeReads: new Semaphore(1),
   });
   const methods = kvMethods(store, { txnOpsMax: 128 });
-  const defaults = typeOf("RangeRequest").defaults as RangeRequest;
+  const defaults = messageTypeNamed("RangeRequest").defaults as RangeRequest;
   const requestRange = { ...defaults, key: bytesOf("k/"), rangeEnd: bytesOf("k0") };
   const alone = await methods.range(requestRange, CALL);
   const request = { compare: [], success: [{ requestRange }], failure: [] };

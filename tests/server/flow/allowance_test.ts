@@ -8,7 +8,7 @@ import {
   residentBytesMaxOf,
 } from "../../../server/config/memory_limits.ts";
 import type { HttpRequest } from "../../../server/listener/message.ts";
-import { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "../../../server/flow/mod.ts";
+import { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "../../../server/flow/mod.ts";
 import { until } from "../../support/harness/until.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
@@ -89,7 +89,7 @@ Deno.test("ByteBudget.hold fails with overloaded after a timeout, or at once if 
   budget.take(6);
   const late = hold(6);
   assertEquals(await hold(6), "overloaded");
-  clock.advance(HOLD_WAIT_MS_MAX);
+  clock.advance(BUDGET_WAIT_MS_MAX);
   assertEquals(await late, "overloaded");
   const patient = [hold(5), hold(5)];
   budget.release(6);

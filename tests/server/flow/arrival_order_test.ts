@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { typeOf } from "../../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../../server/etcd/protocol/message_type.ts";
 import { encodeInChunks } from "../../../server/etcd/protocol/protobuf.ts";
 import { Semaphore } from "../../../server/flow/mod.ts";
 import { PAYLOAD_BYTES_MAX } from "../../../server/listener/http2/frames.ts";
@@ -31,7 +31,7 @@ const PUTS: Readonly<Record<string, (key: string, value: string) => Put>> = {
   }),
   gRPC: (key, value) => {
     const request = { key: Buffer.from(key), value: Buffer.from(value) };
-    const pieces = encodeInChunks(typeOf("PutRequest"), request);
+    const pieces = encodeInChunks(messageTypeNamed("PutRequest"), request);
     return {
       head: {
         ":method": "POST",

@@ -16,7 +16,10 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { Monitor } from "../../../server/monitor/monitor.ts";
 import type { ClusterVersion } from "../../../server/service/requests/cluster_version.ts";
 import { Proposer } from "../../../server/service/requests/proposer.ts";
-import { type LeaseLifetime, Renewals } from "../../../server/service/requests/renewals.ts";
+import {
+  type LeaseLifetime,
+  LeaseRenewalBatcher,
+} from "../../../server/service/requests/renewals.ts";
 import { ReplicaRequests } from "../../../server/service/requests/replica_requests.ts";
 import type { CallOptions } from "../../../server/service/services.ts";
 import { until } from "../../support/harness/until.ts";
@@ -60,7 +63,7 @@ class Subject {
       monitor: new Monitor(host),
       version: {} as ClusterVersion,
       queue: this.queue,
-      renewals: new Renewals({
+      renewals: new LeaseRenewalBatcher({
         clock,
         heartbeatMs: HEARTBEAT_MS,
         queue: this.queue,

@@ -4,12 +4,12 @@ import { assert, assertEquals } from "@std/assert";
 import { setImmediate } from "node:timers/promises";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import {
-  GRACE_SECONDS,
   type ResponseWindow,
+  SLOW_CLIENT_GRACE_SECONDS,
   WINDOW_WAIT_SECONDS_MAX,
   type WindowRequest,
 } from "../../../server/flow/response_windows.ts";
-import type { Pin } from "../../../server/flow/pins.ts";
+import type { PinnedMemory } from "../../../server/flow/pins.ts";
 import { hasNoWindows } from "./take_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -66,7 +66,7 @@ Deno.test("a stalled response is evicted only if that admits a waiting one, and 
   clock.advance(20_000);
   windows.get("slow")!.onBlocked();
   windows.get("large")!.onBlocked();
-  clock.advance(1_000 * GRACE_SECONDS);
+  clock.advance(1_000 * SLOW_CLIENT_GRACE_SECONDS);
   assertEquals(await news(), []);
   windows.get("slow")!.onTaken();
   windows.get("slow")!.onBlocked();
@@ -90,10 +90,14 @@ Deno.test("stalled responses are not evicted while they hold little memory; othe
   assertEquals(await news(), ["frozen evicted", "fast"]);
 });
 
-const viewAt = (freedBytes?: number): Pin => ({ kind: "view", stateBytes: 1_000, freedBytes });
-const values = (sizeBytes: number): Pin => ({ kind: "values", sizeBytes });
+const viewAt = (freedBytes?: number): PinnedMemory => ({
+  kind: "view",
+  stateBytes: 1_000,
+  freedBytes,
+});
+const values = (sizeBytes: number): PinnedMemory => ({ kind: "values", sizeBytes });
 
-const PINS: Record<string, readonly [pins: Pin[], evicted: number[]]> = {
+const PINS: Record<string, readonly [pins: PinnedMemory[], evicted: number[]]> = {
   "any number of views of an unchanged store are kept": [[7, 7, 7, 7].map(viewAt), []],
   "two views of the store are kept however old they are": [[0, 1e9].map(viewAt), []],
   "views are kept while they retain at most one copy of the store plus the budget": [
@@ -111,7 +115,7 @@ for (const [rule, [pins, evicted]] of Object.entries(PINS)) {
   Deno.test(`memory pinned by slow responses: ${rule}`, async () => {
     const { clock, ask, news } = subject();
     for (const [at, pin] of pins.entries()) ask(`${at}`, 1, { pin });
-    clock.advance(1_000 * GRACE_SECONDS);
+    clock.advance(1_000 * SLOW_CLIENT_GRACE_SECONDS);
     assertEquals(await news(), Object.keys(pins));
     clock.advance(1_000);
     assertEquals(await news(), evicted.map((at) => `${at} evicted`));

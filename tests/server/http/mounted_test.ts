@@ -17,7 +17,7 @@ import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
-import { ByteBudget, HOLD_WAIT_MS_MAX, UNRESERVED_BYTES } from "../../../server/flow/mod.ts";
+import { BUDGET_WAIT_MS_MAX, ByteBudget, UNRESERVED_BYTES } from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";
@@ -221,7 +221,7 @@ for (const length of [30_000, 300_000]) {
     const late = put("/kv/a", bodyOf(length));
     for (let waits = length > UNRESERVED_BYTES ? 2 : 1; waits > 0; waits--) {
       await until("the body to wait", () => clock.timerCount > 0);
-      clock.advance(HOLD_WAIT_MS_MAX);
+      clock.advance(BUDGET_WAIT_MS_MAX);
     }
     await assertFailure(await late, 429, "overloaded");
     const waiting = put("/kv/a", bodyOf(length));

@@ -2,15 +2,15 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { ApiError } from "@raftkv/core/api";
 import { ExactNumber, RawJson } from "../../../server/json/raw_json.ts";
-import { JsonBuilder, REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
-import { JsonInput, SLICE_CHARACTERS } from "../../../server/json/json_input.ts";
+import { JsonBuilder, REQUEST_JSON_ITEMS_MAX } from "../../../server/json/json_builder.ts";
+import { IncrementalJsonParser, PARSE_SLICE_CHARACTERS } from "../../../server/json/json_input.ts";
 import { BODY_DEPTH_MAX, JsonReader } from "../../../server/json/json_reader.ts";
 import { storedValueOf } from "../../../server/json/stored_value.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";
 
-function read(text: string): JsonInput {
-  const input = new JsonInput(text);
+function read(text: string): IncrementalJsonParser {
+  const input = new IncrementalJsonParser(text);
   while (!input.readSlice());
   return input;
 }
@@ -60,7 +60,7 @@ const { json: someJson } = fc.letrec<{ json: string }>((tie) => ({
   ),
 }));
 
-Deno.test("JsonInput parses random JSON to the same values as JSON.parse", () => {
+Deno.test("IncrementalJsonParser parses random JSON to the same values as JSON.parse", () => {
   fc.assert(fc.property(someJson, someSpace, (text, space) => {
     const padded = `${space}${text}${space}`;
     assertEquals(plain(read(padded).result), JSON.parse(padded));
@@ -77,7 +77,7 @@ const nearlyJson = fc.oneof(
   fc.string({ unit: fc.constantFrom(...'{}[]:,"\\ \n01-+.eEtrufalsn') }),
 );
 
-Deno.test("JsonInput accepts and rejects the same inputs as JSON.parse", heavy, () => {
+Deno.test("IncrementalJsonParser accepts and rejects the same inputs as JSON.parse", heavy, () => {
   fc.assert(
     fc.property(nearlyJson, (text) => {
       const isJson = isRead(() => JSON.parse(text));
@@ -137,7 +137,7 @@ Deno.test("an array or object in the value field is kept as RawJson text with it
   assertEquals(result, { put: { value }, x: [[1]] });
 });
 
-Deno.test("JsonInput rejects nesting deeper than BODY_DEPTH_MAX and ignores brackets inside strings", () => {
+Deno.test("IncrementalJsonParser rejects nesting deeper than BODY_DEPTH_MAX and ignores brackets inside strings", () => {
   const nested = (depth: number, inner: string) => "[".repeat(depth) + inner + "]".repeat(depth);
   assertEquals(
     read(nested(BODY_DEPTH_MAX, '"[["')).result,
@@ -150,11 +150,11 @@ Deno.test("JsonInput rejects nesting deeper than BODY_DEPTH_MAX and ignores brac
 });
 
 Deno.test(
-  "JsonInput builds at most REQUEST_PARTS_MAX elements per request, not counting those inside values",
+  "IncrementalJsonParser builds at most REQUEST_JSON_ITEMS_MAX elements per request, not counting those inside values",
   heavy,
   () => {
     const ones = (count: number) => `[${"1,".repeat(count - 1)}1]`;
-    const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_PARTS_MAX - 2)}}`;
+    const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_JSON_ITEMS_MAX - 2)}}`;
     const cut = `{"id":7,"x":${ones(1_000_000)},"y":{"z":[{}]}}`;
     for (const [text, isWhole] of [[whole, true], [cut, false]] as const) {
       const input = read(text);
@@ -163,7 +163,7 @@ Deno.test(
       else assertEquals(assertThrows(demand, ApiError).code, "too_many_operations");
     }
     const { x } = read(cut).result as { readonly x: readonly number[] };
-    assertEquals(x.length, REQUEST_PARTS_MAX - 2);
+    assertEquals(x.length, REQUEST_JSON_ITEMS_MAX - 2);
     // In a frame of many messages each counts for itself.
     const frame = read(`[${cut},${whole},{"id":8}]`);
     const [first, second, third] = frame.result as readonly [unknown, unknown, unknown];
@@ -210,9 +210,9 @@ Deno.test(
       const sink = { onOpen: see, onClose: nothing, onPart: see, onName: see, onString: see };
       const reader = new JsonReader(body, { ...sink, onNumber: see, onLiteral: nothing });
       let slices = 1;
-      while (!reader.read(SLICE_CHARACTERS)) slices++;
-      assert(longest <= SLICE_CHARACTERS, `${name}: ${longest}`);
-      assertEquals(slices, Math.ceil(body.length / SLICE_CHARACTERS), name);
+      while (!reader.read(PARSE_SLICE_CHARACTERS)) slices++;
+      assert(longest <= PARSE_SLICE_CHARACTERS, `${name}: ${longest}`);
+      assertEquals(slices, Math.ceil(body.length / PARSE_SLICE_CHARACTERS), name);
       const { request } = appUnderTest();
       const answer = await request("/v1/txn", { method: "POST", body });
       if (status === 200) assertEquals(answer.status, 200, name);
@@ -246,7 +246,7 @@ function verdictOf(text: string, { units, wantsText }: { units: number; wantsTex
 }
 
 function assertSameVerdict(text: string, units: number): void {
-  const expected = verdictOf(text, { units: SLICE_CHARACTERS, wantsText: false });
+  const expected = verdictOf(text, { units: PARSE_SLICE_CHARACTERS, wantsText: false });
   assertEquals(verdictOf(text, { units, wantsText: true }), expected, text);
 }
 
@@ -256,7 +256,7 @@ Deno.test(
   () => {
     const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
       .map(([unit, count]) => `"${unit.repeat(count)}"`);
-    const units = fc.constantFrom(1, 7, 300, SLICE_CHARACTERS);
+    const units = fc.constantFrom(1, 7, 300, PARSE_SLICE_CHARACTERS);
     fc.assert(
       fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
         assertSameVerdict(`[${first},${text}]`, units);
@@ -291,9 +291,9 @@ Deno.test(
     ];
     for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {
       for (let at = 0; at <= text.length; at++) {
-        assertSameVerdict(text.slice(0, at), SLICE_CHARACTERS);
+        assertSameVerdict(text.slice(0, at), PARSE_SLICE_CHARACTERS);
         for (const each of characters) {
-          assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_CHARACTERS);
+          assertSameVerdict(text.slice(0, at) + each + text.slice(at), PARSE_SLICE_CHARACTERS);
         }
       }
     }

@@ -1,7 +1,7 @@
 // Transfers and counters by Deno's own client, with a book of what it was told.
 
 import { assertEquals } from "@std/assert";
-import { Tally } from "../../../sim/nodes/workloads/checkers/tally.ts";
+import { CounterBoundsChecker } from "../../../sim/nodes/workloads/checkers/tally.ts";
 import { until } from "../../support/harness/until.ts";
 
 const ACCOUNTS = 8;
@@ -9,7 +9,7 @@ const ACCOUNTS = 8;
 /** Writes until it is audited. Each write has a receipt of its own, which counts its executions. */
 export class Bank {
   readonly #kv: Deno.Kv;
-  readonly #receipts: Tally[] = [];
+  readonly #receipts: CounterBoundsChecker[] = [];
   readonly #workers: Promise<void>[];
   #isOpen = true;
   readonly errors: string[] = [];
@@ -45,7 +45,7 @@ export class Bank {
 
   async #work(transfers: boolean): Promise<void> {
     while (this.#isOpen) {
-      const receipt = new Tally("exactlyOnce");
+      const receipt = new CounterBoundsChecker("exactlyOnce");
       const id = this.#receipts.push(receipt) - 1;
       try {
         const atomic = this.#kv.atomic().sum(["receipt", id], 1n);

@@ -3,7 +3,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
-import { HANDSHAKE_RECORD, TlsStream } from "../../../server/listener/tls_stream.ts";
+import { HANDSHAKE_RECORD_TYPE, TlsStream } from "../../../server/listener/tls_stream.ts";
 
 declare const gc: () => void;
 
@@ -17,7 +17,7 @@ async function abandon(): Promise<WeakRef<TlsStream>> {
     closeWrite: () => Promise.resolve(),
     close() {},
   });
-  await stream.handshake({ secureContext }, Uint8Array.of(HANDSHAKE_RECORD)).catch(() => {});
+  await stream.handshake({ secureContext }, Uint8Array.of(HANDSHAKE_RECORD_TYPE)).catch(() => {});
   return new WeakRef(stream);
 }
 

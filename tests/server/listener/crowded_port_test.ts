@@ -13,13 +13,13 @@ import { WEBSOCKET_PATH } from "../../../server/listener/client_socket.ts";
 import { RequestQueue } from "../../../server/listener/http2/request_queue.ts";
 import type { Http2Stream } from "../../../server/listener/http2/stream.ts";
 import { listen } from "../../../server/listener/listener.ts";
-import { OpenFiles } from "../../../server/listener/open_files.ts";
+import { FileDescriptorGuard } from "../../../server/listener/open_files.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
-import { PortReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
+import { ConnectionReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
 import { TlsServer } from "../../../server/listener/tls_server.ts";
-import { HANDSHAKE_RECORD } from "../../../server/listener/tls_stream.ts";
+import { HANDSHAKE_RECORD_TYPE } from "../../../server/listener/tls_stream.ts";
 import { Scheduler } from "../../../server/scheduler.ts";
-import { loadSignatures } from "../../../transport/tls/signature.ts";
+import { loadSignatureLibraries } from "../../../transport/tls/signature.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import {
   head,
@@ -88,7 +88,7 @@ async function serveFull(options: Partial<ListenerOptions> = {}) {
 }
 
 async function withCertificates() {
-  await loadSignatures();
+  await loadSignatureLibraries();
   const site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
   const credentials = new Credentials({
@@ -197,7 +197,7 @@ function stalling(remoteAddress: string, events: string[]): IncomingConnection {
   let isFirst = true;
   const read = (space: Uint8Array) => {
     if (!isFirst) events.push(`${remoteAddress} begins`);
-    space[0] = HANDSHAKE_RECORD;
+    space[0] = HANDSHAKE_RECORD_TYPE;
     const result = isFirst ? Promise.resolve(1) : ended.promise;
     isFirst = false;
     return result;
@@ -210,8 +210,8 @@ function stalling(remoteAddress: string, events: string[]): IncomingConnection {
   return { remoteAddress, stream: { read, write, close, closeWrite: () => Promise.resolve() } };
 }
 
-Deno.test("in a full PortReserve, a host's new connections evict only that host's own connections", () => {
-  const reserve = new PortReserve(new ManualClock());
+Deno.test("in a full ConnectionReserve, a host's new connections evict only that host's own connections", () => {
+  const reserve = new ConnectionReserve(new ManualClock());
   const events: string[] = [];
   for (const address of ["peer", "a", "a", "a", "a"]) {
     reserve.maybeAdmit(stalling(address, events), 3);
@@ -219,11 +219,11 @@ Deno.test("in a full PortReserve, a host's new connections evict only that host'
   assertEquals([events, reserve.size], [["a ends", "a ends"], 3]);
 });
 
-Deno.test("OpenFiles keeps the reserved connections within the file descriptor limit", () => {
+Deno.test("FileDescriptorGuard keeps the reserved connections within the file descriptor limit", () => {
   for (const limit of [40, 70, 256, 1_024]) {
     let open = 0;
     const freeDescriptors = (_: string, countMax: number) => Math.min(countMax, limit - open);
-    const files = new OpenFiles({ freeDescriptors } as Resources, ".");
+    const files = new FileDescriptorGuard({ freeDescriptors } as Resources, ".");
     // The descriptor of a connection is open before the port decides about it.
     while (files.allows(++open, { inReserve: 0, nowMs: 0 }));
     assertGreaterOrEqual(files.reserveMax, 8);
@@ -261,7 +261,7 @@ Deno.test("clients that stall in their TLS handshake do not block other clients'
   await using port = serve({ credentials: tls.credentials, limits });
   for (let count = 0; count < 100; count++) {
     const client = port.clients.use(await rawConnect(port.listener.port));
-    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD, 3, 1));
+    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD_TYPE, 3, 1));
   }
   assertEquals(await tls.shakeHands(port.listener.port), "h2");
 });
@@ -272,7 +272,7 @@ Deno.test("a plain HTTP request does not wait behind queued TLS handshakes", asy
   await using port = serve({ host, credentials: tls.credentials });
   for (let count = 0; count < 2 * POLL_COST / HANDSHAKE_COST; count++) {
     const client = port.clients.use(await rawConnect(port.listener.port));
-    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD));
+    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD_TYPE));
   }
   await until("handshakes to wait", runSlice);
   await writeAll(port.clients.use(await rawConnect(port.listener.port)), bytesOf(head("GET /")));

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { Connections } from "../../../server/listener/connection.ts";
+import { OpenConnections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { POLL_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
@@ -61,7 +61,7 @@ Deno.test("headers of one response do not leak into the next response on the con
 });
 
 Deno.test("when unread responses exceed 256 MiB in total, the longest-stalled connections are terminated", async () => {
-  const connections = new Connections(systemHost, { limitMsMin: 4 });
+  const connections = new OpenConnections(systemHost, { limitMsMin: 4 });
   const ended = new Set<number>();
   for (const order of [2, 0, 3, 1]) {
     connections.add({
@@ -80,7 +80,7 @@ Deno.test("when unread responses exceed 256 MiB in total, the longest-stalled co
 
 Deno.test("time during which the process is suspended does not count toward connection timeouts", async () => {
   const limitMs = 40;
-  const connections = new Connections(systemHost, { limitMsMin: limitMs });
+  const connections = new OpenConnections(systemHost, { limitMsMin: limitMs });
   const ticked = Promise.withResolvers<void>();
   const idle = { waitingSinceMs: 0, heldBytes: 0, close: () => {}, terminate: () => {} };
   let isExpired = false;
@@ -99,7 +99,7 @@ Deno.test("time during which the process is suspended does not count toward conn
 });
 
 Deno.test("connections that time out together are expired over several event loop turns", async () => {
-  const connections = new Connections(systemHost, { limitMsMin: 4 });
+  const connections = new OpenConnections(systemHost, { limitMsMin: 4 });
   const expired = new Set<number>();
   const inFirstTurn = Promise.withResolvers<number>();
   for (let client = 0; client < 20; client++) {

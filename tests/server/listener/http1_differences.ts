@@ -4,7 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { fileURLToPath } from "node:url";
-import { targetOf } from "../../../server/listener/request_target.ts";
+import { parseRequestTarget } from "../../../server/listener/request_target.ts";
 import type { Http1Request } from "../../../server/listener/http1/parser.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { someMessages } from "./http1_messages.ts";
@@ -139,7 +139,7 @@ function nodeContentOf({ method, url, rawHeaders, body, keepsAlive }: NodeReques
   if (!url.startsWith("/") && url !== "*") headers.set("host", URL.parse(url)!.host);
   // RFC 9112, 9.3: `close` counts first; for HTTP/1.0 Node reads only `keep-alive`.
   const isClosed = /(^|,)[ \t]*close[ \t]*(,|$)/i.test(headers.get("connection") ?? "");
-  return { method, ...targetOf(url), headers, body, keepsAlive: keepsAlive && !isClosed };
+  return { method, ...parseRequestTarget(url), headers, body, keepsAlive: keepsAlive && !isClosed };
 }
 
 async function parsedByNode(texts: readonly string[]): Promise<readonly NodeParsed[]> {

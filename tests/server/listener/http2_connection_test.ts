@@ -12,7 +12,7 @@ import { POLL_COST, REQUEST_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
 import { Http2Connection } from "../../../server/listener/http2/connection.ts";
-import { ERROR, FLAG, FRAME } from "../../../server/listener/http2/frames.ts";
+import { FLAG, FRAME_TYPE, HTTP2_ERROR_CODE } from "../../../server/listener/http2/frames.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
@@ -21,7 +21,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 
 const WHOLE = END_HEADERS | END_STREAM;
 const get = (stream: number, more: number[] = []) =>
-  frame(FRAME.headers, WHOLE, stream, [...fieldsOf("GET", "/"), ...more]);
+  frame(FRAME_TYPE.headers, WHOLE, stream, [...fieldsOf("GET", "/"), ...more]);
 const literal = (
   name: string,
   value: string,
@@ -63,8 +63,8 @@ async function answersTo(parts: number[][], handle = echo, isDone = () => true):
   const frames: string[] = [];
   for (let rest = Buffer.concat(writes); rest.length > 0;) {
     const payload = rest.subarray(9, 9 + rest.readUIntBE(0, 3));
-    const name = Object.keys(FRAME)[rest[3]!]!;
-    const code = Object.entries(ERROR).find(([, code]) => code === payload.at(-1))?.[0];
+    const name = Object.keys(FRAME_TYPE)[rest[3]!]!;
+    const code = Object.entries(HTTP2_ERROR_CODE).find(([, code]) => code === payload.at(-1))?.[0];
     frames.push(
       name === "data" ? `data ${payload}` : /reset|goAway/.test(name) ? `${name} ${code}` : name,
     );
@@ -73,32 +73,35 @@ async function answersTo(parts: number[][], handle = echo, isDone = () => true):
   return frames.slice(3);
 }
 
-const BEGUN = frame(FRAME.headers, END_HEADERS, 1, fieldsOf("PUT", "/", "2"));
-const UNENDED = frame(FRAME.headers, 0, 1, fieldsOf("PUT", "/"));
+const BEGUN = frame(FRAME_TYPE.headers, END_HEADERS, 1, fieldsOf("PUT", "/", "2"));
+const UNENDED = frame(FRAME_TYPE.headers, 0, 1, fieldsOf("PUT", "/"));
 
 const RULES: Readonly<Record<string, readonly [number[], string]>> = {
   "a frame has at most 16 KiB": [
-    frame(FRAME.data, 0, 1, Array(16_385).fill(0)),
+    frame(FRAME_TYPE.data, 0, 1, Array(16_385).fill(0)),
     "goAway frameSize",
   ],
-  "a ping has eight bytes": [frame(FRAME.ping, 0, 0, [1]), "goAway frameSize"],
+  "a ping has eight bytes": [frame(FRAME_TYPE.ping, 0, 0, [1]), "goAway frameSize"],
   "a client's stream is odd": [get(2), "goAway protocol"],
-  "a body follows headers": [frame(FRAME.data, 0, 1, [1]), "goAway protocol"],
+  "a body follows headers": [frame(FRAME_TYPE.data, 0, 1, [1]), "goAway protocol"],
   "padding fits its frame": [
-    [...BEGUN, ...frame(FRAME.data, FLAG.padded, 1, [2, 0])],
+    [...BEGUN, ...frame(FRAME_TYPE.data, FLAG.padded, 1, [2, 0])],
     "goAway protocol",
   ],
   "nothing interrupts headers": [[...UNENDED, ...get(3)], "goAway protocol"],
   "headers end": [
-    [...UNENDED, ...times(400, () => frame(FRAME.continuation, 0, 1, []))],
+    [...UNENDED, ...times(400, () => frame(FRAME_TYPE.continuation, 0, 1, []))],
     "goAway enhanceYourCalm",
   ],
   "an index is in the table": [get(1, [0xbe]), "goAway compression"],
   "a window has 31 bits": [
-    frame(FRAME.windowUpdate, 0, 0, [127, 255, 255, 255]),
+    frame(FRAME_TYPE.windowUpdate, 0, 0, [127, 255, 255, 255]),
     "goAway flowControl",
   ],
-  "a body has its length": [[...BEGUN, ...frame(FRAME.data, END_STREAM, 1, [1])], "reset protocol"],
+  "a body has its length": [
+    [...BEGUN, ...frame(FRAME_TYPE.data, END_STREAM, 1, [1])],
+    "reset protocol",
+  ],
   "a value has no line end": [get(1, literal("a", "b\r\nc: d")), "reset protocol"],
   "a name is in lower case": [get(1, literal("Host", "x")), "reset protocol"],
   "there is one path": [get(1, literal(":path", "/other")), "reset protocol"],
@@ -108,7 +111,7 @@ const RULES: Readonly<Record<string, readonly [number[], string]>> = {
     "headers,data headers_too_large",
   ],
   "at most 16,384 streams are open": [
-    times(16_385, (id) => frame(FRAME.headers, END_HEADERS, id, fieldsOf("PUT", "/"))),
+    times(16_385, (id) => frame(FRAME_TYPE.headers, END_HEADERS, id, fieldsOf("PUT", "/"))),
     "reset refusedStream",
   ],
 };
@@ -122,11 +125,11 @@ Deno.test("each HTTP/2 protocol violation gets the matching GOAWAY, RST_STREAM o
 /** A request with a continuation, padding, a frame of an unknown type and trailers. */
 const ELABORATE = [
   ...UNENDED,
-  ...frame(FRAME.continuation, END_HEADERS, 1, literal("a", "b")),
-  ...frame(FRAME.data, FLAG.padded, 1, [2, 7, 0, 0]),
+  ...frame(FRAME_TYPE.continuation, END_HEADERS, 1, literal("a", "b")),
+  ...frame(FRAME_TYPE.data, FLAG.padded, 1, [2, 7, 0, 0]),
   ...frame(99, 0, 0, [1]),
-  ...frame(FRAME.data, 0, 1, [8]),
-  ...frame(FRAME.headers, WHOLE | FLAG.priority, 1, [0, 0, 0, 0, 1, ...literal("c", "d")]),
+  ...frame(FRAME_TYPE.data, 0, 1, [8]),
+  ...frame(FRAME_TYPE.headers, WHOLE | FLAG.priority, 1, [0, 0, 0, 0, 1, ...literal("c", "d")]),
 ];
 
 Deno.test("a request is parsed correctly byte by byte, and corrupting any byte causes no internal error", async () => {
@@ -146,7 +149,7 @@ Deno.test("rapidly resetting streams cannot start more than 128 concurrent handl
   let handled = 0;
   const parts = Array.from(
     { length: 300 },
-    (_, at) => [get(2 * at + 1), frame(FRAME.reset, 0, 2 * at + 1, [0, 0, 0, 8])],
+    (_, at) => [get(2 * at + 1), frame(FRAME_TYPE.reset, 0, 2 * at + 1, [0, 0, 0, 8])],
   ).flat();
   await answersTo(parts, () => new Promise(() => handled++));
   assertEquals(handled, 128);
@@ -165,8 +168,8 @@ Deno.test("a burst of 300 requests all get responses, spread over several event 
 
 Deno.test("awaitRoom lets four large responses be built at a time, and the next once one has been sent", async () => {
   let made = 0;
-  const closed = frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]);
-  const parts = [closed, times(9, get), frame(FRAME.windowUpdate, 0, 1, [0, 0, 0, 1])];
+  const closed = frame(FRAME_TYPE.settings, 0, 0, [0, 4, 0, 0, 0, 0]);
+  const parts = [closed, times(9, get), frame(FRAME_TYPE.windowUpdate, 0, 1, [0, 0, 0, 1])];
   const answers = await answersTo(
     parts,
     ({ awaitRoom }) => awaitRoom!().then(() => ok(`${made++}`)),
@@ -176,9 +179,9 @@ Deno.test("awaitRoom lets four large responses be built at a time, and the next 
 
 Deno.test("a response respects its stream's flow-control window", async () => {
   const parts = [
-    frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 2]),
+    frame(FRAME_TYPE.settings, 0, 0, [0, 4, 0, 0, 0, 2]),
     get(1),
-    frame(FRAME.windowUpdate, 0, 1, [0, 0, 0, 1]),
+    frame(FRAME_TYPE.windowUpdate, 0, 1, [0, 0, 0, 1]),
   ];
   assertEquals(await answersTo(parts, () => ok("abcde")), [
     "settings",
@@ -189,8 +192,14 @@ Deno.test("a response respects its stream's flow-control window", async () => {
 });
 
 Deno.test("a response blocked by flow control is not corrupted by other responses written meanwhile", async () => {
-  const more = (stream: number) => frame(FRAME.windowUpdate, 0, stream, [0, 0, 0, 9]);
-  const parts = [frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]), get(1), get(3), more(1), more(3)];
+  const more = (stream: number) => frame(FRAME_TYPE.windowUpdate, 0, stream, [0, 0, 0, 9]);
+  const parts = [
+    frame(FRAME_TYPE.settings, 0, 0, [0, 4, 0, 0, 0, 0]),
+    get(1),
+    get(3),
+    more(1),
+    more(3),
+  ];
   const bodies = ["first", "other"];
   const answers = await answersTo(parts, () => ok(bodies.shift()!));
   assertEquals(answers.slice(-2), ["data first", "data other"]);
@@ -200,7 +209,7 @@ Deno.test("sendHead resolves only after the client has acknowledged a PING sent 
   const handle: HttpHandler = ({ sendHead }) =>
     sendHead!({ status: 200, headers: {} }).then(() => ok("done"));
   assertEquals(await answersTo([get(1), [], []], handle), ["headers", "ping"]);
-  const pong = frame(FRAME.ping, FLAG.ack, 0, Array(8).fill(0));
+  const pong = frame(FRAME_TYPE.ping, FLAG.ack, 0, Array(8).fill(0));
   assertEquals(await answersTo([get(1), get(3), pong], handle), [
     "headers",
     "ping",

@@ -10,7 +10,7 @@ import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { dialWs } from "../../../transport/open_mesh.ts";
 import { IGNORE_EVENTS, PEER_PATH, type PeerSocket } from "../../../transport/peer_socket.ts";
 import { connectTls } from "../../../transport/tls/connect.ts";
-import { loadSignatures } from "../../../transport/tls/signature.ts";
+import { loadSignatureLibraries } from "../../../transport/tls/signature.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
@@ -26,7 +26,7 @@ type OnMessage = (socket: PeerSocket, bytes: Uint8Array) => void;
 
 /** Opens a port that counts the sockets of its peers. */
 async function serve(onMessage: OnMessage = () => {}) {
-  await loadSignatures();
+  await loadSignatureLibraries();
   const site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
   const credentials = new Credentials({

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { Connections } from "../../../server/listener/connection.ts";
+import { OpenConnections } from "../../../server/listener/connection.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { leaseRevoke } from "../../../server/operations/leases.ts";
@@ -123,7 +123,7 @@ Deno.test("a WebSocket that leaves a message unfinished is disconnected on timeo
 });
 
 Deno.test("a connection over the memory limit for request bodies is terminated on receipt, before the next tick", async () => {
-  const connections = new Connections(systemHost, { limitMsMin: 60_000 });
+  const connections = new OpenConnections(systemHost, { limitMsMin: 60_000 });
   let ended = 0;
   connections.add({
     waitingSinceMs: 0,

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { memberTokenOf } from "../../../server/auth/tokens.ts";
+import { deriveMemberToken } from "../../../server/auth/tokens.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Places, SECRET, shellAt } from "./releases.ts";
@@ -56,7 +56,7 @@ Deno.test("operator routes need the root token or cluster secret, while health p
     assertEquals(await openRoutes(fetch, { url, token }), GUARDED);
   }
   assertEquals(await openRoutes(fetch, { url }), []);
-  for (const token of ["wrong", memberTokenOf()]) {
+  for (const token of ["wrong", deriveMemberToken()]) {
     assertEquals(await openRoutes(fetch, { url, token }), []);
   }
   for (const path of ["/health", "/livez", "/readyz"]) {
@@ -67,7 +67,7 @@ Deno.test("operator routes need the root token or cluster secret, while health p
 Deno.test("without a root token or secret, operator routes are refused, except /cluster/members for peers", async () => {
   await using group = await RaftKV.openMachine(seats, { listen: "127.0.0.1:0" });
   const { url } = group.node;
-  const token = memberTokenOf();
+  const token = deriveMemberToken();
   assertEquals(await openRoutes(fetch, { url }), []);
   assertEquals(await openRoutes(group.node.handler(), { url, token }), []);
   assertEquals(await openRoutes(fetch, { url, token }), GUARDED.slice(-2));

@@ -1,7 +1,7 @@
 // Connections without a proxy, which still use TLS for https URLs.
 
 import { assertEquals } from "@std/assert";
-import { askMembers } from "../../../server/membership/members_client.ts";
+import { sendMembersRequest } from "../../../server/membership/members_client.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
@@ -24,14 +24,14 @@ async function firstByte(ask: (url: string) => Promise<unknown>): Promise<number
 Deno.test("nodes and commands use TLS for an https URL", async () => {
   const { signal } = new AbortController();
   const bytes = await Promise.all([
-    firstByte((url) => askMembers(url, { host: systemHost, timeoutMs: 4_000, signal })),
+    firstByte((url) => sendMembersRequest(url, { host: systemHost, timeoutMs: 4_000, signal })),
     firstByte((url) => raftkv(["get", "a", "--timeout", "4s", "--node", url])),
     firstByte((url) => raftkv(["health", "--timeout", "4s", "--node", url])),
   ]);
   assertEquals(bytes, [TLS_HANDSHAKE, TLS_HANDSHAKE, TLS_HANDSHAKE]);
 });
 
-Deno.test("askMembers follows a 307 redirect over plain HTTP and resends its body", async () => {
+Deno.test("sendMembersRequest follows a 307 redirect over plain HTTP and resends its body", async () => {
   const error = { code: "no_leader", message: "", retryable: true, outcome: "not_applied" };
   const bodies: string[] = [];
   await using server = Deno.serve(
@@ -44,7 +44,7 @@ Deno.test("askMembers follows a 307 redirect over plain HTTP and resends its bod
       return Response.json({ error }, { status: 503 });
     },
   );
-  const { kind } = await askMembers(`http://127.0.0.1:${server.addr.port}`, {
+  const { kind } = await sendMembersRequest(`http://127.0.0.1:${server.addr.port}`, {
     host: systemHost,
     timeoutMs: 60_000,
     signal: new AbortController().signal,

@@ -4,8 +4,8 @@ import { assert, assertEquals } from "@std/assert";
 import { type Caller, certificateCredential } from "@raftkv/core/kv";
 import {
   ClientMonitor,
-  COUNTERS_MAX,
-  NAMED_BY_FIGURE_MAX,
+  COUNTED_CLIENTS_MAX,
+  TOP_CLIENTS_PER_METRIC,
 } from "../../../server/monitor/client_monitor.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -88,17 +88,17 @@ Deno.test("a flood of invalid tokens uses a single counter, keyed by source addr
 Deno.test("a flood of addresses is aggregated as others in bounded memory, and a late heavy client is still listed", () => {
   const node = new MonitorUnderTest();
   // Each of these has more requests than the late client sends between two rounds of dropping.
-  for (let at = 0; at < COUNTERS_MAX; at++) node.send(callerOf("", `early ${at}`), 20);
+  for (let at = 0; at < COUNTED_CLIENTS_MAX; at++) node.send(callerOf("", `early ${at}`), 20);
   for (let at = 0; at < 100_000; at++) {
     node.send(callerOf("", `flood ${at}`));
     if (at % 100 === 0) node.send(callerOf("hash"));
-    assert(node.monitor.size <= COUNTERS_MAX);
+    assert(node.monitor.size <= COUNTED_CLIENTS_MAX);
   }
   const rows = node.monitor.report([]);
-  assertEquals(rows.length, NAMED_BY_FIGURE_MAX + 1);
+  assertEquals(rows.length, TOP_CLIENTS_PER_METRIC + 1);
   assertEquals([rows[0]!.name, rows.at(-1)!.kind], ["shop", "others"]);
   const sum = rows.reduce((sum, row) => sum + row.requestsPerSecond, 0);
-  assertEquals(sum, 20 * COUNTERS_MAX + 101_000);
+  assertEquals(sum, 20 * COUNTED_CLIENTS_MAX + 101_000);
 });
 
 Deno.test("a client with no requests but the most connections or watches is listed among busier clients", () => {
@@ -111,7 +111,7 @@ Deno.test("a client with no requests but the most connections or watches is list
     ...busy.map((caller) => ({ caller, countWatches: () => 1 })),
     { caller: callerOf("hash"), countWatches: () => 7 },
   ]);
-  assert(rows.length <= 3 * NAMED_BY_FIGURE_MAX + 1);
+  assert(rows.length <= 3 * TOP_CLIENTS_PER_METRIC + 1);
   assertEquals(rows.find(({ name }) => name === "leaking")?.connections, 2);
   assertEquals(rows.find(({ name }) => name === "shop")?.watches, 7);
   assertEquals(rows.reduce((sum, { connections }) => sum + connections, 0), 1_002);

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import type { ResponseOf } from "@raftkv/core/api";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { hashOf } from "../../../server/auth/tokens.ts";
+import { hashToken } from "../../../server/auth/tokens.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
@@ -240,6 +240,6 @@ Deno.test("/v1/node/clients needs the tokens right and reveals no token secret o
   const text = await send("/v1/node/clients", site.root);
   assert(text.includes('"lists"'));
   for (const secret of secrets) {
-    assertFalse(text.includes(secret) || text.includes(hashOf(secret)));
+    assertFalse(text.includes(secret) || text.includes(hashToken(secret)));
   }
 });

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { LogLevel } from "@raftkv/server";
 import { NodeLog } from "../../../cli/commands/cluster/node_log.ts";
-import { LEVELS, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
+import { LEVEL_BY_EVENT, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
 import type { Invocation } from "../../../cli/command.ts";
 import { rowsOf } from "../../docs/tables.ts";
 import { PAGE } from "./deployed.ts";
@@ -88,7 +88,7 @@ Deno.test("the log level documented for each event matches the code", () => {
   const rows = rowsOf(PAGE).filter((row) => row.length === 4);
   assert(rows.length > 0);
   for (const [, event = "", level] of rows) {
-    assertEquals(Reflect.get(LEVELS, event.slice(1, -1)), level, event);
+    assertEquals(Reflect.get(LEVEL_BY_EVENT, event.slice(1, -1)), level, event);
   }
 });
 

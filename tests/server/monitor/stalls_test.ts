@@ -1,12 +1,14 @@
 import { assertEquals, assertLess } from "@std/assert";
 import type { LogIndex, NodeId } from "@raftkv/core/raft";
-import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
-import { Stalls } from "../../../server/monitor/stalls.ts";
+import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
+import { StallDetector } from "../../../server/monitor/stalls.ts";
 
 /** Returns the log of a follower whose pending write is reviewed at these times, in seconds. */
 function logOf(seconds: readonly number[], writeAt: (second: number) => number | null): string[] {
   const lines: string[] = [];
-  const stalls = new Stalls((event) => lines.push(describeReport(reportOf(event), "n1")));
+  const stalls = new StallDetector((event) =>
+    lines.push(describeReport(eventToReport(event), "n1"))
+  );
   const status = {
     role: "follower",
     commitIndex: 1 as LogIndex,
@@ -46,7 +48,7 @@ Deno.test("a leader rate-limits a follower's stall reports only while the follow
   const status = { role: "leader", commitIndex: index, lastIndex: index } as const;
   const reportsAmong = (members: readonly { id: NodeId }[]) => {
     let count = 0;
-    const stalls = new Stalls(({ kind }) => count += Number(kind === "stalled"));
+    const stalls = new StallDetector(({ kind }) => count += Number(kind === "stalled"));
     for (const second of AN_HOUR.slice(0, 70)) {
       const followers = new Map(second % 7 === 6 ? [] : [[id, index]]);
       stalls.review({ write: null, status, members, followers }, 1_000 * second);

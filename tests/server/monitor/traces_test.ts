@@ -1,7 +1,7 @@
 import { assertEquals, assertNotMatch, assertObjectMatch } from "@std/assert";
 import { constants } from "node:http2";
 import { SpanStatusCode } from "@opentelemetry/api";
-import { nodeInvocation } from "../../../cli/program.ts";
+import { nodeCommandLine } from "../../../cli/program.ts";
 import { Program } from "../../support/harness/program.ts";
 import { MAIN } from "../../support/harness/processes/served_node.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
@@ -119,7 +119,7 @@ async function startTracedNode() {
   });
   stack.use(collector);
   const directory = stack.use(new TemporaryDirectory());
-  const { executable, args } = nodeInvocation(MAIN, {
+  const { executable, args } = nodeCommandLine(MAIN, {
     dataDir: directory.path,
     args: ["serve", "--supervised", "--listen", "127.0.0.1:0", "--data", directory.path],
   });

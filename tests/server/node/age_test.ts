@@ -5,8 +5,8 @@ import type { Client } from "@raftkv/client";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { defineStateMachine } from "@raftkv/embed";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import { startMachineOn, startNodeOn, systemHost } from "@raftkv/server/internal";
-import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
+import { startMachineOnHost, startNodeOnHost, systemHost } from "@raftkv/server/internal";
+import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthTasks } from "../../../server/node/auth_tasks.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -28,7 +28,7 @@ Deno.test("a custom machine's apply gets the leader's wall-clock time, even afte
     apply: (state, _: number, { timeMs }) => ({ state, result: timeMs }),
     query: (state) => state,
   });
-  const { node, propose } = await startMachineOn(definition.create(), CONFIG, { host });
+  const { node, propose } = await startMachineOnHost(definition.create(), CONFIG, { host });
   await using _ = { [Symbol.asyncDispose]: () => node.close() };
   for (const hours of [0, 8, -20]) {
     dateMs += hours * HOUR_MS;
@@ -45,7 +45,7 @@ async function startLarge(found: { readonly foundMemoryBytes?: number }) {
     usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, cpuMs: 0 }),
   };
   const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
-  const node = await startNodeOn({ ...systemHost, resources }, config);
+  const node = await startNodeOnHost({ ...systemHost, resources }, config);
   const get = (path: string) => node.fetch(new Request(node.url + path));
   await until("readiness", async () => (await get("/readyz")).ok);
   return { url: node.url, get, [Symbol.asyncDispose]: () => node.close() };
@@ -84,7 +84,10 @@ Deno.test("a node emits snapshot_installed when it catches up from a snapshot", 
     "an installed snapshot",
     () => site.events.find(({ kind }) => kind === "snapshot_installed"),
   );
-  assertMatch(describeReport(reportOf(event), "n3"), /^installed a snapshot .* up to entry \d+$/);
+  assertMatch(
+    describeReport(eventToReport(event), "n3"),
+    /^installed a snapshot .* up to entry \d+$/,
+  );
 });
 
 Deno.test("joinCluster reports a repeated failure only once per URL", async () => {

@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
+import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
 import { positionOf } from "../../../storage/testing/fixtures.ts";
 import {
-  explainRefusal,
+  explainPeerConnectFailure,
   type NodeEvent,
   ReplicaObserver,
 } from "../../../server/monitor/node_events.ts";
@@ -60,7 +60,7 @@ Deno.test("a leader logs why it stepped down, even if it learns of the new leade
     term: 2,
     stepDownReason: "later_term",
   }];
-  assertEquals(eventsOf(changes)[1]!.map((event) => describeReport(reportOf(event), "n3")), [
+  assertEquals(eventsOf(changes)[1]!.map((event) => describeReport(eventToReport(event), "n3")), [
     "stepped down, and is in term 2: another member has begun a later term",
     "n1 leads in term 2",
   ]);
@@ -86,16 +86,19 @@ Deno.test("ReplicaObserver emits short_of_room once for a full disk, and has_roo
   assertEquals(eventsOf(changes), [[], [{ kind: "short_of_room" }], [], [{ kind: "has_room" }]]);
 });
 
-Deno.test("explainRefusal names a forgotten --join as the usual cause of wrong_cluster", () => {
-  assertMatch(explainRefusal("Peer refused: wrong_cluster"), /usually .* without --join/);
+Deno.test("explainPeerConnectFailure names a forgotten --join as the usual cause of wrong_cluster", () => {
+  assertMatch(
+    explainPeerConnectFailure("Peer refused: wrong_cluster"),
+    /usually .* without --join/,
+  );
 });
 
-Deno.test("explainRefusal adds advice to a bad_proof peer refusal and leaves other reasons unchanged", () => {
+Deno.test("explainPeerConnectFailure adds advice to a bad_proof peer refusal and leaves other reasons unchanged", () => {
   for (const by of ["Peer refused", "Refused the peer"]) {
-    const text = explainRefusal(`${by}: bad_proof`);
+    const text = explainPeerConnectFailure(`${by}: bad_proof`);
     assertEquals(text, `${by}: bad_proof (the secrets differ: give all members the same one)`);
   }
   for (const reason of ["Connection closed (1005)", "Peer refused: superseded", "bad_proof"]) {
-    assertEquals(explainRefusal(reason), reason);
+    assertEquals(explainPeerConnectFailure(reason), reason);
   }
 });

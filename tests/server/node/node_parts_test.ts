@@ -4,8 +4,8 @@ import type { Replica } from "@raftkv/core/replica";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { createStoreApi } from "../../../server/node/store_api.ts";
-import { KeyFactsTracker, NodeParts } from "../../../server/node/node_parts.ts";
-import { startReplicated } from "../../../server/node/start_node.ts";
+import { NodeParts, NodeStateChangeDetector } from "../../../server/node/node_parts.ts";
+import { startNodeWithMachine } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
 
@@ -58,7 +58,7 @@ Deno.test("KeyFactsTracker.maybeUpdate returns true once for each change of lead
     clusterVersion: 1,
     storeId: null,
   };
-  const standing = new KeyFactsTracker();
+  const standing = new NodeStateChangeDetector();
   const isChanged = () => standing.maybeUpdate(node as unknown as Replica<unknown>, node);
   const changes = [
     {},
@@ -91,7 +91,7 @@ Deno.test("NodeParts.drain calls every part, even while an earlier part still ha
 Deno.test("a failing node responds to pending WebSocket requests before it closes the socket", async () => {
   const machine = new KvStateMachine();
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
-  const node = await startReplicated(
+  const node = await startNodeWithMachine(
     { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
     loadNodeConfig({ flags, env: {}, file: null }),
     { host: systemHost },

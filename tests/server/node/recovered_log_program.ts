@@ -15,11 +15,11 @@ import {
 import { Replica } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig } from "@raftkv/server";
-import { startNodeOn, systemHost } from "@raftkv/server/internal";
+import { startNodeOnHost, systemHost } from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { ProgramMachine } from "../../../server/machine/program_machine.ts";
-import type { LoopParts } from "../../../server/node/node_options.ts";
-import { startMachineOn } from "../../../server/node/start_machine.ts";
+import type { ReplicaLoopParts } from "../../../server/node/node_options.ts";
+import { startMachineOnHost } from "../../../server/node/start_machine.ts";
 import { batchOf } from "../../../storage/testing/fixtures.ts";
 
 declare const gc: () => void;
@@ -44,7 +44,7 @@ else await restartReplica();
 
 async function restartStore(): Promise<void> {
   await writeKeys();
-  const node = await startNodeOn(systemHost, config, { beforeRun: keepRecovered });
+  const node = await startNodeOnHost(systemHost, config, { beforeRun: keepRecovered });
   await node.service.readable(LIMIT);
   await report();
   await node.close();
@@ -59,7 +59,7 @@ async function restartMachine(): Promise<void> {
     await group.propose("note");
   }
   const options = { host: systemHost, beforeRun: keepRecovered };
-  const { node, readable } = await startMachineOn(new ProgramMachine(notes), config, options);
+  const { node, readable } = await startMachineOnHost(new ProgramMachine(notes), config, options);
   await readable(LIMIT);
   await report();
   await node.close();
@@ -100,7 +100,7 @@ async function writeKeys(): Promise<void> {
   await kv.put("large", new Uint8Array(10_000));
 }
 
-function keepRecovered({ store }: LoopParts): void {
+function keepRecovered({ store }: ReplicaLoopParts): void {
   kept.push(store.recovered);
   watchSegments(store.recovered);
 }

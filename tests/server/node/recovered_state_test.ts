@@ -2,8 +2,13 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { encodeConfiguration } from "@raftkv/core/codec";
 import { configurationOf, type DurableState, type Entry, type NodeId } from "@raftkv/core/raft";
 import { CorruptLogError } from "@raftkv/storage";
-import { entryOf, hardStateOf, pointOf, positionOf } from "../../../storage/testing/fixtures.ts";
-import { checkRepairable } from "../../../server/node/recovered_state.ts";
+import {
+  entryOf,
+  hardStateOf,
+  positionOf,
+  snapshotPointOf,
+} from "../../../storage/testing/fixtures.ts";
+import { checkCorruptionIsRepairable } from "../../../server/node/recovered_state.ts";
 
 const memberOf = (id: string) => ({ id: id as NodeId, url: `http://${id}:8001` });
 const ALONE = [memberOf("n1")];
@@ -23,7 +28,7 @@ const STATELESS: DurableState = { ...WHOLE, base: positionOf(5, 1), entries: [] 
 
 function refuses(recovered: DurableState, members: typeof THREE): boolean {
   try {
-    checkRepairable(recovered, { directory: "data", members });
+    checkCorruptionIsRepairable(recovered, { directory: "data", members });
     return false;
   } catch (error) {
     assertThrows(
@@ -43,7 +48,7 @@ function configurationAt(index: number, members: typeof THREE): Entry {
   return { ...entryOf(index, 1), kind: "configuration", payload };
 }
 
-Deno.test("checkRepairable throws CorruptLogError for damaged data only if the node is the only member", () => {
+Deno.test("checkCorruptionIsRepairable throws CorruptLogError for damaged data only if the node is the only member", () => {
   assertEquals([WHOLE, DAMAGED, STATELESS].map((each) => refuses(each, ALONE)), [
     false,
     true,
@@ -56,16 +61,16 @@ Deno.test("checkRepairable throws CorruptLogError for damaged data only if the n
   ]);
 });
 
-Deno.test("checkRepairable takes the members from the log, else from the snapshot, else from the settings", () => {
+Deno.test("checkCorruptionIsRepairable takes the members from the log, else from the snapshot, else from the settings", () => {
   const grown = { ...DAMAGED, entries: [configurationAt(1, THREE), DAMAGED.entries[1]!] };
   const shrunk = { ...DAMAGED, entries: [configurationAt(1, ALONE), DAMAGED.entries[1]!] };
   assertEquals([refuses(grown, ALONE), refuses(shrunk, THREE)], [false, true]);
-  const snapshot = { ...pointOf(1, 1), sizeBytes: 1, digest: "0".repeat(64) };
+  const snapshot = { ...snapshotPointOf(1, 1), sizeBytes: 1, digest: "0".repeat(64) };
   assertEquals(refuses({ ...DAMAGED, snapshot }, ALONE), false);
 });
 
 Deno.test("a damaged entry that a snapshot covers needs no repair", () => {
-  const snapshot = { ...pointOf(2, 1), sizeBytes: 1, digest: "0".repeat(64) };
+  const snapshot = { ...snapshotPointOf(2, 1), sizeBytes: 1, digest: "0".repeat(64) };
   const covered = { ...snapshot, configuration: configurationOf(ALONE) };
   assertEquals(refuses({ ...DAMAGED, snapshot: covered }, ALONE), false);
 });

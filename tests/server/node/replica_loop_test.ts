@@ -21,9 +21,9 @@ import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
 import { append, position } from "../../support/harness/raft_messages.ts";
 import { hostWithClock } from "../../support/host.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
-import { BUDGET_MS } from "../../../server/scheduler.ts";
+import { WORK_BETWEEN_POLLS_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { instantOf } from "../../../server/host/clock.ts";
+import { monotonicInstantOf } from "../../../server/host/clock.ts";
 
 const recovered = {
   hardState: { term: 0 as Term, votedFor: null },
@@ -115,7 +115,7 @@ class Harness {
       timing: DEFAULT_TIMING,
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
-      now: instantOf(host.clock),
+      now: monotonicInstantOf(host.clock),
       machine,
       snapshotLogBytesMin: 1 << 20,
     });
@@ -196,7 +196,7 @@ Deno.test("entries that are slow to apply are each applied in a separate event l
   const machine = new JournalMachine();
   const apply = machine.apply.bind(machine);
   machine.apply = (entry) => {
-    for (const endMs = performance.now() + BUDGET_MS; performance.now() <= endMs;);
+    for (const endMs = performance.now() + WORK_BETWEEN_POLLS_MS; performance.now() <= endMs;);
     return apply(entry);
   };
   const harness = new Harness(["n1"], machine);

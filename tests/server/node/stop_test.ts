@@ -2,7 +2,12 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { loadNodeConfig, type RunningNode } from "@raftkv/server";
-import { type LoopParts, startMachineOn, startNodeOn, systemHost } from "@raftkv/server/internal";
+import {
+  type ReplicaLoopParts,
+  startMachineOnHost,
+  startNodeOnHost,
+  systemHost,
+} from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { JournalMachine } from "../../support/core/journal_machine.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -34,7 +39,7 @@ class HeldSnapshot {
   readonly #began = Promise.withResolvers<void>();
   readonly #released = Promise.withResolvers<void>();
 
-  readonly beforeRun = ({ store }: LoopParts): void => {
+  readonly beforeRun = ({ store }: ReplicaLoopParts): void => {
     const save = store.saveSnapshot.bind(store);
     store.saveSnapshot = async (...args) => {
       this.#began.resolve();
@@ -55,7 +60,7 @@ class HeldSnapshot {
 /** Writes a key, and stops the node during a snapshot. */
 async function stopDuringSnapshot(site: InProcessCluster) {
   const held = new HeldSnapshot();
-  const node = await startNodeOn(systemHost, configOf(site), {
+  const node = await startNodeOnHost(systemHost, configOf(site), {
     onEvent: (event) => site.events.push(event),
     beforeRun: held.beforeRun,
   });
@@ -94,7 +99,7 @@ Deno.test("a stop during a snapshot records the applied index, and the next star
 Deno.test("a node with a program's state machine finishes its snapshot when it stops", async () => {
   await using site = new InProcessCluster({ security: "none" });
   const held = new HeldSnapshot();
-  const { node } = await startMachineOn(new JournalMachine(), configOf(site), {
+  const { node } = await startMachineOnHost(new JournalMachine(), configOf(site), {
     host: systemHost,
     beforeRun: held.beforeRun,
   });

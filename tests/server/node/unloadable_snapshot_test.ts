@@ -11,7 +11,7 @@ import {
   UnsupportedFormatError,
 } from "@raftkv/storage";
 import { createStoreApi } from "../../../server/node/store_api.ts";
-import { startReplicated } from "../../../server/node/start_node.ts";
+import { startNodeWithMachine } from "../../../server/node/start_node.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { joined } from "../../core/kv/apply.ts";
@@ -132,7 +132,7 @@ function configOf(site: InProcessCluster) {
 }
 
 function startWith(site: InProcessCluster, machine: KvStateMachine): Promise<RunningNode> {
-  return startReplicated(
+  return startNodeWithMachine(
     { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
     configOf(site),
     { host: systemHost, onEvent: (event) => site.events.push(event) },

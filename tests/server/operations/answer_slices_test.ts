@@ -4,9 +4,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
-import { getResponseJson, listJson } from "../../../server/json/kv_json.ts";
-import { type ChunkedText, startText, type TextSteps } from "../../../server/json/chunked_text.ts";
-import { deletedJson, txnJson } from "../../../server/json/txn_json.ts";
+import { keyResponseJson, listJson } from "../../../server/json/kv_json.ts";
+import {
+  type ChunkedText,
+  runFirstTextStep,
+  type TextSteps,
+} from "../../../server/json/chunked_text.ts";
+import { deleteRangeResponseJson, txnJson } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
@@ -69,7 +73,7 @@ Deno.test("large list, transaction and delete responses are serialized a few val
         txnJson(committed([nested])),
         txnJson(committed([deletion])),
         txnJson(committed(records.map((record) => range([record])))),
-        deletedJson(deletion, 9),
+        deleteRangeResponseJson(deletion, 9),
       ]
     ) {
       const { most: written, text } = slicesOf(pen, slices);
@@ -83,12 +87,12 @@ Deno.test("large list, transaction and delete responses are serialized a few val
 Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk boundary", () => {
   for (let shift = 0; shift < 10; shift++) {
     const text = "a".repeat(shift) + "\ufeff😀é\n".repeat(30_000);
-    let json = getResponseJson(
+    let json = keyResponseJson(
       { ...new Pen().record(0, 0), value: new TextEncoder().encode(text) },
       9,
     );
     let pieces = 0;
-    for (; typeof json !== "string"; pieces++) json = startText(json);
+    for (; typeof json !== "string"; pieces++) json = runFirstTextStep(json);
     assert(pieces >= 5 && JSON.parse(json).value === text);
   }
 });
@@ -96,9 +100,9 @@ Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk bound
 Deno.test("startText returns a small response synchronously and a large one in chunks", () => {
   const isThere = (text: ChunkedText) => typeof text === "string";
   const page = { cursor: null, revision: 9 };
-  assertEquals(isThere(startText(listJson(new Pen().records(100, 1_000), page))), true);
+  assertEquals(isThere(runFirstTextStep(listJson(new Pen().records(100, 1_000), page))), true);
   assertEquals(
-    isThere(startText(listJson(new Pen().records(1, LIMITS.valueBytesMax), page))),
+    isThere(runFirstTextStep(listJson(new Pen().records(1, LIMITS.valueBytesMax), page))),
     false,
   );
 });

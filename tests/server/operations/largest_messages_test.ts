@@ -4,7 +4,7 @@ import { assertEquals, assertGreater, assertRejects, assertThrows } from "@std/a
 import { ApiError, LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { checkMembersFit } from "../../../server/service/requests/refusals.ts";
+import { checkMembersFitInSnapshot } from "../../../server/service/requests/refusals.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
@@ -86,10 +86,10 @@ Deno.test("oversized commands and results of a custom machine crash no node", he
   for (const node of nodes) assertEquals(await node.query(), 4);
 });
 
-Deno.test("checkMembersFit rejects additions once the member list would not fit in a snapshot header", () => {
+Deno.test("checkMembersFitInSnapshot rejects additions once the member list would not fit in a snapshot header", () => {
   const members = Array.from({ length: 2_000 }, (_, at) => ({ url: `http://127.0.0.1:${at}` }));
   const one = members.slice(0, 1);
-  checkMembersFit(members.slice(0, 100), one);
-  checkMembersFit(members, []);
-  assertThrows(() => checkMembersFit(members, one), ApiError, "too long");
+  checkMembersFitInSnapshot(members.slice(0, 100), one);
+  checkMembersFitInSnapshot(members, []);
+  assertThrows(() => checkMembersFitInSnapshot(members, one), ApiError, "too long");
 });

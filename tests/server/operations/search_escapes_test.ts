@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { readableJsonOf } from "../../../server/operations/browse/readable_json.ts";
+import { withoutNeedlessEscapes } from "../../../server/operations/browse/readable_json.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
 Deno.test("search matches and previews JSON values in both their unescaped and their stored form", async () => {
@@ -23,7 +23,7 @@ Deno.test("search matches and previews JSON values in both their unescaped and t
   assertEquals(await previews("München"), []);
 });
 
-Deno.test("readableJsonOf normalizes any escaped string to the form that JSON.stringify writes", () => {
+Deno.test("withoutNeedlessEscapes normalizes any escaped string to the form that JSON.stringify writes", () => {
   const escape = fc.oneof(
     fc.nat(0x80),
     fc.nat(0xffff),
@@ -35,7 +35,7 @@ Deno.test("readableJsonOf normalizes any escaped string to the form that JSON.st
     fc.property(parts, (each) => {
       const json = `"${each.join("")}"`;
       const value = new TextEncoder().encode(json);
-      const readable = readableJsonOf({ value, encoding: "json" }) ?? value;
+      const readable = withoutNeedlessEscapes({ value, encoding: "json" }) ?? value;
       assertEquals(new TextDecoder().decode(readable), JSON.stringify(JSON.parse(json)));
     }),
     { numRuns: 2_000 },

@@ -3,7 +3,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ANONYMOUS, type Command, type Key, type KvEvent, prefixEnd } from "@raftkv/core/kv";
-import { VIEW_MS_MAX, VIEWS_MAX } from "../../../core/kv/mvcc/event_history.ts";
+import {
+  PRE_COMPACTION_VIEW_AGE_MS_MAX,
+  PRE_COMPACTION_VIEWS_MAX,
+} from "../../../core/kv/mvcc/event_history.ts";
 import { WatchSession } from "../../../server/service/watches/range_watch.ts";
 import type { RangeWatch } from "../../../server/service/watches/revision_feed.ts";
 import { FakeService } from "../fake_service.ts";
@@ -148,12 +151,15 @@ Deno.test("a watcher that does not read pins only a bounded number of history vi
   await node.compact();
   const { history } = node.events;
   assertEquals(history.viewCount, 0);
-  for (let round = 0; round < VIEWS_MAX + 2; round++) {
+  for (let round = 0; round < PRE_COMPACTION_VIEWS_MAX + 2; round++) {
     await node.put("k");
     await node.compact();
   }
-  assertEquals([history.viewCount, node.events.compactRevision], [VIEWS_MAX, node.events.revision]);
-  history.release(node.host.clock.nowMs() + VIEW_MS_MAX);
+  assertEquals([history.viewCount, node.events.compactRevision], [
+    PRE_COMPACTION_VIEWS_MAX,
+    node.events.revision,
+  ]);
+  history.release(node.host.clock.nowMs() + PRE_COMPACTION_VIEW_AGE_MS_MAX);
   assertEquals([history.viewCount, await nextOf(session)], [0, "compacted"]);
 });
 

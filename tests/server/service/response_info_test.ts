@@ -1,6 +1,10 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { servedField, serverTiming, writeSpans } from "../../../server/service/response_info.ts";
+import {
+  formatServerTimingHeader,
+  servedJsonField,
+  timingSpansOfWrite,
+} from "../../../server/service/response_info.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const n2 = "n2" as NodeId;
@@ -8,7 +12,7 @@ const TIMES = { queueMs: 1, fsyncMs: 3, quorumMs: 4, peers: [{ id: n2, ackMs: 4 
 
 Deno.test("the timings of a write on the leader add up to the total", () => {
   const trace = { arrivedAtMs: 102, forwarded: null, times: TIMES };
-  assertEquals(writeSpans(trace, { startMs: 100, endMs: 109 }), [
+  assertEquals(timingSpansOfWrite(trace, { startMs: 100, endMs: 109 }), [
     { name: "queue", ms: 3 },
     { name: "fsync", ms: 3 },
     { name: "quorum", ms: 4 },
@@ -24,7 +28,7 @@ Deno.test("the timings of a forwarded write include the leader's spans and a for
     forwarded: { to: n2, atMs: 102 },
     times: { ...TIMES, fsyncMs: null },
   };
-  assertEquals(writeSpans(trace, { startMs: 100, endMs: 110 }), [
+  assertEquals(timingSpansOfWrite(trace, { startMs: 100, endMs: 110 }), [
     { name: "queue", ms: 3 },
     { name: "quorum", ms: 4 },
     { name: "peer", ms: 4, node: n2 },
@@ -33,22 +37,25 @@ Deno.test("the timings of a forwarded write include the leader's spans and a for
   ]);
 });
 
-Deno.test("serverTiming formats spans as a Server-Timing header and escapes node ids", () => {
+Deno.test("formatServerTimingHeader formats spans as a Server-Timing header and escapes node ids", () => {
   const spans = [
     { name: "quorum", ms: 0.12345 },
     { name: "peer", ms: -0.0001, node: 'n"ü' as NodeId },
   ];
-  assertEquals(serverTiming(spans), 'quorum;dur=0.123, peer;desc="n%22%C3%BC";dur=0.000');
+  assertEquals(
+    formatServerTimingHeader(spans),
+    'quorum;dur=0.123, peer;desc="n%22%C3%BC";dur=0.000',
+  );
 });
 
-Deno.test("servedField is empty for a plain linearizable response and otherwise includes staleness or timings", () => {
+Deno.test("servedJsonField is empty for a plain linearizable response and otherwise includes staleness or timings", () => {
   const spans = [{ name: "total", ms: 1 }];
   assertEquals(
-    [undefined, {}, { consistency: "linearizable" } as const, { spans }].map(servedField),
+    [undefined, {}, { consistency: "linearizable" } as const, { spans }].map(servedJsonField),
     ["", "", "", ',"served":{"spans":[{"name":"total","ms":1}]}'],
   );
   assertEquals(
-    servedField({ consistency: "stale", stalenessMs: 3 }),
+    servedJsonField({ consistency: "stale", stalenessMs: 3 }),
     ',"served":{"consistency":"stale","stalenessMs":3}',
   );
 });

@@ -1,7 +1,7 @@
 // The checks of the call that all interfaces share.
 
 import { assertEquals } from "@std/assert";
-import { hashOf, newToken } from "../../../server/auth/tokens.ts";
+import { hashToken, newToken } from "../../../server/auth/tokens.ts";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { until } from "../../support/harness/until.ts";
 import { takeAllWindows } from "../flow/take_windows.ts";
@@ -28,7 +28,7 @@ Deno.test("a read waiting for response memory is rejected if its caller loses ac
   await until("the read to wait", () => responses.isCrowded);
 
   const secret = newToken(service.host);
-  const token = { name: "admin", roles: ["root"], expiresMs: 0, hash: hashOf(secret) };
+  const token = { name: "admin", roles: ["root"], expiresMs: 0, hash: hashToken(secret) };
   const changes = [
     { kind: "create_token", token },
     { kind: "settings", enabled: true, audit: null },

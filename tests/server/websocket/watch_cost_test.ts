@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
-import { isIn } from "../../../server/operations/browse/scan.ts";
+import { isKeyInRange } from "../../../server/operations/browse/scan.ts";
 import { RangeIndex } from "../../../server/service/watches/range_index.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -21,7 +21,7 @@ Deno.test("RangeIndex finds the same ranges as a linear scan", () => {
     assertEquals(
       [...index.matching(keys.toSorted(), 3)].flat().sort((a, b) => a - b),
       ranges.flatMap((each, at) =>
-        !each.isDeleted && keys.some((key) => isIn(each, key)) ? at : []
+        !each.isDeleted && keys.some((key) => isKeyInRange(each, key)) ? at : []
       ),
     );
   }));

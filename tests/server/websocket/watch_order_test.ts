@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { pcg32 } from "@raftkv/core";
 import type { Key } from "@raftkv/core/kv";
-import { isIn } from "../../../server/operations/browse/scan.ts";
+import { isKeyInRange } from "../../../server/operations/browse/scan.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
 import type { WatchSession } from "../../../server/service/watches/range_watch.ts";
 import { spendBudget } from "../../support/probes/spent_budget.ts";
@@ -38,7 +38,7 @@ function write(service: FakeService, kind: "put" | "delete", key: Key): Promise<
 function expected({ events }: FakeService, { watch }: Subject): number[] {
   const revisions: number[] = [];
   for (let revision = watch.next; revision <= events.revision; revision++) {
-    const changes = Iterator.from(events.eventsAt(revision, (key) => isIn(watch, key)));
+    const changes = Iterator.from(events.eventsAt(revision, (key) => isKeyInRange(watch, key)));
     if (changes.some(({ kind }) => watch.kinds.includes(kind))) revisions.push(revision);
   }
   return revisions;

@@ -6,7 +6,7 @@ import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { connect, resultOf, withNode } from "../ws_client.ts";
 import { ManualClock } from "../../support/host.ts";
 import { until } from "../../support/harness/until.ts";
-import { ByteBudget, HOLD_WAIT_MS_MAX } from "../../../server/flow/byte_budget.ts";
+import { BUDGET_WAIT_MS_MAX, ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
 
@@ -128,7 +128,7 @@ for (const outcome of ["gets its memory", "has waited too long"]) {
     budget.take(budget.sizeBytes);
     for (const frame of [LARGE, "1", LARGE]) incoming.push(frame);
     incoming.end();
-    if (outcome === "has waited too long") clock.advance(HOLD_WAIT_MS_MAX);
+    if (outcome === "has waited too long") clock.advance(BUDGET_WAIT_MS_MAX);
     budget.release(budget.sizeBytes);
     await systemHost.scheduler.pause();
     assertEquals([read, budget.maybeTake(budget.sizeBytes)], [[], true]);

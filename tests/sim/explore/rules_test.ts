@@ -3,15 +3,20 @@
 import { assert, assertEquals } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
-import type { Sent } from "../../../sim/explore/model_node.ts";
+import type { SentMessageWithDisk } from "../../../sim/explore/model_node.ts";
 import {
-  type History,
   NO_HISTORY,
+  type SafetyHistory,
   withCommit,
   withLeader,
   withVote,
 } from "../../../sim/explore/history.ts";
-import { checkPair, checkReadIndex, checkSent, checkStep } from "../../../sim/explore/rules.ts";
+import {
+  checkDurableBeforeSent,
+  checkNodePair,
+  checkReadIndex,
+  checkStep,
+} from "../../../sim/explore/rules.ts";
 import type { View } from "../../../sim/explore/view.ts";
 import { accepted, entries, vote } from "../../support/harness/raft_messages.ts";
 
@@ -39,13 +44,16 @@ const leader = (terms: readonly number[], other: Partial<View> = {}) =>
 
 const commit = (index: number) => ({ commitIndex: index as LogIndex });
 
-function sent(message: Sent["message"], durable: { term: number; log: number[] }): Sent {
+function sent(
+  message: SentMessageWithDisk["message"],
+  durable: { term: number; log: number[] },
+): SentMessageWithDisk {
   const hardState = { term: durable.term as Term, votedFor: null };
   return { to: N2, message, disk: { hardState, entries: entries(0, durable.log) } };
 }
 
 /** A past in which entry 1 of term 1 was committed by the leader of term 1. */
-const COMMITTED: History = withCommit(
+const COMMITTED: SafetyHistory = withCommit(
   NO_HISTORY,
   leader([1], { ...commit(1), term: 1 as Term }),
   [view([1]), view([1])],
@@ -57,12 +65,12 @@ const BROKEN: readonly (readonly [rule: string, () => void])[] = [
     const once = withVote(NO_HISTORY, { voter: N1, term: 3 as Term, candidate: N1 });
     withVote(once, { voter: N1, term: 3 as Term, candidate: N2 });
   }],
-  ["I2", () => checkSent(view([]), sent(vote(3, true), { term: 3, log: [] }))],
+  ["I2", () => checkDurableBeforeSent(view([]), sent(vote(3, true), { term: 3, log: [] }))],
   ["I2", () => checkStep(view([]), view([], { hardState: { term: 3 as Term, votedFor: null } }))],
-  ["I3", () => checkSent(view([]), sent(vote(3, false), { term: 2, log: [] }))],
+  ["I3", () => checkDurableBeforeSent(view([]), sent(vote(3, false), { term: 2, log: [] }))],
   ["I3", () => checkStep(view([]), view([], { term: 2 as Term }))],
   ["I4", () => checkStep(leader([1, 3]), leader([1]))],
-  ["I5", () => checkPair(view([1, 2, 3]), view([1, 1, 3], { id: N2 }))],
+  ["I5", () => checkNodePair(view([1, 2, 3]), view([1, 1, 3], { id: N2 }))],
   ["I6", () => withLeader(COMMITTED, leader([2]))],
   ["I8", () => withCommit(COMMITTED, view([2], commit(1)), [view([1])])],
   ["I9", () => withCommit(NO_HISTORY, leader([3], commit(1)), [leader([3]), view([]), view([])])],
@@ -70,9 +78,10 @@ const BROKEN: readonly (readonly [rule: string, () => void])[] = [
   ["I11", () => checkStep(view([1, 1], commit(2)), view([1, 1], commit(1)))],
   [
     "I15",
-    () => checkPair(leader([1], { matches: new Map([[N2, 1 as LogIndex]]) }), view([], { id: N2 })),
+    () =>
+      checkNodePair(leader([1], { matches: new Map([[N2, 1 as LogIndex]]) }), view([], { id: N2 })),
   ],
-  ["I19", () => checkSent(view([]), sent(accepted(3, 2), { term: 3, log: [1] }))],
+  ["I19", () => checkDurableBeforeSent(view([]), sent(accepted(3, 2), { term: 3, log: [1] }))],
   ["I24", () => checkReadIndex({ token: 2, index: 1 as LogIndex })],
 ];
 
@@ -90,7 +99,7 @@ Deno.test("the model checker's invariants accept valid Raft states and steps", (
   // The leader of a term that is over owes nothing to later ones.
   const late = leader([], { id: N2, term: 1 as Term });
   assertEquals(withLeader({ ...COMMITTED, leaders: new Map() }, late).leaders.size, 1);
-  checkPair(leader([1, 2]), view([1, 1], { id: N2 }));
+  checkNodePair(leader([1, 2]), view([1, 1], { id: N2 }));
   checkStep(view([1, 2]), view([1, 3]));
 });
 

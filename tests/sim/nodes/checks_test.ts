@@ -3,17 +3,17 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
-import { BackupChecker, BACKUPS } from "../../../sim/nodes/checks/backups.ts";
+import { BACKUP_DIRECTORY, BackupChecker } from "../../../sim/nodes/checks/backups.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
-import { type Rule, RULES } from "../../../sim/nodes/rules.ts";
+import { INVARIANT_NAMES, type InvariantKey } from "../../../sim/nodes/rules.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
 import { Drive } from "../../../sim/nodes/world/drive.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 
-function assertBreaks(rule: Rule | null, act: (world: World) => void): void {
+function assertBreaks(rule: InvariantKey | null, act: (world: World) => void): void {
   const world = new World(1);
   act(world);
-  assertEquals(world.violation?.invariant ?? null, rule === null ? null : RULES[rule]);
+  assertEquals(world.violation?.invariant ?? null, rule === null ? null : INVARIANT_NAMES[rule]);
 }
 
 const STORED: Entry = { key: "k0", value: 0, version: 1, revision: 5 };
@@ -89,12 +89,12 @@ function shelfIn(world: World) {
     nameOf,
     save(revision: number) {
       const name = nameOf(revision);
-      drive.files.writeFile(BACKUPS, { name, bytes: new Uint8Array(2) });
+      drive.files.writeFile(BACKUP_DIRECTORY, { name, bytes: new Uint8Array(2) });
       drive.onNamed(name);
       shelf.onSaved(name);
     },
     remove(revision: number) {
-      drive.files.removeFile(BACKUPS, nameOf(revision));
+      drive.files.removeFile(BACKUP_DIRECTORY, nameOf(revision));
       drive.onRemoved(nameOf(revision));
     },
   };

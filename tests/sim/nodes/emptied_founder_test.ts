@@ -1,8 +1,8 @@
 // A founder loses its directory while the log of another founder is still empty.
 
 import { assert, assertEquals, assertFalse } from "@std/assert";
-import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
-import { loseData } from "../../../sim/nodes/operator/repair.ts";
+import { TIME_TO_SERVE_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
+import { killAndWipeNode } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withMachines } from "./three_nodes.ts";
@@ -28,10 +28,10 @@ Deno.test(
         await job.until("the end of the links", () => behind.run!.peers.size === 0);
 
         isolate(keeper);
-        loseData(job, emptied);
+        killAndWipeNode(job, emptied);
         emptied.hasOldSettings = true;
         emptied.start();
-        assertFalse(await world.until(() => !!behind.run!.status!.leaderId, SERVING_MS_MAX));
+        assertFalse(await world.until(() => !!behind.run!.status!.leaderId, TIME_TO_SERVE_MS_MAX));
 
         network.cuts.clear();
         await job.until("the exit of the emptied founder", () => emptied.hasFailed);
@@ -51,11 +51,11 @@ Deno.test(
         witness.start();
         emptied.start();
         await job.until("the link", () => witness.run?.peers.size === 1);
-        loseData(job, emptied);
+        killAndWipeNode(job, emptied);
         emptied.start();
         const lines: string[] = [];
         world.trace.onLine = (line) => lines.push(line);
-        await world.sleep(SERVING_MS_MAX);
+        await world.sleep(TIME_TO_SERVE_MS_MAX);
         assert(lines.some((line) => line.includes("other_incarnation")));
         assertEquals(lines.filter((line) => line.includes("peer_up")), []);
 

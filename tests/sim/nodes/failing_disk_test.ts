@@ -1,10 +1,10 @@
 // Real nodes on virtual disks that fail.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { CORRUPT_LEADER_SNAPSHOT } from "../../../sim/nodes/operator/damage.ts";
+import { CORRUPT_SNAPSHOT_PROCEDURE } from "../../../sim/nodes/operator/damage.ts";
 import { DATA_DIRECTORY, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
-import { IO_ERROR } from "../../../sim/nodes/world/drive.ts";
+import { IO_ERROR_MESSAGE } from "../../../sim/nodes/world/drive.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -31,7 +31,10 @@ Deno.test(
   async () => {
     for (const soundSyncs of [0, 1]) {
       await withThreeNodes(async (site) => {
-        assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
+        assertStringIncludes(
+          await stopOnFailingDisk(site, site.leader!, { soundSyncs }),
+          IO_ERROR_MESSAGE,
+        );
       });
     }
   },
@@ -40,7 +43,7 @@ Deno.test(
 Deno.test("a follower whose fsync fails during shutdown exits with the I/O error", () =>
   withThreeNodes(async (site) => {
     const follower = [...site.members].find((machine) => machine !== site.leader)!;
-    assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR);
+    assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR_MESSAGE);
   }));
 
 Deno.test(
@@ -48,7 +51,7 @@ Deno.test(
   heavy,
   () =>
     withThreeNodes(async ({ world }, storm) => {
-      await storm.finish(CORRUPT_LEADER_SNAPSHOT.name, CORRUPT_LEADER_SNAPSHOT.run);
+      await storm.finish(CORRUPT_SNAPSHOT_PROCEDURE.name, CORRUPT_SNAPSHOT_PROCEDURE.run);
       assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
     }),
 );

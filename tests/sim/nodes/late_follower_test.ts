@@ -3,7 +3,7 @@
 import { assertEquals, assertInstanceOf, assertLess, assertStringIncludes } from "@std/assert";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { orFailure } from "../../../sim/nodes/operator/operator.ts";
-import type { Cut } from "../../../sim/nodes/world/network.ts";
+import type { PartitionPredicate } from "../../../sim/nodes/world/network.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -22,7 +22,8 @@ Deno.test(
           const body = bodyOf({ key: btoa("k"), revision, serializable: true });
           return orFailure(operator.curl(follower).request("POST", `/v3/kv/${method}`, body));
         };
-        const cut: Cut = (from, to) => from === leader!.address && to === follower.address;
+        const cut: PartitionPredicate = (from, to) =>
+          from === leader!.address && to === follower.address;
         network.cuts.add(cut);
         const revision = await operator.curl(leader!).put("k", method);
         const reading = readAt(revision);

@@ -5,7 +5,7 @@ import { VirtualLoad } from "../../../sim/nodes/clients/load.ts";
 import { READ_PATHS } from "../../../sim/nodes/clients/node_reads.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { orFailure } from "../../../sim/nodes/operator/operator.ts";
-import { UNAVAILABLE } from "../../../sim/nodes/workloads/checkers/failures.ts";
+import { UNAVAILABLE_ERROR_CODES } from "../../../sim/nodes/workloads/checkers/failures.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
@@ -34,7 +34,7 @@ for (const role of ["follower", "leader"]) {
           const seen = await Promise.all(readers.map(async ({ name, client }) => {
             const found = await orFailure(client.get(KEY));
             if (!(found instanceof Failure)) return [name, found?.value];
-            return [name, UNAVAILABLE.has(found.code) ? "unavailable" : found.code];
+            return [name, UNAVAILABLE_ERROR_CODES.has(found.code) ? "unavailable" : found.code];
           }));
           assertEquals(seen, readers.map(({ name }) => [name, expected]));
         };

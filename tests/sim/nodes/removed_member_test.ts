@@ -2,7 +2,7 @@
 
 import { assert } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
+import { TIME_TO_SERVE_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { remove, shutDown } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
@@ -48,8 +48,10 @@ Deno.test(
         await kv.moveLeader(clone.nodeId!);
         await between;
         process.mayDial = () => true;
-        assert(await world.until(() => member.run!.peers.has(removed.nodeId!), SERVING_MS_MAX));
-        assert(await world.until(() => removed.hasFailed, SERVING_MS_MAX), site.describe());
+        assert(
+          await world.until(() => member.run!.peers.has(removed.nodeId!), TIME_TO_SERVE_MS_MAX),
+        );
+        assert(await world.until(() => removed.hasFailed, TIME_TO_SERVE_MS_MAX), site.describe());
       })
     ),
 );

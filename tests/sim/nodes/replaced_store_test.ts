@@ -4,10 +4,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type ConnectedClient } from "@raftkv/client";
 import { configurationOf } from "@raftkv/core/raft";
-import { Fleet } from "../../../sim/nodes/clients/fleet.ts";
+import { ServiceFleet } from "../../../sim/nodes/clients/fleet.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { saveBackup } from "../../../sim/nodes/operator/maintenance.ts";
-import type { Job } from "../../../sim/nodes/operator/operator.ts";
+import type { ProcedureRun } from "../../../sim/nodes/operator/operator.ts";
 import { restoreAll } from "../../../sim/nodes/operator/restore.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
@@ -28,7 +28,7 @@ function clientOf(site: VirtualCluster, name: string, transport?: "HTTP" | "WebS
   return connect(connectOptionsOf({ ...program, timeoutMs: 60_000 }, transport));
 }
 
-async function loseAllData({ site }: Job): Promise<void> {
+async function loseAllData({ site }: ProcedureRun): Promise<void> {
   for (const machine of site.members) machine.wipe(0);
   site.store = site.bootstrap();
   for (const machine of site.members) machine.start();
@@ -80,7 +80,7 @@ for (const { event, versionMax, cluster, follows } of CASES) {
 /** Runs a fleet through a total loss at version 4, after which the new store passes the old revision. */
 function runFleet({ isExempt }: { readonly isExempt: boolean }): Promise<void> {
   return withMachines(async (site, storm) => {
-    const fleet = new Fleet(storm.operator);
+    const fleet = new ServiceFleet(storm.operator);
     await storm.setUp();
     await clientOf(site, "first writer").put("fleet/old", "text");
     fleet.start();

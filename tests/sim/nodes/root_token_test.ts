@@ -7,7 +7,7 @@ import { plainClientOf } from "../../../sim/nodes/clients/plain_client.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
-import { type Application, STORE } from "../../../sim/nodes/site/application.ts";
+import { type Application, KV_STORE_APPLICATION } from "../../../sim/nodes/site/application.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -17,11 +17,14 @@ const SETTLE_MS = 5_000;
 const ROOT_TOKEN = "the-root-token-of-a-simulated-cluster";
 
 const FIRST_HAS_TOKEN: Application = {
-  ...STORE,
+  ...KV_STORE_APPLICATION,
   token: ROOT_TOKEN,
   start: (machine, options) => {
     const token = machine.name === "m1" ? { rootToken: ROOT_TOKEN } : {};
-    return STORE.start(machine, { ...options, config: { ...options.config, ...token } });
+    return KV_STORE_APPLICATION.start(machine, {
+      ...options,
+      config: { ...options.config, ...token },
+    });
   },
 };
 

@@ -18,7 +18,7 @@ import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { sendRequests, WRITTEN_PREFIX } from "../../../sim/nodes/liveness/requests.ts";
 import { runHealth } from "../../../sim/nodes/operator/health.ts";
 import type { Operator } from "../../../sim/nodes/operator/operator.ts";
-import { startEmpty } from "../../../sim/nodes/operator/repair.ts";
+import { wipeAndRestart } from "../../../sim/nodes/operator/repair.ts";
 import { DATA_DIRECTORY, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Process } from "../../../sim/nodes/world/process.ts";
@@ -156,7 +156,7 @@ Deno.test(
       setSyncs(site.members, 1_200);
       void sendRequests(storm.operator, { machines: [site.leader!], durationMs: Infinity });
       await storm.finish("healing", async (job) => {
-        await startEmpty(job, lost);
+        await wipeAndRestart(job, lost);
         await job.until("its vote", () => !!lost.configuration?.voters.includes(lost.nodeId!));
       });
     }, USUAL_SIZES),

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { loseData } from "../../../sim/nodes/operator/repair.ts";
+import { killAndWipeNode } from "../../../sim/nodes/operator/repair.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -11,7 +11,7 @@ Deno.test(
       storm.finish("healing", async (job) => {
         const founder = [...members][0]!;
         for (const { address } of members) network.lookupsMs.set(address, 5_000);
-        loseData(job, founder);
+        killAndWipeNode(job, founder);
         founder.start();
         await job.until("its start", () => founder.nodeId !== null);
         assertEquals(founder.isStray, false);

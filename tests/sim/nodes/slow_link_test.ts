@@ -3,7 +3,7 @@
 import { assertAlmostEquals, assertEquals } from "@std/assert";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";
 import {
-  type Backlog,
+  type CatchUpScenario,
   catchUpSlowly,
   TEXT_BYTES_MAX,
 } from "../../../sim/nodes/operator/slow_catch_up.ts";
@@ -14,7 +14,10 @@ import { slow } from "../../support/needs.ts";
 
 const COUNT = 3;
 
-async function catchUp(founders: number, way: Pick<Backlog, "form" | "member">): Promise<void> {
+async function catchUp(
+  founders: number,
+  way: Pick<CatchUpScenario, "form" | "member">,
+): Promise<void> {
   const world = new World(1);
   const site = new VirtualCluster(world, {
     ...planOf(1),

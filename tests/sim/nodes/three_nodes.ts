@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { inProcessTransport } from "../../../server/embed/in_process_transport.ts";
-import { Wording } from "../../../server/embed/wording.ts";
+import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
@@ -52,6 +52,6 @@ export function embeddedOptionsOf(
 ): ReturnType<typeof connectOptionsOf> {
   const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
   const options = connectOptionsOf(program);
-  const transport = inProcessTransport(run!.node!, new Wording(new Map()), options.timers);
+  const transport = inProcessTransport(run!.node!, new FlagRewriter(new Map()), options.timers);
   return { ...options, discover: false, ...transport };
 }

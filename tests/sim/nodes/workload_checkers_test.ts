@@ -2,14 +2,18 @@
 
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { KvError, type Outcome } from "@raftkv/client";
-import { Draw } from "../../../sim/nodes/workloads/draw.ts";
-import { type Contents, digestOf, Ledger } from "../../../sim/nodes/workloads/checkers/ledger.ts";
+import { RandomDataSource } from "../../../sim/nodes/workloads/draw.ts";
+import {
+  digestOf,
+  type ObservedValuesByKey,
+  WriteLedger,
+} from "../../../sim/nodes/workloads/checkers/ledger.ts";
 import { QueueChecker } from "../../../sim/nodes/workloads/checkers/queue_checker.ts";
-import { Tally } from "../../../sim/nodes/workloads/checkers/tally.ts";
+import { CounterBoundsChecker } from "../../../sim/nodes/workloads/checkers/tally.ts";
 import { WatchChecker } from "../../../sim/nodes/workloads/checkers/watch_checker.ts";
 
 const key = "k";
-const NOTHING: Contents = new Map();
+const NOTHING: ObservedValuesByKey = new Map();
 
 function answering<T>(answer: T): () => Promise<T> {
   return () => Promise.resolve(answer);
@@ -19,18 +23,18 @@ function failing(outcome: Outcome): () => Promise<never> {
   return () => Promise.reject(new KvError("Late", { code: "timeout", outcome, retryable: true }));
 }
 
-function holding(value: string, revision: number): Contents {
+function holding(value: string, revision: number): ObservedValuesByKey {
   return new Map([[key, { digest: digestOf(value), revision }]]);
 }
 
 /** Returns a ledger in which `v2`, `v3` and `v4` were acknowledged at these revisions. */
-async function written(): Promise<Ledger> {
-  const ledger = new Ledger(() => 0);
+async function written(): Promise<WriteLedger> {
+  const ledger = new WriteLedger(() => 0);
   for (const at of [2, 3, 4]) await ledger.write([{ key, value: `v${at}` }], answering(at));
   return ledger;
 }
 
-function read(ledger: Ledger, contents: Contents): Promise<Contents> {
+function read(ledger: WriteLedger, contents: ObservedValuesByKey): Promise<ObservedValuesByKey> {
   return ledger.read({ prefix: "" }, answering(contents));
 }
 
@@ -42,7 +46,7 @@ Deno.test("the Ledger checker rejects a read of a lost, stale, altered or never-
   await assertRejects(() => read(ledger, holding("v5", 4)), Error, "no write explains");
   await assertRejects(() => read(ledger, holding("v4", 5)), Error, "no write explains");
   await assertRejects(
-    () => read(new Ledger(() => 0), holding("v4", 4)),
+    () => read(new WriteLedger(() => 0), holding("v4", 4)),
     Error,
     "no write explains",
   );
@@ -92,7 +96,7 @@ Deno.test("after Ledger.settle, a delete with an unknown outcome no longer expla
 });
 
 Deno.test("the Ledger checker lets a key disappear after its TTL, but not before", async () => {
-  const ledger = new Ledger(() => 0);
+  const ledger = new WriteLedger(() => 0);
   await ledger.write([{ key, value: 1, ttlMs: 0 }], answering(2));
   await read(ledger, NOTHING);
   await ledger.write([{ key, value: 1, ttlMs: 3_600_000 }], answering(4));
@@ -102,7 +106,7 @@ Deno.test("the Ledger checker lets a key disappear after its TTL, but not before
 Deno.test("the Ledger checker allows early expiry only for a wall-clock deadline after a clock jump", async () => {
   for (const isDated of [true, false]) {
     let hasJumped = false;
-    const ledger = new Ledger(() => 0, { hasDateJumped: () => hasJumped });
+    const ledger = new WriteLedger(() => 0, { hasDateJumped: () => hasJumped });
     await ledger.write([{ key, value: 1, ttlMs: 3_600_000, isDated }], answering(2));
     await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
     hasJumped = true;
@@ -141,7 +145,7 @@ Deno.test("the Ledger checker rejects a list result that does not match the stat
 });
 
 Deno.test("the Tally checker rejects a count that shows a lost or duplicated increment", async () => {
-  const tally = new Tally("exactlyOnce");
+  const tally = new CounterBoundsChecker("exactlyOnce");
   const sends = [answering(true), answering(false), failing("unknown"), failing("not_applied")];
   await Promise.allSettled(sends.map((send) => tally.add(send)));
   for (const count of [0, 3]) await assertRejects(() => tally.read(answering(count)));
@@ -176,7 +180,7 @@ Deno.test("WatchChecker rejects missed, duplicated, reordered and spurious event
 });
 
 Deno.test("Draw.value generates sizes from one byte up to the limit", () => {
-  const draw = new Draw(1);
+  const draw = new RandomDataSource(1);
   const sizes = Array.from({ length: 300 }, () => parseInt(digestOf(draw.value(4_096))));
   assertEquals([Math.min(...sizes), Math.max(...sizes)], [1, 4_096]);
 });

@@ -13,10 +13,10 @@ import { denoVfs } from "../../../storage/vfs/deno_vfs.ts";
 import {
   batchOf,
   entriesOf,
+  fakeSnapshotBytes,
   hardStateOf,
-  pointOf,
   slicesOf,
-  stateOf,
+  snapshotPointOf,
 } from "../../../storage/testing/fixtures.ts";
 import { IDENTITY } from "../workload.ts";
 import { dyingVfs, parseDeath } from "./dying_vfs.ts";
@@ -42,7 +42,7 @@ async function write(store: Storage): Promise<void> {
     say(`acked ${last}`);
     if (round % 9 > 0) continue;
     const saved = await attempt(() =>
-      store.saveSnapshot(pointOf(last, 1), slicesOf(stateOf(last)))
+      store.saveSnapshot(snapshotPointOf(last, 1), slicesOf(fakeSnapshotBytes(last)))
     );
     if (saved) await attempt(() => store.compact(batch.entries[0]!.index));
   }

@@ -2,13 +2,13 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sign } from "node:crypto";
-import { sequence, tagged, utf8 } from "../../../cli/commands/certs/der.ts";
+import { encodeTagged, sequence, utf8 } from "../../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
 import { decodePem, parseCertificate } from "../../../transport/tls/certificate.ts";
-import { fieldsOf } from "../../../transport/tls/der.ts";
+import { sequenceFieldReader } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
 import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
-import { CertificateVerifier, DECISIONS_MAX } from "../../../transport/tls/trust.ts";
+import { CACHED_DECISIONS_MAX, CertificateVerifier } from "../../../transport/tls/trust.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const ca = createAuthority();
@@ -25,14 +25,14 @@ function reasonOf(
 }
 
 function partsOf(der: Uint8Array): Uint8Array[] {
-  return fieldsOf(der).rest().map(({ encoded }) => encoded);
+  return sequenceFieldReader(der).rest().map(({ encoded }) => encoded);
 }
 
 /** Returns a certificate with other fields, signed with a key. */
 function edited(der: Uint8Array, edit: (fields: Uint8Array[]) => Uint8Array[], key = ca.key) {
   const [signed, algorithm] = partsOf(der);
   const content = sequence(...edit(partsOf(signed!)));
-  return sequence(content, algorithm!, tagged(0x03, [0], sign("sha256", content, key)));
+  return sequence(content, algorithm!, encodeTagged(0x03, [0], sign("sha256", content, key)));
 }
 
 const [SERIAL, ISSUER, SUBJECT, EXTENSIONS] = [1, 3, 5, 7];
@@ -65,8 +65,8 @@ Deno.test(
     const trust = new CertificateVerifier(cert);
     reasonOf(trust, [root]);
     assertEquals(trust.counts.decisions, 0);
-    for (let at = 0; at <= DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
-    assertEquals(trust.counts.decisions, DECISIONS_MAX);
+    for (let at = 0; at <= CACHED_DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
+    assertEquals(trust.counts.decisions, CACHED_DECISIONS_MAX);
   },
 );
 
@@ -105,25 +105,28 @@ Deno.test("a validly signed certificate is rejected if its DER is non-canonical 
     "another form of the algorithm": sequence(
       ...[signed, sequence(algorithm.subarray(2), [5, 0]), signature],
     ),
-    "a padded version": edited(leaf, (all) => all.with(0, tagged(0xa0, tagged(0x02, [0, 2])))),
+    "a padded version": edited(
+      leaf,
+      (all) => all.with(0, encodeTagged(0xa0, encodeTagged(0x02, [0, 2]))),
+    ),
   };
   assertEquals(reasonOf(trust, [edited(leaf, (all) => all)]), "accepted");
   for (const [name, der] of Object.entries(variants)) {
     assertEquals(reasonOf(trust, [der]), "It is not well-formed DER", name);
   }
-  const withId = edited(leaf, (all) => all.toSpliced(EXTENSIONS, 0, tagged(0x82, [0, 1])));
+  const withId = edited(leaf, (all) => all.toSpliced(EXTENSIONS, 0, encodeTagged(0x82, [0, 1])));
   assertMatch(reasonOf(trust, [withId]), /unique identifiers/);
 });
 
 Deno.test("a certificate chain with very many candidate paths is rejected after a bounded number of signature checks", () => {
   const stranger = createAuthority().key;
   const nameOf = (level: number) =>
-    level === 0
-      ? partsOf(partsOf(root)[0]!)[SUBJECT]!
-      : sequence(tagged(0x31, sequence([6, 3, 0x55, 4, 3], tagged(0x0c, utf8(`${level}`)))));
+    level === 0 ? partsOf(partsOf(root)[0]!)[SUBJECT]! : sequence(
+      encodeTagged(0x31, sequence([6, 3, 0x55, 4, 3], encodeTagged(0x0c, utf8(`${level}`)))),
+    );
   const forge = (serial: number, subject: number, issuer: number) =>
     edited(root, (all) =>
-      all.with(SERIAL, tagged(0x02, [serial]))
+      all.with(SERIAL, encodeTagged(0x02, [serial]))
         .with(SUBJECT, nameOf(subject)).with(ISSUER, nameOf(issuer)), stranger);
   const many = (make: (at: number) => Uint8Array) =>
     Array.from({ length: 60 }, (_, at) => make(at));
@@ -140,7 +143,9 @@ Deno.test("a certificate chain with very many candidate paths is rejected after 
 });
 
 Deno.test("with an expired and a valid certificate for the same CA, the valid one is used, in either order", () => {
-  const past = sequence(...["200101000000Z", "210101000000Z"].map((it) => tagged(0x17, utf8(it))));
+  const past = sequence(
+    ...["200101000000Z", "210101000000Z"].map((it) => encodeTagged(0x17, utf8(it))),
+  );
   const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
     parseCertificate(der)!
   );

@@ -3,11 +3,18 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeStatusJson } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { axisTopOf, barsOf } from "../../../web/dashboard/cluster/bars.ts";
-import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
+import { axisTopOf, peakValuePerBar } from "../../../web/dashboard/cluster/bars.ts";
+import {
+  type Cluster,
+  clusterFromPoll,
+  differenceFromLeader,
+} from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
-import { mayChangeMembers, memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
-import { writeSteps } from "../../../web/dashboard/cluster/write_steps.ts";
+import {
+  mayChangeMembers,
+  offeredMemberChanges,
+} from "../../../web/dashboard/cluster/member_changes.ts";
+import { parseWriteSteps } from "../../../web/dashboard/cluster/write_steps.ts";
 
 /** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
 function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: Cluster): Cluster {
@@ -18,7 +25,7 @@ function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: 
     ...state && { role: at === 0 ? "leader" : "follower", term: 2, leaderId: "n1", ...state },
   }));
   const status = { clusterId: "", nodeId: "n1", leaderId: "n1", term: 2, nodes };
-  return clusterOf({ status, members: null, atMs: (previous?.atMs ?? 0) + 1_000 }, previous);
+  return clusterFromPoll({ status, members: null, atMs: (previous?.atMs ?? 0) + 1_000 }, previous);
 }
 
 Deno.test("the health headline counts only voters that follow the leader toward the failures it can tolerate", () => {
@@ -81,7 +88,7 @@ Deno.test("a log longer than the leader's is flagged only on a node that is not 
     lastIndex: 6,
     leaderId: null,
   }, null]);
-  assertEquals(members.map((each) => differenceOf(each, leader, { field: "lastIndex" })), [
+  assertEquals(members.map((each) => differenceFromLeader(each, leader, { field: "lastIndex" })), [
     0,
     -2,
     0,
@@ -93,7 +100,7 @@ Deno.test("a log longer than the leader's is flagged only on a node that is not 
 Deno.test("the dashboard offers no membership change that would lose the quorum or needs a node that is down", () => {
   const cluster = polled([{}, {}, null, { role: "learner" }]);
   const offered = cluster.members.map((member) =>
-    memberChanges(cluster, member).map(({ verb }) => verb)
+    offeredMemberChanges(cluster, member).map(({ verb }) => verb)
   );
   assertEquals(offered, [
     ["Change URL", "Replace"],
@@ -109,10 +116,10 @@ Deno.test("the dashboard offers no membership change when the leader cannot reac
   assertEquals([offers([{}, {}, null]), offers([{}, null, null])], [true, false]);
 });
 
-Deno.test("writeSteps lays out a write's disk syncs in parallel, between the queue and apply steps", () => {
+Deno.test("parseWriteSteps lays out a write's disk syncs in parallel, between the queue and apply steps", () => {
   const timing =
     `queue;dur=1, fsync;dur=2, quorum;dur=3, peer;desc="n3";dur=3, forward;desc="n2";dur=5, total;dur=6`;
-  assertEquals(writeSteps(timing, "n1", { members: ["n1", "n2", "n3"] }).map(Object.values), [
+  assertEquals(parseWriteSteps(timing, "n1", { members: ["n1", "n2", "n3"] }).map(Object.values), [
     ["Queue", 0, 1],
     ["Disk of leader n2", 1, 2],
     ["Disk of peer n1", 1, null],
@@ -144,10 +151,13 @@ Deno.test("healthOf lists the same findings as raftkv health, and a critical fin
 Deno.test("each chart bar shows the maximum of its ten seconds, and the axis rounds up to at least 10", () => {
   const samples = [[400_000, 9], [21_000, 2], [19_000, 3], [9_000, null], [1_000, 1]] as const;
   const rest = { revisionsPerSecond: 0, requestsPerSecond: 0, fsyncMs: null };
-  const bars = barsOf(samples.map(([ageMs, requestMs]) => ({ ...rest, ageMs, requestMs })), {
-    field: "requestMs",
-    atMs: 1_005_000,
-  });
+  const bars = peakValuePerBar(
+    samples.map(([ageMs, requestMs]) => ({ ...rest, ageMs, requestMs })),
+    {
+      field: "requestMs",
+      atMs: 1_005_000,
+    },
+  );
   assertEquals(bars, [...Array(27).fill(null), 3, null, 1]);
   assertEquals([0, 0.4, 10, 11, 480, 501].map(axisTopOf), [10, 10, 10, 20, 500, 1_000]);
 });

@@ -4,17 +4,17 @@ import { assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { linesOfPrefixes, prefixesOfLines } from "../../../web/dashboard/access/prefixes.ts";
 import {
-  display,
+  defaultDisplayFormat,
   draftOf,
   type Encoding,
-  formOf,
+  formatValue,
   parseDraft,
   valueFields,
 } from "../../../web/dashboard/keys/value.ts";
 import { convert } from "../../../web/dashboard/keys/conversion.ts";
-import { nameWithin } from "../../../web/dashboard/keys/names.ts";
+import { displayNameInFolder } from "../../../web/dashboard/keys/names.ts";
 import { locksAndElectionsOf } from "../../../web/dashboard/leases/queues.ts";
-import { coveredParts } from "../../../web/dashboard/permissions.ts";
+import { permittedPrefixesWithin } from "../../../web/dashboard/permissions.ts";
 import { hrefOfKey, parseRoute } from "../../../web/dashboard/route.ts";
 import { appUnderTest } from "../../server/app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -85,12 +85,12 @@ Deno.test("switching a new draft's format keeps typed JSON or hex as typed, and 
 });
 
 Deno.test("JSON is shown without needless escapes", () => {
-  assertEquals(display(stored("json")('["\\u00e9\\/"]')), '[\n  "é/"\n]');
+  assertEquals(formatValue(stored("json")('["\\u00e9\\/"]')), '[\n  "é/"\n]');
 });
 
 Deno.test("key names that differ only in whitespace are displayed differently", () => {
   assertEquals(
-    ["a b", "a ", " a", "a  b", "a\u00a0b"].map((name) => nameWithin("f/", `f/${name}`)),
+    ["a b", "a ", " a", "a  b", "a\u00a0b"].map((name) => displayNameInFolder("f/", `f/${name}`)),
     ["a b", '"a "', '" a"', '"a\\u0020 b"', '"a\\u00a0b"'],
   );
 });
@@ -103,18 +103,18 @@ Deno.test("parseDraft throws SyntaxError for invalid hex or invalid JSON", () =>
 });
 
 Deno.test("bidirectional override characters in a value are displayed as escapes", () => {
-  assertEquals(display(stored("text")("a\n\u202eb")), `a\n"\\u202eb"`);
-  assertEquals(display(stored("json")(`["\u202e"]`)), `[\n  "\\u202e"\n]`);
+  assertEquals(formatValue(stored("text")("a\n\u202eb")), `a\n"\\u202eb"`);
+  assertEquals(formatValue(stored("json")(`["\u202e"]`)), `[\n  "\\u202e"\n]`);
 });
 
 Deno.test("binary values are shown as hexdump -C shows them, also if they are UTF-8", () => {
   const value = stored("text")("k8s\0\n\t\n\x02v1\x12\x03Pod\x12é");
   assertEquals(
-    display(value, formOf(value, "a")),
+    formatValue(value, defaultDisplayFormat(value, "a")),
     "00000000  6b 38 73 00 0a 09 0a 02  76 31 12 03 50 6f 64 12  |k8s.....v1..Pod.|\n" +
       "00000010  c3 a9                                             |..|",
   );
-  assertEquals(display(value, "text"), "k8s·····v1··Pod·é");
+  assertEquals(formatValue(value, "text"), "k8s·····v1··Pod·é");
 });
 
 Deno.test("any ASCII key round-trips through a dashboard link, and a malformed link opens the default page", () => {
@@ -136,9 +136,9 @@ Deno.test("locksAndElectionsOf reports the key with the lowest createRevision as
   ]);
 });
 
-Deno.test("coveredParts returns a token's prefixes within a folder without overlaps", () => {
-  assertEquals(coveredParts(["b", "a/x/", "a/"], ""), ["a/", "b"]);
-  assertEquals(coveredParts(["b", "a/"], "a/y/"), ["a/y/"]);
+Deno.test("permittedPrefixesWithin returns a token's prefixes within a folder without overlaps", () => {
+  assertEquals(permittedPrefixesWithin(["b", "a/x/", "a/"], ""), ["a/", "b"]);
+  assertEquals(permittedPrefixesWithin(["b", "a/"], "a/y/"), ["a/y/"]);
 });
 
 Deno.test("a role's prefixes round-trip through the role editor's text lines", () => {

@@ -136,7 +136,7 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     page,
   ) => {
     await page.click("Rule E-7 and its code");
-    await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function enterTerm/s);
+    await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function onLaterTermMessage/s);
     await assertAccessible(page);
     await page.press("Escape");
     await page.click("Show all controls");

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { ALL_PARTS } from "../../../web/playground/parts.ts";
 import { linkTo, openLink, type Session } from "../../../web/playground/play/link.ts";
-import { partsOf, progressOf } from "../../../web/playground/play/progress.ts";
+import { progressOf, visiblePartsOf } from "../../../web/playground/play/progress.ts";
 import type { NodeView } from "../../../web/playground/record/frame.ts";
 import { BASICS } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
@@ -19,7 +19,10 @@ function pictureOf(session: Session): Picture {
   const { frame } = session.player;
   const request = requestSince(frame, progressOf(session).start);
   return {
-    nodes: frame.nodes.map((node) => ({ id: node.id, ...nodeCaptions(node, partsOf(session)) })),
+    nodes: frame.nodes.map((node) => ({
+      id: node.id,
+      ...nodeCaptions(node, visiblePartsOf(session)),
+    })),
     client: request ? Object.values(requestCaptions(request)).join(" ").trim() : "",
   };
 }
@@ -59,7 +62,7 @@ Deno.test("the first lesson's diagram never shows a word that its text has not i
     player.seek(index);
     const { nodes, client } = pictureOf(session);
     const labels = player.frame.flights.map(({ message }) =>
-      messageCaption(message, partsOf(session))
+      messageCaption(message, visiblePartsOf(session))
     );
     const shown = [client, ...nodes.flatMap(Object.values), ...labels].join(" ");
     const { at, doneCount } = progressOf(session);
@@ -78,16 +81,16 @@ Deno.test("the first lesson introduces its concepts in order, and avoids terms f
 
 Deno.test("diagram elements appear when their lesson step starts playing, and disappear on rewind", async () => {
   const session = await openLink("#lesson=log");
-  assertEquals(partsOf(session).has("log"), false);
+  assertEquals(visiblePartsOf(session).has("log"), false);
   session.player.play();
-  assertEquals(partsOf(session).has("log"), true);
+  assertEquals(visiblePartsOf(session).has("log"), true);
   session.player.seek(0);
-  assertEquals(partsOf(session).has("log"), false);
+  assertEquals(visiblePartsOf(session).has("log"), false);
 });
 
 Deno.test("the sandbox, a bug demo and a lesson with user actions show all diagram elements", async () => {
   for (const link of ["", "#bug=early-ack&fixed", "#lesson=basics&do=0+0+kill+n1"]) {
-    assertEquals(partsOf(await openLink(link)), ALL_PARTS);
+    assertEquals(visiblePartsOf(await openLink(link)), ALL_PARTS);
   }
 });
 

@@ -12,11 +12,11 @@ import {
   hasOnDisk,
   hasRole,
   lastRequestEnded,
-  nodeWhere,
   requestHasOutcome,
+  untilNodeMatches,
 } from "../../../web/playground/scenarios/conditions.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
-import { whatIf } from "../../../web/playground/scenarios/what_if.ts";
+import { nodeStopScenario } from "../../../web/playground/scenarios/what_if.ts";
 import { heavy } from "../../support/heavy.ts";
 
 function runOf(script: Script): Run {
@@ -45,23 +45,26 @@ for (const [name, lesson] of LESSONS) {
 const EFFECTS: Readonly<Record<string, Script>> = {
   "an entry is in memory, then on disk, then committed and applied": [
     "write n1",
-    nodeWhere("n2", ({ lastIndex, durableIndex }) => lastIndex === 4 && durableIndex === 3),
-    nodeWhere("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
-    nodeWhere("n2", ({ appliedIndex }) => appliedIndex === 4),
+    untilNodeMatches("n2", ({ lastIndex, durableIndex }) => lastIndex === 4 && durableIndex === 3),
+    untilNodeMatches(
+      "n2",
+      ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3,
+    ),
+    untilNodeMatches("n2", ({ appliedIndex }) => appliedIndex === 4),
   ],
   "a node displays a value once it is on disk, and marks it committed once it learns of the commit":
     [
       "write n1",
-      nodeWhere("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
-      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
-      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+      untilNodeMatches("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
+      untilNodeMatches("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
+      untilNodeMatches("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
       "kill n2",
-      nodeWhere("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+      untilNodeMatches("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
     ],
   "a command whose result is null is acknowledged": ["write n2", requestHasOutcome("write", 2)],
   "killing the leader loses its unsynced entry, and the client's outcome is unknown": [
     ...["write n1", "kill n1", "restart n1"],
-    nodeWhere("n1", ({ lastIndex }) => lastIndex === 3),
+    untilNodeMatches("n1", ({ lastIndex }) => lastIndex === 3),
     requestHasOutcome("write", 2, { outcome: "unknown" }),
   ],
   "a link that is cut one way carries entries and no acknowledgements": [
@@ -76,7 +79,7 @@ const EFFECTS: Readonly<Record<string, Script>> = {
   ],
   "a slow link delays one follower but not the client's response": [
     ...["link n1 n3 slow", "write n1", lastRequestEnded],
-    ...[nodeWhere("n3", ({ lastIndex }) => lastIndex === 3), converged],
+    ...[untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 3), converged],
   ],
   "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", hasRole("n1", "follower")],
   "a leader whose disk is full hands over leadership": [
@@ -85,7 +88,7 @@ const EFFECTS: Readonly<Record<string, Script>> = {
     converged,
   ],
   "a frozen leader is replaced": [
-    ...["pause n1", nodeWhere("n2", ({ term }) => term === 2), hasRole("n1", "leader")],
+    ...["pause n1", untilNodeMatches("n2", ({ term }) => term === 2), hasRole("n1", "leader")],
     ...["resume n1", hasRole("n1", "follower")],
   ],
   "a slow leader clock and a fast follower clock make the follower start a pre-vote": [
@@ -112,7 +115,7 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
       "write n1",
       `drop ${id}`,
       lastRequestEnded,
-      nodeWhere("n3", ({ lastIndex }) => lastIndex === 3),
+      untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 3),
       converged,
     ]),
   );
@@ -151,7 +154,7 @@ function liveRun(stop: string, ...nodes: readonly object[]): Run {
     up: true,
   };
   return new Run(
-    whatIf(JSON.stringify({ nodes: nodes.map((each) => ({ ...usual, ...each })) }), stop),
+    nodeStopScenario(JSON.stringify({ nodes: nodes.map((each) => ({ ...usual, ...each })) }), stop),
   );
 }
 

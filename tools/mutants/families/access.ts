@@ -48,7 +48,7 @@ export const ACCESS: readonly Mutant[] = [
     row: "own 54",
     bug: "the second branch of a transaction needs no permission",
     file: "core/kv/auth/authorize.ts",
-    anchor: "  for (const operation of otherwise) addOperation(needed, operation);\n",
+    anchor: "  for (const operation of otherwise) addOperationPermissions(needed, operation);\n",
     replacement: "",
     killer: { harness: "sim", seeds: 4_000, plan: ["1 node"], rules: ["I43"] },
   },

@@ -10,8 +10,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "C1",
     bug: "a lock that is released before its next holder watches for it is held by nobody for good",
     file: "client/lease/mutex.ts",
-    anchor: "{ revision: revision + 1, signal: request.signal }",
-    replacement: "{ signal: request.signal } as never",
+    anchor: "      revision: revision + 1,\n      signal: request.signal,\n    });",
+    replacement: "      signal: request.signal,\n    } as never);",
     killer: {
       harness: "test",
       file: OUTAGE,
@@ -71,7 +71,7 @@ export const CLIENT: readonly Mutant[] = [
     row: "C5",
     bug: "a watch stays for good at a node that is cut off from the others",
     file: "client/watch/watcher.ts",
-    anchor: "leaderId === null || quietBookmarks > QUIET_BOOKMARKS_MAX",
+    anchor: "leaderId === null || quietBookmarks > BOOKMARKS_WITHOUT_LEADER_ID_MAX",
     replacement: "quietBookmarks < 0",
     killer: {
       harness: "test",

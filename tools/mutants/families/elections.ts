@@ -74,8 +74,9 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E-17",
     bug: "a candidate campaigns again while its own vote is on its way to a slow disk",
     file: "core/raft/election.ts",
-    anchor: "  if (isVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {",
-    replacement: "  if (!isPromotable(state) || isVoteLeased(state)) {",
+    anchor:
+      "  if (isOwnVoteUnsynced(state) || !isPromotable(state) || hasPromisedNotToVote(state)) {",
+    replacement: "  if (!isPromotable(state) || hasPromisedNotToVote(state)) {",
     killer: {
       harness: "test",
       file: "core/raft/election_test.ts",

@@ -149,7 +149,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 7",
     bug: "a member gives up committed entries that the others lost with a disk that was set back",
     file: "core/raft/follower.ts",
-    anchor: "  checkCommitted(state, from, request);\n",
+    anchor: "  checkAgreesWithCommitted(state, from, request);\n",
     replacement: "",
     killer: {
       harness: "test",

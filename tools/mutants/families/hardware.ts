@@ -105,7 +105,7 @@ export const HARDWARE: readonly Mutant[] = [
     row: "own 331",
     bug: "an idle leader takes no snapshot in place of a damaged one",
     file: "core/raft/leader.ts",
-    anchor: "  extendLogForSnapshot(state, leader);\n",
+    anchor: "  appendNoopForNewerSnapshot(state, leader);\n",
     replacement: "",
     killer: nodeSeeds(["I59"], {
       only: ["rotten-snapshot"],

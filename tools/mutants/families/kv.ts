@@ -8,8 +8,8 @@ export const KV: readonly Mutant[] = [
     row: "K1",
     bug: "a snapshot tells an applied index that its data have already gone beyond",
     file: "core/kv/snapshot/snapshot.ts",
-    anchor: "section(state.records.view(),",
-    replacement: "section(state.records,",
+    anchor: "createSection(state.records.view(),",
+    replacement: "createSection(state.records,",
     killer: { harness: "sim", seeds: 40, rules: ["I13", "I45", "I26"] },
   },
   {
@@ -107,8 +107,8 @@ export const KV: readonly Mutant[] = [
     row: "K8",
     bug: "after a snapshot was installed, a watch does not find what changed before it",
     file: "core/kv/snapshot/state_builder.ts",
-    anchor: "if (!isSwept(this.#state, { key, revision }))",
-    replacement: "if (isSwept(this.#state, { key, revision }))",
+    anchor: "if (!isFreedByCompaction(this.#state, { key, revision }))",
+    replacement: "if (isFreedByCompaction(this.#state, { key, revision }))",
     killer: { harness: "sim", seeds: 60, rules: ["I27", "I13", "I45"] },
   },
   {
@@ -223,7 +223,7 @@ export const KV: readonly Mutant[] = [
     row: "own 308",
     bug: "a node keeps a view of every compaction for a watch that is not read",
     file: "core/kv/mvcc/event_history.ts",
-    anchor: "this.#views.length === VIEWS_MAX",
+    anchor: "this.#views.length === PRE_COMPACTION_VIEWS_MAX",
     replacement: "false",
     killer: {
       harness: "test",
@@ -235,7 +235,7 @@ export const KV: readonly Mutant[] = [
     row: "own 309",
     bug: "a compaction ends a watch that had caught up",
     file: "core/kv/mvcc/event_history.ts",
-    anchor: "this.#views.length === VIEWS_MAX",
+    anchor: "this.#views.length === PRE_COMPACTION_VIEWS_MAX",
     replacement: "true",
     killer: {
       harness: "test",

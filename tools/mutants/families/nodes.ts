@@ -9,7 +9,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 200",
     bug: "a node links only with members that its log names, so a majority elects no leader",
     file: "server/membership/peer_discovery.ts",
-    anchor: "if (!isBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;",
+    anchor: "if (!isLogBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;",
     replacement: 'if (id !== "") return;',
     killer: nodeSeeds(["I38"], { only: ["replace", "outage"], plan: ["3 nodes"] }),
   },
@@ -281,12 +281,12 @@ export const NODES: readonly Mutant[] = [
     row: "own 240",
     bug: "a member believes the member list of any node with its cluster id",
     file: "core/identity/stop_decision.ts",
-    anchor: "const relation = relationOf(list, own);",
+    anchor: "const relation = compareWithOwnStore(list, own);",
     replacement:
       'const relation = (haveDifferentClusterIds(list, own) ? "other" : "same") as Relation;',
     also: [{
       file: "core/identity/stop_decision.ts",
-      anchor: 'isOutdated(list, own) ? proceed("no_proof") :',
+      anchor: 'isMemberListOutdated(list, own)\n      ? continueDecision("no_proof")\n      :',
       replacement: "",
     }],
     killer: nodeSeeds(["I56"], { only: ["lost-founder"], plan: ["3 nodes", "grown from one"] }),
@@ -315,7 +315,7 @@ export const NODES: readonly Mutant[] = [
     bug:
       "any other store of the cluster id counts as lost, so health advises to restore an accidental one",
     file: "core/identity/backups.ts",
-    anchor: "existsSinceMs(store) <= runningSinceMs",
+    anchor: "storeExistsSinceMs(store) <= runningSinceMs",
     replacement: "true",
     killer: nodeSeeds(["I70"], {
       only: ["forgotten-volumes"],

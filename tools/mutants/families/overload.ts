@@ -88,7 +88,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 427",
     bug: "a small call overtakes a large one of its connection",
     file: "server/etcd/protocol/grpc.ts",
-    anchor: "if (WRITES.has(name)) stream.keepOrder();",
+    anchor: "if (WRITE_METHOD_NAMES.has(name)) stream.keepOrder();",
     replacement: "",
     killer: { harness: "test", file: ARRIVAL, name: "on one HTTP/2 connection commit in order" },
   },
@@ -128,7 +128,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 431",
     bug: "the reserve serves clients",
     file: "server/listener/listener.ts",
-    anchor: "if (!mayUseReserve(request.path)) throw CONNECTION_LIMIT_ERROR;",
+    anchor: "if (!mayUseConnectionReserve(request.path)) throw CONNECTION_LIMIT_ERROR;",
     replacement: "",
     killer: {
       harness: "test",

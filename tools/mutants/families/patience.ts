@@ -150,7 +150,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 459",
     bug: "a client stays with a node that is cut off behind a proxy",
     file: "client/connection/subchannel.ts",
-    anchor: "this.#ageOf(this.#hadLeaderMs) >= SLOW_MS",
+    anchor: "this.#ageOf(this.#hadLeaderMs) >= SLOW_RESPONSE_THRESHOLD_MS",
     replacement: "this.#ageOf(this.#hadLeaderMs) > Infinity",
     killer: {
       harness: "test",

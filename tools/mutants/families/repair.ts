@@ -81,7 +81,7 @@ export const REPAIR: readonly Mutant[] = [
     row: "S7 g",
     bug: "a node with a damaged entry campaigns",
     file: "core/raft/election.ts",
-    anchor: "intactIndexOf(state) === state.log.lastIndex &&",
+    anchor: "lastIntactIndexOf(state) === state.log.lastIndex &&",
     replacement: "",
     killer: {
       harness: "test",
@@ -129,7 +129,8 @@ export const REPAIR: readonly Mutant[] = [
     row: "S7 l",
     bug: "a node that lost its state does not say that the offered snapshot ends before its log",
     file: "core/raft/snapshot/snapshot_transfer.ts",
-    anchor: "respond(state, from, { last: state.log.base, nextOffsetBytes: 0, installed: false });",
+    anchor:
+      "sendSnapshotResponse(state, from, {\n      last: state.log.base,\n      nextOffsetBytes: 0,\n      installed: false,\n    });",
     replacement: "",
     killer: {
       harness: "test",
@@ -142,8 +143,8 @@ export const REPAIR: readonly Mutant[] = [
     row: "S7 m",
     bug: "a snapshot that was made for a node without its state is not given to it",
     file: "core/raft/snapshot/snapshot_demand.ts",
-    anchor: "if (isWaiting(progress)) startSnapshotTransfer(",
-    replacement: "if (false) startSnapshotTransfer(",
+    anchor: "if (isWaitingForSnapshot(progress)) {",
+    replacement: "if (false) {",
     killer: {
       harness: "test",
       file: "core/raft/snapshot_demand_test.ts",
@@ -216,7 +217,7 @@ export const REPAIR: readonly Mutant[] = [
     row: "own 7",
     bug: "a repair asks for every lost entry but the last",
     file: "core/raft/log/repair.ts",
-    anchor: "return log.corrupt.slice(0, POSITIONS_MAX);",
+    anchor: "return log.corrupt.slice(0, ENTRIES_PER_REPAIR_REQUEST_MAX);",
     replacement: "return log.corrupt.slice(0, Math.max(1, log.corrupt.length - 1));",
     killer: {
       harness: "test",

@@ -47,8 +47,8 @@ export const REPLICATION: readonly Mutant[] = [
     row: "R3",
     bug: "a previous entry that was compacted away is taken for a conflict",
     file: "core/raft/follower.ts",
-    anchor: "  const { previous, entries } = withoutCommitted(state, request);",
-    replacement: `  const { previous, entries } = withoutCommitted(state, request);
+    anchor: "  const { previous, entries } = withoutCommittedEntries(state, request);",
+    replacement: `  const { previous, entries } = withoutCommittedEntries(state, request);
   const { base, lastIndex } = state.log;
   if (request.previous.index < base.index && lastIndex > base.index) {
     state.log.truncateFrom(indexAfter(base.index));
@@ -220,8 +220,8 @@ export const REPLICATION: readonly Mutant[] = [
     replacement: "    state.applyingIndex = state.commitIndex;",
     also: [{
       file: "core/raft/node.ts",
-      anchor: "const COMMITTED_PER_DRAIN_MAX = 512;",
-      replacement: "const COMMITTED_PER_DRAIN_MAX = 8;",
+      anchor: "const COMMITTED_ENTRIES_PER_OUTPUT_MAX = 512;",
+      replacement: "const COMMITTED_ENTRIES_PER_OUTPUT_MAX = 8;",
     }],
     killer: { harness: "sim", seeds: 100, rules: ["I12", "entries are applied in order"] },
   },
@@ -236,8 +236,8 @@ export const REPLICATION: readonly Mutant[] = [
     const last = { index, term: this.#node.termAt(index) ?? this.#appliedTerm };`,
     also: [{
       file: "core/raft/node.ts",
-      anchor: "const COMMITTED_PER_DRAIN_MAX = 512;",
-      replacement: "const COMMITTED_PER_DRAIN_MAX = 1;",
+      anchor: "const COMMITTED_ENTRIES_PER_OUTPUT_MAX = 512;",
+      replacement: "const COMMITTED_ENTRIES_PER_OUTPUT_MAX = 1;",
     }],
     killer: { harness: "sim", seeds: 60, rules: ["I12", "I13", "I18", "I26", "I45"] },
   },

@@ -78,8 +78,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S6",
     bug: "blank bytes within a batch are taken for the end of the log",
     file: "storage/wal/segment_scan.ts",
-    anchor: "return this.#batch.length === 0 && firstNonZero",
-    replacement: "return firstNonZero",
+    anchor: "return this.#batch.length === 0 &&\n      nextNonZeroOffset",
+    replacement: "return nextNonZeroOffset",
     killer: {
       harness: "test",
       file: "storage/segment_scan_test.ts",
@@ -299,7 +299,7 @@ export const STORAGE: readonly Mutant[] = [
     row: "S21",
     bug: "the log is removed up to the newest snapshot, so that the older one is of no use",
     file: "storage/snapshot/snapshot_store.ts",
-    anchor: "this.#kept[KEPT_COUNT - 1] ??",
+    anchor: "this.#kept[KEPT_SNAPSHOT_COUNT - 1] ??",
     replacement: "this.#kept[0] ??",
     killer: {
       harness: "test",
@@ -311,8 +311,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S21",
     bug: "a snapshot older than the log's beginning is taken for the state there",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: '"sound", place: "below" },\n    decision: { action: "pass" }',
-    replacement: '"sound", place: "below" },\n    decision: { action: "use" }',
+    anchor: '"sound", place: "below" },\n      decision: { action: "pass" }',
+    replacement: '"sound", place: "below" },\n      decision: { action: "use" }',
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
@@ -323,9 +323,9 @@ export const STORAGE: readonly Mutant[] = [
     row: "S22",
     bug: "a broken stub of a snapshot keeps the node from starting",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'when: { content: "unreadable" },\n    decision: { action: "skip" },',
+    anchor: 'when: { content: "unreadable" },\n      decision: { action: "skip" },',
     replacement:
-      'when: { content: "unreadable" },\n    decision: { action: "refuse", reason: "" },',
+      'when: { content: "unreadable" },\n      decision: { action: "refuse", reason: "" },',
     killer: { harness: "test", file: "storage/corruption_sweep_test.ts", name: "a truncation" },
   },
   {

@@ -52,8 +52,8 @@ export const TRANSPORTS: readonly Mutant[] = [
     row: "own 488",
     bug: "any token may read any key of the native API",
     file: "server/operations/read.ts",
-    anchor: '{ kind: "read", needs, freshness',
-    replacement: '{ kind: "read", needs: { kind: "token" }, freshness',
+    anchor: 'kind: "read",\n    needs,',
+    replacement: 'kind: "read",\n    needs: { kind: "token" },',
     killer: ONE_NODE,
   },
   {

@@ -67,7 +67,7 @@ export function TokensCard({ tokens, roles, own }: {
           </tbody>
         </table>
       )}
-      {isCreating && <NewToken roles={roles} onClose={() => setCreating(false)} />}
+      {isCreating && <NewTokenDialog roles={roles} onClose={() => setCreating(false)} />}
       {toRevoke !== null && (
         <Dialog
           title={`Revoke ${toRevoke}?`}
@@ -85,7 +85,7 @@ export function TokensCard({ tokens, roles, own }: {
   );
 }
 
-function NewToken(
+function NewTokenDialog(
   { roles, onClose }: { readonly roles: readonly RoleJson[]; readonly onClose: () => void },
 ): JSX.Element {
   const [expiry, setExpiry] = useState<"never" | "ttl">("never");

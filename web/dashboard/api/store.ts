@@ -12,13 +12,13 @@ import { type Value, valueFields } from "../keys/value.ts";
 import { token } from "./token.ts";
 
 const NODE_TIMEOUT_MS = 5_000;
-/** The timeout of `scan`. A busy node needs seconds to read a million keys. */
+/** The timeout of `readWithScanTimeout`. A busy node needs seconds to read a million keys. */
 const SCAN_TIMEOUT_MS = 30_000;
 
-const node = connectionFor(NODE_TIMEOUT_MS);
-const scanning = connectionFor(SCAN_TIMEOUT_MS);
+const nodeConnection = connectionWithTimeout(NODE_TIMEOUT_MS);
+const scanConnection = connectionWithTimeout(SCAN_TIMEOUT_MS);
 
-function connectionFor(nodeTimeoutMs: number): NodeConnection {
+function connectionWithTimeout(nodeTimeoutMs: number): NodeConnection {
   // The client's timeout is longer than the node's, because the node's timeout error is more
   // informative.
   const options = { token: token ?? undefined, timeoutMs: nodeTimeoutMs + 2_000 };
@@ -58,23 +58,27 @@ export async function send<Name extends OperationName>(
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
-  return (await node.send(op, fields)).body;
+  return (await nodeConnection.send(op, fields)).body;
 }
 
 /** Sends a read with stale consistency, which the serving node handles from its local state. */
-export function read<Name extends OperationName>(
+export function readStale<Name extends OperationName>(
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
   return send(op, { ...fields, consistency: "stale" });
 }
 
-/** Like `read`, but with a longer timeout, for operations that scan all keys of a folder. */
-export async function scan<Name extends "folder" | "sizes" | "search">(
+/** Like `readStale`, but with a longer timeout, for operations that scan all keys of a folder. */
+export async function readWithScanTimeout<Name extends "folder" | "sizes" | "search">(
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
-  return (await scanning.send(op, { ...fields, consistency: "stale", timeout: SCAN_TIMEOUT_MS }))
+  return (await scanConnection.send(op, {
+    ...fields,
+    consistency: "stale",
+    timeout: SCAN_TIMEOUT_MS,
+  }))
     .body;
 }
 
@@ -90,7 +94,7 @@ export async function readEntry(
   { known }: { readonly known?: Entry | null | undefined } = {},
 ): Promise<Entry | null> {
   try {
-    return await node.getBytes({ key, revision, consistency: "stale" }, known);
+    return await nodeConnection.getBytes({ key, revision, consistency: "stale" }, known);
   } catch (error) {
     if (hasCode(error, "key_not_found")) return null;
     throw error;
@@ -109,13 +113,13 @@ export async function commit(
   { conflict = "Another write has changed the key in the meantime" } = {},
 ): Promise<Commit> {
   const compare = writes.map(({ key, expected }) => ({ key, target: "mod", value: expected }));
-  const success = writes.map((write) => new RawValue(operationOf(write)));
+  const success = writes.map((write) => new RawValue(writeAsTxnOperationJson(write)));
   const txn = { compare, success, idempotencyKey, explain: true };
-  const { body: { succeeded, revision }, headers } = await node.send("txn", txn);
+  const { body: { succeeded, revision }, headers } = await nodeConnection.send("txn", txn);
   // A follower may respond before it has applied the write. Wait briefly for that, so that the next
   // stale reads see it.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };
-  if (writes.length > 0) await read("range", applied).catch(() => {});
+  if (writes.length > 0) await readStale("range", applied).catch(() => {});
   if (!succeeded) {
     const isCreation = writes.length === 1 && writes[0]!.expected === 0;
     const reason = isCreation ? "This key exists" : conflict;
@@ -128,7 +132,7 @@ export async function commit(
   };
 }
 
-function operationOf({ key, value }: Write): string {
+function writeAsTxnOperationJson({ key, value }: Write): string {
   if (value === null) return JSON.stringify({ delete: { key } });
   const lease = value.lease === null ? "" : `,"lease":"${value.lease}"`;
   const ttl = value.ttl === undefined ? "" : `,"ttl":${value.ttl}`;

@@ -52,13 +52,13 @@ export function ChangeRow(props: ChangeProps & { readonly startsOpen: boolean })
         <ChangeLabel change={props.change} />
       </summary>
       {isOpen && (props.change.key.isWellFormed()
-        ? <Values {...props} />
+        ? <ChangedValueDiff {...props} />
         : <p class="quiet">This key is not UTF-8, so the dashboard cannot read it.</p>)}
     </details>
   );
 }
 
-function Values({ change, from, to }: ChangeProps): JSX.Element {
+function ChangedValueDiff({ change, from, to }: ChangeProps): JSX.Element {
   const { key, before, after } = change;
   const load = () =>
     Promise.all([

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { DiffAnswer } from "@raftkv/core/api";
-import { read } from "../api/store.ts";
+import { readStale } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -14,7 +14,7 @@ import { useQuery } from "../ui/use_query.ts";
 import { ChangeRow } from "./change_row.tsx";
 import { Undo, UNDO_KEYS_MAX } from "./undo.tsx";
 
-const OPEN_ROWS = 3;
+const INITIALLY_EXPANDED_ROWS = 3;
 
 /**
  * Shows the keys that differ between `from` and the revision in the URL. It does not refresh, so that
@@ -23,9 +23,12 @@ const OPEN_ROWS = 3;
 export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const { prefix, key, revision } = useSession().route;
   const fields = { prefix, from, revision, limit: UNDO_KEYS_MAX };
-  const query = useQuery(() => key === undefined ? read("diff", fields) : diffOfKey(key, fields), {
-    key: [key, fields],
-  });
+  const query = useQuery(
+    () => key === undefined ? readStale("diff", fields) : diffOfKey(key, fields),
+    {
+      key: [key, fields],
+    },
+  );
   const to = query.value?.revision ?? revision;
   useEffect(() => document.querySelector<HTMLElement>("#diff h2")?.focus(), [from, revision]);
   const controls = query.value && (
@@ -59,7 +62,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
                 change={change}
                 from={from}
                 to={revision}
-                startsOpen={at < OPEN_ROWS}
+                startsOpen={at < INITIALLY_EXPANDED_ROWS}
               />
             ))}
           </>
@@ -75,9 +78,9 @@ async function diffOfKey(
 ): Promise<DiffAnswer> {
   // A diff by prefix also covers longer keys, so it serves only to pin the revision and to get its
   // time.
-  const dated = await read("diff", { prefix: key, from, revision, limit: 1 });
+  const dated = await readStale("diff", { prefix: key, from, revision, limit: 1 });
   const [before = 0, after = 0] = await Promise.all([from, dated.revision].map(async (revision) => {
-    const page = await read("range", { prefix: key, revision, keysOnly: true, limit: 1 });
+    const page = await readStale("range", { prefix: key, revision, keysOnly: true, limit: 1 });
     return "items" in page ? page.items.find((item) => item.key === key)?.modRevision : undefined;
   }));
   const changes = before === after ? [] : [{ key, before, after }];

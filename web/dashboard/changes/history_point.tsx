@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { RequestOf } from "@raftkv/core/api";
-import { hasCode, read } from "../api/store.ts";
+import { hasCode, readStale } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { Form, type FormFields } from "../ui/form.tsx";
 
@@ -36,7 +36,10 @@ export function HistoryPointField({ label, name, revision, offersNow }: {
   });
   const choose = (next: string) => {
     const isAlike = kind in UNIT_MS && next in UNIT_MS;
-    setPoint({ kind: next, text: next === DATE ? localTime(nowMs) : isAlike ? text : "" });
+    setPoint({
+      kind: next,
+      text: next === DATE ? formatDatetimeLocal(nowMs) : isAlike ? text : "",
+    });
   };
   const input = kind === DATE ? { type: "datetime-local", step: 1 } as const : {
     type: "number",
@@ -90,10 +93,10 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
     if (text === "") return undefined;
     if (kind === REVISION) return Number(text);
     try {
-      return (await read("revisionAt", timeOf(text, kind))).revision;
+      return (await readStale("revisionAt", parseTimeInput(text, kind))).revision;
     } catch (error) {
       if (!hasCode(error, "compacted")) throw error;
-      setNotice({ level: "warning", text: BEFORE_HISTORY });
+      setNotice({ level: "warning", text: BEFORE_HISTORY_WARNING });
       return Math.max(1, compactRevision);
     }
   }
@@ -111,15 +114,16 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
   );
 }
 
-const BEFORE_HISTORY = "The history does not reach back to that time: its first revision is used.";
+const BEFORE_HISTORY_WARNING =
+  "The history does not reach back to that time: its first revision is used.";
 
-function timeOf(text: string, kind: string): RequestOf<"revisionAt"> {
+function parseTimeInput(text: string, kind: string): RequestOf<"revisionAt"> {
   if (kind !== DATE) return { agoMs: Math.round(Number(text) * UNIT_MS[kind]!) };
   // A time that is shown to the second includes the writes of that second.
   return { timeMs: Math.max(0, new Date(text).getTime() + 999) };
 }
 
 /** Formats a time as the value of an input of type `datetime-local`. */
-function localTime(ms: number): string {
+function formatDatetimeLocal(ms: number): string {
   return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import type { ChangesAnswer } from "@raftkv/core/api";
-import { type Entry, read, readEntry } from "../api/store.ts";
+import { type Entry, readEntry, readStale } from "../api/store.ts";
 import { formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -18,7 +18,7 @@ const limit = 50;
 export function PrefixHistory(): JSX.Element {
   const { prefix, after } = useSession().route;
   const revision = Number(after) || undefined;
-  const load = () => read("changes", { prefix, revision, limit });
+  const load = () => readStale("changes", { prefix, revision, limit });
   return <RevisionList query={useStoreQuery(load, { key: [prefix], revision })} />;
 }
 
@@ -32,7 +32,7 @@ export function KeyHistory({ name: key }: { readonly name: string }): JSX.Elemen
     key: [key],
   });
   const load = async () => {
-    const { versions, ...page } = await read("history", { key, revision, limit });
+    const { versions, ...page } = await readStale("history", { key, revision, limit });
     const revisions = versions.map(({ kv, ...dated }) => {
       // `ChangeLabel` only checks whether `before` and `after` are 0, so `before` need not be exact.
       const change = { key, before: kv?.version === 1 ? 0 : 1, after: kv?.modRevision ?? 0 };

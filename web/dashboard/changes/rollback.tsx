@@ -15,12 +15,12 @@ import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey, nameOfPrefix } from "../keys/names.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
-import { useBulk } from "../ui/use_bulk.tsx";
+import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
-import { UndoOffer } from "./undo_offer.tsx";
+import { IfUndoAvailable } from "./undo_offer.tsx";
 
 const LISTED_KEYS = 20;
-const TARGETS = { ago: "A time", revision: "A revision" };
+const TARGET_KIND_LABELS = { ago: "A time", revision: "A revision" };
 
 /** The prefix to roll back, and the range of revisions to undo. */
 export interface RollbackProps {
@@ -34,9 +34,11 @@ export interface RollbackProps {
 
 /** The rollback dialog: asks for a time or revision, previews the changes, and then applies them. */
 export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Element {
-  const [target, setTarget] = useState<keyof typeof TARGETS>(to === undefined ? "ago" : "revision");
+  const [target, setTarget] = useState<keyof typeof TARGET_KIND_LABELS>(
+    to === undefined ? "ago" : "revision",
+  );
   const [planned, setPlanned] = useState<{ to: number; plan: RollbackPlan } | null>(null);
-  const { options, progress } = useBulk("compared");
+  const { options, progress } = useBulkProgress("compared");
 
   async function preview(_: string, fields: FormFields): Promise<undefined> {
     const seconds = durationSecondsOf(fields);
@@ -56,7 +58,12 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
       onClose={onClose}
     >
       <p>The keys get their earlier values, as new revisions. The preview changes nothing.</p>
-      <RadioGroup legend="Back to" options={TARGETS} chosen={target} onChoose={setTarget} />
+      <RadioGroup
+        legend="Back to"
+        options={TARGET_KIND_LABELS}
+        chosen={target}
+        onChoose={setTarget}
+      />
       {target === "ago" ? <DurationField label="How long ago" /> : (
         <label>
           Revision <input name="revision" type="number" min={1} defaultValue={to} required />
@@ -75,7 +82,7 @@ function Plan(
 ): JSX.Element {
   const { changes, skipped, revision, until } = plan;
   const [result, setResult] = useState<RollbackResult | null>(null);
-  const { options, progress } = useBulk("restored");
+  const { options, progress } = useBulkProgress("restored");
   const attempts = useRef(0);
 
   async function apply(): Promise<undefined> {
@@ -92,11 +99,11 @@ function Plan(
         onClose={onClose}
       >
         <p>
-          <UndoOffer to={revision} until={result.revision}>
+          <IfUndoAvailable to={revision} until={result.revision}>
             To undo this, roll back to revision {formatInteger(revision)}.
-          </UndoOffer>
+          </IfUndoAvailable>
         </p>
-        <Skipped keys={result.skipped} />
+        <SkippedKeysNotice keys={result.skipped} />
       </Dialog>
     );
   }
@@ -119,13 +126,13 @@ function Plan(
           </>
         )}
       </TruncatedList>
-      <Skipped keys={skipped} />
+      <SkippedKeysNotice keys={skipped} />
       {progress}
     </Dialog>
   );
 }
 
-function Skipped({ keys }: { readonly keys: readonly SkippedKey[] }): JSX.Element | null {
+function SkippedKeysNotice({ keys }: { readonly keys: readonly SkippedKey[] }): JSX.Element | null {
   return keys.length === 0 ? null : (
     <div class="notice warning">
       <p>

@@ -7,7 +7,7 @@ import type { DiffAnswer } from "@raftkv/core/api";
 import { type Commit, commit, readEntry } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
-import { covers } from "../permissions.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { Rollback } from "./rollback.tsx";
@@ -26,10 +26,12 @@ export function Undo(
   const [isAsking, setAsking] = useState(false);
   const isAtomic = count === changes.length;
   const written = isAtomic ? changes.map(({ key }) => key) : [prefix];
-  if (count === 0 || !written.every((key) => covers(permissions.write, key))) return null;
+  if (count === 0 || !written.every((key) => isUnderAnyPrefix(permissions.write, key))) return null;
 
   async function undo(idempotencyKey: string): Promise<Commit> {
-    await Promise.all(changes.map(({ key, after }) => after === 0 || refuseLeased(key, revision)));
+    await Promise.all(
+      changes.map(({ key, after }) => after === 0 || throwIfKeyHasLease(key, revision)),
+    );
     const writes = await Promise.all(changes.map(async ({ key, before, after }) => (
       { key, expected: after, value: before === 0 ? null : await readEntry(key, from) }
     )));
@@ -70,7 +72,7 @@ export function Undo(
  * Throws if a key has a lease at `revision`. Attaching a lease later changes the key's `modRevision`,
  * so the undo transaction then fails its comparison.
  */
-async function refuseLeased(key: string, revision: number): Promise<void> {
+async function throwIfKeyHasLease(key: string, revision: number): Promise<void> {
   const entry = await readEntry(key, revision);
   if (entry === null || entry.lease === null) return;
   throw new Error(`Cannot undo the change of ${nameOfKey(key)}: ${SKIP_REASONS.leased}`);

@@ -8,7 +8,7 @@ import { useSession } from "../session.ts";
  * after a change that ended at the revision `until`. Otherwise it says that the undo is, or may be,
  * impossible.
  */
-export function UndoOffer(
+export function IfUndoAvailable(
   { to, until, children }: {
     readonly to: number;
     readonly until: number;

@@ -5,8 +5,8 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { denoKeyOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
-import { countWithNoun, shortened } from "../format.ts";
-import { display, ENCODINGS, formOf } from "../keys/value.ts";
+import { countWithNoun, truncateWithEllipsis } from "../format.ts";
+import { defaultDisplayFormat, ENCODING_LABELS, formatValue } from "../keys/value.ts";
 import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
 /**
@@ -15,7 +15,7 @@ import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
  */
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
-const PART_LENGTH_MIN = 2_000;
+const HUNK_TRUNCATION_LENGTH_MIN = 2_000;
 const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
 
 /**
@@ -36,7 +36,7 @@ export function ValueDiff(
     [before?.modRevision, after?.modRevision, contextLines],
   );
   const isDump = useMemo(
-    () => [before, after].some((entry) => entry && formOf(entry, name) === "bytes"),
+    () => [before, after].some((entry) => entry && defaultDisplayFormat(entry, name) === "bytes"),
     [lines],
   );
   const [leaseBefore, leaseAfter] = [before, after].map((entry) => entry?.lease ?? "none");
@@ -45,7 +45,11 @@ export function ValueDiff(
       <pre tabIndex={0} class={isDump ? "bytes" : undefined}>{lines}</pre>
       {leaseBefore !== leaseAfter && <p>Lease: {leaseBefore} before, {leaseAfter} after</p>}
       {before && after && before.encoding !== after.encoding && denoKeyOf(name) === null && (
-        <p>Stored as: {ENCODINGS[before.encoding]} before, {ENCODINGS[after.encoding]} after</p>
+        <p>
+          Stored as: {ENCODING_LABELS[before.encoding]} before, {ENCODING_LABELS[after.encoding]}
+          {" "}
+          after
+        </p>
       )}
     </>
   );
@@ -56,17 +60,21 @@ function renderDiff(
   next: string[],
   { contextLines }: { readonly contextLines: number },
 ): JSX.Element[] {
-  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ?? coarseParts(old, next);
-  const lengthMax = Math.max(PART_LENGTH_MIN, Math.floor(SHOWN_LENGTH_MAX / parts.length));
+  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
+    coarseFallbackDiff(old, next);
+  const lengthMax = Math.max(
+    HUNK_TRUNCATION_LENGTH_MIN,
+    Math.floor(SHOWN_LENGTH_MAX / parts.length),
+  );
   return parts.map(({ value, added, removed }, at) => {
     const [Tag, sign] = SIGNS[added ? "added" : removed ? "removed" : "kept"];
-    const lines = added || removed ? value : abridged(value, contextLines);
+    const lines = added || removed ? value : collapseUnchangedLines(value, contextLines);
     const text = lines.map((line) => `${sign} ${line}`).join("\n");
-    return <Tag key={at}>{shortened(text, lengthMax)}</Tag>;
+    return <Tag key={at}>{truncateWithEllipsis(text, lengthMax)}</Tag>;
   });
 }
 
-function coarseParts(old: string[], next: string[]): Omit<ArrayChange<string>, "count">[] {
+function coarseFallbackDiff(old: string[], next: string[]): Omit<ArrayChange<string>, "count">[] {
   let same = 0;
   while (same < old.length && old[same] === next[same]) same++;
   return [
@@ -77,10 +85,10 @@ function coarseParts(old: string[], next: string[]): Omit<ArrayChange<string>, "
 }
 
 function linesOf(entry: Entry | null, key: string): string[] {
-  return entry === null ? [] : display(entry, formOf(entry, key)).split("\n");
+  return entry === null ? [] : formatValue(entry, defaultDisplayFormat(entry, key)).split("\n");
 }
 
-function abridged(unchanged: string[], contextLines: number): string[] {
+function collapseUnchangedLines(unchanged: string[], contextLines: number): string[] {
   const count = unchanged.length - 2 * contextLines;
   if (count < contextLines) return unchanged;
   return unchanged.toSpliced(contextLines, count, `… ${countWithNoun(count, "unchanged line")} …`);

@@ -5,7 +5,7 @@ import type { SampleJson } from "@raftkv/core/api";
 /**
  * The number of bars in a chart. Together they cover the five minutes for which a node keeps samples.
  */
-export const BARS = 30;
+export const BARS_PER_CHART = 30;
 const BAR_MS = 10_000;
 
 /**
@@ -20,12 +20,12 @@ const AXIS_TOP_MIN = 10;
  * @param options `atMs` is when the samples arrived. Bars are aligned to the clock, so a finished bar
  * keeps its height from one poll to the next.
  */
-export function barsOf(
+export function peakValuePerBar(
   samples: readonly SampleJson[],
   { field, atMs }: { readonly field: keyof SampleJson; readonly atMs: number },
 ): (number | null)[] {
-  const bars = new Array<number | null>(BARS).fill(null);
-  const first = Math.floor(atMs / BAR_MS) - BARS + 1;
+  const bars = new Array<number | null>(BARS_PER_CHART).fill(null);
+  const first = Math.floor(atMs / BAR_MS) - BARS_PER_CHART + 1;
   for (const { ageMs, [field]: value } of samples) {
     const at = Math.floor((atMs - ageMs) / BAR_MS) - first;
     if (value !== null && at >= 0) bars[at] = Math.max(bars[at] ?? 0, value);

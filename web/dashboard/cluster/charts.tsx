@@ -6,10 +6,10 @@ import { send } from "../api/store.ts";
 import { formatInteger, formatMeasurement } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
-import { axisTopOf, BARS, barsOf } from "./bars.ts";
+import { axisTopOf, BARS_PER_CHART, peakValuePerBar } from "./bars.ts";
 
 /** The samples of a node, and the time at which they arrived. */
-interface Sampled {
+interface FetchedSamples {
   readonly samples: readonly SampleJson[];
   readonly atMs: number;
 }
@@ -18,7 +18,10 @@ interface Sampled {
 export function Charts({ nodeId }: { readonly nodeId: string }): JSX.Element {
   // The node takes a sample every two seconds.
   const version = Math.floor(useSession().tick / 2);
-  const load = async (): Promise<Sampled> => ({ ...await send("samples", {}), atMs: Date.now() });
+  const load = async (): Promise<FetchedSamples> => ({
+    ...await send("samples", {}),
+    atMs: Date.now(),
+  });
   const { value: sampled = { samples: [], atMs: 0 } } = useQuery(load, { version });
   return (
     <div id="charts">
@@ -30,12 +33,12 @@ export function Charts({ nodeId }: { readonly nodeId: string }): JSX.Element {
   );
 }
 
-function Chart({ samples, atMs, field, title, unit }: Sampled & {
+function Chart({ samples, atMs, field, title, unit }: FetchedSamples & {
   readonly field: keyof SampleJson;
   readonly title: string;
   readonly unit: string;
 }): JSX.Element {
-  const bars = barsOf(samples, { field, atMs });
+  const bars = peakValuePerBar(samples, { field, atMs });
   const peak = Math.max(...bars.map((bar) => bar ?? 0));
   const top = axisTopOf(peak);
   const latest = samples.findLast((sample) => sample[field] !== null)?.[field] ?? null;
@@ -54,7 +57,7 @@ function Chart({ samples, atMs, field, title, unit }: Sampled & {
         {peak > 0 && <small>Peak {formatMeasurement(peak)}{unit}</small>}
       </p>
       <div class="plot">
-        <svg viewBox={`0 0 ${BARS} 100`} preserveAspectRatio="none" aria-hidden="true">
+        <svg viewBox={`0 0 ${BARS_PER_CHART} 100`} preserveAspectRatio="none" aria-hidden="true">
           <path d={path.join("")} />
         </svg>
         {peak > 0

@@ -11,14 +11,14 @@ import { Card } from "../ui/card.tsx";
 import { QueryResult } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 
-const FIRST_ROWS = 10;
+const ROWS_BEFORE_SHOW_ALL = 10;
 
 /** Lists the clients, the busiest first. */
 export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
   const version = Math.floor(useSession().tick / 2);
   const query = useQuery(() => send("clients", {}), { version });
   const [showsAll, setShowsAll] = useState(false);
-  const hasMore = (query.value?.clients.length ?? 0) > FIRST_ROWS;
+  const hasMore = (query.value?.clients.length ?? 0) > ROWS_BEFORE_SHOW_ALL;
   return (
     <Card
       id="clients"
@@ -41,7 +41,7 @@ export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Elemen
               </tr>
             </thead>
             <tbody>
-              {clients.slice(0, showsAll ? Infinity : FIRST_ROWS).map((client) => (
+              {clients.slice(0, showsAll ? Infinity : ROWS_BEFORE_SHOW_ALL).map((client) => (
                 <ClientRow key={`${client.kind} ${client.name}`} {...client} />
               ))}
             </tbody>

@@ -43,7 +43,7 @@ export interface Cluster {
 }
 
 /** The responses to the `status` and `members` requests of one poll. */
-export interface Poll {
+export interface PollResponses {
   readonly status: ClusterStatusAnswer;
   readonly members: MembersAnswer | null;
   readonly atMs: number;
@@ -67,7 +67,7 @@ export function lacksQuorum({ nodeId, leader, voters }: Cluster): boolean {
  * Returns a member's term or index minus the leader's, or 0 if either is unknown. The result is
  * never positive for a member that follows this leader.
  */
-export function differenceOf(
+export function differenceFromLeader(
   member: Member,
   leader: Member | undefined,
   { field }: { readonly field: "term" | "lastIndex" | "commitIndex" | "appliedIndex" },
@@ -82,8 +82,8 @@ export function differenceOf(
  * Combines the responses of a poll. The result of the previous poll is needed to detect lagging
  * members.
  */
-export function clusterOf(
-  { status, members: configuration, atMs }: Poll,
+export function clusterFromPoll(
+  { status, members: configuration, atMs }: PollResponses,
   previous?: Cluster,
 ): Cluster {
   const term = Math.max(...status.nodes.map(({ term = 0 }) => term));

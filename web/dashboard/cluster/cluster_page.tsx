@@ -10,7 +10,7 @@ import { EventsCard } from "./events_card.tsx";
 import { LeaderCard } from "./leader_card.tsx";
 import { NodeTable } from "./node_table.tsx";
 import { StoreCard } from "./store_card.tsx";
-import { WriteCard } from "./write_card.tsx";
+import { WriteTimingCard } from "./write_card.tsx";
 
 /** Shows the cluster. */
 export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Element {
@@ -21,7 +21,7 @@ export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Ele
         <a href="#cluster">Back to the cluster</a>
         <div class="columns">
           <LeaderCard cluster={cluster} />
-          {permissions.write.length > 0 && <WriteCard />}
+          {permissions.write.length > 0 && <WriteTimingCard />}
         </div>
       </>
     );

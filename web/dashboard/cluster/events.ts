@@ -18,7 +18,7 @@ export function withoutTentative(events: readonly EventJson[]): readonly EventJs
  *
  * @param options `earlier` holds the events that precede `event`.
  */
-export function describeEvent(
+export function eventIconAndText(
   event: EventJson,
   { self, earlier }: { readonly self: string; readonly earlier: readonly EventJson[] },
 ): [Health["level"] | "leader", string] {

@@ -1,11 +1,11 @@
 // The latest events of the node that serves the page.
 
 import type { JSX } from "preact";
-import { duration } from "../format.ts";
+import { formatDuration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { describeEvent, withoutTentative } from "./events.ts";
+import { eventIconAndText, withoutTentative } from "./events.ts";
 
 /** Lists the events, the newest first. */
 export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
@@ -15,7 +15,7 @@ export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element
     <Card id="events" title="Recent events">
       <ol tabIndex={0} aria-label="Events, newest first">
         {events.map((event, at) => {
-          const [icon, sentence] = describeEvent(event, {
+          const [icon, sentence] = eventIconAndText(event, {
             self: nodeId,
             earlier: events.slice(0, at),
           });
@@ -24,7 +24,7 @@ export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element
               <Icon name={icon} />
               <span>{sentence}</span>
               <small title={new Date(event.timeMs).toISOString()}>
-                {duration(timeMs - event.timeMs)} ago
+                {formatDuration(timeMs - event.timeMs)} ago
               </small>
             </li>
           );

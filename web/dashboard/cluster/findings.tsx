@@ -28,7 +28,7 @@ export function Findings({ findings: [first, ...others], cluster }: {
             <Problem finding={first} />
             <p>{first.remedy}</p>
           </div>
-          <Action finding={first} isMain onRecover={setRecovering} />
+          <RemedyButton finding={first} isMain onRecover={setRecovering} />
           {member && (
             <RecoveryDialog
               cluster={cluster}
@@ -47,7 +47,7 @@ export function Findings({ findings: [first, ...others], cluster }: {
             </summary>
             <div class="finding">
               <p>{finding.remedy}</p>
-              <Action finding={finding} isMain={false} onRecover={setRecovering} />
+              <RemedyButton finding={finding} isMain={false} onRecover={setRecovering} />
             </div>
           </details>
         </li>
@@ -61,13 +61,13 @@ function Problem(
 ): JSX.Element {
   return (
     <span class="problem">
-      <b>{problem}</b> {since && <Since onset={since} />}
+      <b>{problem}</b> {since && <ProblemStartTime onset={since} />}
     </span>
   );
 }
 
 /** Shows when a problem started. The date is included unless that was today. */
-function Since({ onset }: { readonly onset: Onset }): JSX.Element {
+function ProblemStartTime({ onset }: { readonly onset: Onset }): JSX.Element {
   const date = new Date(onset.timeMs);
   const isToday = date.toDateString() === new Date(onset.timeMs + onset.ageMs).toDateString();
   const text = describeOnset(onset, (isToday ? TIME : DATE_AND_TIME).format(date));
@@ -75,7 +75,7 @@ function Since({ onset }: { readonly onset: Onset }): JSX.Element {
 }
 
 /** Shows a button or link that starts the remedy of a finding, if the dashboard has one for it. */
-function Action({ finding: { kind, nodeId }, isMain, onRecover }: {
+function RemedyButton({ finding: { kind, nodeId }, isMain, onRecover }: {
   readonly finding: Finding;
   readonly isMain: boolean;
   readonly onRecover: (id: string) => void;

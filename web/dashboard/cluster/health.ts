@@ -1,7 +1,7 @@
 // The state of a cluster in sentences.
 
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
-import { countWithNoun, duration } from "../format.ts";
+import { countWithNoun, formatDuration } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** The overall health of the cluster, as the summary at the top of the page shows it. */
@@ -106,6 +106,6 @@ function lagFindingOf(
     problem: `${id} is ${countWithNoun(lag.entries, "entry", "entries")} behind.`,
     remedy: lag.remainingMs === null
       ? "It is not catching up. If this continues, check its disk and network."
-      : `It will catch up in about ${duration(Math.max(1_000, lag.remainingMs))}.`,
+      : `It will catch up in about ${formatDuration(Math.max(1_000, lag.remainingMs))}.`,
   };
 }

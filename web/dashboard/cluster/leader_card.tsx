@@ -6,7 +6,7 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { type Cluster, type Member, quorumOf } from "./cluster.ts";
 import { describePreviousLeader } from "./events.ts";
-import { whatIfUrl } from "./what_if.ts";
+import { playgroundUrlForNodeStop } from "./what_if.ts";
 
 /** Explains the last election. */
 export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Element {
@@ -23,7 +23,7 @@ export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Elem
   return (
     <Card id="leader" title={`Why ${leader?.id ?? "nobody"} leads`}>
       <div class="figure">
-        <Ring cluster={cluster} />
+        <MemberRingDiagram cluster={cluster} />
         <div>{reasons.map((reason) => <p key={reason}>{reason}</p>)}</div>
       </div>
       <p>
@@ -32,7 +32,7 @@ export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Elem
       </p>
       <p class="row">
         {cluster.members.filter(({ reachable }) => reachable).map(({ id }) => (
-          <a key={id} href={whatIfUrl(cluster, id)}>What if {id} stops?</a>
+          <a key={id} href={playgroundUrlForNodeStop(cluster, id)}>What if {id} stops?</a>
         ))}
       </p>
     </Card>
@@ -43,7 +43,9 @@ export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Elem
  * Draws the members in a circle, with a line from the leader to each follower. It is hidden from
  * screen readers, because the table of nodes has the same information.
  */
-function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): JSX.Element {
+function MemberRingDiagram(
+  { cluster: { members, leader } }: { readonly cluster: Cluster },
+): JSX.Element {
   const placeOf = (member: Member) => {
     const angle = 2 * Math.PI * members.indexOf(member) / members.length;
     return members.length === 1 ? "0 0" : `${46 * Math.sin(angle)} ${-46 * Math.cos(angle)}`;
@@ -61,7 +63,7 @@ function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): 
           class={member === leader ? "leader" : member.reachable ? "" : "bad"}
         >
           <circle r="19" />
-          <text>{labelOf(member)}</text>
+          <text>{shortMemberLabel(member)}</text>
         </g>
       ))}
     </svg>
@@ -72,7 +74,7 @@ function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): 
  * Shortens a member id to fit in its circle. It drops the suffix after a dot, which a member gets
  * when it rejoins after losing its disk.
  */
-function labelOf({ id }: Member): string {
+function shortMemberLabel({ id }: Member): string {
   const [name = id] = id.split(".");
   return name.length > 4 ? `…${name.slice(-2)}` : name;
 }

@@ -30,7 +30,7 @@ export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): b
  * Returns the actions to offer for `member`, such as Promote or Remove. Without a member, returns the
  * actions that add one.
  */
-export function memberChanges(cluster: Cluster, member?: Member): MemberChange[] {
+export function offeredMemberChanges(cluster: Cluster, member?: Member): MemberChange[] {
   const { leader, voters, configurationIndex: expectedIndex = 0 } = cluster;
   const change = (body: MembersBody) => ["changeMembers", { ...body, expectedIndex }] as const;
   const start = `Start it with raftkv serve --join ${leader?.url} and --listen.`;

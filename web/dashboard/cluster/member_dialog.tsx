@@ -6,7 +6,7 @@ import { send } from "../api/store.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { type FormFields, RadioGroup } from "../ui/form.tsx";
 import type { Cluster, Member } from "./cluster.ts";
-import { memberChanges } from "./member_changes.ts";
+import { offeredMemberChanges } from "./member_changes.ts";
 
 /** The member and the cluster state that a `MemberDialog` acts on. */
 export interface MemberSubject {
@@ -25,7 +25,7 @@ export interface MemberSubject {
 export function MemberDialog(
   { cluster, member, verb: first, onClose }: MemberSubject & { readonly onClose: () => void },
 ): JSX.Element {
-  const changes = memberChanges(cluster, member);
+  const changes = offeredMemberChanges(cluster, member);
   const [verb, setVerb] = useState(first ?? changes[0]!.verb);
   const { consequence, asks, request } = changes.find((each) => each.verb === verb)!;
 

@@ -8,7 +8,7 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { type Cluster, differenceOf, type Member } from "./cluster.ts";
+import { type Cluster, differenceFromLeader, type Member } from "./cluster.ts";
 import { mayChangeMembers } from "./member_changes.ts";
 import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
 
@@ -43,7 +43,7 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
         <tbody>
           {members.map((member) => (
             <tr key={member.id}>
-              <Cells member={member} leader={leader} />
+              <MemberRowCells member={member} leader={leader} />
               {mayChange && (
                 <td class="number action">
                   <button
@@ -65,7 +65,7 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
   );
 }
 
-function Cells(
+function MemberRowCells(
   { member, leader }: { readonly member: Member; readonly leader: Member | undefined },
 ): JSX.Element {
   const { id, url, role, membership, silentSince } = member;
@@ -98,7 +98,7 @@ function Cells(
       </td>
       {COLUMNS.map(([field, title]) => {
         const value = member[field];
-        const difference = differenceOf(member, leader, { field });
+        const difference = differenceFromLeader(member, leader, { field });
         return (
           <td key={field} class="number" data-title={title}>
             {value === undefined ? "–" : formatInteger(value)}

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { Cluster, Member } from "./cluster.ts";
-import { mayChangeMembers, memberChanges } from "./member_changes.ts";
+import { mayChangeMembers, offeredMemberChanges } from "./member_changes.ts";
 import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
 
 /**
@@ -22,7 +22,7 @@ export function RecoveryDialog({ cluster, member, onClose }: {
   if (subject !== null) return <MemberDialog {...subject} onClose={onClose} />;
   const { id, url } = member;
   const verbs = mayChangeMembers(cluster, rights)
-    ? memberChanges(cluster, member).map(({ verb }) => verb)
+    ? offeredMemberChanges(cluster, member).map(({ verb }) => verb)
     : [];
   return (
     <Dialog title={`Bring ${id} back`} onClose={onClose}>

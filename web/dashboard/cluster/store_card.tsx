@@ -4,9 +4,9 @@ import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatusAnswer, HostJson, MemoryJson } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { RELEASE } from "@raftkv/core/api/release";
-import { read } from "../api/store.ts";
-import { countWithNoun, duration, formatInteger, size } from "../format.ts";
-import { covers } from "../permissions.ts";
+import { readStale } from "../api/store.ts";
+import { countWithNoun, formatByteSize, formatDuration, formatInteger } from "../format.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { LabeledValue } from "../ui/fact.tsx";
@@ -22,7 +22,7 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
   const { memory, clusterVersion, backups, nodes, nodeId } = status;
   const host = nodes.find(({ id }) => id === nodeId)?.host;
   const load = async () =>
-    covers(permissions.read, "") ? await read("range", { countOnly: true }) : null;
+    isUnderAnyPrefix(permissions.read, "") ? await readStale("range", { countOnly: true }) : null;
   const { value: keys } = useStoreQuery(load, { key: [] });
   const findings = findingsOf(status);
   const ofDisk = findings.find((each) => each.kind === "disk" && each.nodeId === nodeId);
@@ -64,12 +64,12 @@ interface WithSeverity {
 function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
   const liveBytes = usedBytes - historyBytes;
   return (
-    <LabeledValue name="Memory" note={`plus ${size(historyBytes)} of history`}>
+    <LabeledValue name="Memory" note={`plus ${formatByteSize(historyBytes)} of history`}>
       <Gauge
         level={({ ok: undefined, high: "warning", full: "critical" } as const)[level]}
         part={liveBytes / quotaBytes}
       >
-        {size(liveBytes)} <span class="number">of {size(quotaBytes)}</span>
+        {formatByteSize(liveBytes)} <span class="number">of {formatByteSize(quotaBytes)}</span>
       </Gauge>
     </LabeledValue>
   );
@@ -80,8 +80,8 @@ function Disk(
 ): JSX.Element {
   const part = freeBytes === undefined ? undefined : usedBytes / (usedBytes + freeBytes);
   return (
-    <LabeledValue name="Disk" note={freeBytes !== undefined && `${size(freeBytes)} free`}>
-      <Gauge level={level} part={part}>{size(usedBytes)}</Gauge>
+    <LabeledValue name="Disk" note={freeBytes !== undefined && `${formatByteSize(freeBytes)} free`}>
+      <Gauge level={level} part={part}>{formatByteSize(usedBytes)}</Gauge>
     </LabeledValue>
   );
 }
@@ -96,7 +96,7 @@ function Gauge({ level, part, children }: WithSeverity & {
 }): JSX.Element {
   const percent = part === undefined ? undefined : Math.floor(100 * part);
   return (
-    <div class={`gauge ${toneOf(level)}`}>
+    <div class={`gauge ${cssClassOfSeverity(level)}`}>
       {children}
       {percent !== undefined && (
         <span class="bar">
@@ -114,7 +114,7 @@ function Gauge({ level, part, children }: WithSeverity & {
 function SeverityLabel(
   { level, children }: WithSeverity & { readonly children: ComponentChildren },
 ): JSX.Element | null {
-  const tone = toneOf(level);
+  const tone = cssClassOfSeverity(level);
   if (tone === "") return null;
   return (
     <span class={`verdict inline ${tone}`}>
@@ -124,7 +124,7 @@ function SeverityLabel(
   );
 }
 
-function toneOf(level: WithSeverity["level"]): "" | "warning" | "bad" {
+function cssClassOfSeverity(level: WithSeverity["level"]): "" | "warning" | "bad" {
   return level === "critical" ? "bad" : level ?? "";
 }
 
@@ -134,10 +134,10 @@ function LastBackup(
   const { last, intervalMs = 0, failures = [] } = backups ?? {};
   const note = backups === undefined ? "set RAFTKV_BACKUP_DIR" : [
     last && `on ${last.nodeId}`,
-    `every ${duration(intervalMs)}`,
+    `every ${formatDuration(intervalMs)}`,
     failures.length > 0 && `${countWithNoun(failures.length, "node")} failed`,
   ].filter(Boolean).join(", ");
-  const age = last ? `${duration(last.ageMs)} ago` : backups ? "none yet" : "not scheduled";
+  const age = last ? `${formatDuration(last.ageMs)} ago` : backups ? "none yet" : "not scheduled";
   return (
     <LabeledValue name="Last good backup" note={note}>
       {age}

@@ -6,10 +6,10 @@ import { formatInteger, formatMeasurement } from "../format.ts";
 import { type LastCommit, useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { useAction } from "../ui/use_action.tsx";
-import { writeSteps } from "./write_steps.ts";
+import { parseWriteSteps } from "./write_steps.ts";
 
 /** Shows how long each phase of the last write took, and a button that traces an empty transaction. */
-export function WriteCard(): JSX.Element {
+export function WriteTimingCard(): JSX.Element {
   const { lastCommit } = useSession();
   const { run, outcome } = useAction();
   return (
@@ -39,7 +39,7 @@ export function WriteCard(): JSX.Element {
 }
 
 function Waterfall({ timing, nodeId, members }: LastCommit): JSX.Element {
-  const steps = writeSteps(timing, nodeId, { members });
+  const steps = parseWriteSteps(timing, nodeId, { members });
   const endMs = Math.max(...steps.map(({ startMs, durationMs }) => startMs + (durationMs ?? 0)));
   const share = (ms: number) => `${100 * ms / endMs}%`;
   return (

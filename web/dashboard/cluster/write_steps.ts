@@ -13,7 +13,7 @@ export interface WriteStep {
  * Parses the `Server-Timing` header from the node `self` into phases; empty if the write was not
  * traced.
  */
-export function writeSteps(
+export function parseWriteSteps(
   timing: string,
   self: string,
   { members }: { readonly members: readonly string[] },

@@ -4,7 +4,7 @@
 export type Syntax = "json" | "yaml" | "plain";
 
 /** The first syntax error in the editor's text. */
-export interface Mistake {
+export interface SyntaxErrorInfo {
   /** The line number, starting at 1. */
   readonly line: number;
   readonly message: string;
@@ -24,7 +24,7 @@ export interface EditorOptions {
   /** Called with the whole text after each change by the user. */
   readonly onInput: (text: string) => void;
   /** Called shortly after each change with the first syntax error, or with null if there is none. */
-  readonly onChecked: (mistake: Mistake | null) => void;
+  readonly onChecked: (mistake: SyntaxErrorInfo | null) => void;
 }
 
 /** A handle to a CodeMirror editor that is mounted in the page. */

@@ -2,10 +2,10 @@
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { CodeEditor, Content, EditorModule, Mistake } from "./code_editor.ts";
+import type { CodeEditor, Content, EditorModule, SyntaxErrorInfo } from "./code_editor.ts";
 
-let loaded: Promise<EditorModule> | null = null;
-let failures = 0;
+let editorModulePromise: Promise<EditorModule> | null = null;
+let editorLoadFailureCount = 0;
 
 /** Shows a code editor for a text, and its first syntax error above it. */
 export function CodeField({ label, takesFocus, onInput, ...content }: Content & {
@@ -17,7 +17,7 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
   const listener = useRef(onInput);
   listener.current = onInput;
   const [editor, setEditor] = useState<CodeEditor | null>(null);
-  const [mistake, onChecked] = useState<Mistake | null>(null);
+  const [mistake, onChecked] = useState<SyntaxErrorInfo | null>(null);
   const [hasFailed, setFailed] = useState(false);
 
   function open({ createEditor }: EditorModule): void {
@@ -68,10 +68,12 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
 
 function loadEditor(): Promise<EditorModule> {
   // Browsers cache a failed import, so each retry needs a different URL.
-  const name = failures === 0 ? "editor.js" : `editor.js?attempt=${failures}`;
-  return loaded ??= import(new URL(name, import.meta.url).href).catch((error) => {
-    failures++;
-    loaded = null;
+  const name = editorLoadFailureCount === 0
+    ? "editor.js"
+    : `editor.js?attempt=${editorLoadFailureCount}`;
+  return editorModulePromise ??= import(new URL(name, import.meta.url).href).catch((error) => {
+    editorLoadFailureCount++;
+    editorModulePromise = null;
     throw error;
   });
 }

@@ -19,29 +19,33 @@ export interface DraftSource {
  */
 export function convert({ draft, stored }: DraftSource, form: ValueForm): Draft | null {
   if (form === draft.form) return draft;
-  const value = stored ?? maybeValue(draft);
+  const value = stored ?? tryParseDraft(draft);
   const asTyped = { text: draft.text, form, original: draft.original };
   if (value === null) return asTyped;
   // Users often type JSON or hex digits first and choose the format afterwards, so keep such text as
   // typed.
   const isEncoded = draft.form === "bytes" || (draft.form !== "text" && value.encoding === "text");
-  const mayBeMeant = form !== "bytes" || maybeValue(asTyped) !== null;
-  return stored === null && !isEncoded && mayBeMeant ? asTyped : draftAs(value, form);
+  const mayBeMeant = form !== "bytes" || tryParseDraft(asTyped) !== null;
+  return stored === null && !isEncoded && mayBeMeant ? asTyped : draftOfValueInForm(value, form);
 }
 
-function draftAs(value: Value, form: ValueForm): Draft | null {
+function draftOfValueInForm(value: Value, form: ValueForm): Draft | null {
   const { bytes } = value;
-  if (form === "bytes") return draftOf({ bytes, encoding: form }, PLAIN_KEY);
-  if (form === "deno") return draftIfInForm(draftOf(value, DENO_KEY), form);
+  if (form === "bytes") return draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY);
+  if (form === "deno") return draftIfInForm(draftOf(value, DUMMY_DENO_KEY), form);
   const text = decode(bytes);
   const isUtf8 = new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]);
   if (!isUtf8) return null;
-  if (form === "text") return draftIfInForm(draftOf({ bytes, encoding: form }, PLAIN_KEY), form);
-  const isDocument = maybeValue({ text, form })?.encoding === "json";
+  if (form === "text") {
+    return draftIfInForm(draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY), form);
+  }
+  const isDocument = tryParseDraft({ text, form })?.encoding === "json";
   if (!isDocument) return { text: printableJson(text), form };
   // A document of several lines keeps its layout, in case it is stored as text after all.
-  const asText = text.trim().includes("\n") ? draftAs(value, "text") : null;
-  return asText === null ? draftOf({ bytes, encoding: form }, PLAIN_KEY) : { ...asText, form };
+  const asText = text.trim().includes("\n") ? draftOfValueInForm(value, "text") : null;
+  return asText === null
+    ? draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY)
+    : { ...asText, form };
 }
 
 function draftIfInForm(draft: Draft, form: ValueForm): Draft | null {
@@ -52,7 +56,7 @@ function draftIfInForm(draft: Draft, form: ValueForm): Draft | null {
  * Parses a draft into the value that the store would keep; null if it is malformed. The store keeps a
  * JSON string as text.
  */
-function maybeValue(draft: Draft): Value | null {
+function tryParseDraft(draft: Draft): Value | null {
   try {
     const value = parseDraft(draft);
     const parsed: unknown = draft.form === "json" ? JSON.parse(draft.text) : null;
@@ -64,8 +68,8 @@ function maybeValue(draft: Draft): Value | null {
 }
 
 /**
- * Dummy keys for `draftOf`: with `PLAIN_KEY` it uses the value's encoding, and with `DENO_KEY` the
+ * Dummy keys for `draftOf`: with `DUMMY_PLAIN_KEY` it uses the value's encoding, and with `DUMMY_DENO_KEY` the
  * notation of Deno KV.
  */
-const PLAIN_KEY = "key";
-const DENO_KEY = "deno/database/'key'";
+const DUMMY_PLAIN_KEY = "key";
+const DUMMY_DENO_KEY = "deno/database/'key'";

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { denoKeyOf, printKey } from "@raftkv/core/deno-kv";
 import { type Commit, commit, type Entry, hasCode, send } from "../api/store.ts";
-import { covers } from "../permissions.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
@@ -13,18 +13,18 @@ import { keyOfText, nameOfKey } from "./names.ts";
 import { isUnsaved } from "./unsaved.ts";
 
 /** The key to copy or rename, with the version of it that the user sees. */
-interface Original {
+interface SourceKey {
   readonly name: string;
   readonly entry: Entry;
 }
 
-type Verb = "Copy" | "Rename";
+type CopyOrRename = "Copy" | "Rename";
 
 /** Shows the buttons Copy and Rename, each only if the user's permissions allow it. */
-export function CopyButtons(original: Original): JSX.Element {
+export function CopyButtons(original: SourceKey): JSX.Element {
   const { write } = useSession().node.permissions;
-  const [open, setOpen] = useState<Original & { verb: Verb } | null>(null);
-  const button = (verb: Verb) => (
+  const [open, setOpen] = useState<SourceKey & { verb: CopyOrRename } | null>(null);
+  const button = (verb: CopyOrRename) => (
     <button
       type="button"
       onClick={() => setOpen({ ...original, verb })}
@@ -35,15 +35,15 @@ export function CopyButtons(original: Original): JSX.Element {
   return (
     <>
       {write.length > 0 && button("Copy")}
-      {covers(write, original.name) && button("Rename")}
+      {isUnderAnyPrefix(write, original.name) && button("Rename")}
       {open && <CopyDialog {...open} onClose={() => setOpen(null)} />}
     </>
   );
 }
 
 /** Asks for the new name, copies or renames the key, and then opens the new key. */
-function CopyDialog({ verb, name, entry, onClose }: Original & {
-  readonly verb: Verb;
+function CopyDialog({ verb, name, entry, onClose }: SourceKey & {
+  readonly verb: CopyOrRename;
   readonly onClose: () => void;
 }): JSX.Element {
   const { delimiter } = useSession().route;

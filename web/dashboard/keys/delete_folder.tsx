@@ -3,15 +3,15 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { deletePrefix, type PrefixDeleted } from "@raftkv/client/bulk";
-import { read, send } from "../api/store.ts";
-import { UndoOffer } from "../changes/undo_offer.tsx";
+import { readStale, send } from "../api/store.ts";
+import { IfUndoAvailable } from "../changes/undo_offer.tsx";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
 import { QueryResult } from "../ui/loaded.tsx";
-import { useBulk } from "../ui/use_bulk.tsx";
+import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
 
@@ -19,8 +19,8 @@ import { nameOfPrefix } from "./names.ts";
 export function DeleteFolder(
   { prefix, onClose }: { readonly prefix: string; readonly onClose: () => void },
 ): JSX.Element {
-  const query = useQuery(() => read("folder", { prefix, limit: 1 }), { key: [prefix] });
-  const { options, progress } = useBulk("deleted");
+  const query = useQuery(() => readStale("folder", { prefix, limit: 1 }), { key: [prefix] });
+  const { options, progress } = useBulkProgress("deleted");
   const level = useSession().node.history?.memory.level;
   const [wasFull] = useState(level === "full");
   const [result, setResult] = useState<PrefixDeleted | null>(null);
@@ -39,9 +39,9 @@ export function DeleteFolder(
           {batches > 1 &&
             `This took ${formatInteger(batches)} transactions, so it was not atomic. `}
           {deleted > 0 && (
-            <UndoOffer to={firstRevision - 1} until={revision}>
+            <IfUndoAvailable to={firstRevision - 1} until={revision}>
               <a href={change}>See or undo the deletion</a>
-            </UndoOffer>
+            </IfUndoAvailable>
           )}
         </p>
         {wasFull && (level === "full"

@@ -12,13 +12,13 @@ import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from ".
 import { CodeField } from "./code_field.tsx";
 import { convert } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
-import { keyOfText, maybeKeyOfText, nameOfKey } from "./names.ts";
+import { keyOfText, nameOfKey, tryKeyOfText } from "./names.ts";
 import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
 import { type Edit, type EditTarget, useEdit } from "./unsaved.ts";
-import { formsOf, parseDraft, type ValueForm } from "./value.ts";
+import { parseDraft, selectableFormatLabels, type ValueForm } from "./value.ts";
 
-const EXPIRIES = { never: "Never", ttl: "After a time" };
-const EXPIRIES_OF_LEASED = { lease: "As before", ...EXPIRIES };
+const EXPIRY_OPTIONS = { never: "Never", ttl: "After a time" };
+const LEASED_KEY_EXPIRY_OPTIONS = { lease: "As before", ...EXPIRY_OPTIONS };
 
 /** Edits a key, or creates one. */
 export function Editor({ name, isNew, latest, onClose }: EditTarget & {
@@ -28,7 +28,7 @@ export function Editor({ name, isNew, latest, onClose }: EditTarget & {
 }): JSX.Element {
   const { edit, isResumed, update, discard } = useEdit({ name, isNew }, latest);
   const { base, typedKey, source, draft, expiry = base?.lease ? "lease" : "never" } = edit;
-  const key = isNew ? maybeKeyOfText(typedKey, name) : name;
+  const key = isNew ? tryKeyOfText(typedKey, name) : name;
   const { delimiter } = useSession().route;
   const hasConflict = latest?.modRevision !== base?.modRevision;
   const conflict = useRef<HTMLDivElement>(null);
@@ -69,7 +69,7 @@ export function Editor({ name, isNew, latest, onClose }: EditTarget & {
       <ValueFields edit={edit} name={key ?? name} isNew={isNew} onChange={update} />
       <RadioGroup<string>
         legend="Expires"
-        options={base?.lease ? EXPIRIES_OF_LEASED : EXPIRIES}
+        options={base?.lease ? LEASED_KEY_EXPIRY_OPTIONS : EXPIRY_OPTIONS}
         chosen={expiry}
         onChoose={(expiry) => update({ expiry })}
       />
@@ -92,7 +92,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
   readonly onChange: (changes: Partial<Edit>) => void;
 }): JSX.Element {
   const [refused, setRefused] = useState<ValueForm | null>(null);
-  const forms = formsOf(databaseOf(name) !== null || draft.form === "deno");
+  const forms = selectableFormatLabels(databaseOf(name) !== null || draft.form === "deno");
   const wasJson = useMemo(() => holdsJson(base), [base]);
   // Warn if a value that was valid JSON no longer is. The format JSON rejects it, but Text would
   // store it.
@@ -119,7 +119,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
         label="Value"
         text={draft.text}
         syntax={syntaxOf(draft, { key: name, wasJson })}
-        placeholder={draft.form === "deno" ? EXAMPLE : ""}
+        placeholder={draft.form === "deno" ? DENO_VALUE_PLACEHOLDER : ""}
         takesFocus={!isNew}
         onInput={onInput}
       />
@@ -137,4 +137,5 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
   );
 }
 
-const EXAMPLE = '{ name: "Zoë", created: 2026-01-31T12:00:00Z, roles: Set { "admin" } }';
+const DENO_VALUE_PLACEHOLDER =
+  '{ name: "Zoë", created: 2026-01-31T12:00:00Z, roles: Set { "admin" } }';

@@ -19,11 +19,13 @@ export function hexdump(bytes: Uint8Array, lineBytes = LINE_BYTES): string {
     lines.push(
       isShort
         ? `${offset} ${hex}|${text}|`
-        : `${offset}  ${hex.slice(0, HALF)} ${hex.slice(HALF)} |${text}|`,
+        : `${offset}  ${hex.slice(0, HALF_LINE_CHARACTERS)} ${
+          hex.slice(HALF_LINE_CHARACTERS)
+        } |${text}|`,
     );
   }
   return lines.join("\n");
 }
 
 /** The width in characters of the first eight bytes of a line, after which there is an extra space. */
-const HALF = 24;
+const HALF_LINE_CHARACTERS = 24;

@@ -6,7 +6,7 @@ import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { commit, type Entry, readEntry } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { LeaseCountdown } from "../leases/countdown.tsx";
-import { covers } from "../permissions.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -20,7 +20,7 @@ import { CopyButtons } from "./copy_key.tsx";
 import { Editor } from "./editor.tsx";
 import { nameOfKey } from "./names.ts";
 import { isUnsaved } from "./unsaved.ts";
-import { ENCODINGS } from "./value.ts";
+import { ENCODING_LABELS } from "./value.ts";
 import { ValueView } from "./value_view.tsx";
 
 /** The largest key and value of the HTTP API. Deno KV and etcd's API can write larger ones. */
@@ -31,7 +31,7 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
   // Move the focus here, or a keyboard user would have to tab through the rest of the key list.
   useEffect(() => document.querySelector<HTMLElement>("#key h2")?.focus(), []);
   const sizeBytes = new TextEncoder().encode(name).length;
-  if (sizeBytes <= KEY_BYTES_MAX) return <OpenKey name={name} />;
+  if (sizeBytes <= KEY_BYTES_MAX) return <KeyCardBody name={name} />;
   return (
     <Card id="key" title={<code>{nameOfKey(name)}</code>}>
       <p>
@@ -42,7 +42,7 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
   );
 }
 
-function OpenKey({ name }: { readonly name: string }): JSX.Element {
+function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
   const { route, node } = useSession();
   const { revision } = route;
   const query = useStoreQuery((known?: Entry | null) => readEntry(name, revision, { known }), {
@@ -52,7 +52,8 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const [isEditing, setEditing] = useState(false);
   const [toDelete, setToDelete] = useState<Entry | null>(null);
   const entry = query.value ?? null;
-  const mayWrite = entry !== null && revision === undefined && covers(node.permissions.write, name);
+  const mayWrite = entry !== null && revision === undefined &&
+    isUnderAnyPrefix(node.permissions.write, name);
   const isChangeable = entry !== null && revision === undefined &&
     entry.bytes.length <= VALUE_BYTES_MAX;
   const mayEdit = mayWrite && isChangeable;
@@ -120,7 +121,7 @@ function EntryView({ name, entry }: { readonly name: string; readonly entry: Ent
       <ValueView name={name} entry={entry} />
       <dl>
         <LabeledValue name="Stored as">
-          {ENCODINGS[encoding]}, {countWithNoun(bytes.length, "byte")}
+          {ENCODING_LABELS[encoding]}, {countWithNoun(bytes.length, "byte")}
         </LabeledValue>
         <LabeledValue name="Version">{formatInteger(version)}</LabeledValue>
         <LabeledValue

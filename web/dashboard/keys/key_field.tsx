@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
-import { maybeKeyOfText } from "./names.ts";
+import { tryKeyOfText } from "./names.ts";
 
 /** Asks for a key, and warns of one that programs of Deno KV would not see. */
 export function KeyField({ label, text, folder, onInput }: {
@@ -12,7 +12,7 @@ export function KeyField({ label, text, folder, onInput }: {
   readonly folder: string;
   readonly onInput: (text: string) => void;
 }): JSX.Element {
-  const stored = maybeKeyOfText(text, folder);
+  const stored = tryKeyOfText(text, folder);
   return (
     <>
       <label>

@@ -3,8 +3,8 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import type { FolderAnswer } from "@raftkv/core/api";
-import { read, scan } from "../api/store.ts";
-import { countWithNoun, size } from "../format.ts";
+import { readStale, readWithScanTimeout } from "../api/store.ts";
+import { countWithNoun, formatByteSize } from "../format.ts";
 import { useSession } from "../session.ts";
 import { QueryResult } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
@@ -31,11 +31,16 @@ export function FolderList(): JSX.Element {
     collapse: true,
   };
   // Counting keys at an old revision may scan all of them, so it gets the longer timeout.
-  const load = () => (revision === undefined ? read : scan)("folder", { ...fields, details: true });
+  const load = () =>
+    (revision === undefined ? readStale : readWithScanTimeout)("folder", {
+      ...fields,
+      details: true,
+    });
   const query = useStoreQuery(load, { key: [fields], revision });
   const keys = query.value?.folders.reduce((sum, { count }) => sum + count, 0) ?? 0;
-  const measure = async () => keys > 0 ? await scan("folder", { ...fields, sizes: true }) : null;
-  const measured = useScan(measure, { key: [fields, keys > 0], keys }).value?.folders;
+  const measure = async () =>
+    keys > 0 ? await readWithScanTimeout("folder", { ...fields, sizes: true }) : null;
+  const measured = useThrottledScanQuery(measure, { key: [fields, keys > 0], keys }).value?.folders;
   const withSizes = ({ folders }: FolderAnswer) =>
     folders.map((folder) => ({
       ...measured?.find(({ prefix }) => prefix === folder.prefix),
@@ -45,7 +50,7 @@ export function FolderList(): JSX.Element {
     <QueryResult query={query}>
       {(page) => (
         <>
-          <Total count={page.count} />
+          <KeyCountNote count={page.count} />
           <KeyTable {...page} folders={withSizes(page)} />
           <Pager previous={page.previous} next={page.next} />
         </>
@@ -57,17 +62,20 @@ export function FolderList(): JSX.Element {
 /** Lists the largest keys and subfolders of the open folder. */
 export function LargestList(): JSX.Element {
   const { prefix, revision, delimiter } = useSession().route;
-  const count = () => read("range", { prefix, countOnly: true });
+  const count = () => readStale("range", { prefix, countOnly: true });
   const { value: present } = useStoreQuery(count, { key: [prefix] });
   const keys = present && "count" in present ? present.count : Infinity;
-  const load = () => scan("sizes", { prefix, revision, delimiter, collapse: true });
+  const load = () => readWithScanTimeout("sizes", { prefix, revision, delimiter, collapse: true });
   return (
-    <QueryResult query={useScan(load, { key: [prefix, revision, delimiter], keys })}>
+    <QueryResult query={useThrottledScanQuery(load, { key: [prefix, revision, delimiter], keys })}>
       {(page) => {
-        const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
+        const listed = page.folders.reduce((sum, { count }) =>
+          sum + count, page.items.length);
         return (
           <>
-            <Total count={page.count}>, {size(page.memoryBytes)} of memory</Total>
+            <KeyCountNote count={page.count}>
+              , {formatByteSize(page.memoryBytes)} of memory
+            </KeyCountNote>
             <KeyTable {...page} totalBytes={page.memoryBytes} />
             {listed < page.count && (
               <p class="quiet">
@@ -97,7 +105,8 @@ export function SearchList(): JSX.Element {
     contains: search,
     ignoreCase,
   };
-  const load = () => scan("search", { ...fields, wholeKey: true, values: true, details: true });
+  const load = () =>
+    readWithScanTimeout("search", { ...fields, wholeKey: true, values: true, details: true });
   return (
     <QueryResult query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
@@ -115,7 +124,7 @@ export function SearchList(): JSX.Element {
   );
 }
 
-function Total(
+function KeyCountNote(
   { count, children }: { readonly count: number; readonly children?: ComponentChildren },
 ): JSX.Element {
   if (count === 0) return <p class="quiet">There are no keys here.</p>;
@@ -126,7 +135,7 @@ function Total(
  * Runs a query that scans `keys` keys. The more keys, the less often it reloads after the store
  * changes.
  */
-function useScan<T>(
+function useThrottledScanQuery<T>(
   load: () => Promise<T>,
   { key, keys }: { readonly key: readonly unknown[]; readonly keys: number },
 ): Query<T> {

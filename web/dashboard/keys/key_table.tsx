@@ -3,12 +3,12 @@
 import type { JSX } from "preact";
 import type { FolderAnswer, FolderJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { countWithNoun, duration, size } from "../format.ts";
+import { countWithNoun, formatByteSize, formatDuration } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
 import { timeText } from "../ui/time.tsx";
-import { nameWithin } from "./names.ts";
+import { displayNameInFolder } from "./names.ts";
 
 type Entry = FolderJson | FolderAnswer["items"][number];
 
@@ -65,7 +65,7 @@ function Row({ entry, table }: { readonly entry: Entry; readonly table: TablePro
       <td>
         <a {...link}>
           <Icon name={isKey ? "key" : "folder"} />
-          <code>{nameWithin(parent, name, { isFolder: !isKey, delimiter })}</code>
+          <code>{displayNameInFolder(parent, name, { isFolder: !isKey, delimiter })}</code>
           {link === null && <small>not UTF-8</small>}
           {isKey && entry.lease && <small>expires</small>}
         </a>
@@ -73,16 +73,16 @@ function Row({ entry, table }: { readonly entry: Entry; readonly table: TablePro
       <td>
         {isKey ? <code>{printable(entry.preview ?? "")}</code> : countWithNoun(entry.count, "key")}
       </td>
-      <td class="number">{bytes !== undefined && size(bytes)}</td>
+      <td class="number">{bytes !== undefined && formatByteSize(bytes)}</td>
       <td class="number">
-        {totalBytes !== undefined && <Share part={entry.memoryBytes! / totalBytes} />}
+        {totalBytes !== undefined && <MemoryShareBar part={entry.memoryBytes! / totalBytes} />}
         {totalBytes === undefined && isKey && <Age timeMs={entry.timeMs} earliestMs={earliestMs} />}
       </td>
     </tr>
   );
 }
 
-function Share({ part }: { readonly part: number }): JSX.Element {
+function MemoryShareBar({ part }: { readonly part: number }): JSX.Element {
   const percent = 100 * part;
   return (
     <span class="share">
@@ -106,11 +106,11 @@ function Age(
 ): JSX.Element | null {
   const nowMs = useSession().node.timeMs;
   if (timeMs !== undefined) {
-    return <span title={timeText(timeMs)}>{duration(nowMs - timeMs)} ago</span>;
+    return <span title={timeText(timeMs)}>{formatDuration(nowMs - timeMs)} ago</span>;
   }
   if (earliestMs === undefined) return null;
   const title = `Written before ${timeText(earliestMs)}, when the history begins`;
-  return <span title={title}>over {duration(nowMs - earliestMs)} ago</span>;
+  return <span title={title}>over {formatDuration(nowMs - earliestMs)} ago</span>;
 }
 
 function nameOf(entry: Entry): string {

@@ -3,8 +3,8 @@
 import { useState } from "preact/hooks";
 import type { JSX } from "preact";
 import { Rollback } from "../changes/rollback.tsx";
-import { coveredParts, covers } from "../permissions.ts";
-import { DELIMITERS, hrefOf } from "../route.ts";
+import { isUnderAnyPrefix, permittedPrefixesWithin } from "../permissions.ts";
+import { EXTRA_FOLDER_DELIMITERS, hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
@@ -14,7 +14,7 @@ import { Editor } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
 import { FolderList, LargestList, SearchList } from "./key_list.tsx";
 import { crumbsOf } from "./names.ts";
-import { PastBar } from "./past_bar.tsx";
+import { PastRevisionBar } from "./past_bar.tsx";
 import { QuotaNote } from "./quota_note.tsx";
 
 /** Shows the keys. */
@@ -24,8 +24,8 @@ export function KeysPage(): JSX.Element {
   const [isCreating, setCreating] = useState(false);
   const [isChoosingTime, setChoosingTime] = useState(false);
   // Creating a key needs read permission too, because the write is conditional.
-  const writable = coveredParts(permissions.write, prefix).find((part) =>
-    covers(permissions.read, part)
+  const writable = permittedPrefixesWithin(permissions.write, prefix).find((part) =>
+    isUnderAnyPrefix(permissions.read, part)
   );
   const showsPast = isChoosingTime || revision !== undefined;
   const controls = (
@@ -45,7 +45,7 @@ export function KeysPage(): JSX.Element {
   );
   return (
     <>
-      {showsPast && <PastBar onClose={() => setChoosingTime(false)} />}
+      {showsPast && <PastRevisionBar onClose={() => setChoosingTime(false)} />}
       <div class={key === undefined ? "stack" : "columns wide-last"}>
         <Card id="folder" title={<Breadcrumbs />} controls={controls}>
           <IfPrefixReadable>
@@ -93,11 +93,11 @@ function Folder(): JSX.Element {
               onChange={({ currentTarget: { value } }) =>
                 location.hash = hrefOf({
                   ...firstPage,
-                  delimiter: DELIMITERS.find((each) => each === value),
+                  delimiter: EXTRA_FOLDER_DELIMITERS.find((each) => each === value),
                 })}
               value={delimiter ?? "/"}
             >
-              {["/", ...DELIMITERS].map((each) => <option key={each}>{each}</option>)}
+              {["/", ...EXTRA_FOLDER_DELIMITERS].map((each) => <option key={each}>{each}</option>)}
             </select>
           </label>
         )}
@@ -138,7 +138,7 @@ function Folder(): JSX.Element {
 function FolderActions(): JSX.Element {
   const { route: { prefix = "", revision }, node: { permissions } } = useSession();
   const [open, setOpen] = useState<"rollback" | "delete" | null>(null);
-  const mayWrite = covers(permissions.write, prefix);
+  const mayWrite = isUnderAnyPrefix(permissions.write, prefix);
   const onClose = () => setOpen(null);
   return (
     <div class="row">

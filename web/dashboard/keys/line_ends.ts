@@ -18,7 +18,7 @@ export function withLineEndsOf(original: string, text: string): string {
   const usual = 2 * crlfCount > ends.length ? "\r\n" : "\n";
   if (crlfCount === 0 || crlfCount === ends.length) return text.replaceAll("\n", usual);
   const lines = text.split("\n");
-  const origins = originsOf(original.split(/\r?\n/), lines);
+  const origins = mapToOldLineIndexes(original.split(/\r?\n/), lines);
   return lines.map((line, at) =>
     at === lines.length - 1 ? line : line + (ends[origins[at]!] ?? usual)
   )
@@ -26,7 +26,7 @@ export function withLineEndsOf(original: string, text: string): string {
 }
 
 /** Returns for each line the index of the old line that it is or replaces; -1 if it is new. */
-function originsOf(old: readonly string[], lines: readonly string[]): number[] {
+function mapToOldLineIndexes(old: readonly string[], lines: readonly string[]): number[] {
   const lengthMin = Math.min(old.length, lines.length);
   let head = 0;
   while (head < lengthMin && old[head] === lines[head]) head++;

@@ -10,7 +10,7 @@ import {
   printParts,
   storedKeyOf,
 } from "@raftkv/core/deno-kv";
-import { shortened } from "../format.ts";
+import { truncateWithEllipsis } from "../format.ts";
 
 /**
  * Maximum length of a displayed name. Keys written through other protocols can be far longer than a
@@ -20,7 +20,10 @@ const NAME_LENGTH_MAX = 300;
 
 /** Returns the display text of a full key, in Deno KV notation if it is a Deno KV key. */
 export function nameOfKey(key: string): string {
-  return shortened(denoKeyOf(key) === null ? escapeInvisible(key) : printKey(key), NAME_LENGTH_MAX);
+  return truncateWithEllipsis(
+    denoKeyOf(key) === null ? escapeInvisible(key) : printKey(key),
+    NAME_LENGTH_MAX,
+  );
 }
 
 /**
@@ -31,14 +34,14 @@ export function nameOfPrefix(prefix: string): string {
   const name = isOfDeno
     ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]`
     : escapeInvisible(prefix);
-  return shortened(name, NAME_LENGTH_MAX);
+  return truncateWithEllipsis(name, NAME_LENGTH_MAX);
 }
 
 /**
  * Returns the display text of a key or subfolder in the listing of `prefix`, without the parent
  * folder. Deno KV keys keep all their parts.
  */
-export function nameWithin(
+export function displayNameInFolder(
   prefix: string,
   key: string,
   { isFolder = false, delimiter }: {
@@ -49,7 +52,7 @@ export function nameWithin(
   const database = databaseOf(prefix);
   if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null || (isFolder && !key.endsWith("/"))) {
     const parent = Math.max(folderOf(prefix).length, folderOf(prefix, delimiter).length);
-    return shortened(escapeInvisible(key.slice(parent) || key), NAME_LENGTH_MAX);
+    return truncateWithEllipsis(escapeInvisible(key.slice(parent) || key), NAME_LENGTH_MAX);
   }
   const name = isFolder ? nameOfPrefix(key) : nameOfKey(key);
   return database === null ? name : name.slice(name.indexOf("["));
@@ -72,7 +75,10 @@ export function crumbsOf(
     const name = parts
       ? printParts(parts.slice(-1)).slice(1, -1)
       : escapeInvisible(prefix.slice(start, end));
-    crumbs.push({ prefix: prefix.slice(0, end), name: shortened(name, NAME_LENGTH_MAX) });
+    crumbs.push({
+      prefix: prefix.slice(0, end),
+      name: truncateWithEllipsis(name, NAME_LENGTH_MAX),
+    });
   }
   return crumbs;
 }
@@ -86,7 +92,7 @@ export function folderOf(key: string, delimiter?: string): string {
 }
 
 /** Returns the text with which the name field is prefilled for a new key in the folder `prefix`. */
-export function startOfKey(prefix: string): string {
+export function prefilledNewKeyText(prefix: string): string {
   if (databaseOf(prefix) === null || !prefix.endsWith("/")) return prefix;
   const key = prefix.slice(0, -1);
   if (databaseOf(key) === null) return `${prefix}[""]`;
@@ -105,7 +111,7 @@ export function keyOfText(text: string, folder = ""): string {
 }
 
 /** Like `keyOfText`, but returns null if the text is malformed. */
-export function maybeKeyOfText(text: string, folder: string): string | null {
+export function tryKeyOfText(text: string, folder: string): string | null {
   try {
     return keyOfText(text, folder);
   } catch {

@@ -12,7 +12,7 @@ import { RevisionTime } from "../ui/time.tsx";
  * The bar for viewing keys in the past: asks for a time or revision, and shows which one is
  * displayed.
  */
-export function PastBar({ onClose }: { readonly onClose: () => void }): JSX.Element {
+export function PastRevisionBar({ onClose }: { readonly onClose: () => void }): JSX.Element {
   const { route } = useSession();
   const { revision, prefix } = route;
   // The button that opened this bar disappears, so focus the input. If a link to a revision opened

@@ -1,7 +1,7 @@
 // The memory of the whole store, below a list of sizes.
 
 import type { JSX } from "preact";
-import { size } from "../format.ts";
+import { formatByteSize } from "../format.ts";
 import { useSession } from "../session.ts";
 
 /**
@@ -14,9 +14,9 @@ export function QuotaNote(): JSX.Element | null {
   return (
     <p class={level === "ok" ? "quiet" : "notice"}>
       {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}{" "}
-      The store uses {size(usedBytes)} of {size(quotaBytes)}. Of that, {size(historyBytes)}{" "}
-      is history, which shrinks by itself to make room.
-      {leaseBytes > 0 && ` Leases take ${size(leaseBytes)}.`}
+      The store uses {formatByteSize(usedBytes)} of {formatByteSize(quotaBytes)}. Of that,{" "}
+      {formatByteSize(historyBytes)} is history, which shrinks by itself to make room.
+      {leaseBytes > 0 && ` Leases take ${formatByteSize(leaseBytes)}.`}
     </p>
   );
 }

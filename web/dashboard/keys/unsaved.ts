@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
 import type { DraftSource } from "./conversion.ts";
-import { startOfKey } from "./names.ts";
+import { prefilledNewKeyText } from "./names.ts";
 import { type Draft, draftOf } from "./value.ts";
 
 /** The key that is edited, or the folder of a new one. */
@@ -29,7 +29,7 @@ export interface Edit {
 }
 
 /** The result of `useEdit`: the editor's state, and functions to update or discard it. */
-interface OpenEdit {
+interface UseEditResult {
   readonly edit: Edit;
   /** Whether this is an unsaved draft that was left by an earlier dialog. */
   readonly isResumed: boolean;
@@ -37,37 +37,39 @@ interface OpenEdit {
   readonly discard: () => void;
 }
 
-const unsaved = new Map<string, Edit>();
+const unsavedEditsById = new Map<string, Edit>();
 
 addEventListener("beforeunload", (event) => {
   const hasText = ({ source }: Edit) => source.stored === null && source.draft.text !== "";
-  if ([...unsaved.values()].some(hasText)) event.preventDefault();
+  if ([...unsavedEditsById.values()].some(hasText)) event.preventDefault();
 });
 
 /** Whether this key, or a new key in this folder, has a draft that was neither saved nor cancelled. */
 export function isUnsaved(subject: EditTarget): boolean {
-  return unsaved.has(idOf(subject));
+  return unsavedEditsById.has(idOf(subject));
 }
 
 /**
  * Resumes the unsaved draft for `subject`, or starts a new one from the key's current value `latest`.
  */
-export function useEdit(subject: EditTarget, latest: Entry | null): OpenEdit {
+export function useEdit(subject: EditTarget, latest: Entry | null): UseEditResult {
   const [id] = useState(idOf(subject));
-  const [isResumed] = useState(unsaved.has(id));
-  const [edit, setEdit] = useState(() => unsaved.get(id) ?? begin(subject, latest));
+  const [isResumed] = useState(unsavedEditsById.has(id));
+  const [edit, setEdit] = useState(() =>
+    unsavedEditsById.get(id) ?? createInitialEdit(subject, latest)
+  );
   function update(changes: Partial<Edit>): void {
     const changed = { ...edit, ...changes };
-    unsaved.set(id, changed);
+    unsavedEditsById.set(id, changed);
     setEdit(changed);
   }
-  return { edit, isResumed, update, discard: () => unsaved.delete(id) };
+  return { edit, isResumed, update, discard: () => unsavedEditsById.delete(id) };
 }
 
-function begin({ name }: EditTarget, base: Entry | null): Edit {
+function createInitialEdit({ name }: EditTarget, base: Entry | null): Edit {
   const empty: Draft = { text: "", form: databaseOf(name) === null ? "text" : "deno" };
   const draft = base === null ? empty : draftOf(base, name);
-  return { base, typedKey: startOfKey(name), source: { draft, stored: base }, draft };
+  return { base, typedKey: prefilledNewKeyText(name), source: { draft, stored: base }, draft };
 }
 
 function idOf({ name, isNew }: EditTarget): string {

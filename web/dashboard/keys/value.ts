@@ -8,10 +8,10 @@ import { hexdump } from "./hexdump.ts";
 import { withLineEndsOf } from "./line_ends.ts";
 
 /** The display names of the value encodings. */
-export const ENCODINGS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
+export const ENCODING_LABELS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
 
 /** The encoding with which a value was stored: text, JSON or bytes. */
-export type Encoding = keyof typeof ENCODINGS;
+export type Encoding = keyof typeof ENCODING_LABELS;
 
 /** A value as it is stored. */
 export interface Value {
@@ -36,12 +36,14 @@ export interface Draft {
 }
 
 /** Returns the formats that the user can choose from, with their labels. */
-export function formsOf(withDeno: boolean): Readonly<Partial<Record<ValueForm, string>>> {
-  return withDeno ? { deno: "Deno KV", ...ENCODINGS } : ENCODINGS;
+export function selectableFormatLabels(
+  withDeno: boolean,
+): Readonly<Partial<Record<ValueForm, string>>> {
+  return withDeno ? { deno: "Deno KV", ...ENCODING_LABELS } : ENCODING_LABELS;
 }
 
 /** Returns the default display format for the value of a key. */
-export function formOf(value: Value, key: string): ValueForm {
+export function defaultDisplayFormat(value: Value, key: string): ValueForm {
   return isDenoKvValue(value, key) ? "deno" : isBinary(value) ? "bytes" : value.encoding;
 }
 
@@ -51,15 +53,19 @@ export function formOf(value: Value, key: string): ValueForm {
  * @param options `lengthMax` is the length after which the rest may be left out, and `lineBytes` the number
  * of bytes in a line of a hex dump.
  */
-export function display(
+export function formatValue(
   value: Value,
   as: ValueForm = value.encoding,
   options: { readonly lengthMax?: number; readonly lineBytes?: number } = {},
 ): string {
   const { lengthMax = Infinity, lineBytes } = options;
   const { bytes } = value;
-  if (as === "deno") return displayForDeno(value, lengthMax) ?? display(value, "bytes", options);
-  if (as === "bytes") return hexdump(bytes.subarray(0, lengthMax / COLUMNS_PER_BYTE), lineBytes);
+  if (as === "deno") {
+    return displayForDeno(value, lengthMax) ?? formatValue(value, "bytes", options);
+  }
+  if (as === "bytes") {
+    return hexdump(bytes.subarray(0, lengthMax / HEXDUMP_COLUMNS_PER_BYTE_MIN), lineBytes);
+  }
   const text = decode(bytes);
   if (as === "text") {
     const start = text.slice(0, lengthMax + 1).toWellFormed();
@@ -89,7 +95,7 @@ export function draftOf(value: Value, key: string): Draft {
     );
     return { text, form };
   }
-  if (form === "deno") return { text: display(value, form), form };
+  if (form === "deno") return { text: formatValue(value, form), form };
   return form === "json" ? draftOfJson(decode(bytes)) : draftOfText(decode(bytes));
 }
 
@@ -151,11 +157,12 @@ function isDenoKvValue(value: Value, key: string): boolean {
 
 /** Whether a value is not meant as text. etcd's API stores protobuf as text if it happens to be UTF-8. */
 function isBinary({ bytes, encoding }: Value): boolean {
-  return encoding === "bytes" || bytes.some((byte) => byte < 0x20 && !TEXT_CONTROLS.includes(byte));
+  return encoding === "bytes" ||
+    bytes.some((byte) => byte < 0x20 && !CONTROL_BYTES_IN_TEXT.includes(byte));
 }
 
 function displayForDeno({ bytes, encoding }: Value, lengthMax: number): string | null {
-  return printValue({ value: bytes, encoding }, { columns: COLUMNS, lengthMax });
+  return printValue({ value: bytes, encoding }, { columns: DENO_VALUE_WRAP_COLUMNS, lengthMax });
 }
 
 /** Decodes UTF-8, and keeps a byte-order mark. */
@@ -189,8 +196,8 @@ function withFewestEscapes(token: string): string {
 }
 
 /** Tab, line feed, form feed, carriage return and escape. */
-const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b];
+const CONTROL_BYTES_IN_TEXT = [0x09, 0x0a, 0x0c, 0x0d, 0x1b];
 /** A lower bound on the characters that a hex dump uses per byte. */
-const COLUMNS_PER_BYTE = 4;
-const COLUMNS = 60;
+const HEXDUMP_COLUMNS_PER_BYTE_MIN = 4;
+const DENO_VALUE_WRAP_COLUMNS = 60;
 const INDENT_LEVELS_MAX = 16;

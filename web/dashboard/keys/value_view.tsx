@@ -3,10 +3,15 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Entry } from "../api/store.ts";
-import { formatInteger, shortened } from "../format.ts";
+import { formatInteger, truncateWithEllipsis } from "../format.ts";
 import { RadioGroup } from "../ui/form.tsx";
 import { LINE_BYTES, SHORT_LINE_BYTES } from "./hexdump.ts";
-import { display, formOf, formsOf, type ValueForm } from "./value.ts";
+import {
+  defaultDisplayFormat,
+  formatValue,
+  selectableFormatLabels,
+  type ValueForm,
+} from "./value.ts";
 
 /** Maximum number of characters of a value to display. A browser takes seconds to lay out megabytes. */
 export const SHOWN_LENGTH_MAX = 100_000;
@@ -15,23 +20,23 @@ export const SHOWN_LENGTH_MAX = 100_000;
 export function ValueView(
   { name, entry }: { readonly name: string; readonly entry: Entry },
 ): JSX.Element {
-  const usual = useMemo(() => formOf(entry, name), [entry.modRevision]);
+  const usual = useMemo(() => defaultDisplayFormat(entry, name), [entry.modRevision]);
   const [chosen = usual, choose] = useState<ValueForm>();
   const form = chosen === "deno" ? usual : chosen;
   const lineBytes = useIsNarrow() ? SHORT_LINE_BYTES : LINE_BYTES;
   const text = useMemo(
-    () => display(entry, form, { lengthMax: SHOWN_LENGTH_MAX, lineBytes }),
+    () => formatValue(entry, form, { lengthMax: SHOWN_LENGTH_MAX, lineBytes }),
     [entry.modRevision, form, lineBytes],
   );
   return (
     <>
       <RadioGroup
         legend="Show as"
-        options={formsOf(usual === "deno")}
+        options={selectableFormatLabels(usual === "deno")}
         chosen={form}
         onChoose={choose}
       />
-      <pre tabIndex={0} class={form}>{shortened(text, SHOWN_LENGTH_MAX)}</pre>
+      <pre tabIndex={0} class={form}>{truncateWithEllipsis(text, SHOWN_LENGTH_MAX)}</pre>
       {text.length > SHOWN_LENGTH_MAX && (
         <p class="row">
           <span class="quiet">

@@ -2,8 +2,8 @@
 
 import type { ResponseOf } from "@raftkv/core/api";
 import type { JSX } from "preact";
-import { read } from "../api/store.ts";
-import { duration } from "../format.ts";
+import { readStale } from "../api/store.ts";
+import { formatDuration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
 
@@ -18,7 +18,7 @@ export function useLease(id: string): ExpiringLease | undefined {
   const { timeMs, idleMs } = useSession().node;
   const appliedMs = timeMs - idleMs;
   const { value, error } = useQuery(async () => {
-    const lease = await read("leaseTimeToLive", { lease: id });
+    const lease = await readStale("leaseTimeToLive", { lease: id });
     return { ...lease, expiresMs: timeMs + lease.ttl * 1_000 };
   }, { key: [id], version: Math.round(appliedMs / 1_000) });
   return error ? undefined : value;
@@ -32,7 +32,7 @@ export function Countdown({ lease }: { readonly lease: ExpiringLease | undefined
   const leftMs = Math.max(0, lease.expiresMs - timeMs);
   return (
     <span class="countdown">
-      {duration(leftMs)} of {duration(grantedMs)}
+      {formatDuration(leftMs)} of {formatDuration(grantedMs)}
       <span class="bar">
         <span style={{ width: `${100 * leftMs / grantedMs}%` }} />
       </span>

@@ -1,10 +1,10 @@
 // The page of locks and leases.
 
 import type { JSX } from "preact";
-import { read } from "../api/store.ts";
+import { readStale } from "../api/store.ts";
 import { formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
-import { covers } from "../permissions.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -20,14 +20,14 @@ export function LeasesPage(): JSX.Element {
   return (
     <>
       <LocksCard />
-      {covers(permissions.read, "") && <LeasesCard />}
+      {isUnderAnyPrefix(permissions.read, "") && <LeasesCard />}
     </>
   );
 }
 
 function LeasesCard(): JSX.Element {
   const { route: { after }, tick } = useSession();
-  const load = () => read("leases", { after, limit: 20 });
+  const load = () => readStale("leases", { after, limit: 20 });
   return (
     <Card id="lease-list" title="Leases">
       <QueryResult query={useQuery(load, { key: [after], version: tick })}>

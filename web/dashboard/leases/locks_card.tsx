@@ -3,18 +3,18 @@
 import type { JSX } from "preact";
 import type { KeyJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { read, readEntry } from "../api/store.ts";
+import { readEntry, readStale } from "../api/store.ts";
 import { formatInteger } from "../format.ts";
 import { Author } from "../keys/author.tsx";
-import { display } from "../keys/value.ts";
-import { coveredParts } from "../permissions.ts";
+import { formatValue } from "../keys/value.ts";
+import { permittedPrefixesWithin } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { QueryResult } from "../ui/loaded.tsx";
 import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { LeaseCountdown } from "./countdown.tsx";
-import { type LockOrElection, locksAndElectionsOf, QUEUE_PREFIXES } from "./queues.ts";
+import { LOCK_AND_ELECTION_PREFIXES, type LockOrElection, locksAndElectionsOf } from "./queues.ts";
 
 /** Maximum number of locks and elections to list, since each row polls its lease separately. */
 const ROWS_MAX = 25;
@@ -23,8 +23,10 @@ const HOLDER_LENGTH_MAX = 80;
 /** Shows the locks and elections that the token may read. */
 export function LocksCard(): JSX.Element {
   const { permissions } = useSession().node;
-  const prefixes = QUEUE_PREFIXES.flatMap((prefix) => coveredParts(permissions.read, prefix));
-  const load = async () => (await Promise.all(prefixes.map(readQueues))).flat();
+  const prefixes = LOCK_AND_ELECTION_PREFIXES.flatMap((prefix) =>
+    permittedPrefixesWithin(permissions.read, prefix)
+  );
+  const load = async () => (await Promise.all(prefixes.map(readLocksAndElections))).flat();
   return (
     <Card id="locks" title="Locks and elections">
       <QueryResult query={useStoreQuery(load, { key: prefixes })}>
@@ -63,7 +65,7 @@ function Row({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
   const { key, lease, createRevision, modRevision } = holder;
   const { value: entry } = useQuery(() => readEntry(key), { key: [key], version: modRevision });
   const value = entry
-    ? display(entry, "text", { lengthMax: HOLDER_LENGTH_MAX }).slice(0, HOLDER_LENGTH_MAX)
+    ? formatValue(entry, "text", { lengthMax: HOLDER_LENGTH_MAX }).slice(0, HOLDER_LENGTH_MAX)
     : "";
   const isAnonymous = value === "" || value === "null";
   return (
@@ -87,11 +89,11 @@ function Row({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
  * Reads the locks or elections under a prefix, page by page, until the first `ROWS_MAX` have all
  * their keys.
  */
-async function readQueues(prefix: string): Promise<LockOrElection[]> {
+async function readLocksAndElections(prefix: string): Promise<LockOrElection[]> {
   const keys: KeyJson[] = [];
   let cursor: string | undefined;
   for (;;) {
-    const page = await read("range", { prefix, cursor, keysOnly: true, limit: 1_000 });
+    const page = await readStale("range", { prefix, cursor, keysOnly: true, limit: 1_000 });
     if (!("items" in page)) return [];
     keys.push(...page.items);
     const queues = locksAndElectionsOf(keys);

@@ -3,7 +3,7 @@
 import type { KeyJson } from "@raftkv/core/api";
 
 /** The prefixes below which each lock and each election has a folder. */
-export const QUEUE_PREFIXES: readonly string[] = ["raftkv/locks/", "raftkv/elections/"];
+export const LOCK_AND_ELECTION_PREFIXES: readonly string[] = ["raftkv/locks/", "raftkv/elections/"];
 
 /** A lock or an election, with its current holder and the number of clients that wait for it. */
 export interface LockOrElection {
@@ -16,7 +16,7 @@ export interface LockOrElection {
 }
 
 /**
- * Groups the keys under `QUEUE_PREFIXES` by lock or election. Keys that are not in a subfolder are
+ * Groups the keys under `LOCK_AND_ELECTION_PREFIXES` by lock or election. Keys that are not in a subfolder are
  * ignored.
  */
 export function locksAndElectionsOf(keys: readonly KeyJson[]): LockOrElection[] {
@@ -26,7 +26,7 @@ export function locksAndElectionsOf(keys: readonly KeyJson[]): LockOrElection[] 
     const [kinds, name] = folder.split("/");
     return {
       kind: kinds === "locks" ? "lock" : "election",
-      name: decoded(name!),
+      name: uriDecodeOrKeep(name!),
       holder: queue.reduce((first, each) =>
         each.createRevision < first.createRevision ? each : first
       ),
@@ -35,7 +35,7 @@ export function locksAndElectionsOf(keys: readonly KeyJson[]): LockOrElection[] 
   });
 }
 
-function decoded(name: string): string {
+function uriDecodeOrKeep(name: string): string {
   try {
     return decodeURIComponent(name);
   } catch {

@@ -4,13 +4,13 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { printable } from "@raftkv/core/api/printable";
 import {
-  failedPage,
   prefixOfQueue,
   type QueueMessage,
   type QueueState,
+  readFailedMessagePage,
 } from "@raftkv/denokv/queues/internal";
 import { countWithNoun } from "../format.ts";
-import { covers } from "../permissions.ts";
+import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -18,7 +18,11 @@ import { QueryResult } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
-import { apply, type FailedChange, FailedChangeDialog } from "./failed_change.tsx";
+import {
+  retryOrDiscard,
+  RetryOrDiscardDialog,
+  type RetryOrDiscardRequest,
+} from "./failed_change.tsx";
 import { QUEUE_STORE } from "./use_queues.ts";
 
 const PAGE_MESSAGES = 20;
@@ -27,14 +31,14 @@ const PAGE_MESSAGES = 20;
  * Lists a queue's failed messages, newest first, with Retry and Discard if the user may write the
  * queue.
  */
-export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Element {
+export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { route: { after }, node: { permissions, timeMs } } = useSession();
   const { database, failed, revision } = queue;
-  const [asked, ask] = useState<FailedChange | null>(null);
+  const [asked, ask] = useState<RetryOrDiscardRequest | null>(null);
   const [result, setResult] = useState("");
   const { run, outcome } = useAction();
-  const mayChange = covers(permissions.write, prefixOfQueue(database));
-  const load = () => failedPage(QUEUE_STORE, database, { limit: PAGE_MESSAGES, after });
+  const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(database));
+  const load = () => readFailedMessagePage(QUEUE_STORE, database, { limit: PAGE_MESSAGES, after });
   const all = { selection: { database, revision }, count: failed };
   const one = ({ id, value }: QueueMessage) => ({
     selection: { database, ids: [id] },
@@ -44,7 +48,7 @@ export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Eleme
   const retry = (message: QueueMessage) =>
     run(async () => {
       setResult("");
-      setResult(await apply({ verb: "Retry", ...one(message) }, { dateMs: timeMs }));
+      setResult(await retryOrDiscard({ verb: "Retry", ...one(message) }, { dateMs: timeMs }));
     });
   return (
     <Card
@@ -88,7 +92,7 @@ export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Eleme
         )}
       </QueryResult>
       {asked && (
-        <FailedChangeDialog
+        <RetryOrDiscardDialog
           change={asked}
           onResult={setResult}
           onClose={() => ask(null)}

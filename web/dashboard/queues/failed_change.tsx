@@ -2,30 +2,30 @@
 
 import type { JSX } from "preact";
 import {
-  type ChangeOptions,
   discardFailed,
-  type FailedSelection,
+  type FailedMessageSelection,
   retryFailed,
+  type RetryOrDiscardOptions,
 } from "@raftkv/denokv/queues/internal";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
-import { useBulk } from "../ui/use_bulk.tsx";
+import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { QUEUE_STORE } from "./use_queues.ts";
 
 /** A request to retry or discard the failed messages that the user has selected. */
-export interface FailedChange {
+export interface RetryOrDiscardRequest {
   readonly verb: "Retry" | "Discard";
-  readonly selection: FailedSelection;
+  readonly selection: FailedMessageSelection;
   readonly count: number;
   /** The message's value, for display in the dialog; set only if a single message is selected. */
   readonly value?: string;
 }
 
 /** Retries or discards the selected messages, and returns a summary of the result for the user. */
-export async function apply(
-  { verb, selection }: FailedChange,
-  options: ChangeOptions & { readonly dateMs: number },
+export async function retryOrDiscard(
+  { verb, selection }: RetryOrDiscardRequest,
+  options: RetryOrDiscardOptions & { readonly dateMs: number },
 ): Promise<string> {
   const work = verb === "Retry" ? retryFailed : discardFailed;
   const { changed, gone, unreadable } = await work(QUEUE_STORE, selection, options);
@@ -40,19 +40,23 @@ export async function apply(
  * Asks for confirmation, then retries or discards failed messages. Closing the dialog aborts the
  * work.
  */
-export function FailedChangeDialog({ change, onResult, onClose }: {
-  readonly change: FailedChange;
+export function RetryOrDiscardDialog({ change, onResult, onClose }: {
+  readonly change: RetryOrDiscardRequest;
   readonly onResult: (result: string) => void;
   readonly onClose: () => void;
 }): JSX.Element {
   const { timeMs } = useSession().node;
   const { verb, selection: { database }, count, value } = change;
-  const { options, progress } = useBulk(verb === "Retry" ? "retried" : "discarded", "message");
+  const { options, progress } = useBulkProgress(
+    verb === "Retry" ? "retried" : "discarded",
+    "message",
+  );
   return (
     <Dialog
       title={`${verb} ${countWithNoun(count, "failed message")} of ${database}?`}
       verb={verb}
-      change={async () => void onResult(await apply(change, { ...options, dateMs: timeMs }))}
+      change={async () =>
+        void onResult(await retryOrDiscard(change, { ...options, dateMs: timeMs }))}
       onClose={onClose}
     >
       {value !== undefined && <pre tabIndex={0}>{value}</pre>}

@@ -1,7 +1,7 @@
 // The line about failing or stuck queues on the page of the cluster.
 
 import type { JSX } from "preact";
-import { countWithNoun, duration } from "../format.ts";
+import { countWithNoun, formatDuration } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
@@ -15,7 +15,7 @@ export function QueueNotice(): JSX.Element | null {
   const first = needingAttention.find(({ failed }) => failed > 0) ?? needingAttention[0];
   if (first === undefined) return null;
   const agoOf = (times: (number | null)[]) =>
-    duration(timeMs - Math.min(...times.map((each) => each ?? timeMs)));
+    formatDuration(timeMs - Math.min(...times.map((each) => each ?? timeMs)));
   const failed = needingAttention.reduce((sum, { failed }) => sum + failed, 0);
   const failedAgo = agoOf(needingAttention.map(({ failedSinceMs }) => failedSinceMs));
   const facts = [

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { oldestWaiting, type QueueState } from "@raftkv/denokv/queues/internal";
 import { useState } from "preact/hooks";
-import { duration, formatInteger } from "../format.ts";
+import { formatDuration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -11,7 +11,7 @@ import { Icon } from "../ui/icon.tsx";
 import { QueryResult } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
-import { FailedCard } from "./failed_card.tsx";
+import { FailedMessagesCard } from "./failed_card.tsx";
 import { isStuck, QUEUE_STORE, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
@@ -44,7 +44,7 @@ function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Ele
               <thead>
                 <tr>
                   <th>Database</th>
-                  {TITLES.map((title) => <th key={title} class="number">{title}</th>)}
+                  {COLUMN_TITLES.map((title) => <th key={title} class="number">{title}</th>)}
                 </tr>
               </thead>
               <tbody>
@@ -55,13 +55,13 @@ function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Ele
             </table>
           )}
       </Card>
-      {open && open.ready > 0 && <OldestCard queue={open} />}
-      {open && <FailedCard key={open.database} queue={open} />}
+      {open && open.ready > 0 && <OldestMessageCard queue={open} />}
+      {open && <FailedMessagesCard key={open.database} queue={open} />}
     </>
   );
 }
 
-const TITLES = ["Ready", "Longest wait", "Running", "Delayed", "Failed"];
+const COLUMN_TITLES = ["Ready", "Longest wait", "Running", "Delayed", "Failed"];
 
 function Row(
   { queue, isOpen }: { readonly queue: QueueState; readonly isOpen: boolean },
@@ -71,7 +71,7 @@ function Row(
   const cells = [
     { text: formatInteger(ready) },
     {
-      text: readySinceMs === null ? "–" : duration(timeMs - readySinceMs),
+      text: readySinceMs === null ? "–" : formatDuration(timeMs - readySinceMs),
       isMarked: isStuck(queue, timeMs),
     },
     { text: formatInteger(running) },
@@ -84,7 +84,7 @@ function Row(
         <a href={hrefOf({ page: "queues", database })}>{database}</a>
       </th>
       {cells.map(({ text, isMarked }, at) => (
-        <td key={at} class="number" data-title={TITLES[at]}>
+        <td key={at} class="number" data-title={COLUMN_TITLES[at]}>
           {isMarked
             ? (
               <span class="verdict warning">
@@ -98,7 +98,7 @@ function Row(
   );
 }
 
-function OldestCard({ queue }: { readonly queue: QueueState }): JSX.Element {
+function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { timeMs } = useSession().node;
   const { database, readySinceMs, running } = queue;
   const load = () => oldestWaiting(QUEUE_STORE, database, { dateMs: timeMs });

@@ -2,20 +2,20 @@
 
 import { listQueues, type QueueState, type QueueStore } from "@raftkv/denokv/queues/internal";
 import type { TypeOf } from "@raftkv/core/api";
-import { read, send } from "../api/store.ts";
+import { readStale, send } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { type Query, useQuery } from "../ui/use_query.ts";
 
 /** A queue counts as stuck once a ready message has waited this long. */
-const LONG_WAIT_MS = 300_000;
+const STUCK_AFTER_WAIT_MS = 300_000;
 
 /** Adapts the dashboard's API requests to the interface that the queue functions need. */
 export const QUEUE_STORE: QueueStore = {
-  folder: (fields) => read("folder", fields),
+  folder: (fields) => readStale("folder", fields),
   listPage: ({ reverse, ...fields }) =>
-    read("range", { ...fields, order: reverse ? "desc" : "asc" }) as Promise<TypeOf<"Page">>,
+    readStale("range", { ...fields, order: reverse ? "desc" : "asc" }) as Promise<TypeOf<"Page">>,
   count: async (range) =>
-    (await read("range", { ...range, countOnly: true }) as TypeOf<"Count">).count,
+    (await readStale("range", { ...range, countOnly: true }) as TypeOf<"Count">).count,
   async commitEach(txns) {
     const { responses } = await send("txn", { success: txns.map((txn) => ({ txn })) });
     return responses.map(({ txn }) => txn!.succeeded);
@@ -23,7 +23,7 @@ export const QUEUE_STORE: QueueStore = {
 };
 
 /** The result of one poll of all readable queues. */
-export interface Queues {
+export interface QueuesPollResult {
   readonly states: readonly QueueState[];
   /** The earliest time for the next poll, as a value of `performance.now()`. */
   readonly nextPollMs: number;
@@ -33,9 +33,9 @@ export interface Queues {
  * Polls the queues that the user may read. Many databases take many requests, so the pause after a
  * poll is four times as long as that poll took.
  */
-export function useQueues(): Query<Queues> {
+export function useQueues(): Query<QueuesPollResult> {
   const { node: { permissions, revision, timeMs }, tick } = useSession();
-  const load = async (previous?: Queues): Promise<Queues> => {
+  const load = async (previous?: QueuesPollResult): Promise<QueuesPollResult> => {
     const restMs = (previous?.nextPollMs ?? 0) - performance.now();
     await new Promise((resolve) => setTimeout(resolve, restMs));
     const startMs = performance.now();
@@ -48,5 +48,5 @@ export function useQueues(): Query<Queues> {
 
 /** Whether a message has waited for so long that listeners are missing or too slow. */
 export function isStuck({ readySinceMs }: QueueState, dateMs: number): boolean {
-  return readySinceMs !== null && dateMs - readySinceMs >= LONG_WAIT_MS;
+  return readySinceMs !== null && dateMs - readySinceMs >= STUCK_AFTER_WAIT_MS;
 }

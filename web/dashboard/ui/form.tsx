@@ -62,7 +62,11 @@ export function CheckboxGroup({ legend, options, checked = [] }: {
       <legend>{legend}</legend>
       {options.map((option) => (
         <label key={option} class="inline">
-          <input type="checkbox" name={CHECK + option} defaultChecked={checked.includes(option)} />
+          <input
+            type="checkbox"
+            name={CHECKBOX_NAME_PREFIX + option}
+            defaultChecked={checked.includes(option)}
+          />
           {option}
         </label>
       ))}
@@ -72,8 +76,8 @@ export function CheckboxGroup({ legend, options, checked = [] }: {
 
 /** Returns the options that are checked in a form. */
 export function checkedOptionsOf(fields: FormFields): string[] {
-  return Object.keys(fields).filter((name) => name.startsWith(CHECK))
-    .map((name) => name.slice(CHECK.length));
+  return Object.keys(fields).filter((name) => name.startsWith(CHECKBOX_NAME_PREFIX))
+    .map((name) => name.slice(CHECKBOX_NAME_PREFIX.length));
 }
 
 /**
@@ -100,7 +104,7 @@ export function durationSecondsOf({ amount, unit = "" }: FormFields): number | u
   return amount === undefined ? undefined : Number(amount) * UNIT_SECONDS[unit]!;
 }
 
-const CHECK = "check:";
+const CHECKBOX_NAME_PREFIX = "check:";
 /** The seconds in each unit of a `DurationField`. The first unit is the default. */
 const UNIT_SECONDS: Readonly<Record<string, number>> = {
   minutes: 60,

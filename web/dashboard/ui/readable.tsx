@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { nameOfPrefix } from "../keys/names.ts";
-import { coveredParts, covers } from "../permissions.ts";
+import { isUnderAnyPrefix, permittedPrefixesWithin } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "./icon.tsx";
@@ -15,12 +15,12 @@ export function IfPrefixReadable(
   { children }: { readonly children: ComponentChildren },
 ): ComponentChildren {
   const { route, node: { permissions: { read } } } = useSession();
-  if (covers(read, route.prefix ?? "")) return children;
+  if (isUnderAnyPrefix(read, route.prefix ?? "")) return children;
   return (
     <>
       <p class="quiet">Your token may read {read.length === 0 ? "no keys." : "these prefixes:"}</p>
       <ul class="list">
-        {coveredParts(read, "").map((prefix) => (
+        {permittedPrefixesWithin(read, "").map((prefix) => (
           <li key={prefix}>
             <a href={hrefOf({ ...route, prefix })}>
               <Icon name="folder" />

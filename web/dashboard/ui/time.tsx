@@ -1,8 +1,8 @@
 // Times in the reader's zone.
 
 import type { JSX } from "preact";
-import { read } from "../api/store.ts";
-import { duration } from "../format.ts";
+import { readStale } from "../api/store.ts";
+import { formatDuration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "./use_query.ts";
 
@@ -17,7 +17,7 @@ export function timeText(ms: number): string {
 export function Time({ ms }: { readonly ms: number }): JSX.Element {
   const agoMs = useSession().node.timeMs - ms;
   const utc = new Date(ms).toISOString();
-  const distance = agoMs >= 0 ? `${duration(agoMs)} ago` : `in ${duration(-agoMs)}`;
+  const distance = agoMs >= 0 ? `${formatDuration(agoMs)} ago` : `in ${formatDuration(-agoMs)}`;
   return <time dateTime={utc} title={`${distance}, ${utc}`}>{timeText(ms)}</time>;
 }
 
@@ -25,7 +25,7 @@ export function Time({ ms }: { readonly ms: number }): JSX.Element {
 export function RevisionTime(
   { revision, prefix }: { readonly revision: number; readonly prefix: string | undefined },
 ): JSX.Element | null {
-  const load = () => read("diff", { prefix, from: revision, revision });
+  const load = () => readStale("diff", { prefix, from: revision, revision });
   const ms = useQuery(load, { key: [revision] }).value?.timeMs;
   return ms === undefined ? null : <Time ms={ms} />;
 }

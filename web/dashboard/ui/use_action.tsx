@@ -9,11 +9,11 @@ import { useSession } from "../session.ts";
 /**
  * A function that performs a change. A retry after an unknown outcome gets the same idempotency key.
  */
-export type Change = (idempotencyKey: string) => Promise<Commit | undefined>;
+export type PerformChange = (idempotencyKey: string) => Promise<Commit | undefined>;
 
 /** The result of `useAction`: runs one change at a time, and displays its progress or error. */
-export interface Action {
-  readonly run: (change: Change) => void;
+export interface ActionRunner {
+  readonly run: (change: PerformChange) => void;
   /**
    * Hides "Repeat safely". Call it when the user edits the form, since a retry would send the old
    * input.
@@ -39,13 +39,17 @@ function isWorthRepeating({ code, retryable, outcome }: KvError): boolean {
 }
 
 /** Returns a runner for changes that the user requests. It calls `onDone` after each success. */
-export function useAction(onDone: () => void = () => {}): Action {
+export function useAction(onDone: () => void = () => {}): ActionRunner {
   const { onChanged } = useSession();
   const [isRunning, setRunning] = useState(false);
   const [failure, setFailure] = useState<Failure | null>(null);
   const [mayRepeat, setMayRepeat] = useState(true);
 
-  async function attempt(change: Change, key: string, { isRepeat = false } = {}): Promise<void> {
+  async function attempt(
+    change: PerformChange,
+    key: string,
+    { isRepeat = false } = {},
+  ): Promise<void> {
     setRunning(true);
     setFailure(null);
     setMayRepeat(true);

@@ -9,7 +9,7 @@ import { countWithNoun } from "../format.ts";
  * Returns the options for a bulk operation, which abort it when the component unmounts, and an
  * element that shows its progress, such as "12 keys deleted so far".
  */
-export function useBulk(
+export function useBulkProgress(
   participle: string,
   noun = "key",
 ): { readonly options: BulkOptions; readonly progress: JSX.Element | null } {

@@ -5,7 +5,7 @@ import type { NodeView } from "../record/frame.ts";
 import type { Recording } from "../run/run.ts";
 
 /** The start of a period in which a node keeps its role and term. */
-export interface Period extends Pick<NodeView, "role" | "term"> {
+export interface RolePeriodStart extends Pick<NodeView, "role" | "term"> {
   readonly fromMs: number;
 }
 
@@ -13,7 +13,7 @@ export interface Period extends Pick<NodeView, "role" | "term"> {
 export class Branch {
   readonly recording: Recording;
   /** For each node id, the periods in which that node kept one role and term. */
-  readonly lanes: Map<string, Period[]> = new Map();
+  readonly lanes: Map<string, RolePeriodStart[]> = new Map();
   /** Indexes of the frames seen so far that have notes, which the event list shows. */
   readonly notable: number[] = [];
   #lastSeen = -1;

@@ -7,11 +7,11 @@ import type { Scenario } from "../run/scenario.ts";
 import { BUGS, bugScenarioOf } from "../scenarios/bugs.ts";
 import { clusterWithLeader } from "../scenarios/conditions.ts";
 import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
-import { whatIf } from "../scenarios/what_if.ts";
+import { nodeStopScenario } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
 
 /** Maps the URL field that selects each kind of run to the other fields that this kind accepts. */
-const FIELDS = {
+const URL_FIELDS_BY_RUN_KIND = {
   seed: ["without", "storm-ms", "bug"],
   lesson: ["do"],
   bug: ["fixed", "do"],
@@ -24,7 +24,7 @@ const LESSON_STEP_MS_MAX = 10_000;
 
 /** The run that a playground URL describes, with its text and its player. */
 export interface Session {
-  readonly kind: keyof typeof FIELDS;
+  readonly kind: keyof typeof URL_FIELDS_BY_RUN_KIND;
   readonly fields: URLSearchParams;
   readonly story: Pick<Scenario, "title" | "intro" | "steps" | "shows">;
   readonly player: Player;
@@ -41,14 +41,15 @@ type OpenedRun = Pick<Session, "story"> & { readonly recording: Recording };
  */
 export async function openLink(fragment: string): Promise<Session> {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
-  const kind = (Object.keys(FIELDS) as Session["kind"][]).find((name) => fields.has(name)) ??
-    "nodes";
-  const known: readonly string[] = [kind, ...FIELDS[kind], "at", "digest"];
+  const kind =
+    (Object.keys(URL_FIELDS_BY_RUN_KIND) as Session["kind"][]).find((name) => fields.has(name)) ??
+      "nodes";
+  const known: readonly string[] = [kind, ...URL_FIELDS_BY_RUN_KIND[kind], "at", "digest"];
   for (const name of fields.keys()) {
     if (!known.includes(name)) throw new RangeError(`The field "${name}" has no meaning here`);
   }
-  const at = integerOf(fields, "at");
-  renameLesson(fields);
+  const at = parseIntegerField(fields, "at");
+  translateLegacyLessonName(fields);
   const { story, recording } = kind === "seed"
     ? await openSeed(fields)
     : openScenario(kind, fields);
@@ -80,7 +81,7 @@ export function linkTo({ fields, player }: Session): string {
  * first lesson. With an event, an action or a digest, it opens the lesson `log`, which is the same
  * run.
  */
-function renameLesson(fields: URLSearchParams): void {
+function translateLegacyLessonName(fields: URLSearchParams): void {
   if (fields.get("lesson") !== "copies") return;
   const namesEvent = ["at", "do", "digest"].some((name) => fields.has(name));
   fields.set("lesson", namesEvent ? "log" : FIRST_LESSON);
@@ -92,12 +93,12 @@ function openScenario(kind: Session["kind"], fields: URLSearchParams): OpenedRun
 }
 
 function scenarioOf(kind: Session["kind"], fields: URLSearchParams): Scenario {
-  if (kind === "lesson") return LESSONS.get(keyOf(fields, kind, LESSONS))!;
+  if (kind === "lesson") return LESSONS.get(parseChoiceField(fields, kind, LESSONS))!;
   if (kind === "bug") {
-    return bugScenarioOf(keyOf(fields, kind, BUGS), { isFixed: fields.has("fixed") });
+    return bugScenarioOf(parseChoiceField(fields, kind, BUGS), { isFixed: fields.has("fixed") });
   }
-  if (kind === "from") return whatIf(fields.get(kind)!, fields.get("stop"));
-  const size = integerOf(fields, "nodes") ?? 5;
+  if (kind === "from") return nodeStopScenario(fields.get(kind)!, fields.get("stop"));
+  const size = parseIntegerField(fields, "nodes") ?? 5;
   if (size < 1 || size > NODES_MAX) {
     throw new RangeError(`A cluster has 1 to ${NODES_MAX} nodes here`);
   }
@@ -111,11 +112,11 @@ function scenarioOf(kind: Session["kind"], fields: URLSearchParams): Scenario {
 }
 
 async function openSeed(fields: URLSearchParams): Promise<OpenedRun> {
-  const seed = integerOf(fields, "seed")!;
+  const seed = parseIntegerField(fields, "seed")!;
   const options = {
     without: fields.get("without")?.split(",") ?? [],
-    stormMsMax: integerOf(fields, "storm-ms") ?? Infinity,
-    bug: fields.has("bug") ? keyOf(fields, "bug", BUGS) : null,
+    stormMsMax: parseIntegerField(fields, "storm-ms") ?? Infinity,
+    bug: fields.has("bug") ? parseChoiceField(fields, "bug", BUGS) : null,
   };
   const { recordSeed } = await import("../run/seed.ts");
   const { recording, report } = await recordSeed(seed, options);
@@ -131,7 +132,7 @@ function parseMove(text: string): UserMove {
   return { frame: Number(frame), afterMs: Number(afterMs), action };
 }
 
-function keyOf(
+function parseChoiceField(
   fields: URLSearchParams,
   name: string,
   choices: ReadonlyMap<string, unknown>,
@@ -143,7 +144,7 @@ function keyOf(
   );
 }
 
-function integerOf(fields: URLSearchParams, name: string): number | null {
+function parseIntegerField(fields: URLSearchParams, name: string): number | null {
   const text = fields.get(name);
   if (text === null) return null;
   if (/^\d{1,15}$/.test(text)) return Number(text);

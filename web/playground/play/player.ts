@@ -1,6 +1,6 @@
 // The playback position within the branches of a run, and the controls that change it.
 
-import { type Frame, linkOf, nodeOf } from "../record/frame.ts";
+import { type Frame, linkStateOf, nodeOf } from "../record/frame.ts";
 import { FRAMES_MAX, type Recording } from "../run/run.ts";
 import type { Action } from "../run/scenario.ts";
 import { Branch } from "./branch.ts";
@@ -152,7 +152,7 @@ export class Player extends EventTarget {
       if (this.#holdMs > 0) break;
       const next = this.recording.frameAt(this.#index + 1);
       if (next === undefined) return this.#changed("waiting");
-      const pace = paceOf(this.frame);
+      const pace = playbackRateOf(this.frame);
       const neededMs = (next.atMs - this.#nowMs) / pace;
       if (neededMs > leftMs) {
         this.#nowMs += leftMs * pace;
@@ -161,7 +161,7 @@ export class Player extends EventTarget {
       leftMs -= neededMs;
       this.#moveTo(this.#index + 1);
       if (this.recording.stepEnds.includes(this.#index)) this.#state = "waiting";
-      else this.#holdMs = holdMsOf(this.frame);
+      else this.#holdMs = framePauseMsOf(this.frame);
     }
     this.dispatchEvent(new Event(this.#index === start ? "tick" : "change"));
   }
@@ -181,22 +181,24 @@ export class Player extends EventTarget {
 }
 
 /** Real milliseconds in which a message crosses the picture. */
-const CROSSING_MS = { notable: 650, routine: 220 };
+const MESSAGE_ANIMATION_MS = { notable: 650, routine: 220 };
 
-const HOLD_MS = 700;
-const SYNCING_PACE = 0.03;
-const IDLE_PACE = 0.25;
+const NOTABLE_FRAME_PAUSE_MS = 700;
+const DISK_SYNC_PLAYBACK_RATE = 0.03;
+const IDLE_PLAYBACK_RATE = 0.25;
 
 /**
  * Returns how many virtual milliseconds pass per real millisecond between this frame and the next. At
  * a constant pace, messages would be too fast to follow or timeouts too long to wait for. So time
  * slows down while messages are in flight or a disk syncs.
  */
-function paceOf(frame: Frame): number {
-  let pace = frame.nodes.some(({ disk }) => disk === "syncing") ? SYNCING_PACE : IDLE_PACE;
+function playbackRateOf(frame: Frame): number {
+  let pace = frame.nodes.some(({ disk }) => disk === "syncing")
+    ? DISK_SYNC_PLAYBACK_RATE
+    : IDLE_PLAYBACK_RATE;
   for (const { from, to, message, sentMs, dueMs } of frame.flights) {
-    const arrives = linkOf(frame, [from, to]) !== "cut" && nodeOf(frame, to)?.role !== "down";
-    const crossingMs = CROSSING_MS[arrives && !isRoutine(message) ? "notable" : "routine"];
+    const arrives = linkStateOf(frame, [from, to]) !== "cut" && nodeOf(frame, to)?.role !== "down";
+    const crossingMs = MESSAGE_ANIMATION_MS[arrives && !isRoutine(message) ? "notable" : "routine"];
     if (dueMs > sentMs) pace = Math.min(pace, (dueMs - sentMs) / crossingMs);
   }
   return pace;
@@ -205,7 +207,8 @@ function paceOf(frame: Frame): number {
 /** Returns the real milliseconds that playback takes from the first of these frames to the last. */
 function playingMsOf(frames: readonly Frame[]): number {
   return frames.slice(0, -1).reduce(
-    (sum, frame, at) => sum + holdMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / paceOf(frame),
+    (sum, frame, at) =>
+      sum + framePauseMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / playbackRateOf(frame),
     0,
   );
 }
@@ -214,6 +217,8 @@ function playingMsOf(frames: readonly Frame[]): number {
  * Returns how many real milliseconds playback holds a frame with an action or a violation. These take
  * no virtual time, and would otherwise flash by.
  */
-function holdMsOf({ notes }: Frame): number {
-  return notes.some(({ kind }) => kind === "action" || kind === "violation") ? HOLD_MS : 0;
+function framePauseMsOf({ notes }: Frame): number {
+  return notes.some(({ kind }) => kind === "action" || kind === "violation")
+    ? NOTABLE_FRAME_PAUSE_MS
+    : 0;
 }

@@ -30,7 +30,7 @@ export function progressOf({ kind, story: { steps }, player }: Session): Progres
  * Returns the parts of the page that a lesson has explained so far. Other runs, and lessons in which
  * the user has acted, show all parts.
  */
-export function partsOf(session: Session): VisibleParts {
+export function visiblePartsOf(session: Session): VisibleParts {
   const { story: { shows, steps }, player } = session;
   if (shows === undefined || player.recording.moves.length > 0) return ALL_PARTS;
   const told = steps.slice(0, progressOf(session).at + 1);

@@ -41,7 +41,7 @@ export interface NodeView {
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
   /** The node's value of `x`. Null before the first write, and in the replay of a simulator seed. */
-  readonly copy: SavedValue | null;
+  readonly copy: NodeRegisterValue | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
   readonly baseIndex: number;
@@ -59,7 +59,7 @@ export interface NodeView {
 }
 
 /** A node's copy of `x`: the last write that it has on disk, or knows to be committed. */
-export interface SavedValue {
+export interface NodeRegisterValue {
   readonly label: string;
   /** Whether the node has learnt that the write is committed, also before a restart. */
   readonly isCommitted: boolean;
@@ -126,7 +126,7 @@ export function nodeOf({ nodes }: Pick<Frame, "nodes">, id: string): NodeView | 
 }
 
 /** Returns the state of one direction of a link. */
-export function linkOf(
+export function linkStateOf(
   { links }: Frame,
   [from, to]: readonly [string, string],
 ): LinkFault["kind"] | "open" {
@@ -134,7 +134,7 @@ export function linkOf(
 }
 
 /** Returns the ids of the nodes whose disks hold an entry with this label, such as `x=2`. */
-export function holdersOf({ nodes }: Pick<Frame, "nodes">, label: string): string[] {
+export function nodeIdsWithEntryOnDisk({ nodes }: Pick<Frame, "nodes">, label: string): string[] {
   return nodes.filter(({ entries, durableIndex }) =>
     entries.some((entry) => entry.label === label && entry.index <= durableIndex)
   ).map(({ id }) => id);

@@ -3,7 +3,7 @@
 import { isUpToDate, type LogPosition, type Message } from "@raftkv/core/raft";
 import type { RuleId } from "../rules.ts";
 import type { NodeView, Note } from "./frame.ts";
-import { entriesName, listOf } from "./wording.ts";
+import { describeEntryRange, listOf } from "./wording.ts";
 
 /** One node's state before and after an event, and the messages that it received and sent in it. */
 export interface NodeEvent {
@@ -20,15 +20,15 @@ export function narrate(cycle: NodeEvent): Note[] {
   const { before, after } = cycle;
   if (before.role === "down" || after.role === "down") return [];
   return [
-    ...roleChanges(cycle),
-    ...votesAndRejections(cycle),
-    ...logChanges(cycle),
-    ...memberChanges(cycle),
+    ...narrateRoleChanges(cycle),
+    ...narrateVotesAndRejections(cycle),
+    ...narrateLogChanges(cycle),
+    ...narrateMemberChanges(cycle),
   ]
     .map(([rule, predicate]) => ({ kind: "protocol", rule, text: `${after.id} ${predicate}.` }));
 }
 
-function* roleChanges({ before, after, received }: NodeEvent): Explanations {
+function* narrateRoleChanges({ before, after, received }: NodeEvent): Explanations {
   const { role, term } = after;
   if (role === before.role && term === before.term) {
     if (before.leaderId === null || after.leaderId !== null || after.timer === null) return;
@@ -52,7 +52,7 @@ function* roleChanges({ before, after, received }: NodeEvent): Explanations {
   }
 }
 
-function* votesAndRejections({ before, after, received, sent }: NodeEvent): Explanations {
+function* narrateVotesAndRejections({ before, after, received, sent }: NodeEvent): Explanations {
   if (received === undefined) return;
   const { from, message } = received;
   if (sent.some(({ type }) => type === "append_rejected") && "previous" in message) {
@@ -81,7 +81,7 @@ function* votesAndRejections({ before, after, received, sent }: NodeEvent): Expl
   }
 }
 
-function* logChanges({ before, after }: NodeEvent): Explanations {
+function* narrateLogChanges({ before, after }: NodeEvent): Explanations {
   const { snapshotIndex, durableIndex, commitIndex, lastIndex } = after;
   if (snapshotIndex > before.snapshotIndex) {
     yield snapshotIndex > before.appliedIndex
@@ -97,7 +97,7 @@ function* logChanges({ before, after }: NodeEvent): Explanations {
   if (replaced !== undefined) {
     yield [
       "R-3",
-      `drops ${entriesName(replaced.index, before.lastIndex)}: the leader's log differs`,
+      `drops ${describeEntryRange(replaced.index, before.lastIndex)}: the leader's log differs`,
     ];
   }
   const last = after.entries.at(-1);
@@ -105,18 +105,21 @@ function* logChanges({ before, after }: NodeEvent): Explanations {
     if (last.kind === "noop") yield ["R-1", `opens its term with a no-op`];
     if (last.kind === "command") {
       const labels = after.entries.slice(before.lastIndex - lastIndex).map(({ label }) => label);
-      yield ["R-6", `appends ${listOf(labels)} as ${entriesName(before.lastIndex + 1, lastIndex)}`];
+      yield [
+        "R-6",
+        `appends ${listOf(labels)} as ${describeEntryRange(before.lastIndex + 1, lastIndex)}`,
+      ];
     }
   }
   if (durableIndex > before.durableIndex) {
-    yield ["D-3", `has ${entriesName(before.durableIndex + 1, durableIndex)} on disk`];
+    yield ["D-3", `has ${describeEntryRange(before.durableIndex + 1, durableIndex)} on disk`];
   }
   if (before.role === "leader" && before.term === after.term && commitIndex > before.commitIndex) {
-    yield ["C-1", `commits ${entriesName(before.commitIndex + 1, commitIndex)}`];
+    yield ["C-1", `commits ${describeEntryRange(before.commitIndex + 1, commitIndex)}`];
   }
 }
 
-function* memberChanges({ before, after }: NodeEvent): Explanations {
+function* narrateMemberChanges({ before, after }: NodeEvent): Explanations {
   if (after.role === "learner" && before.role !== "learner") yield ["M-5", "joins as a learner"];
   if (after.role !== "leader" || after.votersOutgoing.length === before.votersOutgoing.length) {
     return;

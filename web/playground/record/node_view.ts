@@ -3,13 +3,13 @@
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Entry, isJoint, isVoter } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
-import type { DiskFault, EntryView, NodeView, SavedValue } from "./frame.ts";
+import type { DiskFault, EntryView, NodeRegisterValue, NodeView } from "./frame.ts";
 
 /** Number of entries that a frame keeps of each log. */
 export const ENTRIES_MAX = 24;
 
 /** Functions that turn the commands of a state machine into short labels for display. */
-export interface Labels {
+export interface CommandLabelers {
   /** Returns a label of a few characters for a command, such as `x=2`. */
   readonly labelOf: (payload: Uint8Array) => string;
   /**
@@ -24,7 +24,7 @@ export interface ViewOptions {
   readonly before: NodeView | undefined;
   readonly nowMs: number;
   readonly diskFault: DiskFault | undefined;
-  readonly labels: Labels;
+  readonly labels: CommandLabelers;
 }
 
 /** Copies the current state of a simulated node into an immutable view. */
@@ -66,14 +66,14 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
     clockRate: node.clock.rate,
     isPaused: node.isPaused,
   };
-  return { ...view, copy: copyOf(node, view, options) };
+  return { ...view, copy: registerValueOf(node, view, options) };
 }
 
-function copyOf(
+function registerValueOf(
   node: SimulatedNode<unknown>,
   { entries, durableIndex, commitIndex }: Omit<NodeView, "copy">,
   { before, labels: { appliedOf } }: ViewOptions,
-): SavedValue | null {
+): NodeRegisterValue | null {
   if (appliedOf === undefined) return null;
   const known = before?.copy?.isCommitted ? before.copy : null;
   const write = entries.findLast(({ kind, index }) =>

@@ -14,8 +14,8 @@ import type {
   Note,
 } from "./frame.ts";
 import { narrate, type NodeEvent } from "./narration.ts";
-import { type Labels, viewOf } from "./node_view.ts";
-import { messageNames } from "./wording.ts";
+import { type CommandLabelers, viewOf } from "./node_view.ts";
+import { messageLabelAndName } from "./wording.ts";
 
 /** What the recorder has observed since it captured the last frame. */
 class Observations {
@@ -33,7 +33,7 @@ export class Recorder {
   /** The injected disk faults by node id, which captured frames show. */
   readonly diskFaults: Map<string, DiskFault> = new Map();
   readonly #cluster: BaseCluster<unknown>;
-  readonly #labels: Labels;
+  readonly #labels: CommandLabelers;
   readonly #flights = new Map<Packet, InFlightMessage>();
   #flightCount = 0;
   #seen = new Observations();
@@ -41,16 +41,16 @@ export class Recorder {
   #links: readonly LinkFault[] = [];
   #violation: string | null = null;
 
-  constructor(cluster: BaseCluster<unknown>, labels: Labels) {
+  constructor(cluster: BaseCluster<unknown>, labels: CommandLabelers) {
     this.#cluster = cluster;
     this.#labels = labels;
     cluster.network.onPacket = (packet) => this.#onPacket(packet);
     cluster.witnesses.add({
       onReceived: ({ id }, from, message) => {
         this.#seen.received.set(id, { from, message });
-        this.#onInput(id, `${id} receives ${messageNames(message)[1]} from ${from}.`);
+        this.#onInput(id, `${id} receives ${messageLabelAndName(message)[1]} from ${from}.`);
       },
-      onTold: ({ id }, input) => this.#onInput(id, causeOf(id, input)),
+      onTold: ({ id }, input) => this.#onInput(id, describeNodeInput(id, input)),
       onStepped: ({ id }) => this.#onInput(id, null),
       onCrashed: (id) => this.#onInput(id, `${id} stops.`),
       onStarted: ({ id }) => this.#onInput(id, `${id} starts from its disk.`),
@@ -99,7 +99,7 @@ export class Recorder {
     ];
     const [sent] = seen.sent;
     const cause = seen.cause ?? notes[0]?.text ??
-      (sent && `${sent.from} sends ${messageNames(sent.message)[1]}.`);
+      (sent && `${sent.from} sends ${messageLabelAndName(sent.message)[1]}.`);
     if (cause === undefined) return null;
     return {
       atMs: this.#cluster.queue.nowMs,
@@ -136,7 +136,7 @@ export class Recorder {
       this.#flights.delete(packet);
       const isQueued = packet.state === "arrived" && this.#cluster.node(to).isUp;
       const outcome = isQueued ? "has not read" : "never gets";
-      this.#seen.cause ??= `${to} ${outcome} ${messageNames(message)[1]} from ${from}.`;
+      this.#seen.cause ??= `${to} ${outcome} ${messageLabelAndName(message)[1]} from ${from}.`;
     }
   }
 
@@ -171,7 +171,7 @@ export class Recorder {
   }
 }
 
-function causeOf(id: string, input: Input): string | null {
+function describeNodeInput(id: string, input: Input): string | null {
   switch (input.kind) {
     case "persisted":
       return `The disk of ${id} finishes a sync.`;

@@ -1,14 +1,14 @@
 // Summarizes a frame: the state of the cluster in a sentence, and whether acknowledged writes are
 // safe.
 
-import { type ClientRequest, type Frame, leaderOf, linkOf, type NodeView } from "./frame.ts";
-import { disksName, listOf } from "./wording.ts";
+import { type ClientRequest, type Frame, leaderOf, linkStateOf, type NodeView } from "./frame.ts";
+import { describeDisks, listOf } from "./wording.ts";
 
 /** Returns a sentence that says which node leads, and how many more voters may fail. */
 export function headlineOf(frame: Frame): string {
   const leader = leaderOf(frame);
   if (leader === undefined) {
-    if (frame.nodes.every((node) => spareVoters(frame, node) < 0)) {
+    if (frame.nodes.every((node) => countVotersBeyondQuorum(frame, node) < 0)) {
       return "No leader, and no node reaches a majority. Writes have to wait.";
     }
     const ids = frame.nodes.filter(({ role }) => role.endsWith("candidate")).map(({ id }) => id);
@@ -20,20 +20,20 @@ export function headlineOf(frame: Frame): string {
   if (rival !== undefined) {
     return `${leads}. ${rival.id} believes that it leads term ${rival.term}.`;
   }
-  const spare = spareVoters(frame, leader);
+  const spare = countVotersBeyondQuorum(frame, leader);
   if (spare < 0) return `${leads}, but has no working majority.`;
   if (spare === 0) return `${leads}. The cluster cannot lose another node.`;
   return `${leads}. The cluster can lose ${spare} more ${spare === 1 ? "node" : "nodes"}.`;
 }
 
 /** Returns how many more working voters `node` reaches than a majority needs; negative if too few. */
-function spareVoters(frame: Frame, node: NodeView): number {
+function countVotersBeyondQuorum(frame: Frame, node: NodeView): number {
   const works = ({ role, isPaused, disk }: NodeView) =>
     role !== "down" && !isPaused && disk !== "hung";
   if (node.role === "down" || node.isPaused) return -1;
   const reached = frame.nodes.filter(works).map(({ id }) => id)
     .filter((id) =>
-      linkOf(frame, [node.id, id]) !== "cut" && linkOf(frame, [id, node.id]) !== "cut"
+      linkStateOf(frame, [node.id, id]) !== "cut" && linkStateOf(frame, [id, node.id]) !== "cut"
     );
   const spare = (voters: readonly string[]) =>
     voters.filter((id) => reached.includes(id)).length - Math.floor(voters.length / 2) - 1;
@@ -77,7 +77,7 @@ export function explainWriteSafety(frame: Frame): string | null {
   const write = latestWrite(frame.requests);
   if (write === undefined || frame.harm !== null || frame.violation !== null) return null;
   const durable = `x=${write.value} was on ${
-    disksName(write.holders)
+    describeDisks(write.holders)
   }, a majority, before its client was told.`;
   const leader = leaderOf(frame);
   const entry = leader?.entries.find(({ label }) => label === `x=${write.value}`);

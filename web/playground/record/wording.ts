@@ -16,12 +16,12 @@ export function roleName({ role }: Pick<NodeView, "role">): string {
 }
 
 /** Returns "entry 4" or "entries 4 to 6". */
-export function entriesName(first: number, last: number): string {
+export function describeEntryRange(first: number, last: number): string {
   return first >= last ? `entry ${last}` : `entries ${first} to ${last}`;
 }
 
 /** Returns "the disks of n1 and n2" for up to three nodes, and a count such as "5 disks" for more. */
-export function disksName(ids: readonly string[]): string {
+export function describeDisks(ids: readonly string[]): string {
   if (ids.length === 0) return "no disk";
   if (ids.length > 3) return `${ids.length} disks`;
   return `the ${ids.length === 1 ? "disk" : "disks"} of ${listOf(ids)}`;
@@ -33,7 +33,7 @@ export function isRoutine({ type }: Message): boolean {
 }
 
 /** Returns the label of a message in the picture, and its name in a sentence. */
-export function messageNames(message: Message): readonly [label: string, name: string] {
+export function messageLabelAndName(message: Message): readonly [label: string, name: string] {
   switch (message.type) {
     case "pre_vote_request":
       return ["pre-vote?", `a pre-vote request for term ${message.term}`];
@@ -48,7 +48,7 @@ export function messageNames(message: Message): readonly [label: string, name: s
       const last = message.previous.index + message.entries.length;
       if (last < first) return ["probe", "an empty AppendEntries"];
       const range = first === last ? last : `${first}–${last}`;
-      return [`append ${range}`, `AppendEntries with ${entriesName(first, last)}`];
+      return [`append ${range}`, `AppendEntries with ${describeEntryRange(first, last)}`];
     }
     case "append_accepted":
       return [`ack ${message.matchIndex}`, `the acknowledgement of entry ${message.matchIndex}`];
@@ -79,7 +79,7 @@ export function outcomeName({ kind, outcome, value, holders, reason }: ClientReq
   if (outcome === "waiting") return "waiting";
   if (outcome === "unknown") return "outcome unknown, it may still take effect";
   if (outcome === "failed") return `failed without effect (${reason?.replaceAll("_", " ")})`;
-  return kind === "write" ? `acknowledged, on ${disksName(holders)}` : `returned x=${value}`;
+  return kind === "write" ? `acknowledged, on ${describeDisks(holders)}` : `returned x=${value}`;
 }
 
 /** Returns a node id, shortened to its last characters if it is too long for the diagram. */

@@ -14,10 +14,10 @@ export const NODES_MAX = 9;
 /** Rates at which the clock of a node can run. */
 export const CLOCK_RATES: readonly number[] = [0.25, 1, 4];
 
-const SLOW_MS = 120;
+const SLOW_LINK_DELAY_MS = 120;
 
 type Node = SimulatedNode<unknown>;
-type Verb = (world: World, words: readonly string[]) => string;
+type ActionHandler = (world: World, words: readonly string[]) => string;
 
 /**
  * Performs an action such as `kill n1`, and records it in the trace and in the current frame.
@@ -26,56 +26,58 @@ type Verb = (world: World, words: readonly string[]) => string;
  */
 export function perform(world: World, action: Action): void {
   const [verb, ...words] = action.split(" ");
-  const text = VERBS[oneOf(verb, Object.keys(VERBS))]!(world, words);
+  const text = ACTION_HANDLERS[oneOf(verb, Object.keys(ACTION_HANDLERS))]!(world, words);
   world.cluster.trace.note(action);
   world.recorder.note({ kind: "action", text });
 }
 
-const VERBS: Readonly<Record<string, Verb>> = {
-  write: onNode(({ clients }, node) => `A client sends x=${clients.write(node)} to ${node.id}.`),
-  read: onNode(({ clients }, node) => {
+const ACTION_HANDLERS: Readonly<Record<string, ActionHandler>> = {
+  write: nodeActionHandler(({ clients }, node) =>
+    `A client sends x=${clients.write(node)} to ${node.id}.`
+  ),
+  read: nodeActionHandler(({ clients }, node) => {
     clients.read(node);
     return `A client asks ${node.id} for x.`;
   }),
-  "stale-read": onNode(({ clients }, node) => {
+  "stale-read": nodeActionHandler(({ clients }, node) => {
     clients.readStale(node);
     return `A client asks ${node.id} for its own copy of x.`;
   }),
-  kill: onNode(({ cluster, recorder }, { id }) => {
+  kill: nodeActionHandler(({ cluster, recorder }, { id }) => {
     cluster.crash(id);
     // No message arrives after its connection has closed.
     for (const packet of recorder.packetsOf(({ from }) => from === id)) packet.state = "lost";
     recorder.diskFaults.delete(id);
     return `${id} is killed. Only its disk remains.`;
   }),
-  restart: onNode(({ cluster }, { id }) => {
+  restart: nodeActionHandler(({ cluster }, { id }) => {
     cluster.start(id);
     return `${id} restarts from its disk.`;
   }),
-  pause: onNode((_, node) => {
+  pause: nodeActionHandler((_, node) => {
     node.pause();
     return `${node.id} is frozen while its clock runs on.`;
   }),
-  resume: onNode((_, node) => {
+  resume: nodeActionHandler((_, node) => {
     node.resume();
     return `${node.id} resumes.`;
   }),
-  timeout: onNode((_, node) => {
+  timeout: nodeActionHandler((_, node) => {
     const deadlineMs = node.replica?.inspect(0).electionDeadlineMs ?? 0;
     node.clock.restart(Math.max(deadlineMs, node.clock.monotonicMs));
     node.step({ kind: "tick" });
     return `The election timer of ${node.id} runs out.`;
   }),
-  clock: onNode((_, node, rate) => {
+  clock: nodeActionHandler((_, node, rate) => {
     node.clock.rate = Number(oneOf(rate, CLOCK_RATES.map(String)));
     return `The clock of ${node.id} runs at ${rate}× speed.`;
   }),
-  disk: onNode((world, node, word) => {
+  disk: nodeActionHandler((world, node, word) => {
     const state = oneOf(word, ["ok", "hung", "full"] as const);
-    setDisk(world, node, state);
+    setDiskFault(world, node, state);
     return `The disk of ${node.id} ${state === "ok" ? "works again" : `is ${state}`}.`;
   }),
-  isolate: onNode(({ cluster }, { id }) => {
+  isolate: nodeActionHandler(({ cluster }, { id }) => {
     cluster.isolate(id);
     return `${id} is cut off from all others.`;
   }),
@@ -86,7 +88,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
     const { network } = world.cluster;
     network.mend({ from, to });
     if (state === "cut") network.cut(from, to);
-    if (state === "slow") network.slow({ from, to }, SLOW_MS);
+    if (state === "slow") network.slow({ from, to }, SLOW_LINK_DELAY_MS);
     return `The link from ${from} to ${to} is ${state}.`;
   },
   // partition n1,n2 n2,n3: only nodes that share a group reach each other
@@ -111,7 +113,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
     return `The network loses a message from ${packet.from} to ${packet.to}.`;
   },
   // add NODE: asks NODE to add a new member
-  add: onNode((world, asked) => {
+  add: nodeActionHandler((world, asked) => {
     const { cluster } = world;
     if (cluster.nodes.length >= NODES_MAX) throw new RangeError(`At most ${NODES_MAX} nodes fit`);
     let number = cluster.nodes.length + 1;
@@ -122,13 +124,15 @@ const VERBS: Readonly<Record<string, Verb>> = {
     return `An operator asks ${asked.id} to add ${id}.`;
   }),
   // remove NODE MEMBER: asks NODE to remove MEMBER
-  remove: onNode((world, asked, id) => {
+  remove: nodeActionHandler((world, asked, id) => {
     changeMembers(world, asked, { remove: [nodeNamed(world, id).id] });
     return `An operator asks ${asked.id} to remove ${id}.`;
   }),
 };
 
-function onNode(act: (world: World, node: Node, word?: string) => string): Verb {
+function nodeActionHandler(
+  act: (world: World, node: Node, word?: string) => string,
+): ActionHandler {
   return (world, [id, word]) => act(world, nodeNamed(world, id), word);
 }
 
@@ -141,7 +145,7 @@ function oneOf<Word extends string>(word: string | undefined, choices: readonly 
   throw new RangeError(`"${word ?? ""}" is not one of ${choices.join(", ")}`);
 }
 
-function setDisk({ recorder }: World, node: Node, state: DiskFault | "ok"): void {
+function setDiskFault({ recorder }: World, node: Node, state: DiskFault | "ok"): void {
   if (state === "ok") recorder.diskFaults.delete(node.id);
   else recorder.diskFaults.set(node.id, state);
   if (state === "hung") node.storage.hang();

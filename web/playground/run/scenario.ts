@@ -1,6 +1,6 @@
 // A scenario: the cluster at the start, and the script that plays until the reader acts.
 
-import type { Part } from "../parts.ts";
+import type { HideablePagePart } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";
 import type { RuleId } from "../rules.ts";
 
@@ -38,14 +38,14 @@ export interface Scenario {
   /** The name of the bug to inject into the nodes, a key of `BUGS`. */
   readonly bug?: string;
   /** The parts of the page at the start; all if not given. */
-  readonly shows?: readonly Part[];
+  readonly shows?: readonly HideablePagePart[];
 }
 
 /** A scenario that shows only the parts of the page that it needs. */
 export interface Lesson extends Scenario {
   /** The description of the lesson in the menu. */
   readonly summary: string;
-  readonly shows: readonly Part[];
+  readonly shows: readonly HideablePagePart[];
 }
 
 /** One step of a scenario: its text and its script. Playback stops at the end of each step. */
@@ -60,7 +60,7 @@ export interface Step {
   readonly result?: string;
   readonly rule?: RuleId;
   /** The parts of the page that this step explains. They appear with the step, and stay visible. */
-  readonly shows?: readonly Part[];
+  readonly shows?: readonly HideablePagePart[];
   readonly script: Script;
 }
 

@@ -23,7 +23,7 @@ import { labelOfWrite, Register } from "./register.ts";
 import type { Setup } from "./scenario.ts";
 
 // Messages, syncs and timeouts are closer together than in production, so that all can be seen.
-const DELAY_MS = 20;
+const NETWORK_DELAY_MS = 20;
 const SYNC_MS = 12;
 const TIMING: RaftTiming = {
   heartbeatMs: 100,
@@ -31,7 +31,11 @@ const TIMING: RaftTiming = {
   electionTimeoutMsMax: 800,
 };
 
-const ONE_BY_ONE = { ...DEFAULT_FLOW_CONTROL, appendBytesMax: 1, inFlightMessagesMax: 1 };
+const SINGLE_ENTRY_FLOW_CONTROL = {
+  ...DEFAULT_FLOW_CONTROL,
+  appendBytesMax: 1,
+  inFlightMessagesMax: 1,
+};
 
 /**
  * The simulated cluster with its clients and recorder. It keeps running after an invariant is
@@ -50,8 +54,8 @@ export class World {
       seed: 1,
       createMachine: () => new Register(),
       timing: TIMING,
-      network: { ...CALM_NETWORK, delayMsMin: DELAY_MS, delayMsMax: DELAY_MS },
-      windows: isOneByOne ? ONE_BY_ONE : DEFAULT_FLOW_CONTROL,
+      network: { ...CALM_NETWORK, delayMsMin: NETWORK_DELAY_MS, delayMsMax: NETWORK_DELAY_MS },
+      windows: isOneByOne ? SINGLE_ENTRY_FLOW_CONTROL : DEFAULT_FLOW_CONTROL,
       snapshotLogBytesMin,
     }, {
       configuration: {

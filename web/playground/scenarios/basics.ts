@@ -8,22 +8,22 @@ import {
   hasOnDisk,
   hasRole,
   lastRequestEnded,
-  nodeWhere,
-  quiet,
   requestHasOutcome,
+  untilClusterIdle,
+  untilNodeMatches,
 } from "./conditions.ts";
 
-const SETTLE: Script = [converged, quiet];
+const WAIT_UNTIL_SETTLED: Script = [converged, untilClusterIdle];
 
 /** Asks n1 to add a node, and waits until that node votes. */
-function join(id: string): Script {
+function addVoterScript(id: string): Script {
   return [
     "add n1",
-    nodeWhere(
+    untilNodeMatches(
       id,
       ({ voters, votersOutgoing }) => voters.includes(id) && votersOutgoing.length === 0,
     ),
-    ...SETTLE,
+    ...WAIT_UNTIL_SETTLED,
   ];
 }
 
@@ -48,11 +48,11 @@ export const BASICS: Lesson = {
     text:
       "So we start the node again, and add a second machine. Messages travel between the two as arrows, and carry a copy of x.",
     result: "n1 and n2 have x=2.",
-    script: ["restart n1", converged, ...join("n2")],
+    script: ["restart n1", converged, ...addVoterScript("n2")],
   }, {
     text: "The copies must agree. So a new value counts only once both nodes have saved it.",
     result: "n1 and n2 have x=3, and only then the client gets its answer.",
-    script: ["write n1", requestHasOutcome("write", 3), ...SETTLE],
+    script: ["write n1", requestHasOutcome("write", 3), ...WAIT_UNTIL_SETTLED],
   }, {
     question: {
       text: "Suppose that n2 fails, and the client asks to set x=4. Does it get an answer?",
@@ -68,7 +68,7 @@ export const BASICS: Lesson = {
     text:
       "With two nodes, one failure still stops everything. So we start the second again, and add a third.",
     result: "n1, n2 and n3 have x=4, and at last the client gets its answer.",
-    script: ["restart n2", requestHasOutcome("write", 4), converged, ...join("n3")],
+    script: ["restart n2", requestHasOutcome("write", 4), converged, ...addVoterScript("n3")],
   }, {
     question: {
       text: "Suppose that n3 fails, and the client asks to set x=5. How many nodes must save it?",
@@ -78,13 +78,13 @@ export const BASICS: Lesson = {
     text:
       "More than half of the nodes are enough: a majority. There cannot be two separate majorities that disagree.",
     result: "n3 is down, yet n1 and n2 have x=5, and the client gets its answer.",
-    script: ["kill n3", "write n1", requestHasOutcome("write", 5), ...SETTLE],
+    script: ["kill n3", "write n1", requestHasOutcome("write", 5), ...WAIT_UNTIL_SETTLED],
   }, {
     text:
       "One node, the leader, wears a crown. It puts all changes in order and sends them to the others, its followers. A follower that returns gets what it has missed.",
     result: "n1 is the leader. n3 is back, and n3 has x=5 too.",
     shows: ["roles"],
-    script: ["restart n3", ...SETTLE],
+    script: ["restart n3", ...WAIT_UNTIL_SETTLED],
   }, {
     question: {
       text: "Suppose that the leader fails. Is x=5 lost?",
@@ -104,11 +104,11 @@ export const BASICS: Lesson = {
     text:
       "A node needs the votes of a majority to win. Its own vote and one more are two of three.",
     result: "n2 is the leader.",
-    script: [hasRole("n2", "leader"), ...SETTLE],
+    script: [hasRole("n2", "leader"), ...WAIT_UNTIL_SETTLED],
   }, {
     text:
       "The client turns to the new leader, and all goes on. Copies, a majority, a leader and elections: together they are the method called Raft.",
     result: "n2 and n3 have x=6, and the client gets its answer.",
-    script: ["write n2", requestHasOutcome("write", 6), ...SETTLE],
+    script: ["write n2", requestHasOutcome("write", 6), ...WAIT_UNTIL_SETTLED],
   }],
 };

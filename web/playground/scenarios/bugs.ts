@@ -6,11 +6,11 @@ import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";
 import {
   clusterWithLeader,
-  committed,
   hasRole,
   lastRequestEnded,
   newCluster,
-  quiet,
+  untilClusterIdle,
+  untilLeaderLogCommitted,
 } from "./conditions.ts";
 import { FIGURE_8 } from "./lessons.ts";
 
@@ -33,7 +33,8 @@ export interface Bug {
 /** Waits until a leader of this term or a later one has committed its log. */
 function committedInTerm(term: number): Condition {
   return (frame) =>
-    committed(frame) && frame.nodes.some((each) => each.role === "leader" && each.term >= term);
+    untilLeaderLogCommitted(frame) &&
+    frame.nodes.some((each) => each.role === "leader" && each.term >= term);
 }
 
 /** The bugs, keyed by the name that `#bug=` takes in a URL. */
@@ -44,7 +45,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a vote goes to whoever asks",
     story: "n1 and n3 cannot reach each other. Both campaign at the same moment, and both ask n2.",
     setup: newCluster(3),
-    script: ["partition n1,n2 n2,n3", "timeout n1", "timeout n3", committed],
+    script: ["partition n1,n2 n2,n3", "timeout n1", "timeout n3", untilLeaderLogCommitted],
   },
   "short-log": {
     title: "No vote for a shorter log",
@@ -91,7 +92,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "link n1 n3 cut",
       "disk n2 hung",
       "write n1",
-      quiet,
+      untilClusterIdle,
       "kill n2",
       "kill n1",
       "restart n2",
@@ -109,7 +110,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "link n1 n3 cut",
       "disk n1 hung",
       "write n1",
-      quiet,
+      untilClusterIdle,
       "kill n1",
       "partition n1,n3",
       "restart n1",
@@ -132,7 +133,14 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     story:
       "n1 is cut off and has not noticed yet. The others commit x=2. Then a client reads at n1.",
     setup: clusterWithLeader(3),
-    script: ["isolate n1", committedInTerm(2), "write n2", lastRequestEnded, "read n1", quiet],
+    script: [
+      "isolate n1",
+      committedInTerm(2),
+      "write n2",
+      lastRequestEnded,
+      "read n1",
+      untilClusterIdle,
+    ],
   },
   "early-read": {
     title: "Commit before the first read",

@@ -1,11 +1,17 @@
 // The conditions and setups of which scripts are made.
 
-import { type ClientRequest, holdersOf, leaderOf, nodeOf, type NodeView } from "../record/frame.ts";
+import {
+  type ClientRequest,
+  leaderOf,
+  nodeIdsWithEntryOnDisk,
+  nodeOf,
+  type NodeView,
+} from "../record/frame.ts";
 import { isRoutine } from "../record/wording.ts";
 import type { Condition, Setup } from "../run/scenario.ts";
 
 /** Waits until the node `id` exists and `test` returns true for it. */
-export function nodeWhere(id: string, test: (node: NodeView) => boolean): Condition {
+export function untilNodeMatches(id: string, test: (node: NodeView) => boolean): Condition {
   return (frame) => {
     const found = nodeOf(frame, id);
     return found !== undefined && test(found);
@@ -14,12 +20,12 @@ export function nodeWhere(id: string, test: (node: NodeView) => boolean): Condit
 
 /** Waits until a node has a role. */
 export function hasRole(id: string, role: NodeView["role"]): Condition {
-  return nodeWhere(id, (found) => found.role === role);
+  return untilNodeMatches(id, (found) => found.role === role);
 }
 
 /** Waits until the disk of a node holds the write of a value. */
 export function hasOnDisk(id: string, value: number): Condition {
-  return (frame) => holdersOf(frame, `x=${value}`).includes(id);
+  return (frame) => nodeIdsWithEntryOnDisk(frame, `x=${value}`).includes(id);
 }
 
 /** Waits until a client request of this kind and value has the given outcome, by default `ok`. */
@@ -36,25 +42,25 @@ export function requestHasOutcome(
 export const lastRequestEnded: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
 
 /** Waits until no disk syncs and only routine messages, such as heartbeats, are in flight. */
-export const quiet: Condition = ({ nodes, flights }) =>
+export const untilClusterIdle: Condition = ({ nodes, flights }) =>
   nodes.every(({ disk }) => disk !== "syncing") &&
   flights.every(({ message }) => isRoutine(message));
 
 /** Waits until the only messages in flight are heartbeat requests, or only heartbeat responses. */
-export function heartbeat(direction: "request" | "response"): Condition {
+export function untilOnlyHeartbeatsInFlight(direction: "request" | "response"): Condition {
   return ({ flights }) =>
     flights.length > 0 && flights.every(({ message }) => message.type === `heartbeat_${direction}`);
 }
 
 /** Waits until the latest leader has committed its whole log. */
-export const committed: Condition = (frame) => {
+export const untilLeaderLogCommitted: Condition = (frame) => {
   const leader = leaderOf(frame);
   return leader !== undefined && leader.commitIndex === leader.lastIndex;
 };
 
 /** Waits until every running member has applied the whole log of the leader. */
 export const converged: Condition = (frame) =>
-  committed(frame) &&
+  untilLeaderLogCommitted(frame) &&
   frame.nodes.every(({ role, appliedIndex }) =>
     role === "down" || role === "outside" || appliedIndex === leaderOf(frame)?.lastIndex
   );

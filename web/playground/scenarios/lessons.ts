@@ -1,38 +1,43 @@
 // The lessons after the first. The conditions of each script assert what its text claims.
 
-import type { Part } from "../parts.ts";
-import { holdersOf, leaderOf } from "../record/frame.ts";
+import type { HideablePagePart } from "../parts.ts";
+import { leaderOf, nodeIdsWithEntryOnDisk } from "../record/frame.ts";
 import type { Lesson, Script } from "../run/scenario.ts";
 import { BASICS } from "./basics.ts";
 import {
   clusterWithLeader,
-  committed,
   converged,
   hasOnDisk,
   hasRole,
-  heartbeat,
   lastRequestEnded,
   newCluster,
-  nodeWhere,
-  quiet,
   requestHasOutcome,
+  untilClusterIdle,
+  untilLeaderLogCommitted,
+  untilNodeMatches,
+  untilOnlyHeartbeatsInFlight,
 } from "./conditions.ts";
 
 /** The parts of the diagram that the first lesson explains, apart from the client. */
-const BASIC_PICTURE: readonly Part[] = ["pending", "roles", "votes"];
+const BASIC_DIAGRAM_PARTS: readonly HideablePagePart[] = ["pending", "roles", "votes"];
 
 /** The parts of the diagram that are visible after the lesson on elections. */
-const PICTURE: readonly Part[] = [...BASIC_PICTURE, "terms", "entries", "heartbeats"];
+const DIAGRAM_PARTS: readonly HideablePagePart[] = [
+  ...BASIC_DIAGRAM_PARTS,
+  "terms",
+  "entries",
+  "heartbeats",
+];
 
-const PICTURE_AND_LOGS: readonly Part[] = [...PICTURE, "log", "stages"];
+const DIAGRAM_AND_LOG_PARTS: readonly HideablePagePart[] = [...DIAGRAM_PARTS, "log", "stages"];
 
-const LOG: Lesson = {
+const LOG_LESSON: Lesson = {
   title: "The log",
   summary: "How a node that was down gets what it has missed.",
   intro:
     "A node that was down must find out what it has missed. See how, with three nodes again: n1 is the leader, and n1, n2 and n3 have x=1.",
   setup: clusterWithLeader(3),
-  shows: [...BASIC_PICTURE, "client"],
+  shows: [...BASIC_DIAGRAM_PARTS, "client"],
   steps: [{
     text:
       "Each node keeps a list of all changes, in the order of the leader: its log. Each new value adds one entry to it.",
@@ -76,13 +81,13 @@ const LOG: Lesson = {
   }],
 };
 
-const ELECTION: Lesson = {
+const ELECTION_LESSON: Lesson = {
   title: "An election",
   summary: "Timers, votes and terms.",
   intro:
     "A new cluster of three nodes has no leader. Elections are numbered, and the time from one to the next is a term. The ring around each node is its election timer, set to a random length.",
   setup: newCluster(3),
-  shows: [...BASIC_PICTURE, "terms"],
+  shows: [...BASIC_DIAGRAM_PARTS, "terms"],
   steps: [{
     text:
       "The timer of n1 runs out first, so n1 becomes a candidate: it starts term 1 and votes for itself. Just before that, it checks that the others would vote for it. This trial, the pre-vote, keeps a node that cannot win from starting a term.",
@@ -110,21 +115,21 @@ const ELECTION: Lesson = {
     rule: "E-8",
     shows: ["heartbeats"],
     script: [
-      heartbeat("response"),
-      heartbeat("request"),
-      heartbeat("response"),
-      heartbeat("request"),
+      untilOnlyHeartbeatsInFlight("response"),
+      untilOnlyHeartbeatsInFlight("request"),
+      untilOnlyHeartbeatsInFlight("response"),
+      untilOnlyHeartbeatsInFlight("request"),
     ],
   }],
 };
 
-const WRITE: Lesson = {
+const WRITE_LESSON: Lesson = {
   title: "A write",
   summary: "An entry in memory, on disk, committed and applied.",
   intro:
     "An entry is first in memory, then on disk. It is committed once it counts, and applied once a node has changed x by it. The legend shows these four stages. Follow one write through them.",
   setup: clusterWithLeader(3),
-  shows: [...PICTURE_AND_LOGS, "client"],
+  shows: [...DIAGRAM_AND_LOG_PARTS, "client"],
   steps: [{
     text:
       "The disks of both followers hang. n1 appends x=2 to its log, writes it to its own disk and sends it out. The dashed entries are only in memory.",
@@ -133,7 +138,7 @@ const WRITE: Lesson = {
       "disk n2 hung",
       "disk n3 hung",
       "write n1",
-      nodeWhere("n3", ({ lastIndex }) => lastIndex === 4),
+      untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 4),
     ],
   }, {
     question: {
@@ -164,7 +169,7 @@ const SPLIT_BRAIN: Lesson = {
   intro:
     "Two nodes can believe at the same time that they lead. See why only one of them can commit.",
   setup: clusterWithLeader(5),
-  shows: PICTURE_AND_LOGS,
+  shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
       "A partition leaves n1 with n2 alone, and a slow clock keeps n1 from noticing. It accepts x=2, which reaches two disks of five. The list below the logs shows what each client is told.",
@@ -175,7 +180,10 @@ const SPLIT_BRAIN: Lesson = {
     text:
       "The other three hear no leader and elect one for term 2. Now there are two leaders, in different terms.",
     rule: "E-9",
-    script: [nodeWhere("n4", ({ commitIndex }) => commitIndex === 4), hasRole("n1", "leader")],
+    script: [
+      untilNodeMatches("n4", ({ commitIndex }) => commitIndex === 4),
+      hasRole("n1", "leader"),
+    ],
   }, {
     question: {
       text:
@@ -198,7 +206,7 @@ const SPLIT_BRAIN: Lesson = {
     script: [
       "heal",
       "clock n1 1",
-      (frame) => !holdersOf(frame, "x=2").includes("n1"),
+      (frame) => !nodeIdsWithEntryOnDisk(frame, "x=2").includes("n1"),
       requestHasOutcome("write", 2, { outcome: "waiting" }),
     ],
   }, {
@@ -218,7 +226,7 @@ export const FIGURE_8: Lesson = {
   intro:
     "The subtlest case of the Raft paper: an entry is on a majority of disks, and is still not safe. Leaders send one entry at a time here.",
   setup: { ...clusterWithLeader(5), isOneByOne: true },
-  shows: [...PICTURE_AND_LOGS, "requests"],
+  shows: [...DIAGRAM_AND_LOG_PARTS, "requests"],
   steps: [{
     text: "(a) n1 leads term 1. Its entry 4, x=2, reaches only n2.",
     rule: "C-1",
@@ -231,18 +239,18 @@ export const FIGURE_8: Lesson = {
     script: [
       hasRole("n5", "leader"),
       "partition n1,n2 n1,n3",
-      nodeWhere("n5", ({ durableIndex }) => durableIndex === 4),
+      untilNodeMatches("n5", ({ durableIndex }) => durableIndex === 4),
     ],
   }, {
     text:
       "(c) n1 wins term 3 and copies its old entry 4 to n3. Now x=2 is on three disks of five, and n1 knows it.",
     rule: "R-2",
     script: [
-      nodeWhere(
+      untilNodeMatches(
         "n1",
         ({ progress }) => progress.some(({ id, matchIndex }) => id === "n3" && matchIndex === 4),
       ),
-      nodeWhere("n1", ({ term }) => term === 3),
+      untilNodeMatches("n1", ({ term }) => term === 3),
     ],
   }, {
     question: {
@@ -256,30 +264,30 @@ export const FIGURE_8: Lesson = {
     script: [
       "partition n3,n5 n4,n5",
 
-      (frame) => !holdersOf(frame, "x=2").includes("n3"),
+      (frame) => !nodeIdsWithEntryOnDisk(frame, "x=2").includes("n3"),
     ],
   }, {
     text:
       "That is why n1 did not commit x=2: a leader counts copies only for entries of its own term. The client was promised nothing. Its write is acknowledged only as a new entry of the new leader.",
     rule: "C-2",
-    script: [committed, "heal", requestHasOutcome("write", 2), converged],
+    script: [untilLeaderLogCommitted, "heal", requestHasOutcome("write", 2), converged],
   }],
 };
 
 const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", lastRequestEnded]).flat();
 
-const SNAPSHOT: Lesson = {
+const SNAPSHOT_LESSON: Lesson = {
   title: "A snapshot",
   summary: "A follower that needs deleted entries.",
   intro:
     "A log cannot grow for ever. Nodes save their state as a snapshot and delete the entries before it. Here they do so every few entries.",
   setup: { ...clusterWithLeader(3), snapshotLogBytesMin: 100 },
-  shows: PICTURE_AND_LOGS,
+  shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
       "n3 is down while clients write. n1 and n2 save snapshots and delete old entries, marked snap. Among them are some that n3 never got.",
     rule: "S-10",
-    script: ["kill n3", ...SIX_WRITES, nodeWhere("n1", ({ baseIndex }) => baseIndex > 3)],
+    script: ["kill n3", ...SIX_WRITES, untilNodeMatches("n1", ({ baseIndex }) => baseIndex > 3)],
   }, {
     question: {
       text: "n3 returns and needs entry 4, which the leader has deleted. What does it get?",
@@ -288,7 +296,7 @@ const SNAPSHOT: Lesson = {
     },
     text: "n1 sends its snapshot. n3 checks it and installs it in the place of its log.",
     rule: "S-1",
-    script: ["restart n3", nodeWhere("n3", ({ baseIndex }) => baseIndex > 3)],
+    script: ["restart n3", untilNodeMatches("n3", ({ baseIndex }) => baseIndex > 3)],
   }, {
     text: "Replication continues with the first entry after the snapshot.",
     rule: "S-5",
@@ -296,13 +304,13 @@ const SNAPSHOT: Lesson = {
   }],
 };
 
-const MEMBERS: Lesson = {
+const MEMBERSHIP_LESSON: Lesson = {
   title: "A change of members",
   summary: "A node joins, and the leader leaves.",
   intro:
     "The list of members is an entry of the log, and nodes get it at different times. Yet the old and the new members must never elect a leader each.",
   setup: clusterWithLeader(3),
-  shows: PICTURE_AND_LOGS,
+  shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
       "n4 joins as a learner. It receives the log and has no vote, so its empty disk delays no write.",
@@ -317,7 +325,10 @@ const MEMBERS: Lesson = {
     text:
       "The joint entry needs a majority of the old voters and one of the new. Once it is committed, a second entry leaves the new voters in charge.",
     rule: "M-3",
-    script: [nodeWhere("n1", ({ votersOutgoing }) => votersOutgoing.length === 3), converged],
+    script: [
+      untilNodeMatches("n1", ({ votersOutgoing }) => votersOutgoing.length === 3),
+      converged,
+    ],
   }, {
     text:
       "Even the leader can be removed. It commits its own removal, then asks the most up-to-date voter to take over.",
@@ -332,7 +343,7 @@ const STALE_READ: Lesson = {
   intro:
     "A read changes nothing, so why not answer it at once? Because a leader cannot tell by itself that it has been replaced.",
   setup: clusterWithLeader(3),
-  shows: [...PICTURE, "client"],
+  shows: [...DIAGRAM_PARTS, "client"],
   steps: [{
     text:
       "n1 is cut off, and its clock is slow. The others elect a leader and commit x=2. n1 still believes that it leads.",
@@ -340,7 +351,7 @@ const STALE_READ: Lesson = {
     script: [
       "isolate n1",
       "clock n1 0.25",
-      nodeWhere("n2", ({ commitIndex }) => commitIndex === 4),
+      untilNodeMatches("n2", ({ commitIndex }) => commitIndex === 4),
       "write n2",
       requestHasOutcome("write", 2),
       hasRole("n1", "leader"),
@@ -349,7 +360,7 @@ const STALE_READ: Lesson = {
     text:
       "A client that asks for a stale read gets the node's own copy at once: x=1, although x=2 was acknowledged.",
     rule: "Q-1",
-    script: ["stale-read n1", requestHasOutcome("stale-read", 1), quiet],
+    script: ["stale-read n1", requestHasOutcome("stale-read", 1), untilClusterIdle],
   }, {
     question: {
       text: "Now the client sends n1 an ordinary, linearizable read. What does n1 do?",
@@ -378,12 +389,12 @@ export const FIRST_LESSON = "basics";
 /** The lessons in teaching order, keyed by the name that `#lesson=` takes in a URL. */
 export const LESSONS: ReadonlyMap<string, Lesson> = new Map([
   [FIRST_LESSON, BASICS],
-  ["log", LOG],
-  ["election", ELECTION],
-  ["write", WRITE],
+  ["log", LOG_LESSON],
+  ["election", ELECTION_LESSON],
+  ["write", WRITE_LESSON],
   ["split-brain", SPLIT_BRAIN],
   ["figure-8", FIGURE_8],
-  ["snapshot", SNAPSHOT],
-  ["members", MEMBERS],
+  ["snapshot", SNAPSHOT_LESSON],
+  ["members", MEMBERSHIP_LESSON],
   ["stale-read", STALE_READ],
 ]);

@@ -4,10 +4,10 @@
 
 import { NODES_MAX } from "../run/actions.ts";
 import type { Condition, Scenario, Script } from "../run/scenario.ts";
-import { converged, lastRequestEnded, quiet } from "./conditions.ts";
+import { converged, lastRequestEnded, untilClusterIdle } from "./conditions.ts";
 
 /** A node as the dashboard describes it. */
-interface LiveNode {
+interface RealClusterNode {
   readonly id: string;
   readonly role: unknown;
   readonly term: number;
@@ -22,7 +22,7 @@ interface LiveNode {
  *
  * @throws {RangeError} if the text describes no cluster, or `stop` is none of its nodes
  */
-export function whatIf(json: string, stop: string | null): Scenario {
+export function nodeStopScenario(json: string, stop: string | null): Scenario {
   const nodes = parseNodes(json);
   if (stop !== null && !nodes.some(({ id }) => id === stop)) {
     throw new RangeError(`The cluster has no node "${stop}"`);
@@ -44,7 +44,7 @@ export function whatIf(json: string, stop: string | null): Scenario {
       voters: voters.map(({ id }) => id),
       learners: nodes.filter(({ voter }) => !voter).map(({ id }) => id),
       term: Math.max(0, term - 1),
-      prelude: preludeOf(nodes, leader),
+      prelude: scriptToRecreateCluster(nodes, leader),
     },
     steps: stop === null ? [] : [{
       text: `${stop} stops without warning. Then a client tries to write.`,
@@ -58,14 +58,17 @@ export function whatIf(json: string, stop: string | null): Scenario {
  * Returns the script that recreates the live cluster. It elects the leader, and cuts off the lagging
  * nodes one by one with writes in between, so that their logs end in the same order as the real ones.
  */
-function preludeOf(nodes: readonly LiveNode[], leader: LiveNode | undefined): Script {
+function scriptToRecreateCluster(
+  nodes: readonly RealClusterNode[],
+  leader: RealClusterNode | undefined,
+): Script {
   const ranked = nodes.toSorted(compareLogs);
   const writer = leader ?? ranked.findLast(({ voter }) => voter)!;
   const write = `write ${writer.id}`;
   const behind = ranked.filter((node) => compareLogs(node, writer) < 0);
   const lag = behind.flatMap((node, at) => [
     `link ${writer.id} ${node.id} cut`,
-    ...compareLogs(node, behind[at + 1] ?? writer) < 0 ? [write, quiet] : [],
+    ...compareLogs(node, behind[at + 1] ?? writer) < 0 ? [write, untilClusterIdle] : [],
   ]);
   return [
     `timeout ${writer.id}`,
@@ -87,12 +90,12 @@ function hasNoFollowers(id: string | null): Condition {
   return ({ nodes }) => nodes.every(({ leaderId }) => leaderId !== id);
 }
 
-function compareLogs(a: LiveNode, b: LiveNode): number {
+function compareLogs(a: RealClusterNode, b: RealClusterNode): number {
   const byTerm = a.lastTerm === undefined || b.lastTerm === undefined ? 0 : a.lastTerm - b.lastTerm;
   return byTerm || a.lastIndex - b.lastIndex;
 }
 
-function parseNodes(json: string): LiveNode[] {
+function parseNodes(json: string): RealClusterNode[] {
   let list: unknown;
   try {
     list = JSON.parse(json)?.nodes;
@@ -110,7 +113,7 @@ function parseNodes(json: string): LiveNode[] {
   return nodes;
 }
 
-function parseNode(fields: Readonly<Record<string, unknown>>): LiveNode {
+function parseNode(fields: Readonly<Record<string, unknown>>): RealClusterNode {
   const { id, role, voter, up } = fields;
   if (typeof id !== "string" || !/^[\w.-]{1,64}$/.test(id)) {
     throw new RangeError(`${JSON.stringify(id)} is not a valid node id`);

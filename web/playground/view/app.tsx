@@ -7,7 +7,7 @@ import { FIRST_LESSON } from "../scenarios/lessons.ts";
 import { Header } from "./header.tsx";
 import { Workbench } from "./workbench.tsx";
 
-type State =
+type SessionLoadState =
   | { readonly kind: "loading" }
   | { readonly kind: "open"; readonly session: Session }
   | { readonly kind: "failed"; readonly reason: string };
@@ -15,7 +15,7 @@ type State =
 /** The root of all views. */
 export function App(): VNode {
   const [hasMotion, setMotion] = useState(!matchMedia("(prefers-reduced-motion: reduce)").matches);
-  const state = useLink();
+  const state = useSessionFromUrl();
   const session = state.kind === "open" ? state.session : null;
   // The session in which the user chose "Show all controls". Opening another lesson resets the
   // choice.
@@ -51,15 +51,15 @@ export function App(): VNode {
   );
 }
 
-function useLink(): State {
-  const [state, setState] = useState<State>({ kind: "loading" });
+function useSessionFromUrl(): SessionLoadState {
+  const [state, setState] = useState<SessionLoadState>({ kind: "loading" });
   useLayoutEffect(() => {
     const open = async () => {
       const { hash, href } = location;
       // An empty fragment is a link to the sandbox.
       const link = href.includes("#") ? hash : `#lesson=${FIRST_LESSON}`;
       setState({ kind: "loading" });
-      const opened = await openLink(link).then<State, State>(
+      const opened = await openLink(link).then<SessionLoadState, SessionLoadState>(
         (session) => ({ kind: "open", session }),
         (error: Error) => ({ kind: "failed", reason: error.message }),
       );

@@ -3,7 +3,7 @@
 import type { Message } from "@raftkv/core/raft";
 import type { VisibleParts } from "../parts.ts";
 import type { ClientRequest, Frame, NodeView } from "../record/frame.ts";
-import { isRoutine, messageNames, roleName } from "../record/wording.ts";
+import { isRoutine, messageLabelAndName, roleName } from "../record/wording.ts";
 import { labelOfWrite } from "../run/register.ts";
 
 /** The text labels of a node in the diagram. Each may be empty. */
@@ -44,8 +44,8 @@ export function nodeCaptions(node: NodeView, shown: VisibleParts): NodeCaptions 
     value: copy === null ? "" : copy.label + mark,
     term: shown.has("terms") ? `${term < 100 ? "term " : "t"}${term}` : "",
     role: roleCaption(node, shown),
-    faults: faultsOf(node),
-    activity: shown.has("terms") ? activityOf(node) : "",
+    faults: faultsCaption(node),
+    activity: shown.has("terms") ? activityCaption(node) : "",
   };
 }
 
@@ -55,7 +55,7 @@ export function messageCaption(message: Message, shown: VisibleParts): string | 
   const isExplained = shown.has("entries") ||
     (shown.has("terms") && message.type.startsWith("pre_vote_")) ||
     (shown.has("votes") && message.type.startsWith("vote_"));
-  if (isExplained) return messageNames(message)[0];
+  if (isExplained) return messageLabelAndName(message)[0];
   if (message.type !== "append_request") return "";
   const write = message.entries.findLast(({ kind }) => kind === "command");
   return write === undefined ? "" : labelOfWrite(write.payload);
@@ -86,7 +86,7 @@ function roleCaption(node: NodeView, shown: VisibleParts): string {
   return shown.has("roles") ? drawnRoleOf(node, shown) : "";
 }
 
-function faultsOf({ disk, clockRate, isPaused }: NodeView): string {
+function faultsCaption({ disk, clockRate, isPaused }: NodeView): string {
   return [
     isPaused && "frozen",
     (disk === "hung" || disk === "full") && `disk ${disk}`,
@@ -94,7 +94,7 @@ function faultsOf({ disk, clockRate, isPaused }: NodeView): string {
   ].filter(Boolean).join(", ");
 }
 
-function activityOf({ role, disk, votes, voters, votedFor, leaderId }: NodeView): string {
+function activityCaption({ role, disk, votes, voters, votedFor, leaderId }: NodeView): string {
   if (disk === "syncing") return "writing to disk";
   if (role.endsWith("candidate")) {
     return `${votes.length} of ${voters.length} ${role === "candidate" ? "votes" : "pre-votes"}`;

@@ -6,7 +6,7 @@ import type { Player } from "../play/player.ts";
 import {
   type Frame,
   type InFlightMessage,
-  linkOf,
+  linkStateOf,
   nodeOf,
   type NodeView,
 } from "../record/frame.ts";
@@ -16,17 +16,17 @@ import {
   NODES_BESIDE_CLIENT_MAX,
   type Point,
   pointAlong,
-  ringOf,
+  ringLayout,
   rotate,
   translate,
-  triangleOf,
+  triangleLayout,
 } from "./geometry.ts";
 import { usePlayerEvent } from "./hooks.ts";
 import { Node } from "./node.tsx";
 import { termClass } from "./term_class.ts";
 
 type LineSegment = readonly [Point, Point];
-type LinkState = ReturnType<typeof linkOf>;
+type LinkState = ReturnType<typeof linkStateOf>;
 
 interface Props {
   readonly player: Player;
@@ -52,7 +52,7 @@ export function ClusterDiagram(
   const nowMs = hasMotion ? player.nowMs : frame.atMs;
   const ids = frame.nodes.map(({ id }) => id);
   const hasClient = shown.has("client") && ids.length <= NODES_BESIDE_CLIENT_MAX;
-  const { points, client, viewBox } = (hasClient ? triangleOf : ringOf)(ids.length);
+  const { points, client, viewBox } = (hasClient ? triangleLayout : ringLayout)(ids.length);
   const pointOf = (id: string) => points[ids.indexOf(id)]!;
   const wayOf = (from: string, to: string): LineSegment => [pointOf(from), pointOf(to)];
   // Labels lie above the small arrows.
@@ -71,8 +71,8 @@ export function ClusterDiagram(
           <Link
             key={`${from} ${to}`}
             way={wayOf(from, to)}
-            state={linkOf(frame, [from, to])}
-            back={linkOf(frame, [to, from])}
+            state={linkStateOf(frame, [from, to])}
+            back={linkStateOf(frame, [to, from])}
           />
         ))
       )}
@@ -93,7 +93,7 @@ export function ClusterDiagram(
         {flights.map((flight) => {
           const { id, from, to, sentMs, dueMs } = flight;
           const share = hasMotion ? (nowMs - sentMs) / (dueMs - sentMs || 1) : 0.45;
-          const isDoomed = linkOf(frame, [from, to]) === "cut" ||
+          const isDoomed = linkStateOf(frame, [from, to]) === "cut" ||
             nodeOf(frame, to)?.role === "down";
           return (
             <Message

@@ -24,7 +24,7 @@ export interface Layout {
 export const NODES_BESIDE_CLIENT_MAX = 3;
 
 /** Places a client and up to three nodes. A node keeps its place when another joins. */
-export function triangleOf(count: number): Layout {
+export function triangleLayout(count: number): Layout {
   return {
     points: [{ x: 50, y: -100 }, { x: 160, y: 110 }, { x: -110, y: 110 }].slice(0, count),
     client: { x: -175, y: -100 },
@@ -33,7 +33,7 @@ export function triangleOf(count: number): Layout {
 }
 
 /** Places nodes on a ring, the first at the top. */
-export function ringOf(count: number): Layout {
+export function ringLayout(count: number): Layout {
   const radius = Math.max(168, 30 * count);
   const points = Array.from({ length: count }, (_, at) => {
     const angle = 2 * Math.PI * at / count;

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import type { Session } from "../play/link.ts";
-import { partsOf } from "../play/progress.ts";
+import { visiblePartsOf } from "../play/progress.ts";
 import type { Frame } from "../record/frame.ts";
 import { explainWriteSafety } from "../record/summary.ts";
 import { FRAMES_MAX } from "../run/run.ts";
@@ -10,7 +10,7 @@ import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
 import { BugPatch } from "./rule.tsx";
 import { Steps } from "./steps.tsx";
 
-const KINDS = {
+const RUN_KIND_LABELS = {
   nodes: "Sandbox",
   lesson: "Lesson",
   bug: "Take a rule out",
@@ -37,7 +37,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
   const onward = <NextLink session={session} />;
   return (
     <section id="guide" aria-label="Guide">
-      <p class="eyebrow">{KINDS[kind]}</p>
+      <p class="eyebrow">{RUN_KIND_LABELS[kind]}</p>
       <h2>{story.title}</h2>
       {hasDiverged && (
         <p class="verdict broken" role="alert">
@@ -51,7 +51,7 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
         <Steps
           session={session}
           hasMotion={hasMotion}
-          hasArrowKeys={!showsAll && !partsOf(session).has("time")}
+          hasArrowKeys={!showsAll && !visiblePartsOf(session).has("time")}
           onward={isInLesson && onward}
         />
       )}

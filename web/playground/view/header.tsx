@@ -31,7 +31,7 @@ const MENUS = [{
 }];
 
 /** Whether a RaftKV node serves this page. A static copy of the page has no dashboard to link to. */
-const IS_ON_NODE = location.pathname.endsWith("/playground");
+const IS_SERVED_BY_RAFTKV_NODE = location.pathname.endsWith("/playground");
 
 /** The header of the page. */
 export function Header({ session, isPlain, hasMotion, onMotion }: {
@@ -63,7 +63,7 @@ export function Header({ session, isPlain, hasMotion, onMotion }: {
             {each.title}
           </button>
         ))}
-        {IS_ON_NODE && <a href="./">Dashboard</a>}
+        {IS_SERVED_BY_RAFTKV_NODE && <a href="./">Dashboard</a>}
       </nav>
       <label>
         <input type="checkbox" checked={hasMotion} onChange={() => onMotion(!hasMotion)} />Motion

@@ -38,7 +38,7 @@ export function useKeyboard(player: Player, isEnabled: boolean): void {
     const onKey = (event: KeyboardEvent) => {
       const { key, shiftKey } = event;
       const isIn = (selector: string) => (event.target as Element).closest(selector) !== null;
-      if (isForBrowser(event)) return;
+      if (shouldLeaveKeyToBrowser(event)) return;
       if (key === "ArrowLeft" || key === "ArrowRight") {
         const direction = key === "ArrowLeft" ? -1 : 1;
         if (shiftKey) player.skip(direction);
@@ -59,7 +59,9 @@ export function useArrowKeys(isEnabled: boolean, onArrow: (direction: 1 | -1) =>
   useLayoutEffect(() => {
     if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {
-      if (isForBrowser(event) || (event.key !== "ArrowLeft" && event.key !== "ArrowRight")) return;
+      if (
+        shouldLeaveKeyToBrowser(event) || (event.key !== "ArrowLeft" && event.key !== "ArrowRight")
+      ) return;
       event.preventDefault();
       onArrow(event.key === "ArrowLeft" ? -1 : 1);
     };
@@ -69,13 +71,13 @@ export function useArrowKeys(isEnabled: boolean, onArrow: (direction: 1 | -1) =>
 }
 
 /** Whether a key press is a browser shortcut, or goes to an element that handles keys itself. */
-function isForBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+function shouldLeaveKeyToBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
   return altKey || ctrlKey || metaKey ||
     (target as Element).closest("dialog, select, .scrolls:focus-visible") !== null;
 }
 
 /** Updates the URL in the address bar after each user action or pause, so that it replays the run. */
-export function useAddressBar(session: Session): void {
+export function useReplayUrlSync(session: Session): void {
   const { isPlaying, index, recording } = session.player;
   useLayoutEffect(() => {
     if (index === 0 && !location.hash.includes("at=")) return;
@@ -95,15 +97,15 @@ export function useAddressBar(session: Session): void {
 export function useRuleBook(): RuleBook | "loading" | "failed" {
   const [book, setBook] = useState<RuleBook | "loading" | "failed">("loading");
   useEffect(() => {
-    loaded ??= fetch("playground/rules.json").then((response) =>
+    ruleBookPromise ??= fetch("playground/rules.json").then((response) =>
       response.ok ? response.json() : Promise.reject()
     );
-    loaded.then(setBook, () => {
-      loaded = null;
+    ruleBookPromise.then(setBook, () => {
+      ruleBookPromise = null;
       setBook("failed");
     });
   }, []);
   return book;
 }
 
-let loaded: Promise<RuleBook> | null = null;
+let ruleBookPromise: Promise<RuleBook> | null = null;

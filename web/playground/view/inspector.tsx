@@ -3,10 +3,10 @@
 import type { VNode } from "preact";
 import { describeMessage } from "@raftkv/sim/cluster";
 import type { Player } from "../play/player.ts";
-import { leaderOf, linkOf, type NodeView } from "../record/frame.ts";
+import { leaderOf, linkStateOf, type NodeView } from "../record/frame.ts";
 import { roleName } from "../record/wording.ts";
 import { CLOCK_RATES } from "../run/actions.ts";
-import { ActionButton, ActionChoice, type LabeledAction } from "./controls.tsx";
+import { ActionButton, ActionButtonGroup, type LabeledAction } from "./controls.tsx";
 
 /** Shows the state and actions of the selected node, or the messages in flight if none is selected. */
 export function Inspector({ player, node, onSelect }: {
@@ -89,7 +89,7 @@ function NodeActions(
       </div>
       <div class="choices">
         {isUp && (
-          <ActionChoice
+          <ActionButtonGroup
             player={player}
             label="Disk"
             action={`disk ${id}`}
@@ -97,7 +97,7 @@ function NodeActions(
             value={disk === "hung" || disk === "full" ? disk : "ok"}
           />
         )}
-        <ActionChoice
+        <ActionButtonGroup
           player={player}
           label="Clock"
           action={`clock ${id}`}
@@ -106,13 +106,13 @@ function NodeActions(
           unit="×"
         />
         {frame.nodes.filter((peer) => peer !== node).map(({ id: to }) => (
-          <ActionChoice
+          <ActionButtonGroup
             key={to}
             player={player}
             label={`To ${to}`}
             action={`link ${id} ${to}`}
             choices={["open", "slow", "cut"]}
-            value={linkOf(frame, [id, to])}
+            value={linkStateOf(frame, [id, to])}
           />
         ))}
       </div>

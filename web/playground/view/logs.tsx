@@ -3,14 +3,19 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { VisibleParts } from "../parts.ts";
-import { type Frame, holdersOf, type NodeView } from "../record/frame.ts";
+import { type Frame, nodeIdsWithEntryOnDisk, type NodeView } from "../record/frame.ts";
 import { ENTRIES_MAX } from "../record/node_view.ts";
-import { disksName, outcomeName, requestName, shortName } from "../record/wording.ts";
+import { describeDisks, outcomeName, requestName, shortName } from "../record/wording.ts";
 import { termClass } from "./term_class.ts";
 
-const STAGES = { memory: "in memory", disk: "on disk", committed: "committed", applied: "applied" };
+const ENTRY_STAGE_LABELS = {
+  memory: "in memory",
+  disk: "on disk",
+  committed: "committed",
+  applied: "applied",
+};
 const COLUMNS_MIN = 6;
-const REQUESTS_MAX = 3;
+const SHOWN_REQUESTS_MAX = 3;
 
 /** Shows the Raft logs as a table, with a row for each node and a column for each recent log index. */
 export function Logs(
@@ -19,7 +24,7 @@ export function Logs(
   const last = Math.max(COLUMNS_MIN, ...frame.nodes.map(({ lastIndex }) => lastIndex));
   const first = Math.max(1, last - ENTRIES_MAX + 1);
   const indexes = Array.from({ length: last - first + 1 }, (_, at) => first + at)
-    .filter((index) => shown.has("entries") || hasWrite(frame, index));
+    .filter((index) => shown.has("entries") || hasCommandAtIndex(frame, index));
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => scroller.current?.scrollTo({ left: scroller.current.scrollWidth }), [last]);
   return (
@@ -61,7 +66,7 @@ export function Logs(
   );
 }
 
-function hasWrite({ nodes }: Frame, index: number): boolean {
+function hasCommandAtIndex({ nodes }: Frame, index: number): boolean {
   return nodes.some(({ entries }) =>
     entries.some((entry) => entry.index === index && entry.kind === "command")
   );
@@ -70,7 +75,7 @@ function hasWrite({ nodes }: Frame, index: number): boolean {
 function Legend(): VNode {
   return (
     <ul class="legend term-0">
-      {Object.entries(STAGES).map(([stage, name]) => (
+      {Object.entries(ENTRY_STAGE_LABELS).map(([stage, name]) => (
         <li key={stage}>
           <span class={`entry ${stage}`} />
           {name}
@@ -103,10 +108,12 @@ function Entry({ node, index, shown }: {
       <span class={`${look} ${isPending ? "pending" : "disk"}`}>{entry.label}{mark}{term}</span>
     );
   }
-  const stages: (keyof typeof STAGES)[] = [index <= node.durableIndex ? "disk" : "memory"];
+  const stages: (keyof typeof ENTRY_STAGE_LABELS)[] = [
+    index <= node.durableIndex ? "disk" : "memory",
+  ];
   if (index <= node.commitIndex) stages.push(index <= node.appliedIndex ? "applied" : "committed");
   const name = `${entry.label}, term ${entry.term}, ${
-    stages.map((stage) => STAGES[stage]).join(", ")
+    stages.map((stage) => ENTRY_STAGE_LABELS[stage]).join(", ")
   }`;
   return (
     <span
@@ -125,11 +132,11 @@ function Requests({ frame }: { readonly frame: Frame }): VNode | null {
   if (frame.requests.length === 0) return null;
   return (
     <ul id="requests" aria-label="Requests of clients">
-      {frame.requests.slice(-REQUESTS_MAX).reverse().map((request, at) => (
+      {frame.requests.slice(-SHOWN_REQUESTS_MAX).reverse().map((request, at) => (
         <li key={at} class={request.outcome}>
           <b>{requestName(request)}:</b> {outcomeName(request)}
           {request.kind === "write" && request.outcome === "waiting" &&
-            `, on ${disksName(holdersOf(frame, `x=${request.value}`))} so far`}
+            `, on ${describeDisks(nodeIdsWithEntryOnDisk(frame, `x=${request.value}`))} so far`}
         </li>
       ))}
     </ul>

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import type { Player } from "../play/player.ts";
 
-type Control = readonly [label: string, key: string, icon: string, onClick: () => void];
+type PlaybackButtonSpec = readonly [label: string, key: string, icon: string, onClick: () => void];
 
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 16];
 
@@ -12,7 +12,7 @@ export function PlaybackControls(
   { player, hasDigest }: { readonly player: Player; readonly hasDigest: boolean },
 ): VNode {
   const { frame, index, isPlaying } = player;
-  const buttons: readonly Control[] = [
+  const buttons: readonly PlaybackButtonSpec[] = [
     ["Previous notable event", "Shift+Left", "M8 4 3 9l5 5M15 4l-5 5 5 5", () => player.skip(-1)],
     ["One event back", "Left", "M11 4 6 9l5 5", () => player.seek(player.index - 1)],
     isPlaying

@@ -7,7 +7,7 @@ import { Dialog } from "./dialog.tsx";
 import { useRuleBook } from "./hooks.ts";
 
 /** Provides the function that opens the dialog for a Raft rule. */
-export const ShowRule: Context<(id: RuleId) => void> = createContext((_) => {});
+export const ShowRuleContext: Context<(id: RuleId) => void> = createContext((_) => {});
 
 const RULE_BOOK_STATUS_TEXT = {
   loading: "Loading…",
@@ -18,7 +18,7 @@ const RULE_BOOK_STATUS_TEXT = {
 export function RuleLink(
   { id, isLong }: { readonly id: RuleId; readonly isLong?: boolean },
 ): VNode {
-  const show = useContext(ShowRule);
+  const show = useContext(ShowRuleContext);
   return (
     <button type="button" class="rule" aria-haspopup="dialog" onClick={() => show(id)}>
       {isLong ? `Rule ${id} and its code` : id}

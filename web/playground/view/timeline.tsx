@@ -37,11 +37,11 @@ export function Timeline({ player }: { readonly player: Player }): VNode {
               >
                 Future {at + 1}
               </button>
-              {summaryOf(branch)}
+              {describeBranch(branch)}
             </p>
           )}
           <div class="lanes">
-            <Lanes branch={branch} startMs={startMs} lengthMs={lengthMs} />
+            <NodeRoleLanes branch={branch} startMs={startMs} lengthMs={lengthMs} />
             <span class="cursor" style={{ left: percent(player.frame.atMs - startMs, lengthMs) }} />
             <input
               type="range"
@@ -59,13 +59,13 @@ export function Timeline({ player }: { readonly player: Player }): VNode {
 }
 
 /** Describes the user's last action in a branch, and the state at the last frame seen. */
-function summaryOf({ recording: { frames, moves }, lastSeen }: Branch): string {
+function describeBranch({ recording: { frames, moves }, lastSeen }: Branch): string {
   const move = moves.at(-1);
   const end = frames[lastSeen]!;
   return `${move ? frames[move.frame + 1]!.cause : "Left alone."} ${end.harm ?? headlineOf(end)}`;
 }
 
-function Lanes({ branch, startMs, lengthMs }: Scale & { readonly branch: Branch }): VNode {
+function NodeRoleLanes({ branch, startMs, lengthMs }: Scale & { readonly branch: Branch }): VNode {
   const { recording: { frames }, lastSeen, lanes, notable } = branch;
   const left = (atMs: number) => percent(atMs - startMs, lengthMs);
   return useMemo(() => (

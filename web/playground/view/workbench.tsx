@@ -4,18 +4,18 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { ALL_PARTS } from "../parts.ts";
 import type { Session } from "../play/link.ts";
-import { partsOf, progressOf } from "../play/progress.ts";
+import { progressOf, visiblePartsOf } from "../play/progress.ts";
 import { leaderOf, nodeOf } from "../record/frame.ts";
 import { headlineOf } from "../record/summary.ts";
 import type { RuleId } from "../rules.ts";
 import { QuickActions } from "./controls.tsx";
 import { Events } from "./events.tsx";
 import { Guide } from "./guide.tsx";
-import { useAddressBar, useKeyboard, usePlayback, usePlayerEvent } from "./hooks.ts";
+import { useKeyboard, usePlayback, usePlayerEvent, useReplayUrlSync } from "./hooks.ts";
 import { Inspector } from "./inspector.tsx";
 import { Logs } from "./logs.tsx";
 import { ClusterDiagram } from "./cluster_diagram.tsx";
-import { RuleDialog, ShowRule } from "./rule.tsx";
+import { RuleDialog, ShowRuleContext } from "./rule.tsx";
 import { Timeline } from "./timeline.tsx";
 import { PlaybackControls } from "./playback_controls.tsx";
 
@@ -28,7 +28,7 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
 }): VNode {
   const { player, kind, fields, story } = session;
   const { frame } = player;
-  const shown = showsAll ? ALL_PARTS : partsOf(session);
+  const shown = showsAll ? ALL_PARTS : visiblePartsOf(session);
   const hasTools = shown.has("tools");
   // Null selects the messages in flight.
   const [selectedId, select] = useState<string | null>((leaderOf(frame) ?? frame.nodes[0]!).id);
@@ -37,13 +37,13 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
   usePlayerEvent(player, "change");
   usePlayback(player);
   useKeyboard(player, shown.has("time"));
-  useAddressBar(session);
+  useReplayUrlSync(session);
   useLayoutEffect(() => {
     document.title = `${story.title} · RaftKV playground`;
     if (hasMotion && kind !== "lesson" && kind !== "seed" && !fields.has("at")) player.play();
   }, []);
   return (
-    <ShowRule.Provider value={showRule}>
+    <ShowRuleContext.Provider value={showRule}>
       <main class={hasTools ? "workbench" : "lesson"}>
         <div class="column">
           <Guide
@@ -78,6 +78,6 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
         )}
         {rule && <RuleDialog id={rule} onClose={() => showRule(null)} />}
       </main>
-    </ShowRule.Provider>
+    </ShowRuleContext.Provider>
   );
 }

@@ -6,7 +6,7 @@
 
 import { batchesOf, type BatchLimits } from "@raftkv/client/bulk/internal";
 import type { KeyValueJson } from "@raftkv/core/api";
-import { failedEntry, retryableObjectOf } from "./messages.ts";
+import { readFailedMessageEntry, retryableObjectOf } from "./messages.ts";
 import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";
 import type { QueueStore, TxnJson } from "./store.ts";
 
@@ -15,7 +15,7 @@ import type { QueueStore, TxnJson } from "./store.ts";
  * Selecting by revision leaves out messages that the operator has not seen, and those that fail
  * again during a retry.
  */
-export type FailedSelection =
+export type FailedMessageSelection =
   & { readonly database: string }
   & ({ readonly ids: readonly string[] } | { readonly revision: number });
 
@@ -36,7 +36,7 @@ export interface FailedMessageCounts {
 }
 
 /** The abort signal and progress callback for retrying or discarding many messages. */
-export interface ChangeOptions {
+export interface RetryOrDiscardOptions {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /** Called after each write with the number of changed messages so far. */
@@ -48,7 +48,7 @@ export interface ChangeOptions {
  * and writing the signal key takes two.
  */
 const BATCH_MESSAGES = 42;
-const BATCH: BatchLimits<TxnJson> = {
+const BATCH_LIMITS: BatchLimits<TxnJson> = {
   itemsMax: BATCH_MESSAGES,
   sizeMax: 200_000,
   sizeOf: (txn) => JSON.stringify(txn).length,
@@ -65,14 +65,14 @@ const FAILURE_FIELDS = ["attempts", "losses", "error"];
  */
 export function retryFailed(
   store: QueueStore,
-  selection: FailedSelection,
-  { dateMs, ...options }: ChangeOptions & { readonly dateMs: number },
+  selection: FailedMessageSelection,
+  { dateMs, ...options }: RetryOrDiscardOptions & { readonly dateMs: number },
 ): Promise<FailedMessageCounts> {
   const { database } = selection;
   const signal = { put: { key: signalKeyOf(database), value: "", encoding: "base64" } };
-  return change(store, selection, {
+  return updateFailedMessages(store, selection, {
     ...options,
-    txnOf: (entry) => retryOf(entry, readyKeyOf(database, { id: idOfKey(entry.key), dateMs })),
+    txnOf: (entry) => retryTxnOf(entry, readyKeyOf(database, { id: idOfKey(entry.key), dateMs })),
     always: [{ compare: [], success: [signal] }],
   });
 }
@@ -80,48 +80,48 @@ export function retryFailed(
 /** Deletes failed messages. */
 export function discardFailed(
   store: QueueStore,
-  selection: FailedSelection,
-  options: ChangeOptions = {},
+  selection: FailedMessageSelection,
+  options: RetryOrDiscardOptions = {},
 ): Promise<FailedMessageCounts> {
-  return change(store, selection, { ...options, txnOf: removalOf, always: [] });
+  return updateFailedMessages(store, selection, { ...options, txnOf: discardTxnOf, always: [] });
 }
 
-function removalOf({ key, modRevision }: KeyValueJson): TxnJson {
+function discardTxnOf({ key, modRevision }: KeyValueJson): TxnJson {
   return { compare: [{ key, target: "mod", value: modRevision }], success: [{ delete: { key } }] };
 }
 
-function retryOf(entry: KeyValueJson, key: string | null): TxnJson | null {
+function retryTxnOf(entry: KeyValueJson, key: string | null): TxnJson | null {
   const fresh = retryableObjectOf(entry)?.without(FAILURE_FIELDS);
   if (fresh === undefined || key === null) return null;
   const value = fresh.encoding === "bytes"
     ? { value: fresh.value.toBase64(), encoding: "base64" }
     : { value: JSON.parse(new TextDecoder().decode(fresh.value)) };
-  const { compare, success } = removalOf(entry);
+  const { compare, success } = discardTxnOf(entry);
   return {
     compare: [...compare, { key, target: "mod", value: 0 }],
     success: [...success, { put: { key, ...value } }],
   };
 }
 
-interface Change extends ChangeOptions {
+interface FailedMessageUpdate extends RetryOrDiscardOptions {
   /** Returns the transaction that retries or discards a message; null to leave the message as it is. */
   readonly txnOf: (entry: KeyValueJson) => TxnJson | null;
   /** Transactions that are added to every request, such as the write that wakes the listeners. */
   readonly always: readonly TxnJson[];
 }
 
-async function change(
+async function updateFailedMessages(
   store: QueueStore,
-  selection: FailedSelection,
-  { txnOf, always, signal, onProgress }: Change,
+  selection: FailedMessageSelection,
+  { txnOf, always, signal, onProgress }: FailedMessageUpdate,
 ): Promise<FailedMessageCounts> {
   const handled = { changed: 0, gone: 0, unreadable: 0 };
-  for await (const page of pagesOf(store, selection)) {
+  for await (const page of readSelectedPages(store, selection)) {
     const entries = page.filter((entry) => entry !== null);
     const txns = entries.flatMap((entry) => txnOf(entry) ?? []);
     handled.gone += page.length - entries.length;
     handled.unreadable += entries.length - txns.length;
-    for (const batch of batchesOf(txns, BATCH)) {
+    for (const batch of batchesOf(txns, BATCH_LIMITS)) {
       signal?.throwIfAborted();
       const held = await store.commitEach([...batch, ...always]);
       const changed = held.slice(0, batch.length).filter(Boolean).length;
@@ -134,15 +134,15 @@ async function change(
 }
 
 /** Yields the selected entries, with null for an id that has none. */
-async function* pagesOf(
+async function* readSelectedPages(
   store: QueueStore,
-  selection: FailedSelection,
+  selection: FailedMessageSelection,
 ): AsyncGenerator<readonly (KeyValueJson | null)[]> {
   const { database } = selection;
   if ("ids" in selection) {
     const entries = new Map<string, KeyValueJson | null>();
     for (const id of selection.ids) {
-      const entry = await failedEntry(store, { database, id });
+      const entry = await readFailedMessageEntry(store, { database, id });
       entries.set(entry?.key ?? id, entry);
     }
     return yield [...entries.values()];

@@ -2,9 +2,18 @@
 
 import type { KeyValueJson } from "@raftkv/core/api";
 import { printValue } from "@raftkv/core/deno-kv";
-import { type StoredObject, storedObjectOf } from "@raftkv/core/deno-kv/object/internal";
-import { UNREADABLE } from "../names.ts";
-import { dueAt, failedKeyOf, idOfKey, prefixOfQueue, timeMsIn } from "./paths.ts";
+import {
+  parseStoredObject,
+  type StoredObjectProperties,
+} from "@raftkv/core/deno-kv/object/internal";
+import { UNREADABLE_ERROR_PREFIX } from "../names.ts";
+import {
+  dueMessageRange,
+  failedKeyOf,
+  idOfKey,
+  parseTimeMsFromKey,
+  prefixOfQueue,
+} from "./paths.ts";
 import type { QueueStore } from "./store.ts";
 
 /** A waiting or failed queue message, as it is shown to an operator. */
@@ -30,7 +39,7 @@ export interface QueueMessage {
   readonly isRetryable: boolean;
 }
 
-const VALUE_LENGTH_MAX = 300;
+const VALUE_PREVIEW_LENGTH_MAX = 300;
 
 /** Returns the ready message that has waited longest. */
 export async function oldestWaiting(
@@ -38,7 +47,7 @@ export async function oldestWaiting(
   database: string,
   { dateMs }: { readonly dateMs: number },
 ): Promise<QueueMessage | null> {
-  const ranges = [{ prefix: prefixOfQueue(database, "ready") }, dueAt(database, dateMs)];
+  const ranges = [{ prefix: prefixOfQueue(database, "ready") }, dueMessageRange(database, dateMs)];
   const pages = await Promise.all(ranges.map((range) => store.listPage({ ...range, limit: 1 })));
   const messages = pages.flatMap(({ items }) => items.map(messageOf));
   return messages.sort((one, other) => (one.timeMs ?? 0) - (other.timeMs ?? 0))[0] ?? null;
@@ -49,7 +58,7 @@ export async function oldestWaiting(
  *
  * @param options `after` is the `next` of the previous page.
  */
-export async function failedPage(
+export async function readFailedMessagePage(
   store: QueueStore,
   database: string,
   { limit, after = "" }: { readonly limit: number; readonly after?: string | undefined },
@@ -63,7 +72,7 @@ export async function failedPage(
 }
 
 /** Returns the entry of the failed message with an id; null if there is none. */
-export async function failedEntry(
+export async function readFailedMessageEntry(
   store: QueueStore,
   { database, id }: { readonly database: string; readonly id: string },
 ): Promise<KeyValueJson | null> {
@@ -78,32 +87,36 @@ export async function failedEntry(
  * listener could not decode is not retryable: the listener stored its raw bytes instead, and no
  * handler must get those as a value.
  */
-export function retryableObjectOf(entry: KeyValueJson): StoredObject | null {
-  const object = storedObjectOf(encodedOf(entry));
+export function retryableObjectOf(entry: KeyValueJson): StoredObjectProperties | null {
+  const object = parseStoredObject(encodedValueOf(entry));
   if (!object?.property("value") || idOfKey(entry.key).startsWith("/")) return null;
   const error = `${object.primitive("error")}`.replace(/^TypeError: /, "");
-  return error.startsWith(`${UNREADABLE}: `) ? null : object;
+  return error.startsWith(`${UNREADABLE_ERROR_PREFIX}: `) ? null : object;
 }
 
 function messageOf(entry: KeyValueJson): QueueMessage {
-  const encoded = encodedOf(entry);
-  const object = storedObjectOf(encoded);
+  const encoded = encodedValueOf(entry);
+  const object = parseStoredObject(encoded);
   const [attempts, error] = ["attempts", "error"].map((name) => object?.primitive(name));
-  const printed = printValue(object?.property("value") ?? encoded, { lengthMax: VALUE_LENGTH_MAX });
+  const printed = printValue(object?.property("value") ?? encoded, {
+    lengthMax: VALUE_PREVIEW_LENGTH_MAX,
+  });
   const value = printed ?? `${encoded.value.length} bytes of an unknown form`;
-  const cut = value.slice(0, VALUE_LENGTH_MAX).toWellFormed();
+  const cut = value.slice(0, VALUE_PREVIEW_LENGTH_MAX).toWellFormed();
   return {
     id: idOfKey(entry.key),
     key: entry.key,
-    timeMs: timeMsIn(entry.key),
+    timeMs: parseTimeMsFromKey(entry.key),
     attempts: typeof attempts === "number" ? attempts : 0,
     error: typeof error === "string" ? error : null,
-    value: value.length > VALUE_LENGTH_MAX ? `${cut}…` : value,
+    value: value.length > VALUE_PREVIEW_LENGTH_MAX ? `${cut}…` : value,
     isRetryable: retryableObjectOf(entry) !== null,
   };
 }
 
-function encodedOf({ value, encoding }: KeyValueJson): Parameters<typeof storedObjectOf>[0] {
+function encodedValueOf(
+  { value, encoding }: KeyValueJson,
+): Parameters<typeof parseStoredObject>[0] {
   return encoding === "base64"
     ? { encoding: "bytes", value: Uint8Array.fromBase64(value as string) }
     : { encoding: "json", value: new TextEncoder().encode(JSON.stringify(value)) };

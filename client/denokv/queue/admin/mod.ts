@@ -7,13 +7,18 @@
  */
 
 export {
-  type ChangeOptions,
   discardFailed,
   type FailedMessageCounts,
-  type FailedSelection,
+  type FailedMessageSelection,
   retryFailed,
+  type RetryOrDiscardOptions,
 } from "./changes.ts";
-export { failedEntry, failedPage, oldestWaiting, type QueueMessage } from "./messages.ts";
+export {
+  oldestWaiting,
+  type QueueMessage,
+  readFailedMessageEntry,
+  readFailedMessagePage,
+} from "./messages.ts";
 export { prefixOfQueue } from "./paths.ts";
-export { listQueues, type QueueState, queueState } from "./states.ts";
+export { listQueues, type QueueState, readQueueState } from "./states.ts";
 export type { QueueStore } from "./store.ts";

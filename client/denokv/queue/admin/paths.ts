@@ -1,29 +1,36 @@
 // The keys of a queue as keys of the store, and the ids by which people name failed messages.
 
 import { storedKeyOf } from "@raftkv/core/deno-kv";
-import { type Folder, QUEUE, SIGNAL_PART, timePart } from "../names.ts";
+import {
+  formatTimeKeyPart,
+  QUEUE_ROOT_KEY_PART,
+  type QueueKeyCategory,
+  SIGNAL_PART,
+} from "../names.ts";
 import type { Range } from "./store.ts";
 
 /** Returns the key prefix of a database's queue in the store, or of one part of it, such as `ready`. */
-export function prefixOfQueue(database: string, folder?: Folder): string {
-  return `${storedKeyOf({ database, parts: folder ? [QUEUE, folder] : [QUEUE] })}/`;
+export function prefixOfQueue(database: string, folder?: QueueKeyCategory): string {
+  return `${
+    storedKeyOf({ database, parts: folder ? [QUEUE_ROOT_KEY_PART, folder] : [QUEUE_ROOT_KEY_PART] })
+  }/`;
 }
 
 /** Returns the signal key of a queue, which consumers watch to learn of new messages. */
 export function signalKeyOf(database: string): string {
-  return storedKeyOf({ database, parts: [QUEUE, SIGNAL_PART] });
+  return storedKeyOf({ database, parts: [QUEUE_ROOT_KEY_PART, SIGNAL_PART] });
 }
 
 /** Returns the key range of the delayed messages that are due at a time. */
-export function dueAt(database: string, dateMs: number): Range {
+export function dueMessageRange(database: string, dateMs: number): Range {
   const start = prefixOfQueue(database, "delayed");
-  return { start, end: `${start}'${timePart(dateMs + 1)}'` };
+  return { start, end: `${start}'${formatTimeKeyPart(dateMs + 1)}'` };
 }
 
 /**
  * Parses the time out of a queue message's key, or out of a prefix of that key; null if it has none.
  */
-export function timeMsIn(key: string): number | null {
+export function parseTimeMsFromKey(key: string): number | null {
   const timeMs = Date.parse(key.split("/")[4]?.slice(1, -1) ?? "");
   return Number.isNaN(timeMs) ? null : timeMs;
 }
@@ -35,7 +42,10 @@ export function timeMsIn(key: string): number | null {
 export function readyKeyOf(database: string, { id, dateMs }: ReadyKeyParts): string | null {
   const parts = partsOfId(id);
   if (parts === null) return null;
-  return storedKeyOf({ database, parts: [QUEUE, "ready", timePart(dateMs), ...parts.slice(1)] });
+  return storedKeyOf({
+    database,
+    parts: [QUEUE_ROOT_KEY_PART, "ready", formatTimeKeyPart(dateMs), ...parts.slice(1)],
+  });
 }
 
 interface ReadyKeyParts {
@@ -50,7 +60,7 @@ interface ReadyKeyParts {
 export function idOfKey(key: string): string {
   const rest = key.split("/").slice(4).join("/");
   const [, serial, revision] = /^'[^']+'\/'([\da-z]{8})'\/'([\da-f]{16})0000'$/.exec(rest) ?? [];
-  const id = [timeMsIn(key)?.toString(36), serial, revision]
+  const id = [parseTimeMsFromKey(key)?.toString(36), serial, revision]
     .map((part = "") => part.replace(/^0{1,15}(?=.)/, "")).join("-");
   return partsOfId(id)?.map((part) => `'${part}'`).join("/") === rest ? id : `/${rest}`;
 }
@@ -59,7 +69,7 @@ export function idOfKey(key: string): string {
 export function failedKeyOf(database: string, id: string): string | null {
   if (id.startsWith("/")) return prefixOfQueue(database, "failed") + id.slice(1);
   const parts = partsOfId(id);
-  return parts && storedKeyOf({ database, parts: [QUEUE, "failed", ...parts] });
+  return parts && storedKeyOf({ database, parts: [QUEUE_ROOT_KEY_PART, "failed", ...parts] });
 }
 
 function partsOfId(id: string): readonly string[] | null {
@@ -67,5 +77,5 @@ function partsOfId(id: string): readonly string[] | null {
     /^([\da-z]{1,9})-([\da-z]{1,8})-([\da-f]{1,16})$/.exec(id) ?? [];
   if (time === undefined) return null;
   const versionstamp = `${revision.padStart(16, "0")}0000`;
-  return [timePart(parseInt(time, 36)), serial.padStart(8, "0"), versionstamp];
+  return [formatTimeKeyPart(parseInt(time, 36)), serial.padStart(8, "0"), versionstamp];
 }

@@ -1,8 +1,8 @@
 // Finds the queues of a store, and counts their messages. No request reads the messages themselves.
 
 import { databaseOf } from "@raftkv/core/deno-kv";
-import type { Folder } from "../names.ts";
-import { dueAt, prefixOfQueue, timeMsIn } from "./paths.ts";
+import type { QueueKeyCategory } from "../names.ts";
+import { dueMessageRange, parseTimeMsFromKey, prefixOfQueue } from "./paths.ts";
 import type { QueueStore } from "./store.ts";
 
 /** The message counts of one database's queue, as `queueStats` would report them. */
@@ -24,7 +24,7 @@ export interface QueueState {
   readonly revision: number;
 }
 
-const DATABASES = "deno/";
+const DATABASES_PREFIX = "deno/";
 /** The number of databases whose queues are read concurrently. */
 const CONCURRENCY = 4;
 
@@ -37,22 +37,24 @@ export async function listQueues(
   store: QueueStore,
   { readable, dateMs }: { readonly readable: readonly string[]; readonly dateMs: number },
 ): Promise<QueueState[]> {
-  const found = await Promise.all(readable.map((prefix) => databasesWithin(store, prefix)));
+  const found = await Promise.all(
+    readable.map((prefix) => listDatabasesUnderPrefix(store, prefix)),
+  );
   const databases = [...new Set(found.flat())].sort();
   const states: (QueueState | null)[] = [];
   for (let at = 0; at < databases.length; at += CONCURRENCY) {
     const some = databases.slice(at, at + CONCURRENCY);
-    states.push(...await Promise.all(some.map((each) => queueState(store, each, { dateMs }))));
+    states.push(...await Promise.all(some.map((each) => readQueueState(store, each, { dateMs }))));
   }
   return states.filter((state) => state !== null);
 }
 
 /** Returns the databases whose whole queue lies under the prefix `readable`. */
-async function databasesWithin(store: QueueStore, readable: string): Promise<string[]> {
+async function listDatabasesUnderPrefix(store: QueueStore, readable: string): Promise<string[]> {
   const named = databaseOf(readable);
   if (named !== null) return prefixOfQueue(named).startsWith(readable) ? [named] : [];
-  const prefix = DATABASES.startsWith(readable) ? DATABASES : readable;
-  if (!prefix.startsWith(DATABASES)) return [];
+  const prefix = DATABASES_PREFIX.startsWith(readable) ? DATABASES_PREFIX : readable;
+  if (!prefix.startsWith(DATABASES_PREFIX)) return [];
   const databases: string[] = [];
   for (let page = await store.folder({ prefix, limit: 1_000 });;) {
     databases.push(...page.folders.flatMap((folder) => databaseOf(folder.prefix) ?? []));
@@ -65,19 +67,19 @@ async function databasesWithin(store: QueueStore, readable: string): Promise<str
  * Counts the messages of a database's queue, with `dateMs` as the current time; null if the queue
  * has no keys.
  */
-export async function queueState(
+export async function readQueueState(
   store: QueueStore,
   database: string,
   { dateMs }: { readonly dateMs: number },
 ): Promise<QueueState | null> {
   const { folders, count, revision } = await store.folder({ prefix: prefixOfQueue(database) });
   if (count === 0) return null;
-  const countOf = (folder: Folder) =>
+  const countOf = (folder: QueueKeyCategory) =>
     folders.find(({ prefix }) => prefix === prefixOfQueue(database, folder))?.count ?? 0;
-  const firstMsOf = async (folder: Folder) => {
+  const firstMsOf = async (folder: QueueKeyCategory) => {
     if (countOf(folder) === 0) return null;
     const page = await store.folder({ prefix: prefixOfQueue(database, folder), limit: 1 });
-    return timeMsIn(page.folders[0]?.prefix ?? "");
+    return parseTimeMsFromKey(page.folders[0]?.prefix ?? "");
   };
   const [readyMs, delayedMs, failedSinceMs] = await Promise.all([
     firstMsOf("ready"),
@@ -88,7 +90,7 @@ export async function queueState(
   // More messages may have become delayed since the first count.
   const due = dueMs === null
     ? 0
-    : Math.min(countOf("delayed"), await store.count(dueAt(database, dateMs)));
+    : Math.min(countOf("delayed"), await store.count(dueMessageRange(database, dateMs)));
   const times = [readyMs, dueMs].filter((timeMs) => timeMs !== null);
   return {
     database,

@@ -6,15 +6,15 @@
 
 import { KvError } from "@raftkv/client";
 import { Failure } from "../../clients/store_client.ts";
-import { type Rule, RULES } from "../../rules.ts";
+import { INVARIANT_NAMES, type InvariantKey } from "../../rules.ts";
 
 /** The error for a response that violates an invariant. */
 export class BrokenRule extends Error {
-  readonly rule: Rule;
+  readonly rule: InvariantKey;
 
-  constructor(rule: Rule, evidence: string) {
+  constructor(rule: InvariantKey, evidence: string) {
     super(evidence);
-    this.name = RULES[rule];
+    this.name = INVARIANT_NAMES[rule];
     this.rule = rule;
   }
 }
@@ -26,16 +26,18 @@ type Assertion = (holds: boolean, evidence: string) => void;
  * {@linkcode BrokenRule} for the rule `watch` unless `holds` is true.
  */
 export const check = Object.fromEntries(
-  (Object.keys(RULES) as Rule[]).map((rule): [Rule, Assertion] => [rule, (holds, evidence) => {
+  (Object.keys(INVARIANT_NAMES) as InvariantKey[]).map((
+    rule,
+  ): [InvariantKey, Assertion] => [rule, (holds, evidence) => {
     if (!holds) throw new BrokenRule(rule, evidence);
   }]),
-) as Readonly<Record<Rule, Assertion>>;
+) as Readonly<Record<InvariantKey, Assertion>>;
 
 /**
  * The error codes of an unavailable cluster, which faults and an operator's procedures can cause
  * with any state machine.
  */
-export const UNAVAILABLE: ReadonlySet<string> = new Set([
+export const UNAVAILABLE_ERROR_CODES: ReadonlySet<string> = new Set([
   "no_response",
   "no_leader",
   "timeout",
@@ -44,8 +46,8 @@ export const UNAVAILABLE: ReadonlySet<string> = new Set([
   "overloaded",
 ]);
 
-const EXPECTED: ReadonlySet<string> = new Set([
-  ...UNAVAILABLE,
+const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
+  ...UNAVAILABLE_ERROR_CODES,
   "members_outdated",
   "session_expired",
   "lease_not_found",
@@ -65,7 +67,7 @@ export function isExpected(error: unknown): boolean {
   if (!isFailure(error)) return false;
   // This is how the client reports an administrative request whose response was lost.
   const isLost = error.code === "unrecognized" && error.outcome === "unknown";
-  return isLost || EXPECTED.has(error.code);
+  return isLost || EXPECTED_ERROR_CODES.has(error.code);
 }
 
 /** Whether a failed write certainly had no effect. */
@@ -78,7 +80,7 @@ export function isNotApplied(error: unknown): boolean {
  * it throws the most serious error: first one that is not a failed request, then an unexpected
  * failure, then an expected one.
  */
-export async function allEnded(parts: readonly Promise<unknown>[]): Promise<void> {
+export async function awaitAllAndThrowWorst(parts: readonly Promise<unknown>[]): Promise<void> {
   const errors = (await Promise.allSettled(parts))
     .flatMap((part) => part.status === "rejected" ? [part.reason] : []);
   if (errors.length === 0) return;

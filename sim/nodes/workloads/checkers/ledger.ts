@@ -2,7 +2,7 @@
 // lost, no value is invented, and no write takes effect twice. A refused write stays invisible, and
 // a key does not expire early.
 //
-// Workloads send their writes and reads through a `Ledger`, which records each write with its
+// Workloads send their writes and reads through a `WriteLedger`, which records each write with its
 // outcome, and checks each read against those records. The revision in an acknowledgement orders
 // the writes of a key, so no search for a linearization is needed.
 //
@@ -12,7 +12,7 @@
 // 3. The read returns the value of revision 5.
 //
 // Exceptions:
-// - A write whose outcome is unknown stays "open" until `Ledger.settle` is called. It may take
+// - A write whose outcome is unknown stays "open" until `WriteLedger.settle` is called. It may take
 //   effect at any later revision, even after writes that began later.
 // - A key that expires at a date may expire early once wrong clocks may have determined the store's
 //   date. That requires wrong clocks on as many hosts as half the voters, or on one host below
@@ -20,7 +20,7 @@
 
 import { createHash } from "node:crypto";
 import type { StoredEntry, Value } from "@raftkv/client";
-import type { Mark, Rule } from "../../rules.ts";
+import type { InvariantKey, Mark } from "../../rules.ts";
 import { BrokenRule, check, isNotApplied } from "./failures.ts";
 
 /** The effect of a write on one key. */
@@ -35,7 +35,7 @@ export interface Change {
 }
 
 /** A value as a reader saw it: its digest, and the revision that wrote it. */
-export interface Version {
+export interface ObservedValue {
   readonly digest: string;
   readonly revision: number;
   /** The number of writes since the key was created, if the reader's protocol reports that. */
@@ -43,7 +43,7 @@ export interface Version {
 }
 
 /** The keys that exist, each with the digest and revision of its value. */
-export type Contents = ReadonlyMap<string, Version>;
+export type ObservedValuesByKey = ReadonlyMap<string, ObservedValue>;
 
 /** A predicate that selects keys. */
 export type Matcher = (key: string) => boolean;
@@ -85,8 +85,8 @@ export function digestOf(value: Value): string {
   return `${bytes.length} bytes #${createHash("sha256").update(bytes).digest("hex").slice(0, 12)}`;
 }
 
-/** Converts the entries of a response to `Contents`. */
-export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
+/** Converts the entries of a response to `ObservedValuesByKey`. */
+export function contentsOf(entries: readonly (StoredEntry | null)[]): ObservedValuesByKey {
   return new Map(
     entries.filter((entry) => entry !== null).map((
       { key, bytes, modRevision, version },
@@ -98,7 +98,7 @@ export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
  * Records the clients' writes since the last call of `settle`, and checks reads against them. Its
  * methods throw a `BrokenRule` for a response that the recorded writes cannot explain.
  */
-export class Ledger {
+export class WriteLedger {
   /** The highest revision that a client knows of. */
   revision = 0;
   /**
@@ -149,8 +149,8 @@ export class Ledger {
   /** Calls `send` for a linearizable read of some keys or of a prefix, and checks the result. */
   async read(
     selection: readonly string[] | { readonly prefix: string },
-    send: () => Promise<Contents>,
-  ): Promise<Contents> {
+    send: () => Promise<ObservedValuesByKey>,
+  ): Promise<ObservedValuesByKey> {
     const keys = "prefix" in selection
       ? [...this.#histories.keys()].filter((key) => key.startsWith(selection.prefix))
       : selection;
@@ -165,9 +165,9 @@ export class Ledger {
    * Checks a value that a client saw, which may be stale: a recorded write must have stored it at
    * that revision. Later linearizable reads must not return an older value.
    */
-  checkSeen(key: string, found: Version): void {
+  checkSeen(key: string, found: ObservedValue): void {
     const history = this.#historyOf(key);
-    const [write, other] = sourcesOf(history, found);
+    const [write, other] = writesExplainingValue(history, found);
     if (write === undefined) {
       const isRepeated = history.writes.some((each) =>
         each.digest === found.digest && revisionOf(each) > 0
@@ -188,7 +188,7 @@ export class Ledger {
 
   /** Checks that `contents` is the complete state of the matching keys at `revision`. */
   checkAllSeen(
-    contents: Contents,
+    contents: ObservedValuesByKey,
     { matches, revision }: { matches: Matcher; revision: number },
   ): void {
     for (const [key, found] of contents) {
@@ -238,7 +238,7 @@ export class Ledger {
    * Runs the deferred checks, and then replaces the recorded writes by `contents`, which the caller
    * must have checked. No request may be in progress, not even inside a node.
    */
-  settle(contents: Contents): void {
+  settle(contents: ObservedValuesByKey): void {
     for (const run of this.#lastChecks.splice(0)) run();
     for (const [key, history] of this.#histories) {
       const found = contents.get(key);
@@ -246,7 +246,9 @@ export class Ledger {
         this.#histories.delete(key);
         continue;
       }
-      const expiresAtMs = Math.min(...sourcesOf(history, found).map((each) => each.expiresAtMs));
+      const expiresAtMs = Math.min(
+        ...writesExplainingValue(history, found).map((each) => each.expiresAtMs),
+      );
       const write = { digest: found.digest, outcome: found.revision, expiresAtMs, after: 0 };
       this.#histories.set(key, { ...history, writes: [write], floor: found.revision });
     }
@@ -281,7 +283,10 @@ export class Ledger {
     };
   }
 
-  #checkFresh(key: string, { found, floor }: { found: Version | undefined; floor: number }): void {
+  #checkFresh(
+    key: string,
+    { found, floor }: { found: ObservedValue | undefined; floor: number },
+  ): void {
     if (found === undefined ? this.#mayBeGone(key, floor) : found.revision >= floor) return;
     const lost = this.#historyOf(key).writes.find(({ outcome }) => outcome === floor);
     const rule = lost === undefined
@@ -312,8 +317,8 @@ export class Ledger {
   }
 
   #fail(
-    rule: Rule,
-    { key, found, problem }: { key: string; found: Version | undefined; problem: string },
+    rule: InvariantKey,
+    { key, found, problem }: { key: string; found: ObservedValue | undefined; problem: string },
   ): never {
     const seen = found === undefined ? "missing" : `${found.digest} at ${found.revision}`;
     const writes = this.#historyOf(key).writes.slice(-8)
@@ -327,7 +332,7 @@ export class Ledger {
  * Returns the recorded writes that may have stored the value `found`. Each takes effect at most
  * once.
  */
-function sourcesOf({ writes }: KeyHistory, found: Version): Write[] {
+function writesExplainingValue({ writes }: KeyHistory, found: ObservedValue): Write[] {
   return writes.filter(({ digest, after, outcome, seenAt = found.revision }) =>
     digest === found.digest && after < found.revision &&
     (outcome === "open" ? seenAt : outcome) === found.revision

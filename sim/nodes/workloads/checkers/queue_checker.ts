@@ -21,7 +21,7 @@
 import { check, isNotApplied } from "./failures.ts";
 
 /** The number of delivery attempts that a queue gives each message. */
-const ATTEMPTS = 2;
+const DELIVERY_ATTEMPTS = 2;
 
 /** A message of the workload. The handler always throws for a message with `isPoison`. */
 export interface Message {
@@ -117,12 +117,17 @@ export class QueueChecker {
         check.queue(deliveries.some(({ isHandled }) => isHandled), `${message} is lost`);
       } else {
         const attempts = losses + (isPoison ? deliveries.length : 0);
-        check.queue(attempts >= ATTEMPTS, `${message} was given up with attempts left`);
+        check.queue(attempts >= DELIVERY_ATTEMPTS, `${message} was given up with attempts left`);
       }
       if (mayBeFull) continue;
       const pairs = deliveries.slice(1).map((second, at) => ({ first: deliveries[at]!, second }));
-      const repeats = pairs.filter(({ first, second }) => !mayHaveLapsed(first, second)).length;
-      check.queue(repeats < (isPoison ? ATTEMPTS : 1), `${message} came twice within its lease`);
+      const repeats = pairs.filter(({ first, second }) =>
+        !mayLeaseHaveExpired(first, second)
+      ).length;
+      check.queue(
+        repeats < (isPoison ? DELIVERY_ATTEMPTS : 1),
+        `${message} came twice within its lease`,
+      );
       const isAlone = pairs.every(({ first, second }) => first.heldMs <= second.atMs);
       check.loss(isAlone, `${message} came again before its signal aborted`);
     }
@@ -133,7 +138,7 @@ export class QueueChecker {
  * Whether the lease may have ended between two deliveries. That is so if the first listener died,
  * or if a write or an outage of either listener took at least a quarter of the lease.
  */
-function mayHaveLapsed(first: Delivery, second: Delivery): boolean {
+function mayLeaseHaveExpired(first: Delivery, second: Delivery): boolean {
   const slowMs = first.listener.leaseMs / 4;
   const writes = [first, second].flatMap((
     { listener },

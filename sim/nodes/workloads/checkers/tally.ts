@@ -10,17 +10,17 @@
 // Exceptions:
 // - An addition that is in progress, or whose outcome is unknown, may count once or not at all.
 
-import type { Rule } from "../../rules.ts";
+import type { InvariantKey } from "../../rules.ts";
 import { check, isNotApplied } from "./failures.ts";
 
 /** Tracks the lowest and the highest value that a counter may have. The counter begins at 0. */
-export class Tally {
-  readonly #rule: Rule;
+export class CounterBoundsChecker {
+  readonly #rule: InvariantKey;
   #min = 0;
   #max = 0;
 
   /** @param rule The invariant under which a wrong count is reported. */
-  constructor(rule: Rule) {
+  constructor(rule: InvariantKey) {
     this.#rule = rule;
   }
 

@@ -15,28 +15,28 @@
 
 import type { WatchedChange, WatchMessage } from "../../clients/store_client.ts";
 import { check } from "./failures.ts";
-import { digestOf, type Ledger } from "./ledger.ts";
+import { digestOf, type WriteLedger } from "./ledger.ts";
 
 /** The keys of a watch, and the revision after which its events begin. */
-export interface Watched {
+export interface WatchedKeysAndStart {
   readonly matches: (key: string) => boolean;
   readonly after: number;
 }
 
 /**
  * Checks the messages of one watch as they arrive. It checks that none is missing when
- * `Ledger.settle` is called.
+ * `WriteLedger.settle` is called.
  */
 export class WatchChecker {
   /** The revision up to which the watch claims to have delivered all events. */
   revision: number;
-  readonly #ledger: Ledger;
-  readonly #watched: Watched;
+  readonly #ledger: WriteLedger;
+  readonly #watched: WatchedKeysAndStart;
   readonly #seen = new Set<string>();
   /** The `version` of each key in its last event. */
   readonly #versions = new Map<string, number>();
 
-  constructor(ledger: Ledger, watched: Watched) {
+  constructor(ledger: WriteLedger, watched: WatchedKeysAndStart) {
     this.#ledger = ledger;
     this.#watched = watched;
     this.revision = watched.after;

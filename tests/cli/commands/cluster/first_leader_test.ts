@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { FirstLeader } from "../../../../cli/commands/cluster/first_leader.ts";
+import { FirstLeaderWaiter } from "../../../../cli/commands/cluster/first_leader.ts";
 import type { NodeReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 
 Deno.test("the timeout error for the first leader election lists each node's unresolved problem", async () => {
-  await using leader = new FirstLeader(planCluster({}).nodes, (_delayMs, ring) => {
+  await using leader = new FirstLeaderWaiter(planCluster({}).nodes, (_delayMs, ring) => {
     ring();
     return () => {};
   });

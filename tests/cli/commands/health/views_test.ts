@@ -4,8 +4,8 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { HostJson } from "@raftkv/core/api";
 import {
   findingsIn,
+  type HealthAndStatus,
   mergeFindings,
-  type View,
   writeRefusalOf,
 } from "../../../../cli/commands/health/views.ts";
 
@@ -25,7 +25,10 @@ interface Seen {
   readonly clusterId?: string;
 }
 
-function viewOf(nodeId: string, seen: Seen = {}): Required<Pick<View, "health" | "status">> {
+function viewOf(
+  nodeId: string,
+  seen: Seen = {},
+): Required<Pick<HealthAndStatus, "health" | "status">> {
   const { misses = [], fullDisks = [], leaderId = "n1", clusterId = "c1" } = seen;
   const nodes = IDS.map((id) => {
     const host = { ...HOST, shortOfRoom: fullDisks.includes(id) };
@@ -42,7 +45,7 @@ function viewOf(nodeId: string, seen: Seen = {}): Required<Pick<View, "health" |
   };
 }
 
-function problemsIn(...views: readonly View[]): string[] {
+function problemsIn(...views: readonly HealthAndStatus[]): string[] {
   return mergeFindings(views.flatMap((view) => findingsIn(view, views)))
     .map(({ level, problem }) => `${level}: ${problem}`);
 }
@@ -77,7 +80,8 @@ Deno.test("health reports partitioned nodes as broken links, which are critical 
 });
 
 Deno.test("writeRefusalOf returns storage_full if the leader's or too many disks are full, and no_leader without one", () => {
-  const refusalAt = (view: View, ...others: View[]) => writeRefusalOf(view, [view, ...others]);
+  const refusalAt = (view: HealthAndStatus, ...others: HealthAndStatus[]) =>
+    writeRefusalOf(view, [view, ...others]);
   assertEquals(refusalAt(viewOf("n2", { fullDisks: ["n2"] })), undefined);
   assertEquals(refusalAt(viewOf("n1", { fullDisks: ["n2", "n3"] })), "storage_full");
   const cutOff = viewOf("n2", { fullDisks: ["n2"], misses: ["n3"] });
@@ -91,7 +95,7 @@ Deno.test("writeRefusalOf returns storage_full if the leader's or too many disks
 
 Deno.test("a member's downtime starts when the last node lost contact, and exact times take precedence over estimates", () => {
   const sinceIn = (...onsets: readonly (readonly [ageMs: number, isExact: boolean])[]) => {
-    const views = onsets.map(([ageMs, isExact], at): View => {
+    const views = onsets.map(([ageMs, isExact], at): HealthAndStatus => {
       const { health, status } = viewOf(IDS[at]!, { misses: ["n3"] });
       const silentSince = { timeMs: 0, ageMs, isExact };
       const nodes = status.nodes.map((node) => node.reachable ? node : { ...node, silentSince });

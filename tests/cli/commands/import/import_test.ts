@@ -5,13 +5,13 @@ import { importCommand } from "../../../../cli/commands/import.ts";
 import { KvError, rawJson } from "@raftkv/client";
 import { BadLine } from "../../../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../../../cli/commands/import/batch.ts";
-import type { PlacedPair } from "../../../../cli/sources/input.ts";
+import type { PairWithPosition } from "../../../../cli/sources/input.ts";
 import { readLines } from "../../../../cli/sources/lines.ts";
 import {
-  IMPORT_BYTES,
   IMPORT_CONCURRENCY,
   type ImportOptions,
   importPairs,
+  IN_FLIGHT_BYTES_MAX,
 } from "../../../../cli/commands/import/importer.ts";
 import { until } from "../../../support/harness/until.ts";
 import { withNode } from "../../in_process_node.ts";
@@ -53,7 +53,7 @@ Deno.test("readLines rejects invalid UTF-8 and overlong lines with the line numb
 });
 
 /** Pairs with these keys, `k1` to `k…`; the value of each is its place. */
-function pairs(keys: number | readonly string[]): readonly PlacedPair[] {
+function pairs(keys: number | readonly string[]): readonly PairWithPosition[] {
   const all = typeof keys === "number"
     ? Array.from({ length: keys }, (_, index) => `k${index + 1}`)
     : keys;
@@ -95,7 +95,7 @@ Deno.test("importPairs keeps IMPORT_CONCURRENCY full batches in flight", async (
 });
 
 Deno.test("importPairs limits the bytes in flight when values are large", async () => {
-  const value = rawJson(`"${"x".repeat(IMPORT_BYTES / 2 - 10)}"`);
+  const value = rawJson(`"${"x".repeat(IN_FLIGHT_BYTES_MAX / 2 - 10)}"`);
   const large = pairs(9).map(({ pair, place }) => ({ pair: { ...pair, value }, place }));
   let [underWay, most] = [0, 0];
   const { stored } = await importWith(async (batch) => {

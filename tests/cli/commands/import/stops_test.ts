@@ -8,7 +8,7 @@ import { EtcdCopy } from "../../../../cli/commands/import/etcd_copy.ts";
 import type { EtcdSource } from "../../../../cli/etcd/source.ts";
 import type { EtcdTarget } from "../../../../cli/etcd/target.ts";
 import { CommandFailure, hasUnknownOutcome } from "../../../../cli/failures.ts";
-import { counted } from "../../../../cli/parse/units.ts";
+import { countWithNoun } from "../../../../cli/parse/units.ts";
 import { ETCD_ERRORS } from "../../../../server/etcd/protocol/status.ts";
 import { Ports } from "../../../support/harness/ports.ts";
 import { ScriptedNode } from "../../../server/etcd/protocol/scripted_node.ts";
@@ -34,7 +34,7 @@ Deno.test("a failed import's stored count includes keys after the rejected key a
     assertStringIncludes(
       stderr,
       `; 50 keys done; this run stored ${
-        counted(count, "key")
+        countWithNoun(count, "key")
       }; correct it and continue with --skip 50, or leave it out with --skip 51\n`,
     );
     assertEquals(code, 1);

@@ -1,7 +1,7 @@
 // The timing of `pull --watch`, with pauses that take no time.
 
 import { assertEquals } from "@std/assert";
-import { follow } from "../../../../cli/commands/pull/follow.ts";
+import { actOnStateChanges } from "../../../../cli/commands/pull/follow.ts";
 
 /** A state that counts its changes, and the record of the actions and the pauses. */
 class Scene {
@@ -29,7 +29,7 @@ class Scene {
     { onAct, onPause }: { onAct: (count: number) => boolean; onPause: (ms: number) => unknown },
   ): Promise<string> {
     let count = 0;
-    await follow(this, {
+    await actOnStateChanges(this, {
       settleMs: 5,
       signal: this.#stop.signal,
       act: (state) => {

@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { join } from "node:path";
 import { RawValue } from "@raftkv/client";
-import { refusalOfName } from "../../../../cli/commands/pull/file_name.ts";
+import { whyFileNameIsUnsafe } from "../../../../cli/commands/pull/file_name.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
 import { IN_MEMORY, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../fake_surroundings.ts";
@@ -100,13 +100,13 @@ Deno.test("on a case-insensitive file system, planPull skips colliding keys and 
 
 Deno.test("pull rejects file names that are special on Windows only on Windows", () => {
   for (const name of ["a\\..\\..\\b", "c:x", "a/NUL.txt", "end.", "end ", "GIT~1/config"]) {
-    assertNotEquals(refusalOfName(name, "windows"), null, name);
-    assertEquals(refusalOfName(name, "linux"), null, name);
+    assertNotEquals(whyFileNameIsUnsafe(name, "windows"), null, name);
+    assertEquals(whyFileNameIsUnsafe(name, "linux"), null, name);
   }
 });
 
 Deno.test("pull rejects a key that is not valid UTF-8 as a file name", () => {
-  assertEquals(refusalOfName("a\udc80"), "its name is not UTF-8");
+  assertEquals(whyFileNameIsUnsafe("a\udc80"), "its name is not UTF-8");
 });
 
 Deno.test("pull --delete spares the token and CA files in use, and files excluded by absolute path", (t) =>

@@ -3,10 +3,10 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { rawJson } from "@raftkv/client";
 import type { Invocation } from "../../../../cli/command.ts";
-import { Puller, type PullGoal } from "../../../../cli/commands/pull/puller.ts";
+import { Puller, type PullOptions } from "../../../../cli/commands/pull/puller.ts";
 import { pause } from "../../../../cli/pause.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
-import { Streams } from "../../../../cli/terminal/streams.ts";
+import { FailureTolerantStreams } from "../../../../cli/terminal/streams.ts";
 import { until } from "../../../support/harness/until.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
 import { folderOf } from "../sync/sources.ts";
@@ -15,8 +15,8 @@ import { Reloads } from "./folders.ts";
 /** Returns a watcher of the command's folder. Its `pull` brings it to the given values. */
 function watcherOf({ folder, runProgram }: Pick<Reloads, "folder" | "runProgram">, wait = pause) {
   const context = new FakeSurroundings([], { runProgram });
-  const output = new Output(new Streams(context), { isJson: false });
-  const goal: PullGoal = {
+  const output = new Output(new FailureTolerantStreams(context), { isJson: false });
+  const goal: PullOptions = {
     prefix: "p/",
     folder,
     command: ["reload"],

@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RawValue } from "@raftkv/client";
-import { WorkFiles } from "../../../../cli/commands/pull/work_files.ts";
+import { StagingAndMarkerFiles } from "../../../../cli/commands/pull/work_files.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
 import { writePlan } from "../../../../cli/commands/pull/write.ts";
 import { CommandFailure } from "../../../../cli/failures.ts";
@@ -22,7 +22,7 @@ function planned(folder: string, names: readonly string[]) {
     mayDelete: true,
     ignoresCase: () => false,
   };
-  const own = new WorkFiles({ folder, prefix: "p/" });
+  const own = new StagingAndMarkerFiles({ folder, prefix: "p/" });
   const stop = new AbortController();
   const options = { folder, own, hasCommand: true, signal: stop.signal };
   return { plan: planPull(keys, target), options, own, stop };
@@ -69,7 +69,7 @@ Deno.test("pull removes temporary files left by a killed pull, but not those of 
     using folder = folderOf({ "sub/a": "1" });
     for (const prefix of ["p/", "other/"]) {
       Deno.writeTextFileSync(
-        new WorkFiles({ folder: folder.path, prefix }).stagedPath("sub"),
+        new StagingAndMarkerFiles({ folder: folder.path, prefix }).stagedPath("sub"),
         prefix,
       );
     }

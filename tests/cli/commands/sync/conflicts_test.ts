@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { type Client, type Kv, put, rawJson } from "@raftkv/client";
 import { planSync } from "../../../../cli/commands/sync/plan.ts";
-import { undoWarning } from "../../../../cli/commands/sync/undo.ts";
+import { undoRevertsOthersWarning } from "../../../../cli/commands/sync/undo.ts";
 import { FakeSink } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 import { answering, contentsOf, folderOf, manyFiles } from "./sources.ts";
@@ -108,7 +108,7 @@ Deno.test("a large sync stops sending batches soon after a conflict", () =>
     assertMatch(stderr, /1023 of 1500/);
   }));
 
-Deno.test("undoWarning lists keys that other clients wrote between the transactions of a large sync", () =>
+Deno.test("undoRevertsOthersWarning lists keys that other clients wrote between the transactions of a large sync", () =>
   withNode(async ({ kv }) => {
     const entries = Object.keys(manyFiles(200)).sort().map((key) => ({ key, raw: rawJson("1") }));
     const source = { prefix: "", entries, emptyFolders: [], warnings: [], leavesOut: () => false };
@@ -122,7 +122,7 @@ Deno.test("undoWarning lists keys that other clients wrote between the transacti
     });
     const last = await planSync(plan, context);
     const warningSince = (to: number) =>
-      undoWarning(context.client, {
+      undoRevertsOthersWarning(context.client, {
         plan,
         synced: { written: 200, to, until, hasOtherWriter: false, last },
       });

@@ -7,7 +7,7 @@ import type { Invocation } from "../../../../cli/command.ts";
 import { planSync } from "../../../../cli/commands/sync/plan.ts";
 import { SyncWriter } from "../../../../cli/commands/sync/write.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
-import { Streams } from "../../../../cli/terminal/streams.ts";
+import { FailureTolerantStreams } from "../../../../cli/terminal/streams.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 
@@ -22,7 +22,7 @@ async function listingsOfSync(kv: Client, diff: Client["diff"]): Promise<number>
     planRollback: (options) => (listings++, kv.planRollback(options)),
   };
   const context = new FakeSurroundings([]);
-  const output = new Output(new Streams(context), { isJson: true });
+  const output = new Output(new FailureTolerantStreams(context), { isJson: true });
   const entries = [{ key: "p/a", raw: rawJson("1") }];
   const source = { prefix: "p/", entries, emptyFolders: [], warnings: [], leavesOut: () => false };
   const plan = await planSync({ source, mayDelete: true }, { client, stderr: context.stderr });

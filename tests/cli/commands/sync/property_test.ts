@@ -7,13 +7,13 @@ import { type Client, KvError, rawJson } from "@raftkv/client";
 import { UndoCheck } from "../../../../cli/bulk/undo_check.ts";
 import type { Invocation } from "../../../../cli/command.ts";
 import { predictSync } from "../../../../cli/commands/sync/prediction.ts";
-import { planSync, type SyncGoal } from "../../../../cli/commands/sync/plan.ts";
+import { planSync, type SyncOptions } from "../../../../cli/commands/sync/plan.ts";
 import { type SyncResult, SyncWriter } from "../../../../cli/commands/sync/write.ts";
 import { CommandFailure } from "../../../../cli/failures.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
-import { Streams } from "../../../../cli/terminal/streams.ts";
+import { FailureTolerantStreams } from "../../../../cli/terminal/streams.ts";
 import { Failure } from "../../../../sim/nodes/clients/store_client.ts";
-import type { Job } from "../../../../sim/nodes/operator/operator.ts";
+import type { ProcedureRun } from "../../../../sim/nodes/operator/operator.ts";
 import { withThreeNodes } from "../../../sim/nodes/three_nodes.ts";
 import { BEFORE_RELEASE, needs } from "../../../support/needs.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
@@ -29,17 +29,17 @@ type State = ReadonlyMap<string, string>;
 
 /** The end of one sync: its result, or the code of its failure. */
 interface Outcome {
-  readonly goal: SyncGoal;
+  readonly goal: SyncOptions;
   readonly result: SyncResult | string;
 }
 
 /** One race for a prefix. */
 class Round {
-  readonly #job: Job;
+  readonly #job: ProcedureRun;
   readonly #prefix: string;
   readonly #keys: readonly string[];
 
-  constructor(job: Job, prefix: string) {
+  constructor(job: ProcedureRun, prefix: string) {
     this.#job = job;
     this.#prefix = prefix;
     const length = job.prng.chance(0.5) ? FEW_KEYS : MANY_KEYS;
@@ -70,7 +70,7 @@ class Round {
   }
 
   /** Returns a source that changes or drops some keys, and keeps the others. */
-  #goal(value: string): SyncGoal {
+  #goal(value: string): SyncOptions {
     const { prng } = this.#job;
     const share = prng.pick([1 / this.#keys.length, 0.3, 0.7])!;
     const entries = this.#keys.filter(() => !prng.chance(share / 4))
@@ -82,9 +82,9 @@ class Round {
     };
   }
 
-  async #sync(goal: SyncGoal, isInterrupted: boolean): Promise<Outcome> {
+  async #sync(goal: SyncOptions, isInterrupted: boolean): Promise<Outcome> {
     const context = new FakeSurroundings([]);
-    const output = new Output(new Streams(context), { isJson: true });
+    const output = new Output(new FailureTolerantStreams(context), { isJson: true });
     const invocation = { context, output } as unknown as Invocation;
     await this.#pause();
     const result = await this.#job.operator.command(async (client) => {

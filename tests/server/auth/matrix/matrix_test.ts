@@ -8,7 +8,7 @@ import { dialWs } from "@raftkv/transport";
 import {
   CertificateVerifier,
   decodePem,
-  loadSignatures,
+  loadSignatureLibraries,
   type Role,
 } from "@raftkv/transport/internal";
 import { Credentials } from "../../../../server/auth/credentials.ts";
@@ -17,7 +17,7 @@ import { listen } from "../../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../../server/listener/options.ts";
 import { http2Fetch } from "../../../../client/runtime/choice.ts";
 import { transportOf } from "../../../../client/runtime/transport.ts";
-import { DirectConnections } from "../../../../cli/connect/client_transport.ts";
+import { HttpClientCache } from "../../../../cli/connect/client_transport.ts";
 import { ok } from "../../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { shell } from "../../../deploy/namespaces.ts";
@@ -133,7 +133,7 @@ const FETCH_CLIENTS: Record<string, Client> = {
     return fetch(url, { method: "GET", headers: {} } as never).finally(close);
   },
   "the command line": (url, ca) => {
-    const connections = new DirectConnections({ ca });
+    const connections = new HttpClientCache({ ca });
     return fetch(url, connections.to(url)).finally(() => connections.close());
   },
 };
@@ -156,7 +156,7 @@ Deno.test(
   "[system] the node and all clients accept the same test certificates as openssl verify, except for listed differences",
   needs("openssl"),
   async (t) => {
-    await loadSignatures();
+    await loadSignatureLibraries();
     using openssl = new OpenSsl();
     await using site = new InProcessCluster();
     for (const [name, row] of Object.entries(CASES)) {

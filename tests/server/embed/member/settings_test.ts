@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import type { OpenOptions } from "@raftkv/embed";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { endpointOf, memberConfigOf } from "../../../../server/embed/member/member_config.ts";
+import { memberConfigOf, memberUrlForApp } from "../../../../server/embed/member/member_config.ts";
 import { readSettings } from "../../../../server/embed/read_options.ts";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
@@ -109,7 +109,7 @@ Deno.test("the app dials loopback for an unspecified address, and the advertised
     [{ listen: "10.0.0.1:1", ...tls, tlsMode: "optional" }, "http://a.test:9", "http://10.0.0.1:7"],
   ];
   for (const [options, url, endpoint] of cases) {
-    assertEquals(endpointOf(configOf({ ...PLACE, ...options }), { url, port: 7 }), endpoint);
+    assertEquals(memberUrlForApp(configOf({ ...PLACE, ...options }), { url, port: 7 }), endpoint);
   }
 });
 

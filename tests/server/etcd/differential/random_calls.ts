@@ -1,6 +1,6 @@
 // Seeded calls with every option, on so few keys and leases that they meet each other.
 
-import type { Draw } from "../../../../sim/nodes/workloads/draw.ts";
+import type { RandomDataSource } from "../../../../sim/nodes/workloads/draw.ts";
 import type { Method, Request } from "../../../support/etcd/client.ts";
 import type { WatchOptions } from "./watches.ts";
 
@@ -49,10 +49,10 @@ export interface Revisions {
 
 /** Draws the requests for one state of the stores. */
 export class RandomCalls {
-  readonly #draw: Draw;
+  readonly #draw: RandomDataSource;
   readonly #at: Revisions;
 
-  constructor(draw: Draw, at: Revisions) {
+  constructor(draw: RandomDataSource, at: Revisions) {
     this.#draw = draw;
     this.#at = at;
   }

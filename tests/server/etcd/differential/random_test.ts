@@ -4,7 +4,7 @@
 
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
-import { Draw } from "../../../../sim/nodes/workloads/draw.ts";
+import { RandomDataSource } from "../../../../sim/nodes/workloads/draw.ts";
 import { ALL_KEYS } from "../../../support/etcd/client.ts";
 import { ETCD } from "../../../support/etcd/servers.ts";
 import { BEFORE_RELEASE, needs } from "../../../support/needs.ts";
@@ -33,7 +33,7 @@ for (const [index, transport] of TRANSPORTS.entries()) {
     needs(ETCD, ...index === 0 ? [] : [BEFORE_RELEASE]),
     async () => {
       await using pair = await Pair.start(transport);
-      const run = new Run(pair, new Draw(Number(seed) * TRANSPORTS.length + index));
+      const run = new Run(pair, new RandomDataSource(Number(seed) * TRANSPORTS.length + index));
       for (let round = 0; round < Number(rounds); round++) await run.round();
       if (Number(rounds) < ROUNDS_DEFAULT) return;
       assertEquals(OUTCOMES.filter((outcome) => !run.seen.has(outcome)), []);
@@ -44,10 +44,10 @@ for (const [index, transport] of TRANSPORTS.entries()) {
 class Run {
   readonly seen = new Set<string>();
   readonly #pair: Pair;
-  readonly #draw: Draw;
+  readonly #draw: RandomDataSource;
   #compacted = 0;
 
-  constructor(pair: Pair, draw: Draw) {
+  constructor(pair: Pair, draw: RandomDataSource) {
     this.#pair = pair;
     this.#draw = draw;
   }

@@ -6,12 +6,12 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { jsonChunks } from "../../../../server/etcd/protocol/json.ts";
-import { CHUNK_BYTES, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
+import { CHUNK_BYTES, messageTypeNamed } from "../../../../server/etcd/protocol/message_type.ts";
 import type { KeyValue } from "../../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { encodeInChunks } from "../../../../server/etcd/protocol/protobuf.ts";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
-import { GRACE_SECONDS } from "../../../../server/flow/response_windows.ts";
+import { SLOW_CLIENT_GRACE_SECONDS } from "../../../../server/flow/response_windows.ts";
 import { framed, GrpcClient } from "../../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../../support/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";
@@ -36,7 +36,7 @@ Deno.test(
         responses: times(2, () => ({ responseRange: { kvs, count: 1 } })),
       });
       const [paged, whole] = [responseOf(new PagedList(() => pages, 0)), responseOf(pages.flat())];
-      const type = typeOf("TxnResponse");
+      const type = messageTypeNamed("TxnResponse");
       const pieces = [...encodeInChunks(type, paged).filter((piece) => piece !== null)];
       const texts = [...jsonChunks(type, paged)];
       assert(Buffer.concat(pieces).equals(framed("TxnResponse", whole)));
@@ -96,7 +96,7 @@ for (const [name, stall] of Object.entries(STALLS)) {
     const finishThird = await stall(first);
     const last = node.grpc.call("range", {});
     await until("a response to wait", () => budget.responses.isCrowded);
-    clock.advance(1_000 * (GRACE_SECONDS + 1));
+    clock.advance(1_000 * (SLOW_CLIENT_GRACE_SECONDS + 1));
     assertEquals((await last).kvs.length, 40);
     await assertRejects(finishSecond);
     await finishThird().catch(() => {});

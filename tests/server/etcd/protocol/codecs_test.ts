@@ -2,13 +2,17 @@
 
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
-import { jsonChunks, parseJson, splitJson } from "../../../../server/etcd/protocol/json.ts";
+import {
+  jsonChunks,
+  parseJson,
+  splitConcatenatedJson,
+} from "../../../../server/etcd/protocol/json.ts";
 import {
   type Field,
-  int64Of,
   type Message,
   type MessageType,
-  typeOf,
+  messageTypeNamed,
+  toNumberIfSafe,
 } from "../../../../server/etcd/protocol/message_type.ts";
 import { decode, encodeInChunks } from "../../../../server/etcd/protocol/protobuf.ts";
 import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
@@ -19,7 +23,7 @@ import { framed } from "../../../support/harness/protocols/grpc_client.ts";
 const parsed = (type: MessageType, text: string) => parseJson(type, text, systemHost.scheduler);
 
 const hex = Uint8Array.fromHex;
-const TXN = typeOf("TxnRequest");
+const TXN = messageTypeNamed("TxnRequest");
 
 /** Messages in the form that decoding gives. */
 function anyMessage(type: MessageType, depth = 0): fc.Arbitrary<Message> {
@@ -53,15 +57,15 @@ function anyValue({ kind, type }: Field, depth: number): fc.Arbitrary<unknown> {
       return fc.integer({ min: -1, max: 6 });
     case "int64":
       return nearPower.chain((n) => fc.constantFrom(n, -n)).map((n) =>
-        int64Of(BigInt.asIntN(64, n))
+        toNumberIfSafe(BigInt.asIntN(64, n))
       );
     case "uint64":
-      return nearPower.map((n) => int64Of(BigInt.asUintN(64, n)));
+      return nearPower.map((n) => toNumberIfSafe(BigInt.asUintN(64, n)));
   }
 }
 
 async function assertSurvives(name: MessageName, message: Message): Promise<void> {
-  const type = typeOf(name);
+  const type = messageTypeNamed(name);
   const bytes = new Uint8Array(framed(name, message));
   assertEquals(new DataView(bytes.buffer).getUint32(1), bytes.length - 5);
   assertEquals(decode(type, bytes.subarray(5)), message);
@@ -71,7 +75,7 @@ async function assertSurvives(name: MessageName, message: Message): Promise<void
 Deno.test("every etcd message round-trips through protobuf and JSON, with exact 64-bit integers", async () => {
   for (const name of Object.keys(MESSAGES) as MessageName[]) {
     const survives = (message: Message) => assertSurvives(name, message);
-    await fc.assert(fc.asyncProperty(anyMessage(typeOf(name)), survives), { numRuns: 5 });
+    await fc.assert(fc.asyncProperty(anyMessage(messageTypeNamed(name)), survives), { numRuns: 5 });
   }
 });
 
@@ -90,15 +94,15 @@ Deno.test("protobuf encoding and decoding match known bytes, including packed, u
   assertEquals(bytes.toHex(), `0000000025${fields.join("")}`);
   // Filters packed and not, and an unknown field of each wire type.
   const create = hex("2a0200012801" + "7801" + "790000000000000000" + "7a0100" + "7d00000000");
-  assertEquals(decode(typeOf("WatchCreateRequest"), create).filters, [0, 1, 1]);
+  assertEquals(decode(messageTypeNamed("WatchCreateRequest"), create).filters, [0, 1, 1]);
   // The last member of a oneof counts, also if it is zero.
-  const { version, lease } = decode(typeOf("Compare"), hex("20054000"));
+  const { version, lease } = decode(messageTypeNamed("Compare"), hex("20054000"));
   assertEquals([version, lease], [undefined, 0]);
 });
 
 Deno.test("a large response is encoded in small pieces, also inside a transaction", async () => {
   const kvs = Array.from({ length: 90 }, (_, at) => ({
-    ...typeOf("KeyValue").defaults,
+    ...messageTypeNamed("KeyValue").defaults,
     value: new Uint8Array(at === 50 ? 70_000 : 3_000).fill(at),
   }));
   const range = { responseRange: { kvs, more: true, count: 7 } };
@@ -107,7 +111,7 @@ Deno.test("a large response is encoded in small pieces, also inside a transactio
     responses: [{ responseTxn: { succeeded: false, responses: [range] } }, { responsePut: {} }],
   };
   await assertSurvives("TxnResponse", message);
-  const type = typeOf("TxnResponse");
+  const type = messageTypeNamed("TxnResponse");
   for (const piece of [...encodeInChunks(type, message), ...jsonChunks(type, message)]) {
     assert((piece?.length ?? 0) < 170_000);
   }
@@ -143,7 +147,7 @@ Deno.test("decode rejects requests with too deep nesting or too many items", () 
   const tooMany = [
     [TXN, framed("TxnRequest", nested(131)).subarray(5)],
     [TXN, hex("0a00".repeat(32_769))],
-    [typeOf("WatchCreateRequest"), hex("2a818002" + "00".repeat(32_769))],
+    [messageTypeNamed("WatchCreateRequest"), hex("2a818002" + "00".repeat(32_769))],
   ] as const;
   for (const [type, bytes] of tooMany) {
     assertThrows(() => decode(type, bytes), GrpcError, "too many operations");
@@ -151,7 +155,7 @@ Deno.test("decode rejects requests with too deep nesting or too many items", () 
 });
 
 Deno.test("parseJson accepts both protobuf JSON forms of names, enums, integers and base64, and rejects invalid values", async () => {
-  const range = typeOf("RangeRequest");
+  const range = messageTypeNamed("RangeRequest");
   assertEquals(
     await parsed(
       range,
@@ -173,5 +177,9 @@ Deno.test("parseJson accepts both protobuf JSON forms of names, enums, integers 
   ) {
     await assertRejects(() => parsed(TXN, text), GrpcError);
   }
-  assertEquals([...splitJson('{"a":"}\\""} {"b":{}}\n{')], ['{"a":"}\\""}', ' {"b":{}}', "\n{"]);
+  assertEquals([...splitConcatenatedJson('{"a":"}\\""} {"b":{}}\n{')], [
+    '{"a":"}\\""}',
+    ' {"b":{}}',
+    "\n{",
+  ]);
 });

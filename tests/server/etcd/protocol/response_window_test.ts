@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { typeOf } from "../../../../server/etcd/protocol/message_type.ts";
+import { messageTypeNamed } from "../../../../server/etcd/protocol/message_type.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import {
   isQuickToEncode,
-  windowRequestOf,
+  responseMemoryRequest,
 } from "../../../../server/etcd/protocol/response_window.ts";
 import { FakeService } from "../../fake_service.ts";
 
@@ -12,9 +12,9 @@ const records = (length: number, valueBytes: number) =>
 
 Deno.test("isQuickToEncode is true only for a response with few records that fits one response window", () => {
   const service = new FakeService();
-  const read = { service, call: {} } as unknown as Parameters<typeof windowRequestOf>[2];
+  const read = { service, call: {} } as unknown as Parameters<typeof responseMemoryRequest>[2];
   const isQuick = (kvs: unknown) =>
-    isQuickToEncode(windowRequestOf(typeOf("RangeResponse"), { kvs }, read));
+    isQuickToEncode(responseMemoryRequest(messageTypeNamed("RangeResponse"), { kvs }, read));
   assertEquals(isQuick(records(1, 100_000)), true);
   assertEquals(isQuick(records(2, 100_000)), false);
   assertEquals(isQuick(records(1_000, 100)), false);

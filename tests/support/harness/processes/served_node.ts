@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
 import { type NodeReport, parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../../../cli/exit_code.ts";
-import { nodeInvocation } from "../../../../cli/program.ts";
+import { nodeCommandLine } from "../../../../cli/program.ts";
 import { NodeProcess } from "./node_process.ts";
 import type { Program } from "../program.ts";
 import { until } from "../until.ts";
@@ -76,7 +76,7 @@ export class ServedNode extends NodeProcess {
   /** Starts its process, which serves some time later; `flags` override the node's own. */
   start(flags: readonly string[] = []): void {
     this.#heard = [];
-    const { executable, args } = nodeInvocation(this.main, {
+    const { executable, args } = nodeCommandLine(this.main, {
       dataDir: this.dataDir,
       args: [...this.#args, ...flags],
     });

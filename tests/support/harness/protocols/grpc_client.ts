@@ -8,7 +8,7 @@ import {
   connect,
   type SecureClientSessionOptions,
 } from "node:http2";
-import { type Message, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
+import { type Message, messageTypeNamed } from "../../../../server/etcd/protocol/message_type.ts";
 import type { Decoded, Encodable } from "../../../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../../../server/etcd/protocol/methods.ts";
 import { decode, encodeInChunks } from "../../../../server/etcd/protocol/protobuf.ts";
@@ -20,7 +20,7 @@ type ResponseOf<Name extends MethodName> = Decoded<typeof METHODS[Name]["respons
 
 /** Returns a message with its prefix. */
 export function framed<Name extends MessageName>(name: Name, message: Encodable<Name>): Uint8Array {
-  const pieces = encodeInChunks(typeOf(name), message as Message);
+  const pieces = encodeInChunks(messageTypeNamed(name), message as Message);
   return Buffer.concat([...pieces.filter((piece) => piece !== null)]);
 }
 
@@ -94,7 +94,9 @@ export class ClientCall<Name extends MethodName> {
   /** Returns the next response, or null after the last. */
   async next(): Promise<ResponseOf<Name> | null> {
     const bytes = await this.#nextBytes();
-    return bytes === null ? null : decode(typeOf(METHODS[this.#name].response), bytes) as never;
+    return bytes === null
+      ? null
+      : decode(messageTypeNamed(METHODS[this.#name].response), bytes) as never;
   }
 
   /** Reads to the end, and returns the code and the message of the status. */
