@@ -38,7 +38,10 @@ export interface PairWithPosition {
 export interface Input extends Pick<PairsWithNotes, "notes" | "warning"> {
   readonly format: Format;
   readonly pairs: AsyncIterable<PairWithPosition> | Iterable<PairWithPosition>;
-  /** The `place` of the end of the input; undefined if it is not known, as for standard input. */
+  /**
+   * The `place` of the end of the input; undefined for a streamed input of unknown size, such as
+   * NDJSON on standard input.
+   */
   readonly end: number | undefined;
 }
 

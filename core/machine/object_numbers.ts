@@ -6,8 +6,8 @@
 // (a stamp), which no other code can see, copy or compare.
 
 /**
- * The first this many objects of a traversal are tracked in a Map, which is cheap at that size.
- * Only further ones get a private field.
+ * A traversal tracks objects that have no stamp in a Map until it holds this many, since a Map is
+ * cheap at that size. Further ones get a stamp, unless they are not extensible.
  */
 const OBJECTS_TRACKED_IN_MAP_MAX = 10_000;
 

@@ -17,7 +17,10 @@ export interface Violation {
   readonly page?: string;
 }
 
-/** Options of a workload. */
+/**
+ * What a run gives its workload: the cluster, a random generator, the coverage marks, and whether to
+ * send large requests or fill the quota.
+ */
 export interface WorkloadOptions<Result> {
   /** The simulated cluster to which the workload's clients send their requests. */
   readonly world: Cluster<Result>;

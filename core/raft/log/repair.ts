@@ -32,7 +32,8 @@ export interface LogRepair {
    */
   snapshotFor(positions: readonly LogPosition[]): SnapshotMeta | null;
   /**
-   * Whether this node should install a peer's snapshot: it has no leader, and the snapshot replaces
+   * Whether this node should install a peer's snapshot. It must be a follower without a leader that
+   * is not installing another, and the snapshot must reach beyond its commit index and replace
    * corrupt data without dropping entries that the node has acknowledged.
    */
   isHelpedBy(meta: SnapshotMeta): boolean;

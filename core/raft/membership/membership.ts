@@ -50,7 +50,8 @@ export type MembershipRefusal =
   | "voters_unreachable";
 
 /**
- * Returns the next configuration for a change: joint if the voters change, else final.
+ * Returns the next configuration for a change: joint if the voters change, else final. Returns the
+ * reason for a refusal instead if the change is not valid.
  *
  * @param options `hasCaughtUp` returns whether a learner has nearly all of the log.
  */

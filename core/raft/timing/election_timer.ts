@@ -48,10 +48,7 @@ export function startPreVoteTimer(state: TimingState): void {
     randomMs(state, { min: 2 * heartbeatMs, max: 4 * heartbeatMs });
 }
 
-/**
- * Sets the timer of a candidate, which waits for votes less long than a follower waits for its
- * leader.
- */
+/** Sets the timer of a candidate, which waits for votes for at most the shortest election timeout. */
 export function startCandidateTimer(state: TimingState): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
   state.electionDeadlineMs = state.nowMs +
