@@ -74,7 +74,7 @@ export interface KvState {
   /** The log index of the last applied command, or 0. */
   appliedIndex: number;
   readonly clock: ReplicatedClock;
-  /** A hash of all applied entries and their results. */
+  /** A hash of all applied commands and the main numbers of their results. */
   readonly digest: RollingHash;
 }
 

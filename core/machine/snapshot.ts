@@ -26,7 +26,10 @@ export interface MachineSnapshotHeader {
   readonly clusterVersion: number;
   /** The version of the custom state machine that is in effect. */
   readonly version: number;
-  /** The number of commands applied, plus the amounts by which restores from a backup raised it. */
+  /**
+   * The number of commands applied, including refused ones and `set_version`, plus the amounts by
+   * which restores from a backup raised it.
+   */
   readonly revision: number;
   /** The hash of all commands and their results, as an unsigned integer. */
   readonly hash: number;

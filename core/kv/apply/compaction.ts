@@ -24,7 +24,7 @@ import { memoryUsageOf } from "../memory/usage.ts";
 export interface RetentionPolicy {
   /** Maximum age, in milliseconds of replicated time. */
   readonly ageMsMax: number;
-  /** Maximum number of revisions. */
+  /** The number of revisions to keep. The leader compacts down to it once there are 10 % more. */
   readonly revisionsMax: number;
   /**
    * Maximum memory of old versions and the change log; a quota may allow less. Above it, the older half

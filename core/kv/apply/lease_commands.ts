@@ -42,8 +42,9 @@ export function applyLeaseCommand(
 }
 
 /**
- * Expires leases, the earliest first, each at its own revision. This happens before the command of an
- * entry, so that no command sees an expired value. If very many are due, later entries expire the rest.
+ * Expires leases without a deadline, the earliest first. Each one that has keys gets its own
+ * revision. This happens before the command of an entry, so that no command sees an expired value. If
+ * very many are due, later entries expire the rest.
  */
 export function expireLeases(state: KvState): void {
   const { leases, clock } = state;

@@ -85,7 +85,7 @@ function leasesNeedLogEntry({ leases, clock }: KvState, now: LeaderTime): boolea
 const LEADER_SKEW_MS_MAX = 4_000;
 
 /**
- * While leases are running, the leader appends an entry at least this often, which bounds the
- * replicated time that is lost at a change of leader.
+ * While there are leases without a deadline, the leader appends an entry at least this often, which
+ * bounds the replicated time that is lost at a change of leader.
  */
 const LEASE_CHECKPOINT_MS = 10_000;

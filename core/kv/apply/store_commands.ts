@@ -38,8 +38,8 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
 }
 
 /**
- * Executes the leader's `executeLeaderCompaction` command: compacts the history, unless it is already compacted
- * that far.
+ * Executes the leader's `maintain` command: compacts the history, unless it is already compacted that
+ * far.
  */
 export function executeLeaderCompaction(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;

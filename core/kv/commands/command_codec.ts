@@ -20,7 +20,7 @@ import { readRequestKey, writeRequestKey } from "./request_key.ts";
 
 const VERSION = 1;
 /**
- * Buffer space for everything in a command except its operations. If it were too small, the writer
+ * Buffer space for the header of a command and a few small fields. If it were too small, the writer
  * would have to grow its buffer and copy a large value again.
  */
 const HEADER_BYTES = 64 + LIMITS.idempotencyKeyBytesMax;

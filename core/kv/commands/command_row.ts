@@ -34,8 +34,8 @@ export interface CommandDefinition<C extends Command> {
   /** Returns the permissions that a caller needs. */
   permissions(command: C): readonly Permission[];
   /**
-   * Returns an upper bound of the memory that the command adds to the state. A full store still
-   * accepts a command for which this is 0.
+   * Returns an upper bound of the memory that the command adds to the state, with the exceptions that
+   * `growthBytesOf` names. A full store still accepts a command for which this is 0.
    */
   growthBytes(command: C): number;
   /**

@@ -45,7 +45,7 @@ export interface PutResult extends Written {
   readonly kind: "put";
   /** The previous record, or null. Present if the request asked for it. */
   readonly prevKv?: KvRecord | null;
-  /** The lease that the key is attached to, if any. */
+  /** The lease that the key is attached to, if any. Always absent in a transaction of etcd's API. */
   readonly lease?: number;
 }
 
@@ -75,7 +75,7 @@ export interface RangeResult {
   readonly records: readonly KvRecord[];
   /** The number of keys in the range, regardless of the limit. */
   readonly count: number;
-  /** Whether the range has more records. */
+  /** Whether the range has more records. False if the request asked only for the number. */
   readonly more: boolean;
   /** Whether the values are left out. */
   readonly keysOnly: boolean;

@@ -21,7 +21,7 @@ export const ETCD_LIMITS: {
   readonly deletedKeyBytesMax: number;
   /**
    * Maximum work for the reads within a transaction that also writes. One unit is the visit of one
-   * key.
+   * key. It also limits the history that `raise_revision` may drop.
    */
   readonly workMax: number;
   /** Most bytes in the response to a transaction that writes. */

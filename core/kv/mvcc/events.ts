@@ -21,7 +21,7 @@ export interface PutEvent {
   readonly before: KvRecord | null;
   /**
    * Set if the value in `before` is left empty, because the revision's earlier events already carry
-   * 1 MiB of previous records.
+   * 1 MiB of previous records, or because the watch asked for no previous values.
    */
   readonly isBeforeCut?: true;
 }
@@ -36,7 +36,7 @@ export interface DeleteEvent {
   readonly before: KvRecord;
   /**
    * Set if the value in `before` is left empty, because the revision's earlier events already carry
-   * 1 MiB of previous records.
+   * 1 MiB of previous records, or because the watch asked for no previous values.
    */
   readonly isBeforeCut?: true;
 }

@@ -49,7 +49,7 @@ export interface KvReader {
 
 /** An immutable view of the store at one revision, including its history. */
 export interface KvView extends KvReader {
-  /** The wall-clock times at which the readable revisions were written. */
+  /** The wall-clock times at which the readable revisions were written, from state version 4 on. */
   readonly times: RevisionTimesReader;
 
   /** Returns the last change of a key up to a revision; undefined if the history has none. */

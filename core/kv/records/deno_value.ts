@@ -65,7 +65,10 @@ export function u64In(json: Uint8Array): bigint | null {
   return digits === undefined || BigInt(digits) >> 64n > 0n ? null : BigInt(digits);
 }
 
-/** Returns the number in a value, or null if it is something else or a bigint of more than 8,192 bits. */
+/**
+ * Returns the number in a value, or null if it is something else, JSON of more than 32 bytes, or a
+ * bigint of more than 8,192 bits.
+ */
 export function decodeNumeric({ encoding, value }: EncodedValue): Numeric | null {
   if (encoding === "bytes") {
     const opaque = unwrapOpaque(value);
@@ -188,8 +191,8 @@ const V8_BIGINT_TAG = 0x5a;
  */
 const NUMBER_JSON_BYTES_MAX = 32;
 /**
- * Maximum size of a bigint in a `sum` mutation (8,192 bits). It bounds the work that every replica
- * does while it applies the log.
+ * Maximum size of a bigint that is parsed, as for a `sum` mutation (8,192 bits). It bounds the work
+ * that every replica does while it applies the log.
  */
 export const BIGINT_BYTES_MAX = 1_024;
 const scratchDoubleBytes = new Uint8Array(8);

@@ -8,8 +8,8 @@ import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { Key } from "./key.ts";
 
 /**
- * The encoding of a value, as the client that wrote it declared it: UTF-8 text, JSON in UTF-8, or
- * other bytes.
+ * The encoding of a value, which is set when it is written: UTF-8 text, JSON in UTF-8, or other
+ * bytes.
  */
 export type ValueEncoding = "text" | "json" | "bytes";
 

@@ -69,8 +69,8 @@ export class Tree<V> implements TreeView<V> {
   #size = 0;
   #keyBytes = 0;
   /**
-   * The leaf that the last lookup ended in. It is cached because the next write often goes to the
-   * same leaf.
+   * The leaf in which `get` or `lower` last found a key. It is cached because the next write often
+   * goes to the same leaf.
    */
   #lastLeaf: Leaf<V> | null = null;
   #lastIndex = 0;

@@ -8,8 +8,8 @@
 // webhook has only a message id. The table is replicated because one in a single node or proxy
 // would be lost with it, just when clients retry. Refusals that depend on the state are cached too:
 // otherwise one duplicate could be refused, and a later one take effect. A timestamp in each key
-// would tell new keys from expired ones, but would rely on the client's clock. A full table takes
-// about 90 MiB.
+// would tell new keys from expired ones, but would rely on the client's clock. From version 3 on,
+// the table's memory is limited to 64 MiB, or less under a small quota.
 
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
@@ -28,7 +28,7 @@ import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { ReplyBudget } from "./reply_budget.ts";
 
 /**
- * Maximum number of expired idempotency keys that are dropped while one log entry is applied. That
+ * Maximum number of idempotency keys that are dropped for their age each time a reply is cached. That
  * takes a fraction of a millisecond.
  */
 const EXPIRED_KEYS_PER_ENTRY_MAX = 256;

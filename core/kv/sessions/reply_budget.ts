@@ -9,7 +9,10 @@ import { LIMITS } from "../../limits.ts";
 export interface ReplyBudget {
   /** The limit for all sessions together. */
   readonly sessionsBytes: number;
-  /** The limit for one session, so that it cannot evict all others. */
+  /**
+   * The limit for one session, so that it does not evict all others. From a quota of 1 GiB on, it is
+   * no lower than `sessionsBytes`, and does not prevent that.
+   */
   readonly sessionBytes: number;
   /** The limit for all idempotency keys together, with their replies. */
   readonly idempotencyBytes: number;
