@@ -43,8 +43,9 @@ export interface InputFile {
 }
 
 /**
- * The process environment of the command line: its arguments, standard streams, variables, files,
- * signals and child processes. Network access does not go through it.
+ * The process environment of the command line: its arguments, standard streams, variables, input
+ * files, signals and child processes. The network and much of the access to files do not go through
+ * it.
  */
 export interface CliContext {
   /** The command line without the name of the program. */

@@ -4,13 +4,16 @@
 export const EXIT: {
   /** Success. */
   readonly ok: 0;
-  /** A step failed, and certainly had no effect. Earlier steps of the command stay done. */
+  /**
+   * A check failed, or a step failed and certainly had no effect. Earlier steps of the command stay
+   * done.
+   */
   readonly failed: 1;
   /** A wrong command line or configuration; nothing was tried. */
   readonly usage: 2;
   /** A write may or may not have been applied. */
   readonly unknown: 3;
-  /** There is no such key, lease or member. */
+  /** Something does not exist, such as a key, a lease or a member. */
   readonly notFound: 4;
   /** A file is corrupt, incomplete or of the wrong kind. */
   readonly damaged: 5;
@@ -18,7 +21,10 @@ export const EXIT: {
   readonly diverged: 6;
   /** The node may have lost votes or acknowledged data: replace it with a new node. */
   readonly lost: 7;
-  /** The node was removed from its cluster: do not start it with its data again. */
+  /**
+   * The node is not a member of its cluster, as after a removal: do not start it with its data
+   * again.
+   */
   readonly notAMember: 8;
 } = {
   ok: 0,

@@ -27,7 +27,7 @@ export class CommandFailure extends Error {
   readonly code: string;
   readonly exitCode: ExitCode;
 
-  /** Creates the failure with a message of one line. */
+  /** Creates the failure with its message for the user. */
   constructor(
     message: string,
     { code, exitCode = EXIT.failed }: { code: string; exitCode?: ExitCode },

@@ -30,7 +30,7 @@ export const LOCK_AND_ELECT_FLAGS = [
 
 /** A lock or an election, and the program that needs it. */
 export interface ClaimAndProgram {
-  /** Acquires the lock or wins the election, waiting as long as necessary. */
+  /** Acquires the lock or wins the election, waiting as long as `options` allow. */
   readonly claim: (client: Kv, options: ClaimOptions) => Promise<Claim>;
   /** The program to run, with its arguments; empty to hold it until Ctrl-C. */
   readonly program: readonly string[];

@@ -7,7 +7,7 @@ import { printable } from "./terminal/printable.ts";
 
 /** Callbacks for the failures that a waiting client survives. */
 interface OutageListeners {
-  /** Called with the reason why the client waits or retries, once for each cause. */
+  /** Called with the reason why the client waits or retries, once while a cause lasts. */
   readonly onError?: (error: Error) => void;
   /** Called if no node is running at the start. */
   readonly onAllRefused?: () => void;
@@ -43,7 +43,7 @@ export function connectOutageTolerant(
     listeners.onAllRefused?.();
   };
   const onError = (error: Error) => {
-    // The client reports each cause only once, so these notes need no deduplication.
+    // The client reports a lasting cause only once, so these notes need no deduplication.
     noteRetriedError(invocation, error);
     listeners.onError?.(error);
   };

@@ -25,7 +25,7 @@ export interface ChangeEstimate {
 }
 
 const UNKNOWN_ESTIMATE: ChangeEstimate = { footprint: null, unrestorable: 0, isUndoAtomic: false };
-/** The number of keys in one page of a list, and in one transaction of a large deletion. */
+/** The number of keys in one page of a list, and normally in one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
@@ -159,7 +159,10 @@ function mayBeUnrestorable({ key, raw, lease }: StoredEntry): boolean {
     sizeOfValue(raw) > LIMITS.valueBytesMax;
 }
 
-/** Returns the stored size of a value, or up to two bytes more. */
+/**
+ * Returns the stored size of a value, or up to two bytes more. It also counts any white space
+ * between JSON tokens, which a node removes.
+ */
 export function sizeOfValue(raw: RawValue): number {
   const { json, encoding } = raw;
   if (encoding === "base64") return Math.floor((json.length - 2) * 3 / 4);

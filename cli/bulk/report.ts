@@ -14,8 +14,8 @@ export interface AppliedChange {
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
   readonly rollbacks: readonly RollbackArguments[];
   /**
-   * Whether to print the rollback commands. False if they would restore nothing, or would also
-   * revert the writes of others.
+   * Whether to print the rollback commands. False if they would restore nothing, the token may not
+   * read the keys, or another client has made some of the changes.
    */
   readonly showsUndo: boolean;
   readonly json: object;

@@ -7,8 +7,8 @@ import { readOptionsOf } from "../parse/read_options.ts";
 import { parseDurationMsFlag } from "../parse/units.ts";
 
 /**
- * The default timeout of a scan. The client gives each attempt a third of it, and a busy node needs
- * seconds for a million keys.
+ * The default timeout of a scan. The client starts another attempt after at most a third of it, and
+ * a busy node needs seconds for a million keys.
  */
 const TIMEOUT_MS_DEFAULT = 120_000;
 

@@ -17,14 +17,14 @@ import type { Invocation } from "../command.ts";
 export interface UndoResultFields {
   /** Whether a rollback can undo the change; null if that is uncertain. */
   readonly undoable: boolean | null;
-  /** Present if the history has lost many of its earlier revisions. */
+  /** Present if the history has kept the change, but lost many of its earlier revisions. */
   readonly historyShortened?: true;
 }
 
 /** The longest wait for the end of a compaction. */
 const COMPACTION_WAIT_MS_MAX = 10_000;
 const POLL_MS = 100;
-/** An undo is reported as certain only if the history will keep the change for at least this long. */
+/** An undo is reported as certain only if the history's age limit leaves at least this long for it. */
 const UNDO_WINDOW_MS_MIN = 30_000;
 
 const HISTORY_LOSS_WARNINGS = {
@@ -161,9 +161,9 @@ export class UndoCheck {
   }
 
   /**
-   * Waits until any compaction caused by the change is over, and reports whether a rollback can
-   * still undo the change. A failed request does not make it throw, because the change is already
-   * applied.
+   * Waits a limited time for the end of any compaction caused by the change, and reports whether a
+   * rollback can still undo the change. A failed request does not make it throw, because the change
+   * is already applied.
    *
    * @param revisions `to` is the last revision before the change, and `until` is the last revision
    * of the change. They default to the store's revision at `begin`, and to its current revision.

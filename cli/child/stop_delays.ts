@@ -1,5 +1,5 @@
-// Delays SIGTERM for some of the processes that a stopped program leaves behind. `Job` applies these
-// delays only while the lock is held.
+// Delays SIGTERM for some of the processes that a stopped program leaves behind. `ChildProcessTree`
+// applies these delays only while the lock is held.
 
 import { type ProcessStat, TICKS_PER_SECOND } from "../process_table.ts";
 import { processIdentityOf } from "./descendants.ts";

@@ -153,7 +153,7 @@ async function importDenoKv(
 /** An opened input, with the options for importing it. */
 interface OpenedImport {
   readonly input: Input;
-  /** Opens the input again from its start; null for a pipe. */
+  /** Opens the input again from its start; null for standard input, a pipe or an empty file. */
   readonly reopen: (() => Promise<Input>) | null;
   readonly skip: number;
   readonly signal: AbortSignal;

@@ -18,12 +18,15 @@ import { printable } from "../terminal/printable.ts";
 /** The addresses of `raftkv cluster`. */
 const ENDPOINTS_DEFAULT: readonly string[] = ["localhost:8001", "localhost:8002", "localhost:8003"];
 
-/** The default of `--timeout`. It is shorter than the client's default, because a person is waiting. */
+/**
+ * The usual default of `--timeout`. It is shorter than the client's default, because a person is
+ * waiting.
+ */
 const TIMEOUT_MS_DEFAULT = 5_000;
 
 /**
- * The default of `--timeout` for a change of many keys, which an election or a brief slowdown
- * should not leave half done.
+ * The default of `--timeout` with `isBulk`, as for a rollback or a sync, which an election or a
+ * brief slowdown should not leave half done.
  */
 const TIMEOUT_MS_BULK = 30_000;
 

@@ -54,7 +54,7 @@ export async function copy(
 
 /**
  * Returns an error with the same code and outcome, and with `state` appended to its message.
- * `state` says how far the import or export got.
+ * `state` says how far the import or export got. An abort gets the code `interrupted`.
  */
 export function copyFailure(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {

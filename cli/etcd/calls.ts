@@ -1,6 +1,6 @@
 // The limits and the failures of calls over gRPC.
 
-/** The timeout of each gRPC call, and a signal that aborts all calls. */
+/** The timeout of each gRPC call, and a signal that stops further calls. */
 export interface CallTimeoutAndSignal {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;

@@ -9,8 +9,8 @@ import { printable } from "../terminal/printable.ts";
 import { type CallTimeoutAndSignal, hasGrpcStatus } from "./calls.ts";
 
 /**
- * The limits of a page. etcd counts all remaining keys for each page that it returns, so pages
- * should be large.
+ * The limits on the keys of a page, and the size to aim for. etcd counts all remaining keys for
+ * each page that it returns, so pages should be large.
  */
 const PAGE_LIMITS = { keysFirst: 16, keysMax: 10_000, bytes: 8 * 1_048_576 };
 

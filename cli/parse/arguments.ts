@@ -45,7 +45,7 @@ const VERSION_FLAGS: readonly string[] = ["--version", "-V", "-v"];
 /**
  * Finds the name of the command. Only flags that every command has may come before it.
  *
- * @throws {UsageError} for any other flag before the name
+ * @throws {UsageError} for any other flag before the name, except one of `VERSION_FLAGS`
  */
 export function splitOffCommandName(args: readonly string[]): CommandNameAndRest {
   const end = args.indexOf("--");
@@ -142,10 +142,10 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   const tooFew = () => new UsageError(`Too few arguments: raftkv ${usageOf(found)}`);
   if (command.subcommands !== undefined) throw tooFew();
   const [min, max] = command.arity ?? [0, 0];
-  // Subcommands take names, ids and paths: an empty one comes from an unset shell variable.
   if (positionals.length < min && command.mistakes?.missing !== undefined) {
     throw new UsageError(`${tooFew().message}; ${command.mistakes.missing}`);
   }
+  // Subcommands take names, ids and paths: an empty one comes from an unset shell variable.
   if (positionals.length < min || (parent && positionals.slice(0, min).includes(""))) {
     throw tooFew();
   }

@@ -112,7 +112,10 @@ function parseTimeZoneWord(word: string): DateTimeParts | null {
   return /^[+-]\d\d(?::?\d\d)?$/.test(word) || /^[a-z]{1,12}\/./.test(word) ? { zone: word } : null;
 }
 
-/** A time of day may be this far in the future before it is rejected, to allow for a slow clock. */
+/**
+ * A time of day without a date may be this far in the future before it is rejected, to allow for a
+ * slow clock.
+ */
 const FUTURE_MS_MAX = 5_000;
 
 function resolveTimeFromParts(

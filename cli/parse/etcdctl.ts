@@ -45,7 +45,7 @@ export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
 interface Token {
   /** The arguments of the command line that make up this token. */
   readonly args: readonly string[];
-  /** The long name of a flag, with its dashes; empty once a habit has translated it. */
+  /** The long name of a flag, with its dashes; empty once a rule has translated it. */
   readonly flag?: string;
   readonly value?: string | undefined;
 }

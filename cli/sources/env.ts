@@ -1,4 +1,4 @@
-// `.env` files: a name and a text in each line. Refuses lines that programs read in different ways.
+// `.env` files: entries of the form `NAME=VALUE`. Refuses lines that programs read in different ways.
 
 import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, textValue } from "./pair.ts";

@@ -49,7 +49,8 @@ interface SourceItem {
 
 /**
  * Reads all files that are neither hidden nor excluded. If a link switches to another version of the
- * folder meanwhile, as with Kubernetes and git-sync, it begins again.
+ * folder meanwhile, as with Kubernetes and git-sync, it begins again, for up to `READ_ATTEMPTS_MAX`
+ * reads.
  *
  * @throws {CommandFailure} if a file cannot be read, or a link leaves the folder
  */

@@ -1,5 +1,5 @@
-// The input of an import. Lines of JSON objects are read one by one. Any other format is read as a
-// whole, so that nothing is stored if it has an error.
+// The input of an import. Exported pairs in UTF-8, one JSON object per line, are read one by one.
+// Anything else is read as a whole, so that nothing is stored if it has a syntax error.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, detectUtf16Encoding } from "../parse/text_encoding.ts";
@@ -61,8 +61,8 @@ export interface InputOptions {
    */
   readonly skip?: number;
   /**
-   * The memory that the caller needs for each pair. It counts against the memory limit for reading
-   * a YAML file.
+   * The memory that the caller needs for each pair. If `format` is `yaml`, it counts against the
+   * memory limit for reading the file.
    */
   readonly bytesPerPair?: number;
 }
@@ -183,7 +183,7 @@ interface NdjsonFormat extends Pick<PairsWithNotes, "warning"> {
   readonly writer: Exporter;
 }
 
-/** Detects an input with one object a line; null for any other input. */
+/** Detects UTF-8 whose first line is one exported pair; null for any other input. */
 function detectNdjsonFormat(head: Uint8Array, format: Format | undefined): NdjsonFormat | null {
   if (detectUtf16Encoding(head) !== undefined) return null;
   const [line = ""] = new TextDecoder().decode(head).trimStart().split("\n", 1);

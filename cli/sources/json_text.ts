@@ -30,7 +30,7 @@ interface JsonTextWithLine {
  * Reads the pairs in one JSON text, or in several concatenated ones, as `jq` writes them.
  *
  * @param format The format; detected by the fields if not given.
- * @throws {BadLine} if it is not JSON, or has no keys
+ * @throws {BadLine} if it is not JSON, or does not have the structure of the format
  */
 export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs {
   const texts = [...splitConcatenatedJson(text)];

@@ -60,8 +60,9 @@ export interface Pair {
   /** The line it begins in, counted from 1. */
   readonly line: number;
   /**
-   * Whether the key had a lease in the source. Such a key is not imported: without its lease it
-   * would stay forever, for example as a lock without a holder.
+   * Whether the key had a lease in the source, or is that of a lock or an election in RaftKV's
+   * export. Such a key is not imported: without its lease it would stay forever, for example as a
+   * lock without a holder.
    */
   readonly isLeased?: boolean;
 }

@@ -8,7 +8,8 @@ import { decodeText } from "../parse/text_encoding.ts";
 import { type PairsWithNotes, textValue } from "./pair.ts";
 
 /**
- * Decodes a file. One that is not UTF-8 is ISO-8859-1, as for Java's resource bundles.
+ * Decodes a file. One that is neither UTF-8 nor marked as UTF-16 is ISO-8859-1, as for Java's
+ * resource bundles.
  *
  * @throws {BadLine} if it cannot be that either
  */

@@ -127,7 +127,7 @@ export class Output {
     }
   }
 
-  /** Writes in one line why the command failed, and returns its exit code. */
+  /** Writes why the command failed, and returns its exit code. */
   async fail(error: unknown): Promise<ExitCode> {
     const { stderr } = this.#context;
     const { exitCode, hint: usual, ...report } = failureReportOf(error);
@@ -180,8 +180,8 @@ function failureReportOf(error: unknown): FailureReport {
 }
 
 /**
- * The errors for corrupt files. They are matched by name, because most commands never load their
- * classes.
+ * The errors for files that are corrupt or have an unsupported format. They are matched by name,
+ * because most commands never load their classes.
  */
 const CORRUPTION_ERRORS: ReadonlySet<string> = new Set([
   "BackupDamagedError",

@@ -9,8 +9,8 @@ export interface Progress {
   readonly unit?: string;
   readonly bytes: number;
   /**
-   * The value of `bytes` at which the work is complete; undefined if it is not known, as for
-   * standard input.
+   * The value of `bytes` at which the work is complete; undefined if it is not known, as for a
+   * backup that is being received.
    */
   readonly bytesTotal: number | undefined;
   readonly elapsedMs: number;

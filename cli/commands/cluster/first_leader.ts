@@ -30,8 +30,8 @@ export class FirstLeaderWaiter implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
   readonly #logged = Promise.withResolvers<FirstLeaderResult["leader"]>();
   /**
-   * The ids of the nodes that have started. Only these are asked, because another cluster may be
-   * listening on the port of any other node.
+   * The ids of the nodes that have started, and not exited for good. Only these are asked, because
+   * another cluster may be listening on the port of any other node.
    */
   readonly #running = new Set<string>();
   /** By node id, why the node has exited for good, or why others will reject its credentials. */

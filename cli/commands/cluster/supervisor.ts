@@ -51,7 +51,7 @@ interface SupervisedNode {
   process: NodeProcess | null;
   /**
    * Whether the node has ever started. A node that exits before that is assumed to have wrong
-   * settings.
+   * settings, unless its exit code is one of `PERMANENT_EXIT_CODES`.
    */
   hasServed: boolean;
   /** The exit code with which the node was left down for good; null until then. */

@@ -38,7 +38,7 @@ const PAGE_ROWS = 500;
 
 /**
  * Yields the row of a folder, and then its largest entries. A subfolder with more than half of the
- * top folder's memory is expanded too.
+ * top folder's memory is expanded too, down to `DEPTH_MAX`, if a request can name it.
  */
 export async function* largestRows(
   client: Client,

@@ -10,7 +10,8 @@ export interface NodeView extends HealthAndStatus {
   readonly endpoint: string;
   /**
    * Whether the node served a linearizable read, still in the same term, after all nodes had been
-   * asked once. That proves that its leader has a quorum.
+   * asked once. That proves that its leader has a quorum. It is checked only if there may be rival
+   * leaders.
    */
   readonly isLeaderConfirmed?: boolean;
   /**

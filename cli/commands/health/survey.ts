@@ -36,7 +36,10 @@ export type RequestEachEndpoint = (
   request: (client: Client) => Promise<HealthAndStatus>,
 ) => Promise<readonly (NodeView | UnresponsiveEndpoint)[]>;
 
-/** The timeout for probing a member that is not among the endpoints, and is probably down. */
+/**
+ * The timeout of the first request to a member that is not among the endpoints, and is probably
+ * down.
+ */
 const PROBE_MS_MAX = 500;
 
 /**

@@ -17,8 +17,8 @@ export interface NumberedPair extends PairWithPosition {
 export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
 
 /**
- * The limits of a batch. Each unit that `sizeOf` counts takes at most three bytes, so a batch fits
- * in a request of 1.5 MiB.
+ * The limits of a batch. Each unit that `sizeOf` counts takes at most three bytes, so a batch
+ * within them fits in a request of 1.5 MiB. A larger pair is a batch of its own.
  */
 const IMPORT_BATCH_LIMITS: BatchLimits<NumberedPair> = {
   itemsMax: BATCH_PAIRS_MAX,

@@ -6,8 +6,8 @@ import type { EtcdPair } from "@raftkv/server/etcd-client";
 import type { Format, Pair } from "../../sources/pair.ts";
 
 /**
- * The largest JSON of a value that is sent through the native API. It leaves space for the key in
- * the request.
+ * The size of a value's JSON above which etcd's API is preferred to the native one. It leaves space
+ * for the key in the request.
  */
 const NATIVE_VALUE_JSON_BYTES_MAX = 1_500_000;
 

@@ -15,8 +15,8 @@ import type { ImportCounts } from "./stop_report.ts";
  */
 export const IMPORT_CONCURRENCY: number = 16;
 /**
- * The maximum total size of the transactions in flight. With more, the leader's heartbeats would be
- * late.
+ * The maximum total size of the transactions in flight, as `PairBatch` estimates it, unless there
+ * is only one. With more, the leader's heartbeats would be late.
  */
 export const IN_FLIGHT_BYTES_MAX: number = 2_097_152;
 

@@ -1,5 +1,5 @@
-// Converts a key's value into the content of its file, so that `sync` would read the same value
-// back.
+// Converts a key's value into the content of its file, as the inverse of `sync`: a `.json` file
+// normally gets the value's JSON, and any other file its bytes.
 
 import type { RawValue } from "@raftkv/client";
 import { isJsonName, readValue } from "../../sources/folder.ts";

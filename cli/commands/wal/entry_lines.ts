@@ -82,8 +82,8 @@ function toJson(value: unknown): JsonValue {
 }
 
 /**
- * Decodes a byte string (one character per byte) as UTF-8. It is safe to apply to every string,
- * because those that are not byte strings, such as the names of kinds, are ASCII.
+ * Decodes a byte string (one character per byte) as UTF-8. It is applied to every string. One that
+ * is ASCII, such as the name of a kind, or has a character above U+00FF stays unchanged.
  */
 function textOfByteString(text: string): JsonValue {
   for (let at = 0; at < text.length; at++) {
