@@ -11,10 +11,26 @@ export class AppendTimer {
   #timedIndex: LogIndex | null = null;
   #sentMs = 0;
   #lastDurationMs = 0;
+  /** The longest duration of the appends that were acknowledged since the leader's batch began. */
+  #longestMs = 0;
 
   /** Returns the duration of the last timed append, or the age of the present one if that is more. */
   durationMsAt(nowMs: number): number {
     return Math.max(this.#lastDurationMs, this.#timedIndex === null ? 0 : nowMs - this.#sentMs);
+  }
+
+  /**
+   * Like `durationMsAt`, but also counts every append that was acknowledged during the leader's
+   * current batch. An overloaded leader is late to see both its sync and the acknowledgements, and
+   * one quick append at the end must not make its disk look slow.
+   */
+  longestMsAt(nowMs: number): number {
+    return Math.max(this.#longestMs, this.durationMsAt(nowMs));
+  }
+
+  /** Records that the leader has begun to write a batch to its own disk. */
+  onBatchStarted(): void {
+    this.#longestMs = 0;
   }
 
   /**
@@ -34,6 +50,7 @@ export class AppendTimer {
     if (this.#timedIndex === null || matchIndex < this.#timedIndex) return;
     this.#timedIndex = null;
     this.#lastDurationMs = nowMs - this.#sentMs;
+    this.#longestMs = Math.max(this.#longestMs, this.#lastDurationMs);
   }
 
   /** Returns all fields as plain data. */
@@ -43,6 +60,7 @@ export class AppendTimer {
       timedIndex: this.#timedIndex,
       sentMs: this.#sentMs,
       lastDurationMs: this.#lastDurationMs,
+      longestMs: this.#longestMs,
     };
   }
 }

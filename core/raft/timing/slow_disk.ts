@@ -65,7 +65,7 @@ function followerQuorumWriteMs(state: TimingState, leader: LeaderView): number {
   return -quorumValue(state.configuration, (id) => {
     const progress = leader.progress.get(id);
     const isAhead = progress !== undefined && progress.matchIndex > state.durability.index;
-    return isAhead ? -progress.appendTimer.durationMsAt(state.nowMs) : -Infinity;
+    return isAhead ? -progress.appendTimer.longestMsAt(state.nowMs) : -Infinity;
   });
 }
 

@@ -72,6 +72,15 @@ Deno.test("a leader with a hung disk steps down as slow_disk if followers commit
 });
 
 // [E-13]
+Deno.test("one quick append does not depose a leader whose followers were as slow during the same batch", () => {
+  const harness = store(pass(write(leader()), 900));
+  pass(store(write(harness)), 500);
+  assertEquals(harness.node.role, "leader");
+  // The slow append does not count for the next batch.
+  assertEquals(stepDownOf(store(write(harness.sync()))), [1_000, "slow_disk"]);
+});
+
+// [E-13]
 Deno.test("a leader elected on slow disks does not step down while all disks stay equally slow", () => {
   for (const size of [1, 3]) {
     const harness = commit(slowLeader(1_500, size), [1_500, 6_000, 1_500, 0, 1_500]);
