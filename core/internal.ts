@@ -17,7 +17,7 @@ export {
 } from "./identity/stop_decision.ts";
 export { isIncomingVoter } from "./raft/membership/configuration.ts";
 export {
-  APPLIED_VERSION_SYMBOL,
+  APPLIED_VERSION,
   appliedVersionOf,
   LATEST_VERSION,
   oldestPeerProtocolFor,

@@ -100,14 +100,12 @@ export function oldestPeerProtocolFor(stateVersion: number): number {
  * The property under which a state machine exposes the state version that it has applied. It is a
  * symbol, so that a custom state machine cannot have it by accident.
  */
-export const APPLIED_VERSION_SYMBOL: unique symbol = Symbol("applied version");
+export const APPLIED_VERSION: unique symbol = Symbol("applied version");
 
 /**
  * Returns the state version that a state machine has applied. A node may write the formats of that
  * version. A state machine without a `set_version` command stays at version 1.
  */
 export function appliedVersionOf(machine: object): number {
-  return APPLIED_VERSION_SYMBOL in machine
-    ? machine[APPLIED_VERSION_SYMBOL] as number
-    : VERSIONS.first.state;
+  return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;
 }

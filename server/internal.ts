@@ -38,7 +38,7 @@ export type { ReplicaLoopParts } from "./node/node_options.ts";
 export { startMachineOnHost } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,
-  startNodeOnHost,
+  startNodeOn,
   type StorageFileSizes,
   type StoreNode,
 } from "./node/start_node.ts";

@@ -28,7 +28,7 @@ export type LinkEvent = "dial" | "connected" | "authenticated" | "adopted" | "br
  * - `connect`: dial a new socket.
  * - `handshake`: start the handshake on it.
  * - `drop`: close the socket, and cancel the timer and the handshake.
- * - `adoptAcceptedSocketStep`: use the accepted socket.
+ * - `adopt`: use the accepted socket.
  * - `listen`: receive messages, and detect a silent peer.
  * - `wait`: set the timer for the next attempt, if this node dials.
  * - `reportUp`, `reportDown`: report to the host that the link opened or broke.

@@ -136,7 +136,7 @@ class Parser {
     const names = new Set(["length"]);
     this.#container(array, () => {
       const name = this.#maybeName();
-      if (name !== null && isIndex(name)) this.#fail("Index used as name");
+      if (name !== null && isIndex(name)) this.#fail("An item has no name");
       if (name !== null) return this.#property(names, name);
       if (names.size > 1) this.#fail("Items come before properties");
       const holes = this.#match(/<([1-9]\d*) empty items?>/y)?.[1];

@@ -106,8 +106,8 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly historyRevisionsMax?: number;
   /** The memory that the history may take, in bytes or as `"64MiB"`; 256 MiB if not given. */
   readonly historyBytesMax?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
-  /** The size of the log that triggers a snapshot, in bytes or as `"16MiB"`; 64 MiB if not given. */
-  readonly snapshotLogBytesMin?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
+  /** The bytes of log after which the node writes a snapshot; 64 MiB if not given. `settings` takes units. */
+  readonly snapshotLogBytesMin?: number;
   /**
    * The highest cluster version that this node lets the cluster upgrade to; by default the newest
    * that its release supports.
@@ -116,8 +116,8 @@ export interface OpenOptions<Token extends TokenSource = string> {
 
   /** The most connections at a time; 10,000 if not given. */
   readonly connectionsMax?: number;
-  /** The maximum size of request line and headers, in bytes or as `"32KiB"`; 64 KiB if not given. */
-  readonly headerBytesMax?: number | `${number}${"KiB" | "MiB"}`;
+  /** The most bytes of request line and headers; 65,536 if not given. `settings` takes units. */
+  readonly headerBytesMax?: number;
   /** The time limit for a TLS handshake, and for a request's headers, in milliseconds; 10,000 if not given. */
   readonly headersMsMax?: number;
   /** The time limit for receiving a request, in milliseconds; 60,000 if not given. */

@@ -11,7 +11,7 @@ import { cappedCallTimeoutMs, type EtcdStore } from "./store.ts";
 /** The most bytes of a backup in one response, far below the limit of any client. */
 const SNAPSHOT_CHUNK_BYTES_MAX = 131_072;
 
-/** Returns the implementations of etcd's `KeysAtRevision` and `Defragment`. */
+/** Returns the implementations of etcd's `Snapshot` and `Defragment`. */
 export function maintenanceMethods(
   store: EtcdStore,
   admin: AdminService,

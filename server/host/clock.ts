@@ -51,7 +51,7 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /**
- * Calls `ring` after each interval until the returned timer is cancelled. `nextRoundMs` may shift
+ * Calls `ring` after each interval until the returned timer is cancelled. `nextAlignedTickDelayMs` may shift
  * the calls, so that they coincide with those of other timers.
  */
 export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {

@@ -11,7 +11,7 @@
 import { invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
-  APPLIED_VERSION_SYMBOL,
+  APPLIED_VERSION,
   declaredVersionsOf,
   decodeMachineEntry,
   encodeMachineEntry,
@@ -103,7 +103,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.versions.at(-1)!;
   }
 
-  get [APPLIED_VERSION_SYMBOL](): number {
+  get [APPLIED_VERSION](): number {
     return this.#head.clusterVersion;
   }
 

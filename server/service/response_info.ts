@@ -15,7 +15,8 @@ export interface ResponseInfo {
   /** The consistency of a read, which may be stronger than the request asked for. */
   readonly consistency?: Consistency;
   /**
-   * The age of the state that a stale read saw, in milliseconds: it has all writes acknowledged before.
+   * The age of the state that a stale read saw, in milliseconds: it includes every write that
+   * was acknowledged longer ago than that.
    * Undefined if the node has not read from a leader since it started.
    */
   readonly stalenessMs?: number;

@@ -1,5 +1,7 @@
 // A cluster of an earlier release that is upgraded node by node while clients of both releases write.
 
+import { fileURLToPath } from "node:url";
+import { runOrThrow } from "../../tools/run.ts";
 import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
@@ -23,10 +25,16 @@ for (const release of RELEASES) {
   );
 }
 
+/** Imports a release's client as a bundle. Its source would get the internal modules of today's core. */
+async function importClient(main: string): Promise<{ readonly connect: typeof connect }> {
+  const cwd = fileURLToPath(new URL("..", main));
+  const bundle = ["bundle", "--quiet", "--output", "client_bundle.js", "client/mod.ts"];
+  await runOrThrow(Deno.execPath(), bundle, { cwd });
+  return await import(new URL("../client_bundle.js", main).href);
+}
+
 async function upgrade(main: string, release: string): Promise<void> {
-  const then: { readonly connect: typeof connect } = await import(
-    new URL("../client/mod.ts", main).href
-  );
+  const then = await importClient(main);
   await using cluster = await Cluster.start(SMALL_LOG, { main });
   const releases = [connect, then.connect];
   await using writers = new Writers({ urls: cluster.urls, releases });

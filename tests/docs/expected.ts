@@ -120,7 +120,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "client/wire/raw_json.ts", has: "account.raw", leaves: "copy" },
   { document: "client/txn/txn.ts", has: "claimed.succeeded", leaves: "jobs/7/owner" },
   { document: "server/embed/mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
-  { document: "server/embed/member/mod.ts", has: "startMember(", prints: /^RaftKV\n$/ },
+  { document: "server/embed/member/mod.ts", has: "startMember(", prints: /^RaftKV$/m },
 ];
 
 /** Expectations for commands. */

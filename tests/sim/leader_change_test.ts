@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
-import { APPLIED_VERSION_SYMBOL } from "../../core/versions.ts";
+import { APPLIED_VERSION } from "../../core/versions.ts";
 import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
@@ -16,8 +16,7 @@ function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {
       size: 3,
       timing: ADAPTIVE_TIMING,
       windows: DEFERRING_FLOW_CONTROL,
-      createMachine: () =>
-        Object.assign(new JournalMachine(), { [APPLIED_VERSION_SYMBOL]: version }),
+      createMachine: () => Object.assign(new JournalMachine(), { [APPLIED_VERSION]: version }),
     });
     const leader = cluster.runUntilLed();
     cluster.runFor(1_500);

@@ -173,7 +173,7 @@ class TargetFolderCache {
     const old = this.#find(name);
     if (old === null || old.isFile) return { old, nearestFolder, blockingPaths: [] };
     if (old.isSymlink) return { reason: "its file is a link" };
-    if (!old.isDirectory) return { reason: "its file is not a regular file" };
+    if (!old.isDirectory) return { reason: "a device, pipe or socket exists at its path" };
     const blockingPaths = this.#target.mayDelete ? this.#pathsToClear(name, deletions) : null;
     if (blockingPaths === null) return { reason: "a folder exists at its path" };
     return { old: null, nearestFolder, blockingPaths };

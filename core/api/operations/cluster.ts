@@ -38,7 +38,7 @@ export const CLUSTER_OPERATIONS = {
     },
   },
   clients: {
-    summary: "Returns the request rate, connections and watches of each client of this node.",
+    summary: "Returns the requests a second, connections and watches of each client of this node.",
     method: "GET",
     path: "/v1/node/clients",
     subject: "Cluster",

@@ -2,7 +2,7 @@
 // for the key-value store. `../program/bank_program.ts` implements it for a program with its own
 // state machine. Machines, the operator and the checks use it, so they work with either.
 
-import { startNodeOnHost, type StoreNode } from "@raftkv/server/internal";
+import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStartOptions } from "./node_run.ts";
@@ -24,7 +24,7 @@ export interface Application {
 
 /** The key-value store, as `raftkv serve` runs it. */
 export const KV_STORE_APPLICATION: Application = {
-  start: (_, { host, config, ...options }) => startNodeOnHost(host, config, options),
+  start: (_, { host, config, ...options }) => startNodeOn(host, config, options),
   read: (client) => client.get("ready"),
   // The write is a deletion, because even a full store accepts that.
   probe: (client) => client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),

@@ -215,7 +215,7 @@ Deno.test("parseValue throws a SyntaxError with the reason or position for inval
     "BigInt64Array [1]": "Expected an element",
     "/(/": "Invalid regular expression",
     "[length: 1]": "exists already",
-    "[0: 1]": "Index used as name",
+    "[0: 1]": "no name",
     "[<4294967296 empty items>]": "too long",
     "Error { code: 1 }": "only a message",
     "KvU64(-1n)": "from 0",

@@ -1,5 +1,5 @@
 import { assertEquals, assertInstanceOf } from "@std/assert";
-import { APPLIED_VERSION_SYMBOL, ContentsOutvotedError, VERSIONS } from "@raftkv/core/internal";
+import { APPLIED_VERSION, ContentsOutvotedError, VERSIONS } from "@raftkv/core/internal";
 import {
   type ComparisonMessage,
   configurationOf,
@@ -21,7 +21,7 @@ const votersOf = (...ids: string[]) =>
 /** A member with its checker. `n1` leads. */
 class Member {
   readonly output = new ReplicaOutput<unknown>();
-  readonly machine = { revision: 3, [APPLIED_VERSION_SYMBOL]: VERSIONS.contentHashes.state };
+  readonly machine = { revision: 3, [APPLIED_VERSION]: VERSIONS.contentHashes.state };
   readonly replies: Reply<unknown>[] = [];
   readonly checker: ContentChecker;
   readonly id: NodeId;
@@ -197,7 +197,7 @@ Deno.test("content hashing takes under 1% of the slowest member's time, even wit
 
 Deno.test("contents are not hashed below the required cluster version, nor in a single-member cluster", () => {
   const group = new Group("aab");
-  for (const { machine } of group.members) machine[APPLIED_VERSION_SYMBOL]--;
+  for (const { machine } of group.members) machine[APPLIED_VERSION]--;
   assertEquals(group.run().get("n1").views, 0);
   assertEquals(new Group("a").run().get("n1").views, 0);
 });

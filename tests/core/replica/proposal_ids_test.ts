@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
-import { APPLIED_VERSION_SYMBOL } from "../../../core/versions.ts";
+import { APPLIED_VERSION } from "../../../core/versions.ts";
 import { line } from "../../support/core/journal_machine.ts";
 import { ReplicaHarness, type ReplicaHarnessOptions } from "../../support/core/replica_harness.ts";
 
@@ -11,7 +11,7 @@ const NONE = [undefined, undefined];
 /** A leader that has appended a forwarded write and one of its own client. Only n2 reads ids. */
 function leading(options: ReplicaHarnessOptions, version?: number): ReplicaHarness {
   const harness = new ReplicaHarness({ readsProposalIds: (peer) => peer === "n2", ...options });
-  if (version !== undefined) Object.assign(harness.machine, { [APPLIED_VERSION_SYMBOL]: version });
+  if (version !== undefined) Object.assign(harness.machine, { [APPLIED_VERSION]: version });
   const { term } = harness.lead().replica;
   const payload = line("a");
   harness.receive("n2", { type: "forward_request", ...FORWARDED, term, isTraced: false, payload });

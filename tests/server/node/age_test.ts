@@ -5,7 +5,7 @@ import type { Client } from "@raftkv/client";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { defineStateMachine } from "@raftkv/embed";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import { startMachineOnHost, startNodeOnHost, systemHost } from "@raftkv/server/internal";
+import { startMachineOnHost, startNodeOn, systemHost } from "@raftkv/server/internal";
 import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthTasks } from "../../../server/node/auth_tasks.ts";
@@ -45,7 +45,7 @@ async function startLarge(found: { readonly foundMemoryBytes?: number }) {
     usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, cpuMs: 0 }),
   };
   const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
-  const node = await startNodeOnHost({ ...systemHost, resources }, config);
+  const node = await startNodeOn({ ...systemHost, resources }, config);
   const get = (path: string) => node.fetch(new Request(node.url + path));
   await until("readiness", async () => (await get("/readyz")).ok);
   return { url: node.url, get, [Symbol.asyncDispose]: () => node.close() };

@@ -15,7 +15,7 @@ import {
 import { Replica } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig } from "@raftkv/server";
-import { startNodeOnHost, systemHost } from "@raftkv/server/internal";
+import { startNodeOn, systemHost } from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { ProgramMachine } from "../../../server/machine/program_machine.ts";
 import type { ReplicaLoopParts } from "../../../server/node/node_options.ts";
@@ -44,7 +44,7 @@ else await restartReplica();
 
 async function restartStore(): Promise<void> {
   await writeKeys();
-  const node = await startNodeOnHost(systemHost, config, { beforeRun: keepRecovered });
+  const node = await startNodeOn(systemHost, config, { beforeRun: keepRecovered });
   await node.service.readable(LIMIT);
   await report();
   await node.close();

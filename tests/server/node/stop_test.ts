@@ -5,7 +5,7 @@ import { loadNodeConfig, type RunningNode } from "@raftkv/server";
 import {
   type ReplicaLoopParts,
   startMachineOnHost,
-  startNodeOnHost,
+  startNodeOn,
   systemHost,
 } from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
@@ -60,7 +60,7 @@ class HeldSnapshot {
 /** Writes a key, and stops the node during a snapshot. */
 async function stopDuringSnapshot(site: InProcessCluster) {
   const held = new HeldSnapshot();
-  const node = await startNodeOnHost(systemHost, configOf(site), {
+  const node = await startNodeOn(systemHost, configOf(site), {
     onEvent: (event) => site.events.push(event),
     beforeRun: held.beforeRun,
   });

@@ -7,7 +7,7 @@ import {
   type RunningNode,
   type StartOptions,
 } from "@raftkv/server";
-import { startNodeOnHost, type StoreNode, systemHost } from "@raftkv/server/internal";
+import { startNodeOn, type StoreNode, systemHost } from "@raftkv/server/internal";
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
 import { HeldLinks } from "./held_links.ts";
 import { Ports } from "./ports.ts";
@@ -131,7 +131,7 @@ export class InProcessCluster implements AsyncDisposable {
     const listen = given.listen ?? this.address(name);
     const flags = { listen, data: this.path(name), ...this.#options.flags, ...given };
     const host = this.#links?.hostOf(name) ?? systemHost;
-    const node = await startNodeOnHost(host, loadNodeConfig({ flags, env: {}, file: null }), {
+    const node = await startNodeOn(host, loadNodeConfig({ flags, env: {}, file: null }), {
       onEvent: (event) => this.events.push(event),
       signal: AbortSignal.any([signal, this.#ended.signal]),
     });
