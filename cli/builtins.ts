@@ -2,6 +2,6 @@
 // of such a module would take as long as the rest of a short command.
 
 /** Returns `node:path`. */
-export function nodePath(): typeof import("node:path") {
+export function loadNodePathModule(): typeof import("node:path") {
   return globalThis.process.getBuiltinModule("node:path");
 }

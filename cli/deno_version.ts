@@ -3,11 +3,11 @@
 import { CommandFailure } from "./failures.ts";
 
 /** The oldest Deno release that can lock a data directory, which a node needs. */
-const OLDEST_FOR_NODES = "2.7.0";
+const NODE_CAPABLE_DENO_VERSION_MIN = "2.7.0";
 /** Before this release, a TLS connection may hang at its end, or crash the process in a write. */
-const OLDEST_WITHOUT_FAULTS = "2.9.5";
+const TLS_STABLE_DENO_VERSION_MIN = "2.9.5";
 
-const UPGRADE_ADVICE = `upgrade to Deno ${OLDEST_WITHOUT_FAULTS} or later with deno upgrade`;
+const UPGRADE_ADVICE = `upgrade to Deno ${TLS_STABLE_DENO_VERSION_MIN} or later with deno upgrade`;
 
 /**
  * Returns a warning if this Deno release is too old for some commands, or has bugs that affect
@@ -19,12 +19,12 @@ export function checkDenoVersion(
   version: string,
   { startsNodes }: { readonly startsNodes: boolean },
 ): string | null {
-  if (isOlder(version, OLDEST_FOR_NODES)) {
+  if (isOlder(version, NODE_CAPABLE_DENO_VERSION_MIN)) {
     if (!startsNodes) return `Deno ${version} is too old for some commands; ${UPGRADE_ADVICE}`;
     const message = `Cannot start a node: Deno ${version} is too old; ${UPGRADE_ADVICE}`;
     throw new CommandFailure(message, { code: "node_failed" });
   }
-  if (!startsNodes || !isOlder(version, OLDEST_WITHOUT_FAULTS)) return null;
+  if (!startsNodes || !isOlder(version, TLS_STABLE_DENO_VERSION_MIN)) return null;
   return `Deno ${version} has faults that can stall or crash a node with TLS; ${UPGRADE_ADVICE}`;
 }
 

@@ -42,7 +42,7 @@ export const EXIT: {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** Exit codes of a node after which a restart with the same data would fail again. */
-export const PERMANENT_EXIT_CODES: readonly number[] = [
+export const NO_RESTART_EXIT_CODES: readonly number[] = [
   EXIT.damaged,
   EXIT.diverged,
   EXIT.lost,

@@ -16,7 +16,7 @@ const LOADING_FLAGS_WITH_VALUE: readonly string[] = [
 ];
 
 /** The flags that take a value only after an equals sign. */
-const SWITCHES: readonly string[] = [
+const LOADING_SWITCHES: readonly string[] = [
   "--cached-only",
   "--frozen",
   "--frozen-lockfile",
@@ -39,6 +39,6 @@ export function pickModuleLoadingFlags(args: readonly string[]): string[] {
       return [`${arg}=${next}`];
     }
     const [name = ""] = arg.split("=");
-    return LOADING_FLAGS_WITH_VALUE.includes(name) || SWITCHES.includes(name) ? [arg] : [];
+    return LOADING_FLAGS_WITH_VALUE.includes(name) || LOADING_SWITCHES.includes(name) ? [arg] : [];
   });
 }

@@ -6,9 +6,9 @@ import { processStat, readProcFile } from "./process_table.ts";
  * The numbers of the signals that a process may inherit as ignored, from `nohup` or from `&` in a
  * script. SIGINT is left out, because it always stops a command.
  */
-export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
+export const IGNORABLE_SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
 
-type IgnorableSignal = keyof typeof SIGNAL_NUMBERS;
+type IgnorableSignal = keyof typeof IGNORABLE_SIGNAL_NUMBERS;
 
 /** Returns Deno's arguments before the script; none if they cannot be read. */
 export function denoArguments(): readonly string[] {
@@ -30,8 +30,8 @@ export function signalsIgnoredAtStart(): readonly IgnorableSignal[] | null {
 function readIgnoredSignals(): readonly IgnorableSignal[] | null {
   const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(readProcFile("self", "status")) ?? [];
   if (lastDigit === undefined) return null;
-  const bitOf = (name: IgnorableSignal) => 1 << (SIGNAL_NUMBERS[name] - 1);
-  const mask = parseInt(lastDigit, 16) | (hasInputOfNohup() ? bitOf("SIGHUP") : 0);
+  const bitOf = (name: IgnorableSignal) => 1 << (IGNORABLE_SIGNAL_NUMBERS[name] - 1);
+  const mask = parseInt(lastDigit, 16) | (isStdinWriteOnlyAsUnderNohup() ? bitOf("SIGHUP") : 0);
   return (["SIGHUP", "SIGQUIT"] as const).filter((name) => (mask & bitOf(name)) !== 0);
 }
 
@@ -39,7 +39,7 @@ function readIgnoredSignals(): readonly IgnorableSignal[] | null {
  * Whether standard input is open only for writing, which is how GNU `nohup` replaces a terminal.
  * This detects `nohup` even behind npm's launcher, in which Node resets all ignored signals.
  */
-function hasInputOfNohup(): boolean {
+function isStdinWriteOnlyAsUnderNohup(): boolean {
   return /^flags:\s*\d*1$/m.test(readProcFile("self", "fdinfo/0"));
 }
 

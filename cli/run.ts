@@ -33,7 +33,7 @@ async function runLine(given: CliContext, args: readonly string[]): Promise<numb
   // Before the line is parsed, because its errors are written as JSON, too.
   const output = new Output(streams, { isJson: splitAtDashes(args).before.includes("--json") });
   try {
-    if (args === context.args) await checkRuntime(context, output);
+    if (args === context.args) await checkDenoVersionForCommand(context, output);
     const translated = await translateIfEtcdctl(args);
     return await (translated === null
       ? dispatch(args, { context, output })
@@ -49,7 +49,10 @@ async function runLine(given: CliContext, args: readonly string[]): Promise<numb
 }
 
 /** Runs before a command is loaded, which may already fail on an old Deno. */
-async function checkRuntime({ args, denoVersion }: CliContext, output: Output): Promise<void> {
+async function checkDenoVersionForCommand(
+  { args, denoVersion }: CliContext,
+  output: Output,
+): Promise<void> {
   if (denoVersion === undefined) return;
   const name = args.find((arg) => !arg.startsWith("-"));
   const startsNodes = (name === "serve" || name === "cluster") && !asksForHelp(args);

@@ -3,12 +3,12 @@
 import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
 import type { Flag } from "./flag.ts";
-import { connectFor, createOutageNotes } from "./connect/connection.ts";
+import { createOutageNotes, openCommandClient } from "./connect/connection.ts";
 import { lostDashesHint } from "./parse/dashes.ts";
 import { parseDurationMsFlag, parseSecondsFlag } from "./parse/units.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure } from "./failures.ts";
-import { stopSignal, waitForAnyAbort } from "./stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "./stop_signal.ts";
 import { printable } from "./terminal/printable.ts";
 import { tokenFromEnvironment } from "./connect/credentials.ts";
 
@@ -53,9 +53,9 @@ export async function runWhileHolding(
     const note = "flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM";
     await output.note(note + lostDashesHint(context.args));
   }
-  using stop = stopSignal(context, { holdsKey: true });
+  using stop = listenForStop(context, { holdsKey: true });
   const notes = createOutageNotes(invocation);
-  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
+  await using client = openCommandClient(invocation, { isLong: true, onError: notes.onError });
   // The wait for the lock lasts through any outage. At the start a failure more likely means a
   // wrong address, so check once.
   await client.health({ signal: stop.signal });

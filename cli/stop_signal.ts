@@ -11,7 +11,7 @@ export interface StopSignal extends Disposable {
  * Listens for requests to stop the program. With `holdsKey`, for a command that must release a lock
  * or delete a key before it exits, SIGQUIT counts as such a request too.
  */
-export function stopSignal(context: CliContext, { holdsKey = false } = {}): StopSignal {
+export function listenForStop(context: CliContext, { holdsKey = false } = {}): StopSignal {
   const controller = new AbortController();
   const stop = () =>
     controller.abort(new DOMException("The program was asked to stop", "AbortError"));

@@ -1,7 +1,7 @@
 // Runs a child program as transparently as the context allows, and forwards signals to it.
 
 import type { CliContext } from "./context.ts";
-import { stopSignal, waitForAnyAbort } from "./stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "./stop_signal.ts";
 
 /**
  * The options for a supervised program: variables to add or withhold, and a hook that runs before a
@@ -27,7 +27,7 @@ export async function supervise(
     ...Object.entries(defaults).filter(([name]) => !isSet(name)),
     ...withheld.filter(isSet).map((name) => [name, ""]),
   ]);
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const prepared = new AbortController();
   waitForAnyAbort(stop.signal).then(() => hooks.beforeSignal?.("SIGTERM")).then(() =>
     prepared.abort()

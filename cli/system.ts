@@ -29,8 +29,8 @@ export function systemContext(script: string): SystemContext {
       return Deno.stdin.readable;
     },
     isInteractive: Deno.stdin.isTerminal(),
-    stdout: createOutputSink(Deno.stdout, { isJournal: isJournal(1) }),
-    stderr: createOutputSink(Deno.stderr, { isJournal: isJournal(2) }),
+    stdout: createOutputSink(Deno.stdout, { isJournal: isSystemdJournalStream(1) }),
+    stderr: createOutputSink(Deno.stderr, { isJournal: isSystemdJournalStream(2) }),
     env: readEnvIfPermitted,
     openFile: async (path) => {
       const file = await Deno.open(path);
@@ -60,7 +60,7 @@ function readEnvIfPermitted(name: string): string | undefined {
 }
 
 /** Whether a stream goes to systemd's journal: it is the socket in `JOURNAL_STREAM`. */
-function isJournal(descriptor: number): boolean {
+function isSystemdJournalStream(descriptor: number): boolean {
   const journal = readEnvIfPermitted("JOURNAL_STREAM");
   if (journal === undefined) return false;
   const stream = fstatOrNull(descriptor);

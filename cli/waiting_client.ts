@@ -2,7 +2,7 @@
 
 import type { ConnectedClient } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
-import { connectFor, endpointsOf, noteRetriedError } from "./connect/connection.ts";
+import { endpointsOf, noteRetriedError, openCommandClient } from "./connect/connection.ts";
 import { printable } from "./terminal/printable.ts";
 
 /** Callbacks for the failures that a waiting client survives. */
@@ -47,6 +47,6 @@ export function connectOutageTolerant(
     noteRetriedError(invocation, error);
     listeners.onError?.(error);
   };
-  const client = connectFor(invocation, { isLong: true, onAllRefused, onError });
+  const client = openCommandClient(invocation, { isLong: true, onAllRefused, onError });
   return { client, tell, [Symbol.asyncDispose]: () => client.close() };
 }

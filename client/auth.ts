@@ -145,7 +145,7 @@ export interface Auth {
 }
 
 /** Implements {@linkcode Auth} by sending its requests through `requester`. */
-export function authCalls(requester: Requester): Auth {
+export function createAuthMethods(requester: Requester): Auth {
   const change = async (call: Call<unknown>, options: RequestOptions = {}) => {
     await requester.admin(call, options);
   };

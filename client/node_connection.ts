@@ -63,7 +63,7 @@ export class NodeConnection {
   ): Promise<{ readonly body: ResponseOf<Name>; readonly headers: Headers }> {
     const call = callOf(op, fields);
     const response = await this.#fetch(call);
-    const body = await bodyOf(response, call);
+    const body = await readBodyOrThrowFailure(response, call);
     return call.check(body) ? { body, headers: response.headers } : throwNoResponse();
   }
 
@@ -78,7 +78,7 @@ export class NodeConnection {
       "if-none-match": `"${known?.modRevision ?? 0}"`,
     });
     if (known && response.status === 304) return known;
-    await bodyOf(response, operation);
+    await readBodyOrThrowFailure(response, operation);
     const header = (name: string) => response.headers.get(`raftkv-${name}`);
     return {
       bytes: new Uint8Array(await response.arrayBuffer().catch(throwNoResponse)),
@@ -105,7 +105,10 @@ export class NodeConnection {
 }
 
 /** Returns the content of a response, or throws its failure. */
-async function bodyOf(response: Response, operation: OperationRequest): Promise<unknown> {
+async function readBodyOrThrowFailure(
+  response: Response,
+  operation: OperationRequest,
+): Promise<unknown> {
   const result = await readAttemptResult(response, operation.op).catch(throwNoResponse);
   if (result.kind === "success") return result.body;
   const { failure } = result;
@@ -123,7 +126,7 @@ function isMutatingRequest({ op }: OperationRequest): boolean {
   return specOf(op).method !== "GET";
 }
 
-const NO_RESPONSE = {
+const NO_RESPONSE_ERROR_FIELDS = {
   code: "timeout",
   message: "The node does not respond.",
   retryable: true,
@@ -131,5 +134,5 @@ const NO_RESPONSE = {
 } as const;
 
 function throwNoResponse(): never {
-  throw new KvError(NO_RESPONSE.message, NO_RESPONSE);
+  throw new KvError(NO_RESPONSE_ERROR_FIELDS.message, NO_RESPONSE_ERROR_FIELDS);
 }

@@ -180,6 +180,6 @@ function requiredRevision(condition: WriteCondition): number | null | undefined 
 }
 
 /** Picks the request fields `consistency` and `revision` out of a read's options. */
-export function readFields({ consistency, revision }: ReadOptions): OperationFields {
+export function consistencyAndRevisionOf({ consistency, revision }: ReadOptions): OperationFields {
   return { consistency, revision };
 }

@@ -10,7 +10,7 @@ export function closestString(word: string, known: readonly string[]): string | 
   const distanceMax = Math.max(1, Math.floor(word.length / 3));
   let best: { readonly candidate: string; readonly distance: number } | undefined;
   for (const candidate of known) {
-    const distance = levenshteinDistance(word, candidate);
+    const distance = damerauLevenshteinDistance(word, candidate);
     if (distance <= distanceMax && distance < (best?.distance ?? Infinity)) {
       best = { candidate, distance };
     }
@@ -22,7 +22,7 @@ export function closestString(word: string, known: readonly string[]): string | 
  * Returns the edit distance of two strings: how many letters must be changed, added, removed or
  * swapped with their neighbour to turn `a` into `b`.
  */
-export function levenshteinDistance(a: string, b: string): number {
+export function damerauLevenshteinDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (let i = 1; i <= a.length; i += 1) {

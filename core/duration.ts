@@ -19,7 +19,7 @@ export const UNIT_MS = {
   year: 31_536_000_000,
 } as const;
 
-const SHORT_NAMES: Readonly<Record<keyof typeof UNIT_MS, readonly string[]>> = {
+const ABBREVIATIONS_BY_UNIT: Readonly<Record<keyof typeof UNIT_MS, readonly string[]>> = {
   millisecond: ["ms", "msec", "msecs", "millis"],
   second: ["s", "sec", "secs"],
   minute: ["m", "min", "mins"],
@@ -31,7 +31,9 @@ const SHORT_NAMES: Readonly<Record<keyof typeof UNIT_MS, readonly string[]>> = {
 
 const UNIT_MS_BY_SPELLING: ReadonlyMap<string, number> = new Map(
   Object.entries(UNIT_MS).flatMap(([unit, unitMs]) =>
-    [unit, `${unit}s`, ...SHORT_NAMES[unit as keyof typeof UNIT_MS]].map((name) => [name, unitMs])
+    [unit, `${unit}s`, ...ABBREVIATIONS_BY_UNIT[unit as keyof typeof UNIT_MS]].map((
+      name,
+    ) => [name, unitMs])
   ),
 );
 

@@ -4,15 +4,15 @@
  * @module
  */
 
-export { urlSwapMoves } from "./raft/membership/membership.ts";
+export { membersWithSwappedUrls } from "./raft/membership/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
 export {
-  checkNodeIdentity,
+  decideWhetherNodeMustStop,
   type IdentityDecision,
   type IdentityObservation,
-  type MemberList,
   type NodeWithClusterSetting,
   type OwnMembership,
+  type QuorumConfirmedMemberList,
   type StopDecision,
 } from "./identity/stop_decision.ts";
 export { isIncomingVoter } from "./raft/membership/configuration.ts";
@@ -27,14 +27,14 @@ export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { memberNamed } from "./raft/membership/member_name.ts";
 export { memberReplacementChange } from "./replica/healing.ts";
 export { isLearnerQuotaTooSmall } from "./replica/learner_quota.ts";
-export { freeBytes } from "./codec/free_bytes.ts";
+export { freeIfTransient } from "./codec/free_bytes.ts";
 export { allocateTransientBytes, copyIfTransient } from "./codec/transient_bytes.ts";
-export { decodeIfSetQuotas, encodeRequest } from "./kv/commands/command_codec.ts";
+export { decodeIfSetQuotas, encodeCallerAndCommand } from "./kv/commands/command_codec.ts";
 export { quotaForExistingStore } from "./kv/memory/quota.ts";
 export {
   isHistoryMuchShorter,
   isHistoryOverLimit,
-  MemoryFootprint,
+  PlannedWritesFootprint,
   predictRetentionEffect,
   type RetentionEffect,
   REVISION_LIMIT_SLACK_FACTOR,
@@ -57,8 +57,9 @@ export {
   isCustomMachineEntry,
   type SetVersionEntry,
 } from "./machine/entry.ts";
-export { declaredVersionsOf, MachineVersionError } from "./machine/machine_versions.ts";
+export { MachineVersionError, validateDeclaredVersions } from "./machine/machine_versions.ts";
 export {
+  createMachineSnapshotRestorer,
   encodeMachineSnapshot,
   formatStateHash,
   INITIAL_MACHINE_HEAD,
@@ -66,7 +67,6 @@ export {
   MACHINE_MAGIC_BYTES,
   type MachineSnapshot,
   type MachineSnapshotHeader,
-  machineSnapshotReader,
 } from "./machine/snapshot.ts";
 export {
   type OldReaderRestrictions,
@@ -81,8 +81,8 @@ export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_r
 export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
 export {
   type EntrySource,
-  recoveredCount,
   recoveredEntries,
+  recoveredEntryCount,
   releaseEntries,
   withLazyEntries,
 } from "./raft/log/recovered_entries.ts";

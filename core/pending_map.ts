@@ -6,7 +6,7 @@
 // until the next full garbage collection.
 
 /** The number of slots. A map with more entries works, but stores the older ones in a `Map`. */
-const SLOTS = 1_024;
+const SLOT_COUNT = 1_024;
 
 /**
  * A map from integer keys to objects, backed by a fixed array of slots. It works best with
@@ -14,8 +14,8 @@ const SLOTS = 1_024;
  */
 export class PendingMap<Key extends number, Value extends object> {
   /** The last key of each slot, or -1. */
-  readonly #keys: number[] = new Array(SLOTS).fill(-1);
-  readonly #values: (Value | undefined)[] = new Array(SLOTS).fill(undefined);
+  readonly #keys: number[] = new Array(SLOT_COUNT).fill(-1);
+  readonly #values: (Value | undefined)[] = new Array(SLOT_COUNT).fill(undefined);
   /** The overflow: entries whose slot was taken by a later key. */
   readonly #displaced = new Map<Key, Value>();
   #size = 0;
@@ -27,14 +27,14 @@ export class PendingMap<Key extends number, Value extends object> {
 
   /** Returns the value of `key`, or undefined. */
   get(key: Key): Value | undefined {
-    const at = key % SLOTS;
+    const at = key % SLOT_COUNT;
     return this.#keys[at] === key ? this.#values[at] : this.#displaced.get(key);
   }
 
   /** Sets the value of `key`. */
   set(key: Key, value: Value): void {
     this.take(key);
-    const at = key % SLOTS;
+    const at = key % SLOT_COUNT;
     const older = this.#values[at];
     if (older !== undefined) this.#displaced.set(this.#keys[at] as Key, older);
     this.#keys[at] = key;
@@ -46,7 +46,7 @@ export class PendingMap<Key extends number, Value extends object> {
   take(key: Key): Value | undefined {
     const value = this.get(key);
     if (value === undefined) return undefined;
-    const at = key % SLOTS;
+    const at = key % SLOT_COUNT;
     if (this.#keys[at] === key) this.#values[at] = undefined;
     else this.#displaced.delete(key);
     this.#size--;
@@ -57,7 +57,7 @@ export class PendingMap<Key extends number, Value extends object> {
   entries(): readonly (readonly [Key, Value])[] {
     if (this.#size === 0) return [];
     const entries: [Key, Value][] = [...this.#displaced];
-    for (let at = 0; at < SLOTS; at++) {
+    for (let at = 0; at < SLOT_COUNT; at++) {
       const value = this.#values[at];
       if (value !== undefined) entries.push([this.#keys[at] as Key, value]);
     }

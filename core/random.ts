@@ -19,7 +19,7 @@ export function drawId(random: Random): number {
  * @param seed Any integer, as a number or a bigint; equal seeds give equal sequences.
  */
 export function pcg32(seed: number | bigint): Random {
-  const start = BigInt.asUintN(64, INCREMENT + BigInt.asUintN(64, BigInt(seed)));
+  const start = BigInt.asUintN(64, PCG_INCREMENT + BigInt.asUintN(64, BigInt(seed)));
   let high = Number(start >> 32n);
   let low = Number(start & 0xffff_ffffn);
 
@@ -29,14 +29,15 @@ export function pcg32(seed: number | bigint): Random {
     // 32-bit product exactly but not a 64-bit one.
     const low0 = low & 0xffff;
     const low1 = low >>> 16;
-    const middle = low1 * FACTOR_LOW_0 + ((low0 * FACTOR_LOW_0) >>> 16);
-    const carried = low0 * FACTOR_LOW_1 + (middle & 0xffff);
-    const productHigh = low1 * FACTOR_LOW_1 + Math.floor(middle / 0x1_0000) +
+    const middle = low1 * PCG_MULTIPLIER_BITS_0_TO_15 +
+      ((low0 * PCG_MULTIPLIER_BITS_0_TO_15) >>> 16);
+    const carried = low0 * PCG_MULTIPLIER_BITS_16_TO_31 + (middle & 0xffff);
+    const productHigh = low1 * PCG_MULTIPLIER_BITS_16_TO_31 + Math.floor(middle / 0x1_0000) +
       Math.floor(carried / 0x1_0000);
-    const crossed = Math.imul(high, FACTOR_LOW) + Math.imul(low, FACTOR_HIGH);
-    const sum = (Math.imul(low, FACTOR_LOW) >>> 0) + INCREMENT_LOW;
+    const crossed = Math.imul(high, PCG_MULTIPLIER_LOW_32) + Math.imul(low, PCG_MULTIPLIER_HIGH_32);
+    const sum = (Math.imul(low, PCG_MULTIPLIER_LOW_32) >>> 0) + PCG_INCREMENT_LOW_32;
     low = sum >>> 0;
-    high = (productHigh + crossed + INCREMENT_HIGH + (sum > 0xffff_ffff ? 1 : 0)) >>> 0;
+    high = (productHigh + crossed + PCG_INCREMENT_HIGH_32 + (sum > 0xffff_ffff ? 1 : 0)) >>> 0;
   };
 
   advance();
@@ -53,10 +54,10 @@ export function pcg32(seed: number | bigint): Random {
   };
 }
 
-const INCREMENT = 1442695040888963407n;
-const INCREMENT_HIGH = 0x14057b7e;
-const INCREMENT_LOW = 0xf767814f;
-const FACTOR_HIGH = 0x5851f42d;
-const FACTOR_LOW = 0x4c957f2d;
-const FACTOR_LOW_1 = FACTOR_LOW >>> 16;
-const FACTOR_LOW_0 = FACTOR_LOW & 0xffff;
+const PCG_INCREMENT = 1442695040888963407n;
+const PCG_INCREMENT_HIGH_32 = 0x14057b7e;
+const PCG_INCREMENT_LOW_32 = 0xf767814f;
+const PCG_MULTIPLIER_HIGH_32 = 0x5851f42d;
+const PCG_MULTIPLIER_LOW_32 = 0x4c957f2d;
+const PCG_MULTIPLIER_BITS_16_TO_31 = PCG_MULTIPLIER_LOW_32 >>> 16;
+const PCG_MULTIPLIER_BITS_0_TO_15 = PCG_MULTIPLIER_LOW_32 & 0xffff;

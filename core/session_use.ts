@@ -7,7 +7,7 @@
  */
 
 /** The two clocks by which the idle time of a session is measured. */
-export interface SessionClock {
+export interface MonotonicAndWallClock {
   /** Returns the monotonic time, which stands still while the machine sleeps. */
   nowMs(): number;
   /** Returns the wall-clock time, which may jump backwards. */
@@ -24,12 +24,12 @@ const REUSABLE_SESSION_IDLE_MS_MAX = 60_000;
  * Tracks when the store last confirmed a session, to tell whether the session is still safe to use.
  */
 export class SessionIdleTracker {
-  readonly #clock: SessionClock;
+  readonly #clock: MonotonicAndWallClock;
   #nowMs = 0;
   #dateMs = 0;
 
   /** Begins with a session that has just been opened. */
-  constructor(clock: SessionClock) {
+  constructor(clock: MonotonicAndWallClock) {
     this.#clock = clock;
     this.confirm();
   }

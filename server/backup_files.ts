@@ -10,9 +10,9 @@ import { systemDisk } from "./host/system_disk.ts";
 import { systemRandomBytes } from "./host/system_random.ts";
 import {
   parseScheduledBackupNames,
-  prepareTempBackupPath,
   readHeader,
   type ScheduledBackup,
+  sweepDraftsAndPickNewPath,
   withStoreStartTime,
   writeBackup,
 } from "./backups/files.ts";
@@ -58,7 +58,7 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
  */
 export async function newDraftIn(directory: string): Promise<string> {
   const host = { clock: systemClock, disk: systemDisk, randomBytes: systemRandomBytes };
-  return await prepareTempBackupPath(directory, host);
+  return await sweepDraftsAndPickNewPath(directory, host);
 }
 
 /**

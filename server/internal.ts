@@ -30,7 +30,10 @@ export {
 } from "./host/host.ts";
 export { seededRandom } from "./host/random.ts";
 export { systemHost } from "./host/system_host.ts";
-export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/protocol/protobuf.ts";
+export {
+  decode as decodeProtobuf,
+  maybeEncodeSmallGrpcMessage as encodeProtobuf,
+} from "./etcd/protocol/protobuf.ts";
 export { messageTypeNamed as protobufTypeOf } from "./etcd/protocol/message_type.ts";
 export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
 export { HpackDecoder } from "./listener/http2/hpack.ts";

@@ -11,5 +11,8 @@ export { DurableBeforePromisedRule } from "./invariants/durable_promises.ts";
 export { DurableTermRule } from "./invariants/durable_terms.ts";
 export { OneVotePerTermRule } from "./invariants/one_vote.ts";
 export { shrink, type ShrinkableSimulator } from "./run/shrink.ts";
-export { checkLastApplied, checkRecovered } from "./storage/check_recovered.ts";
+export {
+  checkAndRecordLastApplied,
+  checkRecoveredAndAdoptSnapshot,
+} from "./storage/check_recovered.ts";
 export { type DiskWait, vfsWithLatency } from "./storage/virtual_vfs.ts";

@@ -40,7 +40,7 @@ interface MemorySnapshot {
 }
 
 /** The state that survives a crash. */
-interface Disk {
+interface SimulatedDurableState {
   hardState: HardState;
   base: LogPosition;
   entries: StoredEntry[];
@@ -50,7 +50,7 @@ interface Disk {
 
 /** A store in memory. Each call takes effect when it resolves. */
 export class MemoryStore implements Storage {
-  readonly #disk: Disk;
+  readonly #disk: SimulatedDurableState;
   readonly #pause: (() => Promise<void>) | undefined;
   #staged:
     | { readonly meta: SnapshotMeta; readonly chunks: Uint8Array[]; sizeBytes: number }
@@ -231,7 +231,7 @@ const KEPT_SNAPSHOT_COUNT = 2;
  * Returns the state for a restart. The newest snapshot replaces a log that does not hold its last
  * entry.
  */
-function recoverStateFromDisk(disk: Disk): DurableState {
+function recoverStateFromDisk(disk: SimulatedDurableState): DurableState {
   const { hardState, base, entries, snapshots } = disk;
   const snapshot = snapshots[0]?.meta ?? null;
   if (snapshot === null) return { hardState, snapshot, base, entries: [...entries] };
@@ -242,7 +242,7 @@ function recoverStateFromDisk(disk: Disk): DurableState {
   return { hardState, snapshot, base: snapshot.last, entries: [] };
 }
 
-function termAtIndex({ base, entries }: Disk, index: LogIndex): Term | null {
+function termAtIndex({ base, entries }: SimulatedDurableState, index: LogIndex): Term | null {
   if (index === base.index) return base.term;
   return entries[index - base.index - 1]?.term ?? null;
 }

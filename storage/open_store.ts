@@ -46,21 +46,25 @@ import { LostLogError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
 import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_record.ts";
-import { INCARNATION_NAME, MISSING_LOG_REASON } from "./directory/incarnation.ts";
+import { INCARNATION_FILE_NAME, MISSING_LOG_REASON } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
 import {
+  executeRecoveryPlan,
   initializeLog,
-  type OpenedDirectory,
+  type OpenedLogAndSnapshots,
   removeUnfinished,
-  repairLog,
 } from "./recovery/repair.ts";
 import { ProgressMeter, type ReadProgress } from "./read_progress.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery/recovery_plan.ts";
 import { ReservedSpace } from "./directory/reserved_space.ts";
 import { parseSegmentHeader, SEGMENT_VERSION_MAX } from "./wal/segment.ts";
-import { findSegments, segmentFilesIn } from "./wal/segment_files.ts";
+import { readAndScanSegments, segmentFilesIn } from "./wal/segment_files.ts";
 import { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
-import { findSnapshots, type FoundSnapshot, tryLoading } from "./snapshot/find_snapshots.ts";
+import {
+  findAndVerifySnapshots,
+  type FoundSnapshot,
+  tryLoadingIntoRestorer,
+} from "./snapshot/find_snapshots.ts";
 import {
   closeOnFailure,
   type Directory,
@@ -145,7 +149,7 @@ export async function readIdentity(
   const names = await directory.list();
   const [first] = segmentFilesIn(names);
   if (first === undefined) {
-    if (!names.includes(INCARNATION_NAME)) return null;
+    if (!names.includes(INCARNATION_FILE_NAME)) return null;
     // Peers would accept the node under its old incarnation, although it has lost its votes.
     throw new LostLogError({ file: path, offsetBytes: null, reason: MISSING_LOG_REASON });
   }
@@ -228,7 +232,7 @@ interface RecoveryOptions extends StoreOptions {
 async function recoverDirectory(
   directory: Directory,
   options: RecoveryOptions,
-): Promise<OpenedDirectory & { readonly lastApplied: LogPosition | null }> {
+): Promise<OpenedLogAndSnapshots & { readonly lastApplied: LogPosition | null }> {
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
   const plan = await planRecoveryAndLoadSnapshot(directory, { ...options, names });
@@ -239,7 +243,7 @@ async function recoverDirectory(
   if (lastApplied === null) await removeAppliedRecord(directory);
   const opened = plan === null
     ? await initializeLog(directory, identity)
-    : await repairLog(directory, { plan, segmentBytesMax });
+    : await executeRecoveryPlan(directory, { plan, segmentBytesMax });
   return { ...opened, lastApplied };
 }
 
@@ -253,21 +257,24 @@ async function planRecoveryAndLoadSnapshot(
 ): Promise<RecoveryPlan | null> {
   const { names, identity, restorer, onUnloadable, onProgress = () => {} } = options;
   const meter = await ProgressMeter.over(directory, { names, onProgress });
-  const segments = await findSegments(directory, { names, meter });
+  const segments = await readAndScanSegments(directory, { names, meter });
   const planWith = (snapshots: readonly FoundSnapshot[]) =>
     planRecovery({ segments, snapshots }, { path: directory.path, identity });
-  let snapshots = await findSnapshots(directory, { names, meter });
+  let snapshots = await findAndVerifySnapshots(directory, { names, meter });
   let plan = planWith(snapshots);
   while (restorer !== undefined && plan?.snapshots[0] !== undefined) {
     const { last } = plan.snapshots[0].meta;
     const place = snapshots.findIndex(({ index }) => index === last.index);
-    const tried = await tryLoading(directory, { found: snapshots[place]!, restorer: restorer() });
+    const tried = await tryLoadingIntoRestorer(directory, {
+      found: snapshots[place]!,
+      restorer: restorer(),
+    });
     if (tried.refusal === undefined) break;
     const older = snapshots.slice(place + 1).map(({ name }) => name);
     snapshots = [
       ...snapshots.slice(0, place),
       tried,
-      ...await findSnapshots(directory, { names: older }),
+      ...await findAndVerifySnapshots(directory, { names: older }),
     ];
     plan = planWith(snapshots);
     onUnloadable?.(new Error(`Cannot load "${tried.name}": ${tried.refusal.message}`));

@@ -2,7 +2,7 @@
 
 import { parseSegmentSequence } from "./wal/segment.ts";
 import { parseSnapshotFileIndex } from "./snapshot/snapshot_header.ts";
-import { type Directory, sizeOf } from "./vfs/vfs.ts";
+import { type Directory, fileSizeBytesOf } from "./vfs/vfs.ts";
 
 /** How much of a data directory has been read so far, for progress reports. */
 export interface ReadProgress {
@@ -39,7 +39,7 @@ export class ProgressMeter {
     const sizes = new Map<string, number>();
     for (const name of names) {
       if (parseSegmentSequence(name) === null && parseSnapshotFileIndex(name) === null) continue;
-      sizes.set(name, await sizeOf(directory, name));
+      sizes.set(name, await fileSizeBytesOf(directory, name));
     }
     return new ProgressMeter(sizes, onProgress);
   }

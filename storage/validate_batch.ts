@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/raft";
 
 /** The part of a batch that is written to disk: term and vote, entries and repairs. */
-export type WrittenBatch = Omit<PersistBatch, "ticket">;
+export type BatchWithoutTicket = Omit<PersistBatch, "ticket">;
 
 /** The end points of the stored log and its term and vote, against which a new batch is validated. */
 export interface StoredLogBoundsAndHardState {
@@ -33,7 +33,7 @@ export interface StoredLogBoundsAndHardState {
  * @throws {InvariantViolation} if it does
  */
 export function validateBatch(
-  { hardState, entries, repairs }: WrittenBatch,
+  { hardState, entries, repairs }: BatchWithoutTicket,
   stored: StoredLogBoundsAndHardState,
 ): void {
   if (hardState !== null) checkHardState(hardState, stored.hardState);

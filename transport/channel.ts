@@ -2,7 +2,7 @@
 // bytes arrive, however long their frame takes.
 
 import { invariant, LIMITS, unreachable } from "@raftkv/core";
-import { freeBytes } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/internal";
 import { encodeMessageFrame, encodePingFrame, parseFrame } from "./frame.ts";
 import type { MeshLimits } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
@@ -82,7 +82,7 @@ export class Channel {
     const waiting = this.#socket.bufferedBytes;
     if (waiting + message.length > this.#context.limits.sendBufferBytesMax) return false;
     const frame = encodeMessageFrame(message);
-    this.#socket.send(frame, () => freeBytes(frame));
+    this.#socket.send(frame, () => freeIfTransient(frame));
     this.#keepalive.onSent();
     return true;
   }

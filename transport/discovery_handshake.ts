@@ -77,7 +77,7 @@ export function dialDiscovery(
   const envelope = { versionMin: versions.min, versionMax: versions.max, clusterId, from: nodeId };
   const hello = {
     ...envelope,
-    to: ANY_RECIPIENT,
+    to: WILDCARD_RECIPIENT_ID,
     nonce: freshNonce(self),
     incarnation: self.incarnation,
   };
@@ -142,7 +142,7 @@ export function acceptDiscovery(
 }
 
 /** The wildcard recipient id in the first frame, since another member may now own the dialed URL. */
-const ANY_RECIPIENT = "*";
+const WILDCARD_RECIPIENT_ID = "*";
 
 function reasonToRefusePeer(
   { clusterId, nodeId, versions }: Identity,

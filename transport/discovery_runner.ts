@@ -3,7 +3,7 @@
 import { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptDiscovery, dialDiscovery, type DiscoveryHandler } from "./discovery_handshake.ts";
-import type { LinkContext } from "./peer_link.ts";
+import type { SharedLinkDependencies } from "./peer_link.ts";
 import { peerUrlOf } from "./peer_socket.ts";
 
 /** A node's side of peer discovery, including the choice of the URLs to dial in each round. */
@@ -29,7 +29,7 @@ export interface FoundNode {
  * delays no other.
  */
 export class DiscoveryRunner {
-  readonly #context: LinkContext;
+  readonly #context: SharedLinkDependencies;
   readonly #rounds: DiscoveryRoundPlanner;
   readonly #onFound: (node: FoundNode) => void;
   /** For each URL with an attempt in progress, the function that aborts it. */
@@ -37,7 +37,7 @@ export class DiscoveryRunner {
   #cancelRound: () => void;
 
   constructor(
-    context: LinkContext,
+    context: SharedLinkDependencies,
     rounds: DiscoveryRoundPlanner,
     onFound: (node: FoundNode) => void,
   ) {

@@ -5,7 +5,7 @@
 // one is refused.
 
 import type { Refusal } from "./handshake_frame.ts";
-import type { LinkContext, PeerLink } from "./peer_link.ts";
+import type { PeerLink, SharedLinkDependencies } from "./peer_link.ts";
 
 /**
  * Tracks the processes that have dialed with one peer's id, and refuses the later one if two are
@@ -13,7 +13,7 @@ import type { LinkContext, PeerLink } from "./peer_link.ts";
  */
 export class DuplicateProcessDetector {
   readonly #link: PeerLink;
-  readonly #context: Pick<LinkContext, "timers" | "limits">;
+  readonly #context: Pick<SharedLinkDependencies, "timers" | "limits">;
   #current: string | null = null;
   /** The ids of the peer's earlier processes, oldest first. */
   #former: readonly string[] = [];
@@ -24,7 +24,7 @@ export class DuplicateProcessDetector {
    */
   #waiting: { readonly run: string; readonly cancel: () => void } | null = null;
 
-  constructor(link: PeerLink, context: Pick<LinkContext, "timers" | "limits">) {
+  constructor(link: PeerLink, context: Pick<SharedLinkDependencies, "timers" | "limits">) {
     this.#link = link;
     this.#context = context;
   }
@@ -42,7 +42,7 @@ export class DuplicateProcessDetector {
     if (this.#current !== null && this.#link.isUp) {
       const { timers, limits } = this.#context;
       const cancel = timers.setTimer(
-        REDIAL_DELAYS_TO_WAIT * limits.delayMsMax,
+        NEW_PROCESS_HOLD_REDIAL_PERIODS * limits.delayMsMax,
         () => this.stopWaiting(),
       );
       this.#waiting = { run, cancel };
@@ -79,4 +79,4 @@ export class DuplicateProcessDetector {
 const FORMER_PROCESSES_MAX = 8;
 
 /** A new process is held back for this many times the longest delay between two dial attempts. */
-const REDIAL_DELAYS_TO_WAIT = 5;
+const NEW_PROCESS_HOLD_REDIAL_PERIODS = 5;

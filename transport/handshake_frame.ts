@@ -3,7 +3,7 @@
 // follow a `confirm` frame, or the `refuse` that responds to it. PROTOCOL.md describes the layout.
 
 /** The first protocol version whose handshake exchanges member lists. */
-export const VERSION_MEMBER_LISTS = 4;
+export const FIRST_VERSION_WITH_MEMBER_LISTS = 4;
 
 /** Size of every handshake frame in bytes, without an appended member list. */
 export const HANDSHAKE_FRAME_BYTES = 283;
@@ -116,7 +116,7 @@ export function encodeIdField(id: string): Uint8Array<ArrayBuffer> {
 }
 
 /** Whether a text is an incarnation: 32 lower-case hex digits, not all of them zero. */
-export function isIncarnation(text: string): boolean {
+export function isValidDataDirectoryId(text: string): boolean {
   return /^(?!0+$)[\da-f]{32}$/.test(text);
 }
 
@@ -138,7 +138,7 @@ export function encodeProcessId(run: string): Uint8Array<ArrayBuffer> {
 /** Returns the id of the dialer's process from a hello; null if the dialer's release sends none. */
 export function parseProcessId({ proof }: HandshakeFrame): string | null {
   const hex = proof.subarray(0, INCARNATION_BYTES).toHex();
-  return isIncarnation(hex) ? hex : null;
+  return isValidDataDirectoryId(hex) ? hex : null;
 }
 
 /** Encodes a frame. Its ids must be encodable. */
@@ -181,7 +181,7 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
   const nonce = bytes.slice(NONCE_OFFSET, PROOF_OFFSET);
   const proof = bytes.slice(PROOF_OFFSET, INCARNATION_OFFSET);
   const hex = bytes.subarray(INCARNATION_OFFSET, HANDSHAKE_FRAME_BYTES).toHex();
-  const incarnation = isIncarnation(hex) ? hex : null;
+  const incarnation = isValidDataDirectoryId(hex) ? hex : null;
   return {
     ok: true,
     frame: {
@@ -208,7 +208,7 @@ export function beginsDiscovery(bytes: Uint8Array): boolean {
 function mayCarryMemberList(bytes: Uint8Array): boolean {
   const [code = 0, , versionMax = 0] = bytes.subarray(KIND_OFFSET);
   const kind = HANDSHAKE_KINDS[code - 1];
-  return versionMax >= VERSION_MEMBER_LISTS && (kind === "confirm" || kind === "refuse");
+  return versionMax >= FIRST_VERSION_WITH_MEMBER_LISTS && (kind === "confirm" || kind === "refuse");
 }
 
 function parseIdField(bytes: Uint8Array, at: number): string | null {

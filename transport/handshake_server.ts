@@ -3,7 +3,7 @@
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptHandshake, type AuthorizePeer, type Claim } from "./handshake.ts";
 import { beginsDiscovery, type Refusal } from "./handshake_frame.ts";
-import type { LinkContext } from "./peer_link.ts";
+import type { SharedLinkDependencies } from "./peer_link.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 
 /** The callbacks through which the mesh decides about incoming connections, and takes them over. */
@@ -41,7 +41,7 @@ interface PendingPeer {
 
 /** Runs the handshakes of accepted sockets, a limited number at a time. */
 export class HandshakeServer {
-  readonly #context: LinkContext;
+  readonly #context: SharedLinkDependencies;
   readonly #handlers: HandshakeHandlers;
   readonly #pending = new Set<PendingPeer>();
   /**
@@ -51,7 +51,7 @@ export class HandshakeServer {
   readonly #reported = new Set<string>();
   #serial = 0;
 
-  constructor(context: LinkContext, handlers: HandshakeHandlers) {
+  constructor(context: SharedLinkDependencies, handlers: HandshakeHandlers) {
     this.#context = context;
     this.#handlers = handlers;
   }

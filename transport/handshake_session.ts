@@ -50,7 +50,7 @@ type ExpectedFrame = {
 };
 
 /** Zero values for the fields that not every frame uses. */
-const ZERO_FIELDS = {
+const UNUSED_FRAME_FIELD_DEFAULTS = {
   refusal: null,
   nonce: new Uint8Array(NONCE_BYTES),
   proof: new Uint8Array(PROOF_BYTES),
@@ -88,8 +88,10 @@ export class HandshakeSession implements Handshake {
   }
 
   /** Sends a frame. Fields that are not given are zero. */
-  send(frame: Omit<HandshakeFrame, keyof typeof ZERO_FIELDS> & Partial<HandshakeFrame>): void {
-    if (!this.#over) this.#io.send(encodeHandshake({ ...ZERO_FIELDS, ...frame }));
+  send(
+    frame: Omit<HandshakeFrame, keyof typeof UNUSED_FRAME_FIELD_DEFAULTS> & Partial<HandshakeFrame>,
+  ): void {
+    if (!this.#over) this.#io.send(encodeHandshake({ ...UNUSED_FRAME_FIELD_DEFAULTS, ...frame }));
   }
 
   /** Ends the handshake with a result. */

@@ -14,12 +14,12 @@ export type {
 } from "./discovery_handshake.ts";
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";
 export { SocketMesh } from "./mesh.ts";
-export { LINK_HEADERS, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
-export { type DialExtras, dialWsWithExtras } from "./open_mesh.ts";
-export { peerSocketOfWs, type WsSocket } from "./peer_socket.ts";
+export { LINK_ID_HEADER_NAMES, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
+export { type DialHeadersAndCallbacks, dialWsWithExtras } from "./open_mesh.ts";
+export { peerSocketOfWs, type WsPackageWebSocket } from "./peer_socket.ts";
 export { connectTcp, hasTls } from "./tcp.ts";
 export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
-export { connectTls, type ConnectTlsOptions, handshakeAsClient } from "./tls/connect.ts";
+export { connectTls, type ConnectTlsOptions, unverifiedClientHandshake } from "./tls/connect.ts";
 export { bareHostOfUrl } from "./tls/names.ts";
 export { CA_AS_PEER_REASON, faultOfDates, isWithinValidity, type Role } from "./tls/path_rules.ts";
 export { PathSearch } from "./tls/path_search.ts";

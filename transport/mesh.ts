@@ -9,10 +9,15 @@ import {
 } from "@raftkv/core";
 import { ClosingSockets } from "./closing_sockets.ts";
 import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
-import { ID_BYTES_MAX, isEncodableId, isIncarnation, type Refusal } from "./handshake_frame.ts";
+import {
+  ID_BYTES_MAX,
+  isEncodableId,
+  isValidDataDirectoryId,
+  type Refusal,
+} from "./handshake_frame.ts";
 import { type DiscoveryRoundPlanner, DiscoveryRunner } from "./discovery_runner.ts";
 import { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
-import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
+import { type LinkReport, PeerLink, type SharedLinkDependencies } from "./peer_link.ts";
 import type { DialPeer, PeerSocket } from "./peer_socket.ts";
 import { peerAuthenticatorOf, rotatingAuthenticator } from "./proof.ts";
 import { type DialerClaim, HandshakeServer } from "./handshake_server.ts";
@@ -93,7 +98,7 @@ export function openMeshOver(options: MeshOptions): Mesh {
 /** A node's connections to all its peers. Beyond `Mesh`, it also runs peer discovery. */
 export class SocketMesh implements Mesh {
   readonly #nodeId: NodeId;
-  readonly #context: LinkContext;
+  readonly #context: SharedLinkDependencies;
   readonly #handshakeServer: HandshakeServer;
   readonly #links = new Map<string, PeerLink>();
   /** For each peer, the sequence number of the newest accepted socket that passed the handshake. */
@@ -109,7 +114,7 @@ export class SocketMesh implements Mesh {
     requireId("cluster id", options.clusterId);
     requireId("node id", nodeId);
     const { incarnation = null, randomBytes = systemRandomBytes } = options;
-    if (incarnation !== null && !isIncarnation(incarnation)) {
+    if (incarnation !== null && !isValidDataDirectoryId(incarnation)) {
       throw new RangeError(`Cannot use incarnation "${incarnation}": It must be 32 hex digits`);
     }
     this.#nodeId = nodeId;

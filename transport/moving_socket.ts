@@ -9,7 +9,7 @@ import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_
  * The HTTP headers with which a dialer opens a link, or moves it to a new connection. The value of
  * each is the link's random id.
  */
-export const LINK_HEADERS = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
+export const LINK_ID_HEADER_NAMES = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
 
 /** The one-byte frame with which the acceptor asks the dialer for a new connection. */
 const REDIAL_REQUEST_FRAME = 0x23;
@@ -20,7 +20,7 @@ const END_OF_OLD_CONNECTION_FRAME = 0x24;
  * The most bytes of frames from the new connection to hold back until the old one is drained: twice
  * a full send buffer.
  */
-export const HELD_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
+export const FRAMES_HELD_IN_MOVE_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
 /** The memory overhead of a held frame, in addition to its bytes. */
 const HELD_FRAME_OVERHEAD_BYTES = 128;
 
@@ -167,7 +167,7 @@ export class MovingSocket implements PeerSocket {
   #hold(bytes: Uint8Array): void {
     const move = this.#move!;
     move.heldBytes += bytes.length + HELD_FRAME_OVERHEAD_BYTES;
-    if (move.heldBytes > HELD_BYTES_MAX) this.terminate();
+    if (move.heldBytes > FRAMES_HELD_IN_MOVE_BYTES_MAX) this.terminate();
     else move.held.push(bytes.slice());
   }
 

@@ -1,6 +1,6 @@
 // The transport of a node over WebSockets.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { systemLookups } from "./lookup.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
@@ -47,7 +47,7 @@ export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
 }
 
 /** Extra headers and callbacks for a socket that a node dials. */
-export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
+export interface DialHeadersAndCallbacks extends Pick<ConnectTlsOptions, "onServer"> {
   /** Further headers of the request. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Called once the socket has closed, whoever listens to it. */
@@ -58,14 +58,14 @@ export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
 export function dialWsWithExtras(
   url: string,
   tls: DialCertificates,
-  { headers = {}, onServer, onEnd }: DialExtras,
+  { headers = {}, onServer, onEnd }: DialHeadersAndCallbacks,
 ): PeerSocket {
   const ended = new AbortController();
   const createConnection: ClientOptions["createConnection"] = (_options, onDone) => {
     const { signal } = ended;
     const connecting = hasTls(url)
       ? connectTls(url, { ...tls, protocol: "http/1.1", signal, onServer })
-      : connectTcp(addressOf(new URL(url)), signal);
+      : connectTcp(hostAndPortOf(new URL(url)), signal);
     connecting.then((socket) => onDone(null, socket), (error) => signal.aborted || onDone(error));
   };
   const webSocket = new WebSocket(url, {

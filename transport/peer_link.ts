@@ -13,7 +13,7 @@ import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./lin
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
 
 /** The options that all links of a mesh share. */
-export interface LinkContext extends ChannelContext {
+export interface SharedLinkDependencies extends ChannelContext {
   /** The identity of this node. */
   readonly self: Identity;
   /** Receiver of messages and connection changes. */
@@ -64,7 +64,7 @@ export class PeerLink {
   readonly #id: NodeId;
   /** Whether this node has the smaller id, and so is the one that normally dials. */
   readonly #isDialer: boolean;
-  readonly #context: LinkContext;
+  readonly #context: SharedLinkDependencies;
   readonly #backoff: Backoff;
   /** The peer, with its latest known URLs and incarnation. */
   #peer: Peer;
@@ -97,7 +97,7 @@ export class PeerLink {
   readonly #reported = new Set<string>();
   #droppedCount = 0;
 
-  constructor(peer: Peer, isDialer: boolean, context: LinkContext) {
+  constructor(peer: Peer, isDialer: boolean, context: SharedLinkDependencies) {
     this.#id = peer.id;
     this.#peer = peer;
     this.#isDialer = isDialer;

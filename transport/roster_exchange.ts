@@ -28,7 +28,7 @@ export function memberListField(
  *
  * @param sender The peer's hello or welcome, whose ids its proof covers.
  */
-export function acceptsMemberList(
+export function deliverAndCheckPeerMemberList(
   exchange: RosterExchange | undefined,
   { sender, roster }: { readonly sender: HandshakeFrame; readonly roster: Uint8Array | undefined },
 ): boolean {

@@ -6,7 +6,10 @@ import type { Certificates } from "../../server/config/credential_files.ts";
 import { messageTypeNamed } from "../../server/etcd/protocol/message_type.ts";
 import type { Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
-import { encode, encodeInChunks } from "../../server/etcd/protocol/protobuf.ts";
+import {
+  encodeInChunks,
+  maybeEncodeSmallGrpcMessage,
+} from "../../server/etcd/protocol/protobuf.ts";
 import type { GrpcClient } from "../../tests/support/harness/protocols/grpc_client.ts";
 import type { Pairs } from "./system.ts";
 
@@ -26,7 +29,7 @@ export function callOf<Name extends MethodName>(
   request: Encodable<typeof METHODS[Name]["request"]>,
 ): GrpcCall {
   const type = messageTypeNamed(METHODS[name].request);
-  const body = encode(type, request) ??
+  const body = maybeEncodeSmallGrpcMessage(type, request) ??
     concatBytes([...encodeInChunks(type, request)].filter((piece) => piece !== null));
   return { name, path: METHODS[name].grpcPath, body, responseBytesMin: HEADER_BYTES_MIN };
 }

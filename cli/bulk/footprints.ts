@@ -4,8 +4,8 @@
 import type { Client, RawValue, RollbackChange, StoredEntry } from "@raftkv/client";
 import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
-import { MemoryFootprint } from "@raftkv/core/internal";
-import { sizeOfText } from "../sources/stored_form.ts";
+import { PlannedWritesFootprint } from "@raftkv/core/internal";
+import { utf8ByteLength } from "../sources/stored_form.ts";
 import { nullIfRefused } from "./undo_check.ts";
 
 /**
@@ -14,7 +14,7 @@ import { nullIfRefused } from "./undo_check.ts";
  */
 export interface ChangeEstimate {
   /** The memory and revisions that the change adds; null if the token may not read the keys. */
-  readonly footprint: MemoryFootprint | null;
+  readonly footprint: PlannedWritesFootprint | null;
   /**
    * The number of replaced values that a rollback may be unable to restore, because they have a
    * lease or a TTL, or exceed the limits of a transaction.
@@ -30,7 +30,7 @@ const PAGE_KEYS = 1_000;
 
 /** Adds up the writes of a change. */
 class ChangeEstimateBuilder implements ChangeEstimate {
-  readonly footprint = new MemoryFootprint();
+  readonly footprint = new PlannedWritesFootprint();
   unrestorable = 0;
   isUndoAtomic = true;
   readonly #undo = new Batch(ROLLBACK_BATCH_LIMITS);
@@ -43,7 +43,10 @@ class ChangeEstimateBuilder implements ChangeEstimate {
     key: string,
     { old, sizeBytes }: { old: StoredEntry | null; sizeBytes: number | null },
   ): void {
-    this.footprint.add(sizeOfText(key), { before: old && sizeOfValue(old.raw), after: sizeBytes });
+    this.footprint.add(utf8ByteLength(key), {
+      before: old && estimateStoredValueBytes(old.raw),
+      after: sizeBytes,
+    });
     if (old !== null && mayBeUnrestorable(old)) this.unrestorable++;
     this.isUndoAtomic &&= this.#undo.maybeAdd({ key, past: old });
   }
@@ -80,7 +83,9 @@ export function measureRollback(
   client: Client,
   changes: readonly RollbackChange[],
 ): Promise<ChangeEstimate> {
-  const sizes = new Map(changes.map(({ key, past }) => [key, past && sizeOfValue(past.raw)]));
+  const sizes = new Map(
+    changes.map(({ key, past }) => [key, past && estimateStoredValueBytes(past.raw)]),
+  );
   return measureWrites(client, { sizes, revisions: countRollbackTransactions(changes) });
 }
 
@@ -129,7 +134,7 @@ async function* readEntriesCoveringKeys(
 ): AsyncGenerator<StoredEntry> {
   // The bounds of a range must be UTF-8 and within the key size limit, and the end bound is one
   // byte longer than the last key. Other keys are read by their common prefix.
-  const isBound = (key: string) => key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax;
+  const isBound = (key: string) => key.isWellFormed() && utf8ByteLength(key) < LIMITS.keyBytesMax;
   const others = given.filter((key) => !isBound(key));
   if (others.length > 0) {
     yield* client.list({ prefix: commonKeyPrefix(others), pageSize: PAGE_KEYS });
@@ -155,16 +160,16 @@ function commonKeyPrefix(keys: readonly string[]): string {
 }
 
 function mayBeUnrestorable({ key, raw, lease }: StoredEntry): boolean {
-  return lease !== undefined || !key.isWellFormed() || sizeOfText(key) > LIMITS.keyBytesMax ||
-    sizeOfValue(raw) > LIMITS.valueBytesMax;
+  return lease !== undefined || !key.isWellFormed() || utf8ByteLength(key) > LIMITS.keyBytesMax ||
+    estimateStoredValueBytes(raw) > LIMITS.valueBytesMax;
 }
 
 /**
  * Returns the stored size of a value, or up to two bytes more. It also counts any white space
  * between JSON tokens, which a node removes.
  */
-export function sizeOfValue(raw: RawValue): number {
+export function estimateStoredValueBytes(raw: RawValue): number {
   const { json, encoding } = raw;
   if (encoding === "base64") return Math.floor((json.length - 2) * 3 / 4);
-  return json.startsWith('"') && json.includes("\\") ? raw.bytes.length : sizeOfText(json);
+  return json.startsWith('"') && json.includes("\\") ? raw.bytes.length : utf8ByteLength(json);
 }

@@ -5,11 +5,11 @@ import type { Invocation } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../failures.ts";
 import { countWithNoun } from "../parse/units.ts";
-import { stopSignal } from "../stop_signal.ts";
+import { listenForStop } from "../stop_signal.ts";
 import { withProgress } from "../terminal/progress.ts";
 
 /** A change of many keys. */
-export interface LongChange<T> {
+export interface InterruptibleBulkChange<T> {
   /** The noun for messages, such as `rollback`. */
   readonly name: string;
   /** The number of keys to change. */
@@ -27,9 +27,9 @@ export interface LongChange<T> {
  */
 export async function runInterruptible<T>(
   { context, output }: Invocation,
-  { name, total, advice, work }: LongChange<T>,
+  { name, total, advice, work }: InterruptibleBulkChange<T>,
 ): Promise<T> {
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   let done = 0;
   try {
     return await output.track(withProgress(

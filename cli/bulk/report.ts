@@ -26,7 +26,7 @@ export interface AppliedChange {
  * Prints the result of a change and, if `showsUndo` is set and the history may still allow it, the
  * command that undoes it. Returns whether the history allows that undo.
  */
-export async function reportChange(
+export async function reportChangeAndOfferUndo(
   invocation: Invocation,
   { check, measured, rollbacks, showsUndo, json, text }: AppliedChange,
 ): Promise<UndoResultFields> {

@@ -5,7 +5,7 @@ import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
 import {
   isHistoryMuchShorter,
-  MemoryFootprint,
+  PlannedWritesFootprint,
   predictRetentionEffect,
   type RetentionEffect,
   REVISION_LIMIT_SLACK_FACTOR,
@@ -72,7 +72,7 @@ export class UndoCheck {
   }
 
   /** Whether the store would be full after a change; false if that is not known. */
-  fillsStore(change: MemoryFootprint | null): boolean {
+  fillsStore(change: PlannedWritesFootprint | null): boolean {
     const memory = this.#before?.history?.memory;
     return memory !== undefined && change !== null && wouldExhaustQuota(memory, change);
   }
@@ -81,14 +81,14 @@ export class UndoCheck {
    * Whether a change will certainly grow the store beyond its quota. The store counts as full a
    * little below the quota, and that margin covers the error in the estimate `change`.
    */
-  exceedsQuota(change: MemoryFootprint | null): boolean {
+  exceedsQuota(change: PlannedWritesFootprint | null): boolean {
     const memory = this.#before?.history?.memory;
     if (memory === undefined || change === null || change.liveBytes <= 0) return false;
     return memory.usedBytes - memory.historyBytes + change.liveBytes > memory.quotaBytes;
   }
 
   /** Returns a warning if a change would fill the store; null otherwise. */
-  quotaWarning(change: MemoryFootprint | null): string | null {
+  quotaWarning(change: PlannedWritesFootprint | null): string | null {
     return this.fillsStore(change)
       ? "this would fill the store's quota, and a full store refuses writes"
       : null;
@@ -103,7 +103,7 @@ export class UndoCheck {
    * Whether `revision` is expected to remain in the history after `change`. Call
    * `predictHistoryLoss` first.
    */
-  expectsToKeep(revision: number, change: MemoryFootprint | null): boolean {
+  expectsToKeep(revision: number, change: PlannedWritesFootprint | null): boolean {
     const before = this.#before;
     if (before?.history === undefined || change === null) return true;
     const end = before.revision + change.revisions;
@@ -119,7 +119,9 @@ export class UndoCheck {
    * @param change The estimated size of the change; null if it is unknown; `compacts` if the
    * command itself compacts the history.
    */
-  async predictHistoryLoss(change: MemoryFootprint | "compacts" | null): Promise<string | null> {
+  async predictHistoryLoss(
+    change: PlannedWritesFootprint | "compacts" | null,
+  ): Promise<string | null> {
     const before = this.#before;
     if (before === null || change === null) return null;
     // A new store is at revision 1.
@@ -150,7 +152,8 @@ export class UndoCheck {
   async #watch(): Promise<void> {
     const node = await this.#client.describeNode();
     if (
-      predictHistoryEffect(node, new MemoryFootprint()) === "kept" && !this.#isShortenedAt(node)
+      predictHistoryEffect(node, new PlannedWritesFootprint()) === "kept" &&
+      !this.#isShortenedAt(node)
     ) {
       return;
     }
@@ -262,7 +265,7 @@ export class UndoCheck {
 
 function predictHistoryEffect(
   { history, revision, compactRevision }: NodeAnswer,
-  change: MemoryFootprint,
+  change: PlannedWritesFootprint,
 ): RetentionEffect {
   if (history === undefined) return "kept";
   return predictRetentionEffect({ ...history, revisions: revision - compactRevision }, change);

@@ -27,7 +27,7 @@ export function processIdentityOf({ pid, startTicks }: ProcessStat): string {
  * that the pid cannot have been reused.
  * @param mark The name of an environment variable that was given only to this program.
  */
-export function trackDescendants(pid: number, mark: string): () => ProcessStat[] {
+export function createDescendantLister(pid: number, mark: string): () => ProcessStat[] {
   const program = processStat(pid);
   if (program === null) return () => [];
   const sessions = [processStat("self")?.session, pid];

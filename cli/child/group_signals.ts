@@ -16,7 +16,7 @@ while trapped=; do
 done`;
 
 /** How long to wait for a sender that signals one process after another, as systemd does. */
-const SENDER_DELAY_MS = 50;
+const GROUP_SIGNAL_WAIT_MS = 50;
 /** A parent such as `deno task` gets the group's signal too, and repeats it within this time. */
 const REPEATED_SIGNAL_WINDOW_MS = 250;
 const SHELL_RESPONSE_MS_MAX = 1_000;
@@ -46,7 +46,7 @@ export class GroupSignalDetector implements AsyncDisposable {
 
   /** Waits until the shell has reported the signals that are on their way. */
   async settle(): Promise<void> {
-    await pause(SENDER_DELAY_MS, this.#ended.signal);
+    await pause(GROUP_SIGNAL_WAIT_MS, this.#ended.signal);
     if (this.#ended.signal.aborted) return;
     // The shell runs its traps before it responds, however busy the machine is.
     const probe = new AbortController();

@@ -3,7 +3,7 @@
 import { pause } from "../pause.ts";
 import { type ProcessStat, processStat } from "../process_table.ts";
 import { onAbort } from "../stop_signal.ts";
-import { processIdentityOf, signalIfSameProcess, trackDescendants } from "./descendants.ts";
+import { createDescendantLister, processIdentityOf, signalIfSameProcess } from "./descendants.ts";
 import type { ProcessTickClock } from "./start_clock.ts";
 import { SigtermDelayPolicy } from "./stop_delays.ts";
 
@@ -14,9 +14,9 @@ const SLOW_STOP_NOTICE_MS = 3_000;
  * How long before this process notices a signal the program's trap handler may already have started
  * a clean-up process, in clock ticks.
  */
-const SIGNAL_DELAY_TICKS = 5;
-/** The upper bound for `SIGNAL_DELAY_TICKS` on a busy machine. */
-const SIGNAL_DELAY_TICKS_MAX = 100;
+const SIGNAL_NOTICE_LAG_TICKS = 5;
+/** The upper bound for `SIGNAL_NOTICE_LAG_TICKS` on a busy machine. */
+const SIGNAL_NOTICE_LAG_TICKS_MAX = 100;
 
 interface StopOptions {
   /** Sends SIGTERM to the program alone. */
@@ -47,7 +47,7 @@ export class ChildProcessTree {
   ) {
     this.#pid = child.pid;
     this.#clock = clock;
-    this.#listProcesses = trackDescendants(child.pid, mark);
+    this.#listProcesses = createDescendantLister(child.pid, mark);
     child.status.then(() => this.#ended.abort());
   }
 
@@ -70,12 +70,14 @@ export class ChildProcessTree {
     const noticedTicks = this.#clock();
     const ownGroup = processStat("self")?.group;
     const members = this.scan().filter(({ group }) => group === ownGroup);
-    this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - SIGNAL_DELAY_TICKS);
+    this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - SIGNAL_NOTICE_LAG_TICKS);
     this.#groupCheck = isForGroup.then((isForAll) => {
       if (!isForAll) return;
       for (const each of members) {
         // A process that has no handler and is still alive probably did not get the signal.
-        const delayTicks = each.catchesSigterm ? SIGNAL_DELAY_TICKS : SIGNAL_DELAY_TICKS_MAX;
+        const delayTicks = each.catchesSigterm
+          ? SIGNAL_NOTICE_LAG_TICKS
+          : SIGNAL_NOTICE_LAG_TICKS_MAX;
         if (each.startTicks < noticedTicks - delayTicks) {
           this.#signalled.add(processIdentityOf(each));
         } else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
@@ -85,7 +87,7 @@ export class ChildProcessTree {
 
   /** Stops the program, and then the descendants that it leaves behind. Resolves when none is left. */
   async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
-    this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - SIGNAL_DELAY_TICKS);
+    this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - SIGNAL_NOTICE_LAG_TICKS);
     let processes = this.scan();
     // If the lock is lost and the scan shows the program, it gets SIGTERM below, with its
     // descendants.

@@ -2,7 +2,7 @@
 // the user had started it directly.
 
 import { CommandFailure, reasonOf } from "../failures.ts";
-import { SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
+import { IGNORABLE_SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
 import type { SuperviseOptions } from "../supervise.ts";
 
 const SIG_IGN = 1n;
@@ -19,7 +19,7 @@ export function spawn(
   env: Readonly<Record<string, string>>,
 ): Deno.ChildProcess {
   try {
-    using _ = restoreIgnoredSignals();
+    using _ = reignoreSignalsUntilDisposed();
     return new Deno.Command(name, { args, env }).spawn();
   } catch (error) {
     throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
@@ -75,7 +75,7 @@ function withoutVariables<T>(names: readonly string[], work: () => T): T {
  * listened for it. Starting the program through a shell would also work, but the shell would drop
  * variables such as `a.b`, and hide that the program is missing.
  */
-function restoreIgnoredSignals(): Disposable | null {
+function reignoreSignalsUntilDisposed(): Disposable | null {
   const ignored = signalsIgnoredAtStart() ?? [];
   const libc = ignored.length === 0 ? null : openLibc();
   if (libc === null) return null;
@@ -83,7 +83,7 @@ function restoreIgnoredSignals(): Disposable | null {
   const undo = new DisposableStack();
   undo.defer(() => libc.close());
   for (const name of ignored) {
-    const number = SIGNAL_NUMBERS[name];
+    const number = IGNORABLE_SIGNAL_NUMBERS[name];
     const action = new Uint8Array(SIGACTION_STRUCT_BYTES);
     sigaction(number, null, action);
     signal(number, SIG_IGN);

@@ -12,7 +12,7 @@ export type ProcessTickClock = () => number;
  * Starts a program, and returns it with a `ProcessTickClock` that is calibrated against the program's
  * start time.
  */
-export function spawnWithClock(
+export function spawnAndCalibrateTickClock(
   spawn: () => Deno.ChildProcess,
 ): { readonly child: Deno.ChildProcess; readonly clock: ProcessTickClock } {
   const beforeTicks = nowTicks();

@@ -1,14 +1,14 @@
 // `raftkv audit`: shows who changed what.
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import {
   type AbsoluteRevisionOrTime,
   parseRevisionOrTimeFlag,
   resolveRelativeTime,
-  WHEN_HELP,
+  WHEN_ARGUMENT_HELP,
 } from "../parse/revision_or_time.ts";
 
 /** The `raftkv audit` command, which turns audit logging on or off, and prints the audit log. */
@@ -42,7 +42,7 @@ export const auditCommand: Command = {
         value: "WHEN",
         summary: "print only the lines since this revision or time",
       }],
-      details: [WHEN_HELP],
+      details: [WHEN_ARGUMENT_HELP],
       examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
       job: "print",
       run: printAuditLog,
@@ -59,7 +59,7 @@ export const auditCommand: Command = {
 };
 
 async function setAudit(invocation: Invocation, audit: boolean): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   await client.auth.configure({ audit });
   await invocation.output.result({ json: { audit }, text: `the audit is ${audit ? "on" : "off"}` });
   return EXIT.ok;
@@ -67,7 +67,7 @@ async function setAudit(invocation: Invocation, audit: boolean): Promise<ExitCod
 
 async function printAuditLog(invocation: Invocation<never, "since">): Promise<ExitCode> {
   const since = parseRevisionOrTimeFlag(invocation.flags, "since");
-  await using client = connectFor(invocation, { isInOrder: true });
+  await using client = openCommandClient(invocation, { isInOrder: true });
   const point = since && await resolveRelativeTime(client, since);
   const lines = await client.auditLog().catch((error) => {
     throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, {
@@ -101,7 +101,7 @@ async function* linesSince(
 }
 
 async function showLastKeyChange(invocation: Invocation, name: string): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const json = await client.auth.lastChange(name);
   const { modRevision, author } = json;
   const origin = author === null

@@ -2,10 +2,10 @@
 
 import { KvError } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
-import { showToken } from "../terminal/show_token.ts";
+import { showTokenOrRevoke } from "../terminal/show_token.ts";
 
 /** Enables and disables authentication. */
 export const authCommand: Command = {
@@ -43,17 +43,17 @@ export const authCommand: Command = {
 
 async function enable(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   let token: string | undefined;
   if ((await client.auth.status()).token === null) {
     const created = await output.track(client.auth.createToken("root", { roles: ["root"] }))
       .catch(throwIfRootTokenExists);
     ({ token } = created);
     // Before authentication is enabled: if the output fails, nobody is locked out.
-    await showToken(created, { client, output });
+    await showTokenOrRevoke(created, { client, output });
     await output.note("this is the root token; it is not shown again");
   }
-  await using root = connectFor(invocation, { token });
+  await using root = openCommandClient(invocation, { token });
   await output.track(root.auth.configure({ enabled: true }));
   // List the tokens for the operator to check, because anybody could create one until now.
   const names = (await root.auth.tokens()).map(({ name }) => name);
@@ -73,14 +73,14 @@ function throwIfRootTokenExists(error: unknown): never {
 }
 
 async function disable(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   await client.auth.configure({ enabled: false });
   await invocation.output.result({ json: { enabled: false }, text: "authentication is disabled" });
   return EXIT.ok;
 }
 
 async function status(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const json = await client.auth.status();
   const { enabled, audit, token } = json;
   const own = token === null

@@ -1,10 +1,10 @@
 // `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
 
 import { FirstLeaderWaiter } from "./cluster/first_leader.ts";
-import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
+import { ClusterPrinter, formatClusterReadyBanner } from "./cluster/printer.ts";
 import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
-import { nodePath } from "../builtins.ts";
+import { loadNodePathModule } from "../builtins.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { checkDataNotLeftInProject, listNodeDirectories } from "./cluster/node_directories.ts";
@@ -53,7 +53,7 @@ async function cluster(
   let plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
-    data: flags.get("data") ?? (project && nodePath().join(project, DATA_DIR_DEFAULT)),
+    data: flags.get("data") ?? (project && loadNodePathModule().join(project, DATA_DIR_DEFAULT)),
     corsOrigins: flags.all("cors-origin"),
     env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
@@ -92,19 +92,19 @@ async function cluster(
     if (ready !== "stop") {
       printer.print({
         json: { event: "ready", leader: ready.leader },
-        text: describeCluster(plan, { ...ready, style: output.style }),
+        text: formatClusterReadyBanner(plan, { ...ready, style: output.style }),
       });
       await ended;
     }
   } catch (error) {
     throw error instanceof ClusterFailed
-      ? failure("cluster_failed", withPortAdvice(error.message))
+      ? newCommandFailure("cluster_failed", withPortAdvice(error.message))
       : error;
   } finally {
     const isClean = await supervisor.stop();
     await printer.flush();
     unlisten();
-    if (!isClean) await Promise.reject(failure("killed", "A node had to be killed"));
+    if (!isClean) await Promise.reject(newCommandFailure("killed", "A node had to be killed"));
   }
   return EXIT.ok;
 }
@@ -121,6 +121,6 @@ function withPortAdvice(message: string): string {
     : message;
 }
 
-function failure(code: string, message: string): CommandFailure {
+function newCommandFailure(code: string, message: string): CommandFailure {
   return new CommandFailure(message, { code });
 }

@@ -1,7 +1,7 @@
 // `raftkv count`: counts keys.
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { resolvePrefixArgument } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
@@ -24,7 +24,7 @@ export const countCommand: Command = defineCommand({
 
 async function count(invocation: Invocation<"stale", "at">, argument = ""): Promise<ExitCode> {
   const { flags, output } = invocation;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const options = await readOptionsOf(client, flags);
   const count = await client.count({
     ...options,

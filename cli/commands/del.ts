@@ -9,17 +9,17 @@ import {
   removeAll,
 } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { resolveKeyArgument, resolvePrefixArgument } from "../parse/keys.ts";
 import { countWithNoun } from "../parse/units.ts";
-import { confirmWarning } from "../terminal/confirm.ts";
+import { warnAndConfirmIfInteractive } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { keyNotFoundFailure } from "./get.ts";
 import { noteWildcard } from "./list.ts";
 import { runInterruptible } from "../bulk/interruptible.ts";
-import { reportChange } from "../bulk/report.ts";
+import { reportChangeAndOfferUndo } from "../bulk/report.ts";
 import type { RollbackArguments } from "../bulk/rollback_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
@@ -58,7 +58,7 @@ async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promis
     throw new UsageError("Cannot use --prefix: It is empty");
   }
   const isOne = positionals.length === 1 && !isPrefix;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const given = await Promise.all(
     positionals.map((each) =>
       (isPrefix ? resolvePrefixArgument : resolveKeyArgument)(client, each, { isWrite: true })
@@ -103,7 +103,7 @@ async function confirmIfLikeEtcdRange(
   const warning =
     `unlike etcdctl del, this deletes ${printableKey(start)} and ${printableKey(end)}, ` +
     "and none of the keys between them";
-  await confirmWarning(invocation, { warning });
+  await warnAndConfirmIfInteractive(invocation, { warning });
 }
 
 async function nothingToDeleteFailure(
@@ -176,7 +176,10 @@ async function deletePrefixes(
   const { footprint, unrestorable, keys } = measured;
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
   const subject = `This deletes ${countWithNoun(keys, "key")}: ${places}`;
-  await confirmWarning(invocation, { subject, warning: await check.predictHistoryLoss(footprint) });
+  await warnAndConfirmIfInteractive(invocation, {
+    subject,
+    warning: await check.predictHistoryLoss(footprint),
+  });
   const { response, rollbacks } = await deletePrefixesInOneTxn(client, prefixes) ??
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;
@@ -184,7 +187,14 @@ async function deletePrefixes(
   // A token that may not read the keys cannot roll them back.
   const showsUndo = footprint !== null && unrestorable < deleted;
   const text = `deleted ${countWithNoun(deleted, "key")} at revision ${revision}`;
-  await reportChange(invocation, { check, measured, rollbacks, showsUndo, json: response, text });
+  await reportChangeAndOfferUndo(invocation, {
+    check,
+    measured,
+    rollbacks,
+    showsUndo,
+    json: response,
+    text,
+  });
   return EXIT.ok;
 }
 
@@ -223,7 +233,7 @@ async function deleteInBatches(
   invocation: Invocation,
   { prefixes, mayUndo }: { readonly prefixes: readonly string[]; readonly mayUndo: boolean },
 ): Promise<PrefixesDeleted> {
-  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
   const total = await countKeysWithPrefixes(client, prefixes);
   await invocation.output.note(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,

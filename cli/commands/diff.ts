@@ -2,16 +2,16 @@
 
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
 import { mergeByKey } from "@raftkv/client/bulk/internal";
-import { responseJson } from "../terminal/output.ts";
+import { stringifyWithExactValues } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { differenceLines } from "../terminal/difference.ts";
 import { DENO_KEY_HELP, resolvePrefixArgument } from "../parse/keys.ts";
 import {
   parseRevisionOrTime,
   revisionAtOrEmptyStore,
-  WHEN_HELP,
+  WHEN_ARGUMENT_HELP,
 } from "../parse/revision_or_time.ts";
 
 /** Prints the differences between two revisions. */
@@ -24,7 +24,7 @@ export const diffCommand: Command = defineCommand({
     "Prints + for an added key, - for a deleted key, and both for a changed value. Neither " +
     "revision may be compacted. With --json, each key is one line of JSON with its state " +
     "before and after. WHEN2 is now by default.",
-    WHEN_HELP,
+    WHEN_ARGUMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -45,7 +45,7 @@ async function diff(
 ): Promise<ExitCode> {
   const from = parseRevisionOrTime(first, "WHEN1");
   const to = parseRevisionOrTime(second, "WHEN2");
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const revisions = [
     await revisionAtOrEmptyStore(client, from),
     await revisionAtOrEmptyStore(client, to),
@@ -56,7 +56,7 @@ async function diff(
     const key = (before ?? after)?.key;
     await output.write(
       output.isJson
-        ? responseJson({ key, before: before ?? null, after: after ?? null })
+        ? stringifyWithExactValues({ key, before: before ?? null, after: after ?? null })
         : differenceLines([before, after], context.stdout).join("\n"),
     );
   }

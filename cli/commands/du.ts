@@ -2,7 +2,7 @@
 
 import type { MemoryJson } from "@raftkv/core/api/memory";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { DENO_KEY_HELP } from "../parse/keys.ts";
@@ -67,7 +67,7 @@ async function du(
   if (sort === "size" && limit > LARGEST_ROWS_MAX) {
     throw new UsageError(`Cannot list the ${limit} largest: Use at most 1000, or --sort name`);
   }
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const { prefixes, options, node } = await planScan(invocation, { client, argument });
   // Imported here, because the module would slow down the help, which loads all commands.
   const { largestRows, rowsByName } = await import("./du/rows.ts");
@@ -81,7 +81,7 @@ async function du(
     }
   }
   if (isEmpty) await noteNoKeysFound(invocation, argument);
-  await noteFullStore(invocation, node.history?.memory);
+  await noteIfQuotaIsTight(invocation, node.history?.memory);
   return EXIT.ok;
 }
 
@@ -92,7 +92,7 @@ async function noteNoKeysFound({ output }: Invocation, argument: string): Promis
   );
 }
 
-async function noteFullStore(
+async function noteIfQuotaIsTight(
   { output }: Invocation,
   memory: MemoryJson | undefined,
 ): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { rawJson } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
@@ -47,7 +47,7 @@ function elect(
 }
 
 async function showElectedLeader(invocation: Invocation, name: string): Promise<number> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const elected = await client.elected(name);
   if (elected === null) {
     const detail = { code: "key_not_found", exitCode: EXIT.notFound };

@@ -7,7 +7,7 @@ import { printKeysPageByPage } from "./list.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
 import { DATABASE_FLAG } from "../deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "../stop_signal.ts";
 import { countWithNoun } from "../parse/units.ts";
 import { printable } from "../terminal/printable.ts";
 
@@ -52,7 +52,7 @@ async function exportPairs(invocation: Invocation<"stale", "at" | "database">): 
   if (invocation.flags.get("database") !== undefined) {
     throw new UsageError("Cannot use --database without --deno-kv");
   }
-  using stop = stopSignal(invocation.context);
+  using stop = listenForStop(invocation.context);
   let count = 0;
   const line = (entry: StoredEntry) => {
     count++;

@@ -2,7 +2,7 @@
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { countWithNoun } from "../parse/units.ts";
 import { hexdump } from "../terminal/binary.ts";
@@ -51,7 +51,7 @@ export const getCommand: Command = defineCommand({
 
 async function get(invocation: Invocation<"raw" | "stale", "at">): Promise<ExitCode> {
   const { positionals: [argument = ""], flags, output, context } = invocation;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const key = await resolveKeyArgument(client, argument);
   const response = await client.get(key, await readOptionsOf(client, flags));
   if (response === null) throw keyNotFoundFailure(key, flags.get("at"));

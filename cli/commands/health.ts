@@ -9,7 +9,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
 import { findSplitBrains, type SplitBrain } from "./health/splits.ts";
-import { respondingNodeViews, survey, withoutUnusedEndpoints } from "./health/survey.ts";
+import { respondingNodeViews, survey, withoutSilentNonMembers } from "./health/survey.ts";
 import { buildHealthReport, type NodeHealth } from "./health/report.ts";
 import { storeIdentityOf, type WriteRefusal } from "./health/views.ts";
 
@@ -64,7 +64,7 @@ async function health(invocation: Invocation<"compare" | "strict", "fail-on">): 
   );
   const isDefault = userGivenEndpoints(invocation).length === 0;
   const { nodes, findings } = buildHealthReport(
-    isDefault ? withoutUnusedEndpoints(responses) : responses,
+    isDefault ? withoutSilentNonMembers(responses) : responses,
   );
   const views = respondingNodeViews(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));

@@ -2,7 +2,7 @@
 
 import type { Client, ReadOptions, ResponseOf, StoredEntry } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { DENO_KEY_HELP, resolveKeyArgument } from "../parse/keys.ts";
@@ -12,7 +12,7 @@ import {
   parseRevisionOrTimeFlag,
   revisionAt,
   type RevisionOrTime,
-  WHEN_HELP,
+  WHEN_ARGUMENT_HELP,
 } from "../parse/revision_or_time.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { parseCountFlag } from "../parse/units.ts";
@@ -35,7 +35,7 @@ export const historyCommand: Command = defineCommand({
     "Prints a line for each write and deletion, newest first, with its time and revision. By " +
     "default the history covers the last hour, plus the value that the key had before that. " +
     "Exits with code 4 if the history has no version of the key.",
-    WHEN_HELP,
+    WHEN_ARGUMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
@@ -52,7 +52,7 @@ async function history(
   const { flags, output, context } = invocation;
   let left = parseCountFlag(flags, "limit", { min: 1 }) ?? Infinity;
   const since = parseRevisionOrTimeFlag(flags, "since") ?? { revision: 0 };
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const options = await readOptionsOf(client, flags);
   const key = await resolveKeyArgument(client, argument);
   const first = await firstRevisionSince(client, since, options);

@@ -3,7 +3,7 @@
 import type { Client } from "@raftkv/client";
 import { UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor, timeoutMsOf } from "../connect/connection.ts";
+import { openCommandClient, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
 import { ETCD_FLAGS, etcdFlagIn, type EtcdFlagName, isEtcdServer } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
@@ -15,9 +15,9 @@ import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { createNativePairWriter, importPairs } from "./import/importer.ts";
 import { openSource, toImportCommandFailure } from "./import/failure.ts";
-import { confirmWarning, shouldPrompt } from "../terminal/confirm.ts";
+import { shouldPrompt, warnAndConfirmIfInteractive } from "../terminal/confirm.ts";
 import { ProgressBar } from "../terminal/progress.ts";
-import { stopSignal } from "../stop_signal.ts";
+import { listenForStop } from "../stop_signal.ts";
 
 const FORMAT_NAMES = [...FORMATS, "deno-kv"] as const;
 
@@ -79,10 +79,10 @@ export const importCommand: Command = defineCommand({
     },
   ],
   job: ({ flags }) => flags.has("dry-run") ? "check" : "change",
-  run: importFile,
+  run: importFileOrServer,
 });
 
-async function importFile(
+async function importFileOrServer(
   invocation: Invocation<
     "dry-run" | "yes",
     "database" | "format" | "prefix" | "skip" | EtcdFlagName
@@ -110,7 +110,7 @@ async function importFile(
     throw new UsageError(`Cannot use --${etcdFlag}: "${path}" is not the URL of an etcd`);
   }
   const { stream, sizeBytes } = await openSource(context, path);
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const { signal } = stop;
   // Ctrl-C also ends the wait for more input.
   const stoppable = stream.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal });
@@ -172,7 +172,7 @@ async function checkHistory(invocation: Invocation<"yes">, client: Client, sourc
   const check = await UndoCheck.begin(invocation, client);
   const subject = `The import replaces ${countWithNoun(measured?.existing.length ?? 0, "key")}.`;
   const warning = await check.predictHistoryLoss(measured?.footprint ?? null);
-  await confirmWarning(invocation, { subject, warning, signal });
+  await warnAndConfirmIfInteractive(invocation, { subject, warning, signal });
   return check;
 }
 
@@ -193,7 +193,7 @@ async function estimateImportEffect(client: Client, { input, skip, signal }: Ope
 
 async function importInput(invocation: Invocation<"yes">, source: OpenedImport): Promise<ExitCode> {
   const { input: { format, notes, warning, pairs, end }, skip, signal } = source;
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const check = await checkHistory(invocation, client, source);
   await using owned = new AsyncDisposableStack();
   let etcd: Promise<EtcdTarget> | undefined;

@@ -2,7 +2,7 @@
 
 import type { IncrementBounds } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
@@ -40,7 +40,7 @@ async function increment(
     ...parseIncrementFlag(invocation, "min", "min"),
     ...parseIncrementFlag(invocation, "max", "max"),
   };
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const { value, ...written } = await client.increment(key, bounds);
   const text = `${printable(key)} = ${value}`;
   await invocation.output.result({ json: { key, value: `${value}`, ...written }, text });

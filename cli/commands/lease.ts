@@ -2,11 +2,11 @@
 
 import type { LeaseTime } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor, createOutageNotes } from "../connect/connection.ts";
+import { createOutageNotes, openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "../stop_signal.ts";
 import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
 import { countWithNoun, parseSeconds } from "../parse/units.ts";
 
@@ -74,7 +74,7 @@ export const leaseCommand: Command = {
 
 async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
   const seconds = parseSeconds(text, "TIME");
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   // Closing the client ends the renewal, but does not revoke the lease.
   const { id, ttl } = await client.lease({ ttl: seconds });
   await invocation.output.result({ json: { lease: id, ttl }, text: id });
@@ -84,9 +84,9 @@ async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
 async function keepAlive(invocation: Invocation<"once">, argument: string): Promise<ExitCode> {
   const id = await parseLeaseIdArgument(argument);
   const { flags, output, context } = invocation;
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const notes = createOutageNotes(invocation);
-  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
+  await using client = openCommandClient(invocation, { isLong: true, onError: notes.onError });
   const lease = await client.adoptLease(id, { signal: stop.signal });
   notes.start();
   const { ttl } = lease;
@@ -99,7 +99,7 @@ async function keepAlive(invocation: Invocation<"once">, argument: string): Prom
 
 async function revoke(invocation: Invocation, argument: string): Promise<ExitCode> {
   const id = await parseLeaseIdArgument(argument);
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const lease = await client.adoptLease(id);
   await lease.revoke();
   await invocation.output.result({ json: { lease: id }, text: `revoked ${id}` });
@@ -108,7 +108,7 @@ async function revoke(invocation: Invocation, argument: string): Promise<ExitCod
 
 async function show(invocation: Invocation, argument: string): Promise<ExitCode> {
   const id = await parseLeaseIdArgument(argument);
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const found = await client.leaseTime(id);
   if (found === null) {
     const detail = { code: "lease_not_found", exitCode: EXIT.notFound };
@@ -123,7 +123,7 @@ async function show(invocation: Invocation, argument: string): Promise<ExitCode>
 }
 
 async function list(invocation: Invocation<"long">): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const { output, flags, context } = invocation;
   const ids = await Array.fromAsync(client.leases());
   if (!output.isJson && !flags.has("long") && !context.stdout.isTerminal) {

@@ -2,11 +2,11 @@
 
 import type { Client, ListPageOptions } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { DENO_KEY_HELP, resolvePrefixArgument } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { parseCountFlag } from "../parse/units.ts";
-import { type Output, responseJson } from "../terminal/output.ts";
+import { type Output, stringifyWithExactValues } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { formatPairForList, printableKey } from "../terminal/printable.ts";
 
@@ -44,12 +44,14 @@ async function list(
   const count = flags.has("keys-only")
     ? await printKeysPageByPage(invocation, {
       read: (client, options) => client.listKeys(options),
-      line: output.isJson ? responseJson : ({ key }) => printableKey(key),
+      line: output.isJson ? stringifyWithExactValues : ({ key }) => printableKey(key),
       countMax,
     })
     : await printKeysPageByPage(invocation, {
       read: (client, options) => client.listPage(options),
-      line: output.isJson ? responseJson : (item) => formatPairForList(item, context.stdout),
+      line: output.isJson
+        ? stringifyWithExactValues
+        : (item) => formatPairForList(item, context.stdout),
       countMax,
     });
   if (count === 0) await noteWildcard(output, prefix);
@@ -83,7 +85,7 @@ export async function printKeysPageByPage<Item>(
     readonly countMax?: number | undefined;
   },
 ): Promise<number> {
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const options = await readOptionsOf(client, invocation.flags);
   const prefix = await resolvePrefixArgument(client, invocation.positionals[0] ?? "");
   let count = 0;

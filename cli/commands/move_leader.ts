@@ -1,7 +1,7 @@
 // `raftkv move-leader`: transfers the leadership.
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Transfers the leadership to another voter. */
@@ -23,7 +23,7 @@ export const moveLeaderCommand: Command = defineCommand({
 });
 
 async function moveLeader(invocation: Invocation, id?: string): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const leader = await client.moveLeader(id);
   const text = `${leader.id} leads in term ${leader.term}`;
   await invocation.output.result({ json: leader, text });

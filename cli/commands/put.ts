@@ -4,10 +4,10 @@ import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
-import { parseJsonFile, parseJsonValue } from "../parse/json_value.ts";
+import { parseJsonValue, parseJsonValueWithLineErrors } from "../parse/json_value.ts";
 import { resolveKeyArgument } from "../parse/keys.ts";
 import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
 import { countWithNoun, parseCountFlag, parseSecondsFlag } from "../parse/units.ts";
@@ -71,7 +71,7 @@ async function put(
   argument: string,
 ): Promise<ExitCode> {
   const value = await readValueToStore(invocation);
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const key = await resolveKeyArgument(client, argument, { isWrite: true });
   const response = await client.put(key, value, await parsePutOptions(invocation));
   const text = `stored ${printableKey(key)} at revision ${response.revision}`;
@@ -151,7 +151,7 @@ async function readValueToStore(
       const size = countWithNoun(bytes.length, "byte");
       await invocation.output.note(`read ${size} from standard input, because no VALUE was given`);
     }
-    if (flags.has("value-json")) return await parseJsonFile(decodeText(bytes));
+    if (flags.has("value-json")) return await parseJsonValueWithLineErrors(decodeText(bytes));
     if (parse !== null) return parse(decodeText(bytes));
     return given === "-" ? decodeUtf8OrUtf16(bytes) : decodeUtf8OrNull(bytes) ?? bytes;
   } catch (error) {

@@ -3,8 +3,8 @@
 import { type Command, defineCommand } from "../command.ts";
 
 /** Loaded on demand, because these modules would slow down the help, which loads all commands. */
-const importViewCommands = () => import("./queue/views.ts");
-const importChangeCommands = () => import("./queue/changes.ts");
+const loadListAndShowModule = () => import("./queue/views.ts");
+const loadRetryAndDiscardModule = () => import("./queue/changes.ts");
 
 const ALL_FLAG = { name: "all", summary: "select all failed messages, instead of giving ids" };
 
@@ -22,7 +22,7 @@ export const queueCommand: Command = {
       summary: "List the queues with their backlogs and failures",
       examples: [{ line: "raftkv queue list", meaning: "Find queues that are stuck or failing" }],
       job: "print",
-      run: async (invocation) => await (await importViewCommands()).list(invocation),
+      run: async (invocation) => await (await loadListAndShowModule()).list(invocation),
     }),
     defineCommand({
       name: "show",
@@ -37,7 +37,7 @@ export const queueCommand: Command = {
       examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
       job: "print",
       run: async (invocation, database) =>
-        await (await importViewCommands()).show(invocation, database),
+        await (await loadListAndShowModule()).show(invocation, database),
     }),
     defineCommand({
       name: "retry",
@@ -53,7 +53,7 @@ export const queueCommand: Command = {
         line: "raftkv queue retry default --all",
         meaning: "Retry all failed messages",
       }],
-      run: async (invocation) => await (await importChangeCommands()).retry(invocation),
+      run: async (invocation) => await (await loadRetryAndDiscardModule()).retry(invocation),
     }),
     defineCommand({
       name: "discard",
@@ -69,7 +69,7 @@ export const queueCommand: Command = {
         line: "raftkv queue discard default mjn3k2xq-4f-1a2",
         meaning: "Delete the failed message with an id from raftkv queue show",
       }],
-      run: async (invocation) => await (await importChangeCommands()).discard(invocation),
+      run: async (invocation) => await (await loadRetryAndDiscardModule()).discard(invocation),
     }),
   ],
 };

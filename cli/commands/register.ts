@@ -9,11 +9,11 @@ import { parseJsonValue } from "../parse/json_value.ts";
 import { programAfterDashes } from "../parse/program_line.ts";
 import { parseSecondsFlag } from "../parse/units.ts";
 import { pause } from "../pause.ts";
-import { stopSignal, waitForAnyAbort } from "../stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "../stop_signal.ts";
 import { supervise } from "../supervise.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { connectOutageTolerant } from "../waiting_client.ts";
-import { checkUntil, parseCheckUrl } from "./register/check.ts";
+import { parseCheckUrl, runHealthCheckLoop } from "./register/check.ts";
 import { RegisteredKey } from "./register/registered_key.ts";
 
 /**
@@ -75,7 +75,7 @@ async function register(
   const timeoutMs = timeoutMsOf(invocation);
   // Listen for signals until the command ends, so that a late one does not prevent the deletion of
   // the key.
-  using stop = stopSignal(context, { holdsKey: true });
+  using stop = listenForStop(context, { holdsKey: true });
   const mustWait = new AbortController();
   await using waiting = connectOutageTolerant(invocation, {
     onAllRefused: () => mustWait.abort(),
@@ -89,7 +89,7 @@ async function register(
     registeredKey.onRefusal = (error) => tell(`the key is not registered: ${reasonOf(error)}`);
   };
   if (check === null) registeredKey.setServing(true);
-  else void checkUntil(registeredKey.closed, { url: check, registeredKey, tell });
+  else void runHealthCheckLoop(registeredKey.closed, { url: check, registeredKey, tell });
 
   if (program.length === 0) {
     await Promise.race([registeredKey.first, waitForAnyAbort(stop.signal)]);

@@ -3,7 +3,7 @@
 import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
@@ -85,7 +85,7 @@ async function put(
     write: prefixes("write"),
     rights: flags.all("right").map(parseRight),
   };
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const old = (await client.auth.roles()).find((each) => each.name === name);
   await client.auth.putRole(name, role);
   const warnings = [
@@ -99,14 +99,14 @@ async function put(
 }
 
 async function del(invocation: Invocation, name: string): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   await client.auth.deleteRole(name);
   await invocation.output.result({ json: { name }, text: `deleted ${name}` });
   return EXIT.ok;
 }
 
 async function list(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const roles = await client.auth.roles();
   await invocation.output.result({ json: roles, text: await formatRoleTable(roles) });
   return EXIT.ok;

@@ -1,7 +1,7 @@
 // `raftkv rollback`: gives the keys of a prefix their earlier values.
 
 import { type Command, defineCommand } from "../command.ts";
-import { WHEN_HELP } from "../parse/revision_or_time.ts";
+import { WHEN_ARGUMENT_HELP } from "../parse/revision_or_time.ts";
 
 /** Rolls a prefix back on the running cluster. */
 export const rollbackCommand: Command = defineCommand({
@@ -43,7 +43,7 @@ export const rollbackCommand: Command = defineCommand({
     "It also skips a key whose lease the token may not use, and then exits with code 1.",
     "If the values that it replaces do not fit in the history, it warns first, and prints no " +
     "command to undo the rollback.",
-    WHEN_HELP,
+    WHEN_ARGUMENT_HELP,
   ],
   examples: [
     { line: "raftkv rollback shop/ --to 10m", meaning: "Undo the last ten minutes below shop/" },

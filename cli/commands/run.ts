@@ -2,11 +2,11 @@
 
 import type { RawValue } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { UsageError } from "../failures.ts";
 import { programAfterDashes } from "../parse/program_line.ts";
 import { countWithNoun } from "../parse/units.ts";
-import { sizeOfText } from "../sources/stored_form.ts";
+import { utf8ByteLength } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
 import { formatNameList } from "../terminal/names.ts";
 
@@ -73,7 +73,7 @@ async function readVariables(
   invocation: Invocation,
   prefix: string,
 ): Promise<Record<string, string>> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const entries = await Array.fromAsync(client.list({ prefix, pageSize: 1_000 }));
   const all = entries.map(({ key, raw }) => ({
     key,
@@ -117,7 +117,8 @@ function whyVariableIsSkipped(
   if (context.env(name) !== undefined) return "whose variable is already set";
   if (isNull) return "whose value is null";
   if (text === null) return "whose value has a NUL, or is not UTF-8";
-  const isTooLong = Deno.build.os === "linux" && sizeOfText(`${name}=${text}`) > VARIABLE_BYTES_MAX;
+  const isTooLong = Deno.build.os === "linux" &&
+    utf8ByteLength(`${name}=${text}`) > VARIABLE_BYTES_MAX;
   return isTooLong ? "too long for a variable" : null;
 }
 

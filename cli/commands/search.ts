@@ -2,7 +2,7 @@
 
 import { type Client, KvError } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { DENO_KEY_HELP } from "../parse/keys.ts";
@@ -50,7 +50,7 @@ async function search(
   if (contains === "") throw new UsageError("Cannot search: TEXT is empty");
   const countMax = parseCountFlag(flags, "limit", { min: 1 }) ?? Infinity;
   const details = !flags.has("keys-only");
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const { prefixes, options } = await planScan(invocation, { client, argument });
   const wanted = { ...options, contains, values: !flags.has("skip-values"), details };
   const line = output.isJson ? printableJson : formatMatchLine;

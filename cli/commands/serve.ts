@@ -7,9 +7,9 @@ import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
-import { EXIT, type ExitCode, PERMANENT_EXIT_CODES } from "../exit_code.ts";
+import { EXIT, type ExitCode, NO_RESTART_EXIT_CODES } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
-import { findMemory, memoryShareOf } from "./serve/memory_share.ts";
+import { detectMemoryLimits, memoryShareOf } from "./serve/memory_share.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = defineCommand({
@@ -69,14 +69,14 @@ async function waitAfterUsageError(world: OutputAndContext, failure: unknown): P
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const unlisten = world.context.onStop(() => resolve(), { isServer: true });
   try {
-    return await waitToBeStopped(world, { failure, exitCode: EXIT.usage, stopped });
+    return await reportFailureAndAwaitStop(world, { failure, exitCode: EXIT.usage, stopped });
   } finally {
     unlisten();
   }
 }
 
 /** Writes why the node does not run, and waits until the process is asked to stop. */
-async function waitToBeStopped(
+async function reportFailureAndAwaitStop(
   { output }: OutputAndContext,
   { failure, exitCode, stopped }: {
     readonly failure: unknown;
@@ -189,7 +189,7 @@ async function serve(
   try {
     if (isPaused(invocation)) return await stayPausedUntilStopped(invocation, stop.promise);
     // Only a process with all permissions may read the limits of its cgroup's parents.
-    const memory = await findMemory();
+    const memory = await detectMemoryLimits();
     invocation.context.giveUpPermissions?.({ measuresDisk: true });
     const foundMemoryBytes = memoryShareOf(invocation, memory);
     sources = await readConfigSources(invocation);
@@ -205,9 +205,13 @@ async function serve(
       log.print({ event: "failed", message: failure.message });
       return exitCode;
     }
-    const isFinal = exitCode === EXIT.usage || PERMANENT_EXIT_CODES.includes(exitCode);
+    const isFinal = exitCode === EXIT.usage || NO_RESTART_EXIT_CODES.includes(exitCode);
     if (isFinal && invocation.flags.has("stay")) {
-      return await waitToBeStopped(invocation, { failure, exitCode, stopped: stop.promise });
+      return await reportFailureAndAwaitStop(invocation, {
+        failure,
+        exitCode,
+        stopped: stop.promise,
+      });
     }
     await awaitOutputWithTimeout(invocation.output.fail(failure));
     return exitCode;

@@ -9,9 +9,9 @@ import {
   type NodeStatusJson,
 } from "@raftkv/core/api";
 import { nameOf } from "@raftkv/core/raft";
-import { describeSkew } from "@raftkv/server/log/internal";
+import { describeClockSkew } from "@raftkv/server/log/internal";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { type Column, tableLines } from "../terminal/table.ts";
@@ -36,7 +36,7 @@ export const statusCommand: Command = defineCommand({
 });
 
 async function status(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const response = await client.status();
   const { output } = invocation;
   await output.result({ json: response, text: describeStatus(response, output.style) });
@@ -90,7 +90,7 @@ function backupLines({ backups }: ClusterStatusAnswer, { red }: Style): readonly
 
 function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
   return nodes.flatMap(({ id: peer, clockSkewMs: skewMs = 0 }) =>
-    Math.abs(skewMs) > CLOCK_SKEW_MS_MAX ? [describeSkew({ peer, skewMs }, nodeId)] : []
+    Math.abs(skewMs) > CLOCK_SKEW_MS_MAX ? [describeClockSkew({ peer, skewMs }, nodeId)] : []
   );
 }
 

@@ -2,11 +2,11 @@
 
 import type { TokenOptions } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
-import { showToken } from "../terminal/show_token.ts";
+import { showTokenOrRevoke } from "../terminal/show_token.ts";
 import { textTable } from "../terminal/table.ts";
 import { parseSecondsFlag } from "../parse/units.ts";
 
@@ -94,9 +94,9 @@ async function create(
   name: string,
 ): Promise<ExitCode> {
   const options = tokenOptionsOf(invocation);
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const created = await client.auth.createToken(name, options);
-  await showToken(created, { client, output: invocation.output });
+  await showTokenOrRevoke(created, { client, output: invocation.output });
   return EXIT.ok;
 }
 
@@ -108,7 +108,7 @@ async function bind(
     ...tokenOptionsOf(invocation),
     commonName: invocation.flags.get("common-name"),
   };
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const bound = await client.auth.bindCertificate(name, options);
   const text = `bound CN=${printable(bound.commonName ?? name)} to ${bound.roles.join(", ")}`;
   await invocation.output.result({ json: bound, text });
@@ -116,14 +116,14 @@ async function bind(
 }
 
 async function revoke(invocation: Invocation, name: string): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   await client.auth.revokeToken(name);
   await invocation.output.result({ json: { name }, text: `revoked ${name}` });
   return EXIT.ok;
 }
 
 async function list(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const tokens = await client.auth.tokens();
   const columns = tokens.some(({ commonName }) => commonName !== undefined) ? 4 : 3;
   const rows = tokens.map(({ name, roles, expires, commonName = "-" }) =>

@@ -43,7 +43,7 @@ interface Reply {
 }
 
 /** A node that reported no counts, so that the totals lack its clients. */
-interface UncountedNode {
+interface NodeWithoutClientCounts {
   readonly endpoint: string;
   readonly error: string;
 }
@@ -58,7 +58,7 @@ async function top(invocation: Invocation): Promise<ExitCode> {
   // A cluster of one node does not use all default endpoints.
   const isComplete = userGivenEndpoints(invocation).length === 0 &&
     membersWithoutCounts(results).length === 0;
-  const missing = isComplete ? [] : results.flatMap(asUncountedNode);
+  const missing = isComplete ? [] : results.flatMap(asNodeWithoutClientCounts);
   const report = { nodes, missing, clients };
   await output.result({ json: report, text: await describeClientLoads(report, output.style) });
   return EXIT.ok;
@@ -107,7 +107,7 @@ function membersWithoutCounts(results: readonly NodeResult<Reply>[]): readonly M
   return members.filter(({ id }) => !counts.has(id));
 }
 
-function asUncountedNode(result: NodeResult<Reply>): readonly UncountedNode[] {
+function asNodeWithoutClientCounts(result: NodeResult<Reply>): readonly NodeWithoutClientCounts[] {
   if ("error" in result) return [result];
   const { endpoint, counts } = result;
   if (!(counts instanceof KvError)) return [];
@@ -167,7 +167,7 @@ const COLUMNS: readonly Column[] = [
 async function describeClientLoads(
   { nodes, missing, clients }: {
     readonly nodes: readonly string[];
-    readonly missing: readonly UncountedNode[];
+    readonly missing: readonly NodeWithoutClientCounts[];
     readonly clients: readonly ClientLoad[];
   },
   style: Style,

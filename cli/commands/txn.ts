@@ -7,8 +7,8 @@ import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { readInput } from "../context.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
-import { responseJson } from "../terminal/output.ts";
-import { connectFor } from "../connect/connection.ts";
+import { stringifyWithExactValues } from "../terminal/output.ts";
+import { openCommandClient } from "../connect/connection.ts";
 import {
   binaryValueOrNull,
   formatPairForList,
@@ -45,7 +45,7 @@ export const txnCommand: Command = defineCommand({
 });
 
 async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
-  const fields = await readJsonFile(invocation, path);
+  const fields = await readJsonObjectFields(invocation, path);
   const unknown = [...fields.keys()].find((name) => !TXN_FIELD_NAMES.has(name));
   if (unknown !== undefined) {
     throw new UsageError(`Cannot use ${path}: No such field: "${unknown}"`);
@@ -57,7 +57,7 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
     }
     throw new UsageError(`Cannot use ${path}: "${name}" is not a list`);
   };
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const result = await client.txn()
     .if(...operations("compare"))
     .then(...operations("success"))
@@ -65,7 +65,7 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
     .commit();
   const { stdout } = invocation.context;
   const lines = result.results.flatMap((each) => [
-    printableJsonText(responseJson(each)),
+    printableJsonText(stringifyWithExactValues(each)),
     ...stdout.isTerminal ? binaryPairsIn(each).map((pair) => formatPairForList(pair, stdout)) : [],
   ]);
   const head = `${result.succeeded ? "success" : "failure"} at revision ${result.revision}`;
@@ -99,7 +99,7 @@ function wrapRawTxnOperation(json: string): TxnOperation<unknown> {
  * @returns The JSON texts of its members, by their names.
  * @throws {CommandFailure} if it cannot be read, or is not a JSON object
  */
-async function readJsonFile(
+async function readJsonObjectFields(
   { context }: Invocation,
   path: string,
 ): Promise<ReadonlyMap<string, string>> {

@@ -1,9 +1,9 @@
 // `raftkv watch`: prints changes of keys.
 
 import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
-import { responseJson } from "../terminal/output.ts";
+import { stringifyWithExactValues } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor, createOutageNotes } from "../connect/connection.ts";
+import { createOutageNotes, openCommandClient } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -15,13 +15,13 @@ import {
   printableKey,
   printableValue,
 } from "../terminal/printable.ts";
-import { stopSignal } from "../stop_signal.ts";
+import { listenForStop } from "../stop_signal.ts";
 import { DENO_KEY_HELP, resolveKeyArgument, resolvePrefixArgument } from "../parse/keys.ts";
 import {
   parseRevisionOrTimeFlag,
   revisionAtOrEmptyStore,
   type RevisionOrTime,
-  WHEN_HELP,
+  WHEN_ARGUMENT_HELP,
 } from "../parse/revision_or_time.ts";
 import { countWithNoun } from "../parse/units.ts";
 
@@ -48,7 +48,7 @@ export const watchCommand: Command = defineCommand({
     "printed instead. Ctrl-C ends the watch.",
     "With --json, each event is one line of JSON. If no node responds within --timeout at the " +
     "start, the command fails.",
-    WHEN_HELP,
+    WHEN_ARGUMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -83,9 +83,9 @@ async function watch(
   if (from !== undefined && flags.has("initial")) {
     throw new UsageError("Cannot use --initial together with --from or --since");
   }
-  const stop = stopSignal(context);
+  const stop = listenForStop(context);
   const notes = createOutageNotes(invocation);
-  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
+  await using client = openCommandClient(invocation, { isLong: true, onError: notes.onError });
   const options: WatchOptions = {
     initial: flags.has("initial"),
     prevKv: flags.has("prev"),
@@ -107,7 +107,7 @@ async function watch(
       })
     ) {
       await output.write(
-        output.isJson ? responseJson(event) : describeEvent(event, context.stdout),
+        output.isJson ? stringifyWithExactValues(event) : describeEvent(event, context.stdout),
       );
     }
   } catch (error) {

@@ -6,10 +6,10 @@
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
 import {
-  denoSockets,
+  denoSocketOpener,
   type DnsLookupTracker,
-  fetchLookups,
-  sendingOnce,
+  fetchDnsTracker,
+  withoutFetchResends,
 } from "@raftkv/client/runtime/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
@@ -75,7 +75,7 @@ export function clientTransport(
     } catch (error) {
       if (hint === "" && isConnectionRefused(error)) refused(url);
       host.onHint(tlsHint(error) || hint);
-      const reason = PERMANENT_TLS_ERROR_PATTERN.exec(causeOf(error))?.[0];
+      const reason = PERMANENT_TLS_ERROR_PATTERN.exec(causeTextOf(error))?.[0];
       // A command that has reached a node keeps trying: certificates may be changing.
       if (reason === undefined || hasResponse) throw error;
       untrusted.add(originOf(url));
@@ -89,9 +89,9 @@ export function clientTransport(
   return {
     token: host.token,
     fetch: send,
-    fetchOnce: sendingOnce(send),
-    webSocket: denoSockets(host.tls, (url) => connections.to(url)),
-    lookups: fetchLookups,
+    fetchOnce: withoutFetchResends(send),
+    webSocket: denoSocketOpener(host.tls, (url) => connections.to(url)),
+    lookups: fetchDnsTracker,
     onClose: () => Promise.resolve(connections.close()),
   };
 }
@@ -177,14 +177,14 @@ function originOf(url: string): string {
 const PERMANENT_TLS_ERROR_PATTERN =
   /invalid peer certificate: .*|received corrupt message of type (?:InvalidContentType|HandshakePayloadTooLarge)/;
 
-function causeOf(error: unknown): string {
+function causeTextOf(error: unknown): string {
   return error instanceof Error ? String(error.cause ?? error) : "";
 }
 
 function tlsHint(error: unknown): string {
-  return explainTlsFailure(causeOf(error), "--cacert") ?? "";
+  return explainTlsFailure(causeTextOf(error), "--cacert") ?? "";
 }
 
 function isConnectionRefused(error: unknown): boolean {
-  return mentionsConnectionRefused(causeOf(error));
+  return mentionsConnectionRefused(causeTextOf(error));
 }

@@ -75,13 +75,16 @@ export function timeoutMsOf({ flags }: Invocation, { isBulk = false } = {}): num
  *
  * @throws {UsageError} if an endpoint is not a URL
  */
-export function connectFor(invocation: Invocation, options: ClientOptions = {}): ConnectedClient {
+export function openCommandClient(
+  invocation: Invocation,
+  options: ClientOptions = {},
+): ConnectedClient {
   return withTypeErrorsAsUsage(() => connect(connectOptionsOf(invocation, options)));
 }
 
 /** Prints why a long-running command is waiting during an outage. */
 export interface OutageNotes {
-  /** The callback to pass as `onError` to {@linkcode connectFor}. */
+  /** The callback to pass as `onError` to {@linkcode openCommandClient}. */
   readonly onError: (error: Error) => void;
   /** Turns the notes on. Until then, a failure ends the command, which names the cause. */
   start(): void;
@@ -128,7 +131,7 @@ export function requestEach<T>(
   return Promise.all(
     urls.map(async (endpoint): Promise<NodeResult<T>> => {
       const onAllRefused = () => onRefused(endpoint);
-      await using client = connectFor(invocation, { endpoints: [endpoint], onAllRefused });
+      await using client = openCommandClient(invocation, { endpoints: [endpoint], onAllRefused });
       try {
         return { endpoint, ...await request(client) };
       } catch (error) {

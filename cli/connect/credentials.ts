@@ -55,7 +55,7 @@ const TLS_FLAGS: TlsFlags<never> = ["cacert", "client-cert", "client-key"];
  *
  * @throws {UsageError} if a file cannot be used
  */
-export function certificatesOf<Name extends string>(
+export function readTlsOptionsForFlags<Name extends string>(
   invocation: Invocation<never, Name>,
   names: TlsFlags<NoInfer<Name>>,
 ): TlsOptions | undefined {

@@ -3,7 +3,7 @@
 import { EtcdClient, type EtcdPage, type EtcdPair } from "@raftkv/server/etcd-client";
 import type { Invocation } from "../command.ts";
 import type { EtcdFlagName } from "./location.ts";
-import { certificatesOf } from "../connect/credentials.ts";
+import { readTlsOptionsForFlags } from "../connect/credentials.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
 import { type CallTimeoutAndSignal, hasGrpcStatus } from "./calls.ts";
@@ -43,7 +43,7 @@ export class EtcdSource implements Disposable {
     if (parsed === null || parsed.href !== `${parsed.origin}/`) {
       throw new UsageError("Cannot use the URL of etcd: Expected one like http://10.0.0.1:2379");
     }
-    const tls = certificatesOf(invocation, ["etcd-cacert", "etcd-cert", "etcd-key"]);
+    const tls = readTlsOptionsForFlags(invocation, ["etcd-cacert", "etcd-cert", "etcd-key"]);
     this.#user = parseUserAndPassword(invocation);
     this.#client = new EtcdClient(parsed.origin, { tls, ...limits });
   }

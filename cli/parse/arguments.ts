@@ -50,7 +50,7 @@ const VERSION_FLAGS: readonly string[] = ["--version", "-V", "-v"];
 export function splitOffCommandName(args: readonly string[]): CommandNameAndRest {
   const end = args.indexOf("--");
   const head = end < 0 ? args : args.slice(0, end);
-  const { words, unknown } = parse(head, { flags: COMMON_FLAGS, stopEarly: true });
+  const { words, unknown } = parseFlagsAndWords(head, { flags: COMMON_FLAGS, stopEarly: true });
   if (unknown !== undefined && VERSION_FLAGS.includes(unknown)) {
     return { name: "version", rest: args.toSpliced(args.indexOf(unknown), 1) };
   }
@@ -76,7 +76,7 @@ export async function findCommand(
   if (command === undefined) throw unknownCommandError(name, COMMAND_NAMES);
   if (command.subcommands === undefined) return { path: name, command };
   const flags = [...COMMON_FLAGS, ...await flagsOf(command)];
-  const [word] = parse(rest, { flags, stopEarly: false }).words;
+  const [word] = parseFlagsAndWords(rest, { flags, stopEarly: false }).words;
   if (word === undefined) return { path: name, command };
   const path = `${name} ${word}`;
   const subcommand = command.subcommands.find((each) => each.name === word);
@@ -103,7 +103,7 @@ export async function parseLine(
   args: readonly string[],
 ): Promise<ParsedLine> {
   const known = [...COMMON_FLAGS, ...await flagsOf(command)];
-  const { values, words, unknown } = parse(args, { flags: known, stopEarly: false });
+  const { values, words, unknown } = parseFlagsAndWords(args, { flags: known, stopEarly: false });
   if (unknown !== undefined) {
     const [flag] = unknown.split("=");
     const mistakes = command.subcommands === undefined ? command.mistakes : undefined;
@@ -197,7 +197,7 @@ interface ParsedFlagsAndWords {
   readonly unknown: string | undefined;
 }
 
-function parse(
+function parseFlagsAndWords(
   args: readonly string[],
   { flags, stopEarly }: { readonly flags: readonly Flag[]; readonly stopEarly: boolean },
 ): ParsedFlagsAndWords {

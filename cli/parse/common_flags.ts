@@ -2,7 +2,7 @@
 
 import type { Flag } from "../flag.ts";
 
-const FLAGS = [
+const LITERAL_TYPED_COMMON_FLAGS = [
   {
     name: "endpoints",
     value: "URLS",
@@ -32,7 +32,7 @@ const FLAGS = [
 ] as const satisfies readonly Flag[];
 
 /** The flags that every command understands. */
-export const COMMON_FLAGS: readonly Flag[] = FLAGS;
+export const COMMON_FLAGS: readonly Flag[] = LITERAL_TYPED_COMMON_FLAGS;
 
 /** The type of one global flag, with its name as a literal type. */
-export type CommonFlag = (typeof FLAGS)[number];
+export type CommonFlag = (typeof LITERAL_TYPED_COMMON_FLAGS)[number];

@@ -15,7 +15,10 @@ export function endsInSeparator(prefix: string): boolean {
  *
  * @throws {UsageError} if its flags do not fit each other or the prefix
  */
-export function asksToDelete(flags: FlagValues<"delete", "max-delete">, prefix: string): boolean {
+export function parseDeleteFlag(
+  flags: FlagValues<"delete", "max-delete">,
+  prefix: string,
+): boolean {
   const mayDelete = flags.has("delete");
   // This also rejects an empty prefix, as from an unset shell variable, which would mean the whole
   // store.

@@ -5,10 +5,10 @@ import { UsageError } from "../failures.ts";
 import { parseSwitch } from "./arguments.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
 import {
+  ETCDCTL_LONG_FLAG_BY_SHORT,
   ETCDCTL_TRANSLATION_RULES,
   type EtcdctlTranslationRule,
   RANGE_DELETION_ADVICE,
-  SHORT_FLAGS,
 } from "./etcdctl_habits.ts";
 
 /**
@@ -76,7 +76,7 @@ function tokenizeArguments(args: readonly string[]): readonly Token[] {
     const [name = "", ...rest] = arg.replace(/^-w(?=json$|table$|simple$|fields$)/, "-w=").split(
       "=",
     );
-    const flag = SHORT_FLAGS.get(name) ?? name;
+    const flag = ETCDCTL_LONG_FLAG_BY_SHORT.get(name) ?? name;
     const next = args[at + 1];
     if (rest.length > 0) tokens.push({ args: [arg], flag, value: rest.join("=") });
     else if (!VALUED_FLAGS.has(flag)) tokens.push({ args: [arg], flag });

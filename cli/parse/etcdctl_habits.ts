@@ -191,7 +191,7 @@ export const ETCDCTL_TRANSLATION_RULES: readonly EtcdctlTranslationRule[] = [
 ];
 
 /** The flags that etcdctl also takes as one letter. */
-export const SHORT_FLAGS: ReadonlyMap<string, string> = new Map([
+export const ETCDCTL_LONG_FLAG_BY_SHORT: ReadonlyMap<string, string> = new Map([
   ["-d", "--discovery-srv"],
   ["-i", "--interactive"],
   ["-l", "--listen"],

@@ -21,7 +21,7 @@ const WHEN_FORMATS_TEXT =
   "2pm), a day (yesterday, 2027-01-04), both ('yesterday 14:30', 2027-01-04T09:30:00Z), or now";
 
 /** A paragraph for the help of commands that take a `WHEN` argument. */
-export const WHEN_HELP: string =
+export const WHEN_ARGUMENT_HELP: string =
   `WHEN is ${WHEN_FORMATS_TEXT}. A day alone means its start. A time without a zone is local.`;
 
 /**

@@ -3,7 +3,7 @@
 
 import { CsvError, parse } from "csv-parse/sync";
 import { BadLine } from "../failures.ts";
-import { type Pair, type PairsWithNotes, textValue } from "./pair.ts";
+import { type Pair, type PairsWithNotes, toJsonStringValue } from "./pair.ts";
 
 interface Row {
   readonly cells: readonly string[];
@@ -102,7 +102,7 @@ function rowsToPairs(rows: readonly Row[], header: Row | undefined): readonly Pa
       );
     }
     if (key === "") throw new BadLine(line, "The row has no key");
-    return { key, value: textValue(value), line };
+    return { key, value: toJsonStringValue(value), line };
   });
 }
 

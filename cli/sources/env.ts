@@ -1,7 +1,7 @@
 // `.env` files: entries of the form `NAME=VALUE`. Refuses lines that programs read in different ways.
 
 import { BadLine } from "../failures.ts";
-import { LineCounter, type Pair, textValue } from "./pair.ts";
+import { LineCounter, type Pair, toJsonStringValue } from "./pair.ts";
 
 /** A name and the equals sign. */
 const NAME_AND_EQUALS_PATTERN = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
@@ -11,7 +11,7 @@ const QUOTED_VALUE_PATTERN =
 const UNQUOTED_VALUE_PATTERN = /[^\r\n]*/y;
 const SPACE_AND_COMMENTS_PATTERN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
 /** Escape sequences between double quotes. */
-const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+const CONTROL_CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /** Whether the first line that is not a comment sets a variable. */
 export function isLikeEnv(text: string): boolean {
@@ -37,21 +37,21 @@ export function readEnv(text: string): readonly Pair[] {
     const found = matchAt(isQuoted ? QUOTED_VALUE_PATTERN : UNQUOTED_VALUE_PATTERN, text, at);
     if (found === null) throw new BadLine(line, "The closing quote is missing, or text follows it");
     const value = isQuoted
-      ? unquoted(found, line)
+      ? parseQuotedValue(found, line)
       : parseUnquotedValue(start.slice(start.indexOf("=") + 1) + found[0], line);
-    pairs.push({ key, value: textValue(value), line });
+    pairs.push({ key, value: toJsonStringValue(value), line });
     at += found[0].length;
     at += matchAt(SPACE_AND_COMMENTS_PATTERN, text, at)?.[0].length ?? 0;
   }
   return pairs;
 }
 
-function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
+function parseQuotedValue([, value, ...asIs]: RegExpExecArray, line: number): string {
   if (value === undefined) return asIs.join("");
   checkNoVariableReference(value, line);
   return value.replace(
     /\\([^])/g,
-    (both, next) => ESCAPES[next] ?? (/["\\$]/.test(next) ? next : both),
+    (both, next) => CONTROL_CHARACTER_BY_ESCAPE[next] ?? (/["\\$]/.test(next) ? next : both),
   );
 }
 

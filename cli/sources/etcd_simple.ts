@@ -2,7 +2,7 @@
 // where a value of several lines ends, so it is read only with `--format`.
 
 import { BadLine } from "../failures.ts";
-import { type Pair, type PairsWithNotes, textValue } from "./pair.ts";
+import { type Pair, type PairsWithNotes, toJsonStringValue } from "./pair.ts";
 
 /**
  * Reads alternating lines of keys and values.
@@ -25,7 +25,7 @@ export function readEtcdSimple(text: string): PairsWithNotes {
         "Expected the next key; if a value has several lines, export with -w json",
       );
     }
-    pairs.push({ key, value: textValue(value), line: place + 1 });
+    pairs.push({ key, value: toJsonStringValue(value), line: place + 1 });
     before = bytes;
   }
   return { pairs, notes: ["each value is read as one line; for others, export with -w json"] };

@@ -8,9 +8,9 @@ import { CommandFailure, reasonOf } from "../failures.ts";
 import { checkJson } from "../parse/json_check.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { printable } from "../terminal/printable.ts";
-import { bytesValue } from "./pair.ts";
+import { toTextOrBase64Value } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
-import { OPERATION_OVERHEAD_BYTES, sizeOfText } from "./stored_form.ts";
+import { OPERATION_OVERHEAD_BYTES, utf8ByteLength } from "./stored_form.ts";
 
 /**
  * The maximum size of a `.json` file. It exceeds that of a value, because JSON is stored without
@@ -38,7 +38,7 @@ export interface FolderContents {
 }
 
 /** A file or folder in the source. */
-interface SourceItem {
+interface FileOrFolderToVisit {
   /** The path as the user would write it, for messages. */
   readonly path: string;
   /** The path relative to the source folder, with slashes; empty for the source folder itself. */
@@ -97,14 +97,14 @@ class FolderReader implements FolderContents {
     return this.#versions.entries().every(([link, real]) => realPathOrNull(link) === real);
   }
 
-  visit(item: SourceItem): void {
+  visit(item: FileOrFolderToVisit): void {
     const { path, name, ancestors } = item;
-    let children: SourceItem[] = [];
+    let children: FileOrFolderToVisit[] = [];
     try {
       const real = Deno.realPathSync(path);
       checkSymlinkTarget(real, ancestors);
       const { isDirectory, isFile, size } = Deno.statSync(real);
-      if (isFile) this.values.set(name, readValue(real, { name, size }));
+      if (isFile) this.values.set(name, readFileAsValue(real, { name, size }));
       else if (isDirectory) children = this.#childrenOf(item, real);
       else throw new Error("It is neither a file nor a folder");
     } catch (error) {
@@ -117,8 +117,11 @@ class FolderReader implements FolderContents {
     for (const child of children) this.visit(child);
   }
 
-  #childrenOf({ path, name: own, ancestors }: SourceItem, real: string): SourceItem[] {
-    const children: SourceItem[] = [];
+  #childrenOf(
+    { path, name: own, ancestors }: FileOrFolderToVisit,
+    real: string,
+  ): FileOrFolderToVisit[] {
+    const children: FileOrFolderToVisit[] = [];
     for (const [child, childPath] of this.#entriesOf(path)) {
       const name = own === "" ? child : `${own}/${child}`;
       const listed = isFolder(childPath) ? `${name}/` : name;
@@ -204,7 +207,10 @@ export function isJsonName(name: string): boolean {
  *
  * @throws {Error} if the file is unreadable, too large, or not the JSON that its name promises
  */
-export function readValue(path: string, { name, size }: { name: string; size: number }): RawValue {
+export function readFileAsValue(
+  path: string,
+  { name, size }: { name: string; size: number },
+): RawValue {
   const isJson = isJsonName(name);
   if (size > (isJson ? JSON_FILE_BYTES_MAX : LIMITS.valueBytesMax)) {
     throw new Error("The value is larger than 1,048,576 bytes");
@@ -215,7 +221,7 @@ export function readValue(path: string, { name, size }: { name: string; size: nu
     withPasteHints(text, checkJson);
     return new RawValue(text);
   }
-  const value = bytesValue(bytes);
-  const isText = !bytes.includes(0) && sizeOfText(value.json) <= ESCAPED_VALUE_BYTES_MAX;
+  const value = toTextOrBase64Value(bytes);
+  const isText = !bytes.includes(0) && utf8ByteLength(value.json) <= ESCAPED_VALUE_BYTES_MAX;
   return isText ? value : new RawValue(`"${bytes.toBase64()}"`, "base64");
 }

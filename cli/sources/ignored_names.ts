@@ -2,7 +2,7 @@
 // happens to have the fields `key` and `value`.
 
 import { printableJson } from "@raftkv/core/api/printable";
-import type { Exporter, Fields } from "./json_pairs.ts";
+import type { Exporter, JsonTextsByFieldName } from "./json_pairs.ts";
 
 /** The export format in which a JSON object is read. */
 export type ExportFormat = Exporter | "etcd-response";
@@ -26,7 +26,10 @@ const NAME_LENGTH_MAX = 40;
  * Returns a warning if an object has fields that its export format lacks, and that the import
  * therefore ignores.
  */
-export function ignoredFieldsWarning(fields: Fields, reading: ExportFormat): string | undefined {
+export function ignoredFieldsWarning(
+  fields: JsonTextsByFieldName,
+  reading: ExportFormat,
+): string | undefined {
   const hasRevisions = reading === "raftkv" && fields.has("modRevision");
   const ignored = [...fields.keys()].filter((name) =>
     !FIELD_NAMES_BY_EXPORT_FORMAT[reading].test(name) &&
@@ -36,11 +39,11 @@ export function ignoredFieldsWarning(fields: Fields, reading: ExportFormat): str
   const more = ignored.length > SHOWN_NAMES_MAX
     ? ` and ${ignored.length - SHOWN_NAMES_MAX} more`
     : "";
-  const names = ignored.slice(0, SHOWN_NAMES_MAX).map(shortened).join(", ") + more;
+  const names = ignored.slice(0, SHOWN_NAMES_MAX).map(quoteAndTruncateName).join(", ") + more;
   return `this is read as exported pairs, which ignores ${names}; ` +
     "to read every name of one object as a key, add --format json";
 }
 
-function shortened(name: string): string {
+function quoteAndTruncateName(name: string): string {
   return printableJson(name.length > NAME_LENGTH_MAX ? `${name.slice(0, NAME_LENGTH_MAX)}…` : name);
 }

@@ -19,7 +19,7 @@ import {
   isYamlName,
   type Pair,
   type PairsWithNotes,
-  textValue,
+  toJsonStringValue,
 } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
 import { decodeProperties } from "./properties.ts";
@@ -101,7 +101,7 @@ export async function openInput(
     (!isLikeJson(start) || /^\s*\{\{/.test(start));
   const bytes = await readAll(head, chunks);
   const read = format === undefined && isYamlName(path)
-    ? await readYamlFile(bytes)
+    ? await parseAsDetectedFormatOrYaml(bytes)
     : await parseWholeInput(
       bytes,
       format ?? (isProperties ? "properties" : undefined),
@@ -140,7 +140,7 @@ async function parseWholeInput(
  * Reads a file with a YAML extension. If another format is detected in it, that format wins,
  * because scripts may rely on it.
  */
-async function readYamlFile(bytes: Uint8Array): Promise<PairsWithFormat> {
+async function parseAsDetectedFormatOrYaml(bytes: Uint8Array): Promise<PairsWithFormat> {
   const text = decodeText(bytes);
   try {
     const read = parseTextToPairs(text);
@@ -164,7 +164,7 @@ async function* streamNdjsonPairs(
   let read = 0;
   for await (const { text, number: line, endBytes } of readLines(chunks)) {
     const pair = read++ < skip
-      ? { key: "", value: textValue(""), line }
+      ? { key: "", value: toJsonStringValue(""), line }
       : pairOfLine(text, { writer, line });
     yield { pair: withPrefix(prefix, pair), place: endBytes };
   }

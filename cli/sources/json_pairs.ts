@@ -5,20 +5,20 @@ import { checkJson } from "../parse/json_check.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
-import { bytesValue, type Pair } from "./pair.ts";
+import { type Pair, toTextOrBase64Value } from "./pair.ts";
 
 /** The program that exported a JSON object with a key and a value. */
 export type Exporter = "raftkv" | "etcd" | "consul";
 
 /** The JSON texts of an object's members, by their names. */
-export type Fields = ReadonlyMap<string, string>;
+export type JsonTextsByFieldName = ReadonlyMap<string, string>;
 
 /**
  * Reads the members of a JSON object.
  *
  * @throws {BadLine} if the text is not an object
  */
-export function parseObjectFields(json: string, line: number): Fields {
+export function parseObjectFields(json: string, line: number): JsonTextsByFieldName {
   checkJson(json, line);
   if (!json.trimStart().startsWith("{")) {
     throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
@@ -43,7 +43,7 @@ const CONSUL_FLAGS_PATTERN = /^(?:"?\d+(?:\.0*)?"?|null)$/;
  * Detects which program exported an object, by its fields. Only Consul writes `flags` next to a key
  * and a base64 value.
  */
-export function detectExporter(fields: Fields): Exporter {
+export function detectExporter(fields: JsonTextsByFieldName): Exporter {
   const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
   if (isEtcd && decodeJsonBase64OrNull(fields.get("key")) !== null) return "etcd";
   const value = consulField(fields, "value");
@@ -59,7 +59,7 @@ export function detectExporter(fields: Fields): Exporter {
  * @throws {BadLine} if it is not an object of this writer
  */
 export function pairFromExportedFields(
-  fields: Fields,
+  fields: JsonTextsByFieldName,
   { writer, line }: { readonly writer: Exporter; readonly line: number },
 ): Pair {
   switch (writer) {
@@ -73,7 +73,12 @@ export function pairFromExportedFields(
         throw new BadLine(line, "Expected a base64 key and value of etcd");
       }
       const isLeased = !/^"?0?"?$/.test(fields.get("lease") ?? "");
-      return { key: escapeBytes(toBinaryString(key)), value: bytesValue(value), line, isLeased };
+      return {
+        key: escapeBytes(toBinaryString(key)),
+        value: toTextOrBase64Value(value),
+        line,
+        isLeased,
+      };
     }
     case "consul": {
       const key = parseJsonStringOrNull(consulField(fields, "key"));
@@ -82,7 +87,7 @@ export function pairFromExportedFields(
       if (key === null || bytes === null) {
         throw new BadLine(line, "Expected a key and a base64 value of Consul");
       }
-      return { key, value: bytesValue(bytes), line };
+      return { key, value: toTextOrBase64Value(bytes), line };
     }
   }
 }
@@ -92,7 +97,7 @@ const FORMAT_JSON_HINT = "if the names are the keys, add --format json";
 /** Matches the keys of the holders and waiters of locks and elections. */
 const LOCK_OR_ELECTION_KEY_PATTERN = /^raftkv\/(?:locks|elections)\//;
 
-function raftkvPairOf(fields: Fields, line: number): Pair {
+function raftkvPairOf(fields: JsonTextsByFieldName, line: number): Pair {
   const key = parseJsonStringOrNull(fields.get("key"));
   const value = fields.get("value");
   const encoding = fields.get("encoding");
@@ -116,7 +121,7 @@ function raftkvPairOf(fields: Fields, line: number): Pair {
  * Returns a field of Consul: its command writes lower-case names, its HTTP interface upper-case
  * ones.
  */
-function consulField(fields: Fields, name: string): string | undefined {
+function consulField(fields: JsonTextsByFieldName, name: string): string | undefined {
   return fields.get(name) ?? fields.get(name.charAt(0).toUpperCase() + name.slice(1));
 }
 

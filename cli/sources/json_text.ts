@@ -8,7 +8,7 @@ import { ignoredFieldsWarning } from "./ignored_names.ts";
 import {
   detectExporter,
   type Exporter,
-  type Fields,
+  type JsonTextsByFieldName,
   pairFromExportedFields,
   parseObjectFields,
 } from "./json_pairs.ts";
@@ -76,11 +76,11 @@ function etcdResponseHasMore({ json }: JsonTextWithLine): boolean {
  * Whether the field names of an object should become the keys. An object with a `key` or `value`
  * field is more likely an exported pair, even if it is malformed.
  */
-function hasKeysAsFieldNames(fields: Fields): boolean {
+function hasKeysAsFieldNames(fields: JsonTextsByFieldName): boolean {
   return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdResponse(fields);
 }
 
-function isEtcdResponse(fields: Fields): boolean {
+function isEtcdResponse(fields: JsonTextsByFieldName): boolean {
   return fields.get("header")?.includes('"cluster_id"') === true;
 }
 

@@ -76,14 +76,16 @@ export function describeSkippedLeasedKeys(leased: number): string {
 }
 
 /** Returns a text as a value. */
-export function textValue(text: string): RawValue {
+export function toJsonStringValue(text: string): RawValue {
   return new RawValue(JSON.stringify(text));
 }
 
 /** Returns the bytes of another store as a value: as text if they are UTF-8. */
-export function bytesValue(bytes: Uint8Array): RawValue {
+export function toTextOrBase64Value(bytes: Uint8Array): RawValue {
   try {
-    return textValue(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes));
+    return toJsonStringValue(
+      new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes),
+    );
   } catch {
     return new RawValue(`"${bytes.toBase64()}"`, "base64");
   }

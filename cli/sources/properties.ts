@@ -5,7 +5,7 @@ import { Properties } from "properties-file/parser";
 import { toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
 import { decodeText } from "../parse/text_encoding.ts";
-import { type PairsWithNotes, textValue } from "./pair.ts";
+import { type PairsWithNotes, toJsonStringValue } from "./pair.ts";
 
 /**
  * Decodes a file. One that is neither UTF-8 nor marked as UTF-16 is ISO-8859-1, as for Java's
@@ -35,7 +35,7 @@ export function readProperties(text: string): PairsWithNotes {
   const properties = parse(text).getProperties();
   const pairs = properties.map(({ key, value, startingLineNumber: line }) => {
     if (key === "") throw new BadLine(line, "The key is empty");
-    return { key, value: textValue(value), line };
+    return { key, value: toJsonStringValue(value), line };
   });
   const quoted = properties.find(({ value }) => /^(?:"[^"]*"|'[^']*')$/.test(value));
   const escaped = properties.find(({ escapedValue }) => hasSurprisingEscape(escapedValue));

@@ -2,7 +2,7 @@
 // show whether keys and values alternate, so it is read only with `--format`.
 
 import { BadLine } from "../failures.ts";
-import { bytesValue, LineCounter, type Pair } from "./pair.ts";
+import { LineCounter, type Pair, toTextOrBase64Value } from "./pair.ts";
 
 const QUOTED_STRING_PATTERN =
   /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
@@ -39,10 +39,10 @@ export function readRedis(text: string): readonly Pair[] {
   return texts.flatMap(({ bytes, line }, place) => {
     if (place % 2 === 1) return [];
     const value = texts[place + 1];
-    const key = bytesValue(bytes);
+    const key = toTextOrBase64Value(bytes);
     if (value === undefined) throw new BadLine(line, "The last key has no value");
     if (key.encoding !== undefined) throw new BadLine(line, "The key is not UTF-8 text");
-    return { key: JSON.parse(key.json), value: bytesValue(value.bytes), line };
+    return { key: JSON.parse(key.json), value: toTextOrBase64Value(value.bytes), line };
   });
 }
 

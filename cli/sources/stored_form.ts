@@ -21,8 +21,8 @@ export function storedFormOf(value: RawValue): RawValue {
 export function whyNodeWouldRejectPair({ key, value }: Pick<Pair, "key" | "value">): string | null {
   if (key === "") return "The key is empty";
   if (!key.isWellFormed()) return "The key is not UTF-8";
-  if (sizeOfText(key) > LIMITS.keyBytesMax) return "The key is longer than 2,048 bytes";
-  const jsonBytes = sizeOfText(value.json);
+  if (utf8ByteLength(key) > LIMITS.keyBytesMax) return "The key is longer than 2,048 bytes";
+  const jsonBytes = utf8ByteLength(value.json);
   if (jsonBytes > LIMITS.valueBytesMax && storedFormOf(value).bytes.length > LIMITS.valueBytesMax) {
     return "The value is larger than 1,048,576 bytes";
   }
@@ -46,6 +46,6 @@ function nestsTooDeep(json: string): boolean {
 const encoder = new TextEncoder();
 
 /** Returns the length of a text in UTF-8 bytes. */
-export function sizeOfText(text: string): number {
+export function utf8ByteLength(text: string): number {
   return /\P{ASCII}/u.test(text) ? encoder.encode(text).length : text.length;
 }

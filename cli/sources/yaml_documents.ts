@@ -63,7 +63,7 @@ export class BoundedYamlParser {
     process.env = {};
     try {
       const tokens = tokensUpToFirstError(new Parser(this.#lines.addNewLine).parse(this.#text));
-      const documents = newComposer(options).compose(tokens, true, this.#text.length);
+      const documents = newErrorLimitedComposer(options).compose(tokens, true, this.#text.length);
       withStackOverflowGuard(() => {
         for (const document of documents) {
           const [error] = document.errors;
@@ -114,7 +114,7 @@ type OnError = (...fault: [at: unknown, code: string, message: string, isWarning
  * Returns a composer that records one error and one warning. Each takes a stack trace, a text can
  * have millions, and the package has no option to limit them.
  */
-function newComposer(options: SchemaOptions | undefined): Composer {
+function newErrorLimitedComposer(options: SchemaOptions | undefined): Composer {
   // Its own search for duplicate keys takes quadratic time.
   const composer = new Composer({ ...options, uniqueKeys: false });
   const record: OnError = Reflect.get(composer, "onError");

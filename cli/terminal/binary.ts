@@ -24,16 +24,16 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Returns the lines of `hexdump -C`, in which `*` stands for lines that repeat the one before. */
 export function hexdump(bytes: Uint8Array, columns: number): readonly string[] {
-  const rowBytes = rowBytesFor(columns);
+  const rowBytes = hexdumpBytesPerRow(columns);
   const lines: string[] = [];
   let last = "";
   for (let offset = 0; offset < bytes.length; offset += rowBytes) {
     const row = formatHexdumpRow(bytes, { offset, rowBytes });
-    if (row !== last) lines.push(`${hex(offset, OFFSET_DIGITS)}  ${row}`);
+    if (row !== last) lines.push(`${toPaddedHex(offset, OFFSET_DIGITS)}  ${row}`);
     else if (lines.at(-1) !== "*") lines.push("*");
     last = row;
   }
-  return bytes.length === 0 ? [] : [...lines, hex(bytes.length, OFFSET_DIGITS)];
+  return bytes.length === 0 ? [] : [...lines, toPaddedHex(bytes.length, OFFSET_DIGITS)];
 }
 
 /** Returns the lines of `hexdump -C` in which two values differ, marked with `-` and `+`. */
@@ -41,13 +41,13 @@ export function hexdumpDifference(
   [before, after]: readonly [Uint8Array, Uint8Array],
   columns: number,
 ): readonly string[] {
-  const rowBytes = rowBytesFor(columns - "- ".length);
+  const rowBytes = hexdumpBytesPerRow(columns - "- ".length);
   const lines: string[] = [];
   for (let offset = 0; offset < Math.max(before.length, after.length); offset += rowBytes) {
     const [old, current] = [before, after].map((bytes) =>
       formatHexdumpRow(bytes, { offset, rowBytes })
     );
-    const place = hex(offset, OFFSET_DIGITS);
+    const place = toPaddedHex(offset, OFFSET_DIGITS);
     if (old !== current) lines.push(`- ${place}  ${old}`, `+ ${place}  ${current}`);
   }
   return lines;
@@ -58,7 +58,7 @@ const HEXDUMP_GROUP_BYTES = 8;
 /** The width of a line with two groups. */
 const WIDE_HEXDUMP_COLUMNS = 78;
 
-function rowBytesFor(columns: number): number {
+function hexdumpBytesPerRow(columns: number): number {
   return columns < WIDE_HEXDUMP_COLUMNS ? HEXDUMP_GROUP_BYTES : 2 * HEXDUMP_GROUP_BYTES;
 }
 
@@ -69,12 +69,12 @@ function formatHexdumpRow(
   const row = bytes.subarray(offset, offset + rowBytes);
   let digits = "";
   for (let at = 0; at < rowBytes; at++) {
-    digits += at < row.length ? `${hex(row[at]!, 2)} ` : "   ";
+    digits += at < row.length ? `${toPaddedHex(row[at]!, 2)} ` : "   ";
     if ((at + 1) % HEXDUMP_GROUP_BYTES === 0) digits += " ";
   }
   return `${digits}|${String.fromCharCode(...row).replace(/[^ -~]/g, ".")}|`;
 }
 
-function hex(number: number, digits: number): string {
+function toPaddedHex(number: number, digits: number): string {
   return number.toString(16).padStart(digits, "0");
 }

@@ -5,7 +5,7 @@ import type { RawValue } from "@raftkv/client";
 import { printable } from "./printable.ts";
 
 /** The comparison takes quadratic time in the changed lines. Beyond this many, all count as changed. */
-const EDITS_MAX = 1_000;
+const DIFF_EDIT_DISTANCE_MAX = 1_000;
 
 /**
  * Returns the removed and the added lines, indented and with their numbers. Returns null unless both
@@ -14,7 +14,7 @@ const EDITS_MAX = 1_000;
 export function changedLinesOf(before: RawValue, after: RawValue): string[] | null {
   const [old, next] = [before, after].map(splitStringValueIntoLines);
   if (!old || !next || ![old, next].some((lines) => lines.slice(1).some(Boolean))) return null;
-  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
+  const parts = diffArrays(old, next, { maxEditLength: DIFF_EDIT_DISTANCE_MAX }) ??
     [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
   const width = `${Math.max(old.length, next.length)}`.length;
   const numbers = { "-": 0, "+": 0 };

@@ -38,7 +38,7 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
     if (signal?.aborted) resolve("");
     signal?.addEventListener("abort", () => resolve(""), { once: true });
   });
-  const answer = await Promise.race([firstLine(context.stdin), stopped]);
+  const answer = await Promise.race([readFirstLine(context.stdin), stopped]);
   if (answer === word) return;
   const isShort = answer !== "" && word.startsWith(answer.toLowerCase());
   if (isShort) await output.note(`only the whole word ${word} confirms`);
@@ -52,7 +52,7 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
  * @param options `subject` tells the person in a sentence what the command is about to do.
  * @throws {CommandFailure} if the person does not agree
  */
-export async function confirmWarning(
+export async function warnAndConfirmIfInteractive(
   invocation: Invocation<"yes">,
   { subject, warning, signal }: Pick<Question, "signal"> & {
     readonly subject?: string;
@@ -76,7 +76,7 @@ export function shouldPrompt(invocation: Invocation<"yes">): boolean {
   return canPrompt(invocation) && context.stderr.isTerminal && !flags.has("yes");
 }
 
-async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {
+async function readFirstLine(stream: ReadableStream<Uint8Array>): Promise<string> {
   let text = "";
   for await (const part of stream.pipeThrough(new TextDecoderStream())) {
     text += part;

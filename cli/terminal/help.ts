@@ -15,18 +15,18 @@ export function helpWidthOf({ isTerminal, columns }: Sink): number {
 export async function programHelpText(width: number = COLUMNS): Promise<string> {
   const groups = await loadCommandGroups();
   return [
-    ...wrapped("RaftKV: a strongly consistent, replicated key-value store", width),
+    ...wrapToLines("RaftKV: a strongly consistent, replicated key-value store", width),
     "",
-    ...wrapped("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
+    ...wrapToLines("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
     "",
     ...groups.flatMap(({ title, commands }) =>
-      section(title, commandSummaryLines(commands, width))
+      formatSection(title, commandSummaryLines(commands, width))
     ),
-    ...section("Global flags", flagLines(COMMON_FLAGS, width)),
+    ...formatSection("Global flags", flagLines(COMMON_FLAGS, width)),
     "Exit codes:",
     ...formatTwoColumns(EXIT_CODE_MEANINGS.map((meaning, code) => [`${code}`, meaning]), width),
     "",
-    ...wrapped("Run raftkv COMMAND --help for details and examples.", width),
+    ...wrapToLines("Run raftkv COMMAND --help for details and examples.", width),
   ].join("\n");
 }
 
@@ -54,23 +54,23 @@ export async function describeCommand(
 ): Promise<string> {
   const { summary, details = [], subcommands } = command;
   const usage = subcommands ? `${path} COMMAND [ARGUMENTS]` : usageOf({ path, command });
-  const paragraph = (text: string) => [...wrapped(text, width), ""];
+  const paragraph = (text: string) => [...wrapToLines(text, width), ""];
   const examples = examplesOf(command).flatMap(({ line, meaning }) => [
-    ...wrapped(meaning, width - 4).map((part) => `  # ${part}`),
+    ...wrapToLines(meaning, width - 4).map((part) => `  # ${part}`),
     `  ${line}`,
   ]);
   return [
     ...[summary, `Usage: raftkv ${usage} [FLAGS]`, ...details].flatMap(paragraph),
     ...subcommands
-      ? section("Commands", commandSummaryLines(subcommands, width))
-      : section("Flags", flagLines(await flagsOf(command), width)),
-    ...isBrief ? [] : section("Global flags", flagLines(COMMON_FLAGS, width)),
-    ...isBrief && subcommands ? [] : section("Examples", examples),
+      ? formatSection("Commands", commandSummaryLines(subcommands, width))
+      : formatSection("Flags", flagLines(await flagsOf(command), width)),
+    ...isBrief ? [] : formatSection("Global flags", flagLines(COMMON_FLAGS, width)),
+    ...isBrief && subcommands ? [] : formatSection("Examples", examples),
     ...!isBrief && subcommands ? paragraph(`Run raftkv ${path} COMMAND --help for details.`) : [],
   ].join("\n").trimEnd();
 }
 
-function section(title: string, lines: readonly string[]): readonly string[] {
+function formatSection(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [`${title}:`, ...lines, ""];
 }
 
@@ -101,11 +101,11 @@ function formatTwoColumns(
   );
   const indent = " ".repeat(leftWidth + 4);
   return rows.flatMap(([left, right]) => {
-    const [first = "", ...rest] = wrapped(right, width - indent.length);
+    const [first = "", ...rest] = wrapToLines(right, width - indent.length);
     const others = rest.map((line) => indent + line);
     if (left.length <= leftWidth) return [`  ${left.padEnd(leftWidth)}  ${first}`, ...others];
     // An entry that is too long for its column gets its own lines.
-    return [...wrapped(left, width - 2).map((line) => `  ${line}`), indent + first, ...others];
+    return [...wrapToLines(left, width - 2).map((line) => `  ${line}`), indent + first, ...others];
   });
 }
 
@@ -113,7 +113,7 @@ const COLUMNS = 80;
 const LEFT_COLUMN_FRACTION_MAX = 0.4;
 
 /** Breaks a text between words into lines of at most `columns` characters. */
-function wrapped(text: string, columns: number): readonly string[] {
+function wrapToLines(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   for (const word of text.split(" ")) {
     const last = lines.at(-1);

@@ -12,14 +12,14 @@ import {
   UsageError,
 } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { priorityPrefix } from "./priority.ts";
+import { journalPriorityPrefix } from "./priority.ts";
 import { REMEDIES_BY_ERROR_CODE } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
 import type { FailureTolerantStreams } from "./streams.ts";
 import type { CliContext, Sink } from "../context.ts";
 
 /** The result of a command, as JSON and as text. */
-interface Result {
+interface JsonAndTextResult {
   readonly json: unknown;
   readonly text: string;
 }
@@ -56,9 +56,9 @@ export class Output {
    * @throws {CommandFailure} with exit code 3 if the command makes changes, and its result cannot
    * be written for another reason than that the reader has exited
    */
-  async result({ json, text }: Result, prefix = ""): Promise<void> {
+  async result({ json, text }: JsonAndTextResult, prefix = ""): Promise<void> {
     try {
-      await this.write(prefix + (this.isJson ? responseJson(json) : text));
+      await this.write(prefix + (this.isJson ? stringifyWithExactValues(json) : text));
     } catch (error) {
       if (this.streams.job !== "change") throw error;
       const message = `Cannot write the result: ${
@@ -72,8 +72,11 @@ export class Output {
    * Writes a result that cannot be shown again, such as a new token. Unlike `result`, it always
    * fails if the reader has exited.
    */
-  secret({ json, text }: Result): Promise<void> {
-    return this.#writeTo(this.streams.strict.stdout, this.isJson ? responseJson(json) : text);
+  secret({ json, text }: JsonAndTextResult): Promise<void> {
+    return this.#writeTo(
+      this.streams.strict.stdout,
+      this.isJson ? stringifyWithExactValues(json) : text,
+    );
   }
 
   /** Writes lines. JSON for a terminal gets escapes for the characters that could control it. */
@@ -137,7 +140,7 @@ export class Output {
       : error instanceof KvError && this.#explanation !== ""
       ? this.#explanation
       : usual;
-    const prefix = priorityPrefix(stderr, "error");
+    const prefix = journalPriorityPrefix(stderr, "error");
     if (this.isJson) {
       const error = this.#explanation === "" ? report : { ...report, hint };
       await stderr.write(`${prefix}${JSON.stringify({ error })}\n`);
@@ -235,15 +238,15 @@ function failureReportOfKvError({ code, message, retryable, outcome }: KvError):
  * Returns the JSON text of a result in one line, with exact values. `JSON.stringify` would write
  * 12345678901234567890 as 12345678901234567000.
  */
-export function responseJson(response: unknown): string {
-  if (Array.isArray(response)) return `[${response.map(responseJson)}]`;
+export function stringifyWithExactValues(response: unknown): string {
+  if (Array.isArray(response)) return `[${response.map(stringifyWithExactValues)}]`;
   if (typeof response !== "object" || response === null) return JSON.stringify(response) ?? "null";
   const raw = "raw" in response && response.raw instanceof RawValue ? response.raw.json : undefined;
   const fields = Object.entries(response).flatMap(([name, field]) =>
     field === undefined
       ? []
       : `${JSON.stringify(name)}:${
-        name === "value" && raw !== undefined ? raw : responseJson(field)
+        name === "value" && raw !== undefined ? raw : stringifyWithExactValues(field)
       }`
   );
   return `{${fields}}`;

@@ -27,10 +27,10 @@ export function progressLine(progress: Progress, columns: number): string {
   const numbers = `${count.toLocaleString("en-US")} ${noun}, ${
     perSecond.toLocaleString("en-US")
   }/s`;
-  return `${bar(progress)}${numbers}`.slice(0, Math.max(0, columns - 1));
+  return `${formatBarAndPercent(progress)}${numbers}`.slice(0, Math.max(0, columns - 1));
 }
 
-function bar({ bytes, bytesTotal }: Progress): string {
+function formatBarAndPercent({ bytes, bytesTotal }: Progress): string {
   if (bytesTotal === undefined || bytesTotal === 0) return "";
   const share = Math.min(1, bytes / bytesTotal);
   const filled = Math.round(share * BAR_WIDTH);

@@ -11,7 +11,7 @@ import type { Output } from "./output.ts";
  *
  * @throws {CommandFailure} if it cannot be printed
  */
-export async function showToken(
+export async function showTokenOrRevoke(
   created: { readonly name: string; readonly token: string },
   { client, output }: { readonly client: Client; readonly output: Output },
 ): Promise<void> {

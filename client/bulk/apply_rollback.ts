@@ -49,10 +49,10 @@ export function applyRollback(
   plan: RollbackPlan,
   options: BulkOptions = {},
 ): Promise<RollbackResult> {
-  return withCombinedOutcome(send, (send) => writeBatches(send, plan, options));
+  return withCombinedOutcome(send, (send) => applyPlanInBatches(send, plan, options));
 }
 
-async function writeBatches(
+async function applyPlanInBatches(
   send: Send,
   plan: RollbackPlan,
   { signal, onProgress }: BulkOptions,

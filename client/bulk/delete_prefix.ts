@@ -6,7 +6,7 @@ import { under } from "../txn/selection.ts";
 import {
   type BulkOptions,
   KEY_BYTES_MAX,
-  PAGE_KEYS,
+  KEYS_PER_PAGE_MAX,
   type Send,
   withCombinedOutcome,
 } from "./send.ts";
@@ -49,7 +49,7 @@ async function deleteInBatches(
   let deleted = 0;
   let batches = 0;
   let firstRevision = Infinity;
-  let limit = PAGE_KEYS;
+  let limit = KEYS_PER_PAGE_MAX;
   for (let isFirst = true;; isFirst = false) {
     signal?.throwIfAborted();
     const end = isFirst ? null : await findBatchEndKey(send, { prefix, limit });

@@ -9,7 +9,7 @@ import {
   type BulkOptions,
   forEachConcurrently,
   KEY_BYTES_MAX,
-  PAGE_KEYS,
+  KEYS_PER_PAGE_MAX,
   type Send,
 } from "./send.ts";
 
@@ -121,7 +121,7 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   const skipped: SkippedKey[] = [];
   let keys = 0;
   for await (const { key, entries } of mergeByKey<ListedEntry>(lists)) {
-    if (++keys % PAGE_KEYS === 0) onProgress?.(keys);
+    if (++keys % KEYS_PER_PAGE_MAX === 0) onProgress?.(keys);
     const [past = null, present = null] = entries;
     const undone = entries.at(-1) ?? null;
     if (isSame(past, present) || isSame(past, undone)) continue;
@@ -132,7 +132,7 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
     if (reason === null) changes.push(change);
     else skipped.push({ key, reason });
   }
-  const unusable = await unusableLeases(send, changes, signal);
+  const unusable = await findUnusableLeases(send, changes, signal);
   for (const { key, past } of changes) {
     const reason = unusable.get(past?.lease);
     if (reason !== undefined) skipped.push({ key, reason });
@@ -170,7 +170,9 @@ async function* readEntriesAtRevision(
   let cursor: string | null | undefined;
   while (cursor !== null) {
     signal?.throwIfAborted();
-    const page = await send("range", { ...range, cursor, limit: PAGE_KEYS }) as TypeOf<"Page">;
+    const page = await send("range", { ...range, cursor, limit: KEYS_PER_PAGE_MAX }) as TypeOf<
+      "Page"
+    >;
     for (const item of page.items) {
       yield { key: item.key, raw: rawOf(item), lease: item.lease, modRevision: item.modRevision };
     }
@@ -203,7 +205,7 @@ const VALUE_BYTES_MAX = 1_048_576;
 /** The limit on a value's JSON: the largest request body, minus space for the escaped key twice. */
 const VALUE_JSON_BYTES_MAX = 1_572_864 - 13 * KEY_BYTES_MAX;
 
-async function unusableLeases(
+async function findUnusableLeases(
   send: Send,
   changes: readonly RollbackChange[],
   signal: AbortSignal | undefined,

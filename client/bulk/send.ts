@@ -24,7 +24,7 @@ export interface BulkOptions {
 export const KEY_BYTES_MAX = 2_048;
 
 /** The greatest number of keys in one page of a range read. */
-export const PAGE_KEYS = 1_000;
+export const KEYS_PER_PAGE_MAX = 1_000;
 
 /**
  * Runs `work` for all items, `width` at a time. After a failure it starts no more items, waits for

@@ -25,7 +25,7 @@ const TOKEN_REFRESH_TIMEOUT_MS = 15_000;
  * token that was already outdated, and one for the current token. A limit is needed because the
  * token function may return a new token each time, and all of them may be refused.
  */
-const REFUSALS_MAX = 2;
+const RETRIED_TOKEN_REFUSALS_MAX = 2;
 
 /** Describes an attempt whose token a node has refused. */
 interface RefusedAttempt {
@@ -73,14 +73,14 @@ export class AccessToken {
 
   /**
    * Handles a refused token: asks the token function for a new one, unless that has already happened
-   * or the request is past `REFUSALS_MAX`. Returns the failure, marked as retryable if there is now a
+   * or the request is past `RETRIED_TOKEN_REFUSALS_MAX`. Returns the failure, marked as retryable if there is now a
    * different token to try.
    */
   async afterRefusal(
     refusal: AttemptFailure,
     { used, refusals, scope }: RefusedAttempt,
   ): Promise<AttemptFailure> {
-    if (this.#source === undefined || refusals > REFUSALS_MAX) return refusal;
+    if (this.#source === undefined || refusals > RETRIED_TOKEN_REFUSALS_MAX) return refusal;
     if (this.current === used) await this.#renew(scope);
     if (this.current === used) {
       return { ...refusal, message: refusal.message + this.#failureSuffix };

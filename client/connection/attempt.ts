@@ -183,13 +183,13 @@ const NOT_FORWARDED_STATUSES: ReadonlySet<number> = new Set(
 
 /** Returns what one failed attempt says about the outcome of a write. */
 export function writeOutcomeOf(failure: AttemptFailure): Outcome {
-  return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
+  return "mayBeSecondCopy" in failure ? "unknown" : outcomeIgnoringResendsOf(failure);
 }
 
 /**
  * Like {@linkcode writeOutcomeOf}, but ignores that `fetch` may have sent an earlier copy of the request.
  */
-export function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
+export function outcomeIgnoringResendsOf(failure: AttemptFailure): Outcome {
   switch (failure.kind) {
     case "refused":
       return "not_applied";

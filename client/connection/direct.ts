@@ -10,7 +10,7 @@ import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import { httpFieldLocationsOf, maySendOverWebSocket, messageFieldsOf } from "../wire/operation.ts";
 import { stringifyWithRawValues } from "../wire/raw_json.ts";
-import { parseJson } from "../wire/response_checks.ts";
+import { tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { AccessToken } from "./access_token.ts";
 import {
@@ -79,7 +79,7 @@ export function directChannel(send: SendToEmbeddedNode): DirectChannel {
         const { content, from } = response;
         resolve(
           typeof content === "string"
-            ? resultOfSuccessMessage(operation, { body: parseJson(content), from })
+            ? resultOfSuccessMessage(operation, { body: tryParseJsonKeepingRaw(content), from })
             : { kind: "failure", failure: { ...content, kind: "responded" }, from },
         );
       }).catch(reject);

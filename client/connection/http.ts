@@ -3,7 +3,7 @@
 import { type OperationName, specOf } from "@raftkv/core/api";
 import { encodeStoreMediaRange } from "@raftkv/core/identity/internal";
 import { httpRequestOf } from "../wire/operation.ts";
-import { isFailureBody, isStream, parseJson } from "../wire/response_checks.ts";
+import { isFailureBody, isStream, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { sourceOf } from "../wire/response_source.ts";
 import {
   ABORT_REASONS,
@@ -31,7 +31,7 @@ export interface FetchFunctions {
 }
 
 /** One HTTP request and its response, prepared but not yet sent. */
-export interface Exchange {
+export interface PreparedHttpExchange {
   /**
    * Whether the request may run to completion after its attempt was aborted. That keeps the
    * connection open for later requests.
@@ -52,7 +52,7 @@ export function prepareExchange(
   endpoint: string,
   attempt: Attempt,
   fetches: FetchFunctions,
-): Exchange {
+): PreparedHttpExchange {
   const { operation, request, signal, store = {} } = attempt;
   const serverMs = serverTimeoutMsOf(attempt);
   const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
@@ -108,7 +108,7 @@ export async function readAttemptResult(
   if (ok && type !== undefined) {
     return { kind: "success", body: await contentOf(response, type), status, from };
   }
-  const body = parseJson(await response.text());
+  const body = tryParseJsonKeepingRaw(await response.text());
   if (body !== undefined && (ok || status in statuses)) {
     return { kind: "success", body, status, from };
   }

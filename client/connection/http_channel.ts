@@ -15,7 +15,12 @@ import {
   noResponseResult,
   silenceFailure,
 } from "./attempt.ts";
-import { cancelResultBody, type Exchange, type FetchFunctions, prepareExchange } from "./http.ts";
+import {
+  cancelResultBody,
+  type FetchFunctions,
+  type PreparedHttpExchange,
+  prepareExchange,
+} from "./http.ts";
 import { DIAL_MS_MAX, mustAbortDial } from "./limits.ts";
 import type { DnsLookupTracker } from "./lookups.ts";
 import { type HttpState, nextHttpState } from "./states.ts";
@@ -90,7 +95,7 @@ export class HttpChannel {
   }
 
   /** Sends the HTTP request of an attempt. Resolves when the request ends or the attempt is aborted. */
-  async send(exchange: Exchange, signal: AbortSignal): Promise<AttemptResult> {
+  async send(exchange: PreparedHttpExchange, signal: AbortSignal): Promise<AttemptResult> {
     const running = this.#run(exchange, { isDial: this.#responses === 0 });
     let onEnded = () => {};
     const result = await new Promise<AttemptResult | null>((resolve) => {
@@ -161,7 +166,7 @@ export class HttpChannel {
   }
 
   #run(
-    exchange: Exchange,
+    exchange: PreparedHttpExchange,
     { isDial, isProbe = false }: { readonly isDial: boolean; readonly isProbe?: boolean },
   ): RunningExchange {
     const { timers, lookups, onChange } = this.#context;

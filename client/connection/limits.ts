@@ -39,7 +39,7 @@ export const DIAL_MS_MAX = 20_000;
  * The time after which a silent socket is given up. A WebSocket dial is given up after this time too,
  * if its node responds over HTTP. A socket that was idle for this long is pinged before its next use.
  */
-export const SILENT_MS_MAX = DIAL_MS_MAX / 2;
+export const SOCKET_SILENCE_MS_MAX = DIAL_MS_MAX / 2;
 
 /**
  * Whether a dial or unattended HTTP request must be aborted: it is too old, or the client has been

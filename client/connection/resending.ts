@@ -8,7 +8,7 @@ import type { FailureCode } from "@raftkv/core/api";
 import type { AttemptFailure } from "./attempt.ts";
 
 /** The errors that depend only on the request's content, so that every copy of it gets the same one. */
-const REQUEST_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
+const CONTENT_DETERMINED_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
   "invalid_json",
   "invalid_body",
   "invalid_key",
@@ -30,7 +30,7 @@ const REQUEST_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
  * The errors that the store returns after looking up the idempotency key, so that every copy of a
  * write with that key gets the same one.
  */
-const STORE_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
+const IDEMPOTENT_REPLAY_ERROR_CODES: ReadonlySet<FailureCode> = new Set([
   "precondition_failed",
   "future_revision",
   "compacted",
@@ -55,7 +55,7 @@ export function adjustFailureForResend(
     return { ...failure, kind: "lost" };
   }
   const isShared = failure.kind === "responded" &&
-    (REQUEST_ERROR_CODES.has(failure.code) ||
-      (hasIdempotencyKey && STORE_ERROR_CODES.has(failure.code)));
+    (CONTENT_DETERMINED_ERROR_CODES.has(failure.code) ||
+      (hasIdempotencyKey && IDEMPOTENT_REPLAY_ERROR_CODES.has(failure.code)));
   return isShared ? failure : { ...failure, mayBeSecondCopy: true };
 }

@@ -1,7 +1,7 @@
 // Matches the messages on a WebSocket to their requests and watches, by id (docs/websocket.md).
 
 import { endOfString } from "@raftkv/core/api/json-scanner";
-import { parseJson } from "../wire/response_checks.ts";
+import { tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { stringifyWithRawValues } from "../wire/raw_json.ts";
 
 /** The part of `WebSocket` that the client uses. */
@@ -56,7 +56,7 @@ const FRAME_LENGTH_MAX = 520_000;
  * The greatest length of a frame that batches several messages. A node responds only after a whole
  * frame has arrived, so on a slow link a long frame would make the node seem silent.
  */
-const BATCH_LENGTH_MAX = 65_536;
+const BATCHED_FRAME_LENGTH_MAX = 65_536;
 
 /** The callbacks through which a {@linkcode SocketMultiplexer} sends frames and reports its use. */
 export interface SocketMultiplexerContext {
@@ -187,7 +187,7 @@ function groupIntoFrames(messages: readonly string[]): readonly string[][] {
     if (frame !== undefined && left >= 0 && frame.length < FRAME_MESSAGES_MAX) frame.push(message);
     else {
       frames.push([message]);
-      left = BATCH_LENGTH_MAX - message.length;
+      left = BATCHED_FRAME_LENGTH_MAX - message.length;
     }
   }
   return frames;
@@ -195,7 +195,7 @@ function groupIntoFrames(messages: readonly string[]): readonly string[][] {
 
 function parseFrameMessages(data: unknown): readonly SocketMessage[] {
   if (typeof data !== "string") return [];
-  const parsed = parseJson(data);
+  const parsed = tryParseJsonKeepingRaw(data);
   const all: readonly unknown[] = Array.isArray(parsed) ? parsed : [parsed];
   return all.filter((each): each is SocketMessage => typeof each === "object" && each !== null);
 }

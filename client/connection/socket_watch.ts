@@ -1,8 +1,8 @@
 // Watches over a WebSocket.
 
-import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
+import { isApiErrorObject, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognizedResponseFailure } from "./attempt.ts";
-import { SILENT_MS_MAX } from "./limits.ts";
+import { SOCKET_SILENCE_MS_MAX } from "./limits.ts";
 import { LimitError } from "../time/request_scope.ts";
 import type { SocketMessage } from "./socket.ts";
 import type { SocketConnection } from "./subchannel.ts";
@@ -37,7 +37,7 @@ export class SocketWatch {
     signal.addEventListener("abort", () => {
       this.#push(null);
       // Retire a silent socket, or the next watch would wait on it for just as long.
-      if (signal.reason instanceof LimitError && subchannel.quietMs >= SILENT_MS_MAX) {
+      if (signal.reason instanceof LimitError && subchannel.quietMs >= SOCKET_SILENCE_MS_MAX) {
         subchannel.retire();
       }
       // A consumer that has stopped reading would leave the socket busy.
@@ -58,7 +58,7 @@ export class SocketWatch {
         const message = await this.#next();
         if (message === null) throw connectionLostError();
         // The token is no longer permitted to watch these keys.
-        if (isFailure(message.error)) {
+        if (isApiErrorObject(message.error)) {
           throw new WatchBroken({ ...message.error, kind: "responded" });
         }
         if (!isWatchMessage(message)) throw new WatchBroken(unrecognizedResponseFailure(200));
@@ -98,7 +98,7 @@ export class SocketWatch {
  * revision before its start, or `compacted`. Throws if the node refused the watch.
  */
 function firstWatchMessageOf({ result, error }: SocketMessage): WatchMessage {
-  if (isFailure(error)) {
+  if (isApiErrorObject(error)) {
     const { compactRevision } = error;
     if (error.code === "compacted" && compactRevision !== undefined) {
       return { type: "compacted", compactRevision };

@@ -22,7 +22,7 @@ import { redialDelayMs } from "../time/backoff.ts";
 import { PING_WAIT_MS_MIN, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
 
 /** When a socket was dialed, and when the node's `hello` arrived on it. */
-interface OpeningTimes {
+interface DialAndOpenTimes {
   readonly dialedMs: number;
   readonly openedMs: number;
 }
@@ -34,11 +34,11 @@ interface OpeningTimes {
 export type SocketState =
   | { readonly kind: "connecting"; readonly askedMs: number }
   /** Only a socket in this state accepts new attempts and watches. */
-  | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: OpeningTimes }
+  | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: DialAndOpenTimes }
   | {
     readonly kind: "suspect";
     readonly askedMs: number;
-    readonly opening: OpeningTimes;
+    readonly opening: DialAndOpenTimes;
     readonly cause: "slow_ping" | SuspicionCause;
   }
   /** A socket that is ending keeps `askedMs`, which its channel uses as the start of the outage. */

@@ -17,7 +17,7 @@ import {
   type SuspicionCause,
 } from "./states.ts";
 
-const PROTOCOL = "raftkv.v1";
+const WEBSOCKET_SUBPROTOCOL = "raftkv.v1";
 
 export interface SocketConnectionContext {
   readonly open: OpenSocket;
@@ -62,7 +62,10 @@ export class SocketConnection {
     this.#context = context;
     this.#heardMs = timers.nowMs();
     this.#state = { kind: "connecting", askedMs: this.#heardMs };
-    const webSocket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
+    const webSocket = open(
+      endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path,
+      WEBSOCKET_SUBPROTOCOL,
+    );
     this.#webSocket = webSocket;
     this.socket = new SocketMultiplexer({
       send: (frame) => webSocket.send(frame),

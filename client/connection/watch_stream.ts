@@ -1,6 +1,6 @@
 // Watches over HTTP: one line of JSON for each message.
 
-import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_checks.ts";
+import { isFailureBody, isWatchMessage, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import type { Fetch } from "./http.ts";
 import {
   type AttemptFailure,
@@ -82,7 +82,7 @@ export async function* httpWatch(
 }
 
 async function watchErrorFromResponse(response: Response): Promise<WatchBroken> {
-  const body = parseJson(await response.text());
+  const body = tryParseJsonKeepingRaw(await response.text());
   const isResponse = isFailureBody(body);
   return new WatchBroken(
     isResponse
@@ -92,7 +92,7 @@ async function watchErrorFromResponse(response: Response): Promise<WatchBroken> 
 }
 
 function parseWatchLine(line: string, status: number): WatchMessage {
-  const message = parseJson(line);
+  const message = tryParseJsonKeepingRaw(line);
   if (isWatchMessage(message)) return message;
   // The token is no longer permitted to watch these keys.
   if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });

@@ -27,7 +27,7 @@ import type { Message } from "./queue/layout.ts";
 import { parseEnqueueArguments, WAKE_CONSUMERS_MUTATION } from "./queue/queue_writer.ts";
 import { checkLimit, invalidRequestError } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
-import { decodeValue, type Encoded, encodeValue } from "./value_codec.ts";
+import { decodeValue, type EncodedValueOrPromise, encodeValue } from "./value_codec.ts";
 
 /** The key part that stands for the versionstamp of its write. */
 export const COMMIT_VERSIONSTAMP: symbol = Symbol.for("KvCommitVersionstamp");
@@ -35,12 +35,12 @@ export const COMMIT_VERSIONSTAMP: symbol = Symbol.for("KvCommitVersionstamp");
 interface PendingMutation {
   readonly type: keyof typeof MUTATION_TYPE;
   readonly key: KvKey;
-  readonly value?: Encoded;
+  readonly value?: EncodedValueOrPromise;
   readonly expireIn?: number | undefined;
 }
 
 interface PendingEnqueue {
-  readonly message: Encoded;
+  readonly message: EncodedValueOrPromise;
   readonly options: KvEnqueueOptions;
 }
 
@@ -122,7 +122,9 @@ export class AtomicBuilder implements AtomicOperation {
     const checks = checkLimit(this.#checks, "checks").map(encodeCheck);
     const changes = checkLimit([...this.#changes], "mutations");
     const messages = [...this.#messages];
-    const writeOf = (values: readonly (Awaited<Encoded> | undefined)[]): AtomicWrite => {
+    const writeOf = (
+      values: readonly (Awaited<EncodedValueOrPromise> | undefined)[],
+    ): AtomicWrite => {
       const mutations = changes.map((each, at) =>
         encodeMutation(each, { value: values[at], nowMs })
       );
@@ -177,11 +179,13 @@ export class AtomicBuilder implements AtomicOperation {
 
 inheritFromDenoClass("AtomicOperation", AtomicBuilder);
 
-function isResolved(value: Encoded | undefined): value is Awaited<Encoded> | undefined {
+function isResolved(
+  value: EncodedValueOrPromise | undefined,
+): value is Awaited<EncodedValueOrPromise> | undefined {
   return !(value instanceof Promise);
 }
 
-function decodeForInspect(value: Encoded): unknown {
+function decodeForInspect(value: EncodedValueOrPromise): unknown {
   return value instanceof Promise ? value : decodeValue(value.data, value.encoding);
 }
 
@@ -220,7 +224,10 @@ function encodeCheck({ key, versionstamp = null, relation = "=" }: AtomicCheck):
 
 function encodeMutation(
   { type, key, expireIn }: PendingMutation,
-  { value, nowMs }: { readonly value: Awaited<Encoded> | undefined; readonly nowMs: number },
+  { value, nowMs }: {
+    readonly value: Awaited<EncodedValueOrPromise> | undefined;
+    readonly nowMs: number;
+  },
 ): Mutation {
   const target = {
     mutationType: MUTATION_TYPE[type],

@@ -36,7 +36,7 @@ import { watchStream } from "./watch_stream.ts";
 /** The number of keys that one write can delete, even if all have the maximum size. */
 const DELETE_BATCH_SIZE = 200;
 
-type Entries<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
+type MaybeEntryTuple<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
 
 /** Implements {@linkcode DenoKv}. */
 export class ClusterKv implements DenoKv {
@@ -51,11 +51,11 @@ export class ClusterKv implements DenoKv {
     return entry;
   }
 
-  async getMany<T extends readonly unknown[]>(keys: readonly KvKey[]): Promise<Entries<T>> {
+  async getMany<T extends readonly unknown[]>(keys: readonly KvKey[]): Promise<MaybeEntryTuple<T>> {
     const ranges = await this.#database.read(keys.map(rangeOfKey));
     return keys.map((key, index) =>
       decodeOptionalEntry(key, ranges[index]?.values?.[0])
-    ) as Entries<T>;
+    ) as MaybeEntryTuple<T>;
   }
 
   async set(key: KvKey, value: unknown, options?: KvSetOptions): Promise<KvCommitResult> {
@@ -117,8 +117,8 @@ export class ClusterKv implements DenoKv {
   watch<T extends readonly unknown[]>(
     keys: readonly KvKey[],
     { raw = false } = {},
-  ): ReadableStream<Entries<T>> {
-    return watchStream(this.#database, { keys, raw }) as ReadableStream<Entries<T>>;
+  ): ReadableStream<MaybeEntryTuple<T>> {
+    return watchStream(this.#database, { keys, raw }) as ReadableStream<MaybeEntryTuple<T>>;
   }
 
   commitVersionstamp(): symbol {

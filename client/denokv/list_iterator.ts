@@ -46,9 +46,9 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
   constructor(database: Database, request: ListRequest<Item>) {
     const { options, selector } = request;
     const { limit, batchSize, cursor } = options;
-    if (limit !== undefined) checkCount("Limit", limit);
+    if (limit !== undefined) checkPositiveInteger("Limit", limit);
     this.#batchSize = batchSize ?? Math.min(limit ?? BATCH_SIZE_DEFAULT, BATCH_SIZE_FROM_LIMIT_MAX);
-    checkCount("batchSize", this.#batchSize);
+    checkPositiveInteger("batchSize", this.#batchSize);
     this.#position = cursor || undefined;
     const copy = { ...request, options: { ...options }, selector: parseSelector(selector) };
     this.#resume = () => this.#read(database, copy);
@@ -125,7 +125,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
 
 inheritFromDenoClass("KvListIterator", ListIterator);
 
-function checkCount(name: string, count: number): void {
+function checkPositiveInteger(name: string, count: number): void {
   if (Number.isInteger(count) && count > 0) return;
   throw new Error(`${name} must be a positive integer: received ${count}`);
 }

@@ -6,7 +6,7 @@ import { ClusterKv } from "./cluster_kv.ts";
 import { type ClientReference, Connection } from "./connection.ts";
 import { Database } from "./database.ts";
 import type { DenoKv } from "./deno_kv.ts";
-import { checkSerializer } from "./serializer.ts";
+import { checkV8SerializerWorks } from "./serializer.ts";
 
 /**
  * The options of {@linkcode openKv}: those of the client's `connect`, plus the name of the database.
@@ -41,6 +41,6 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
  */
 export function openHandle(database: string, acquire: () => ClientReference): DenoKv {
   checkDatabaseName(database);
-  checkSerializer();
+  checkV8SerializerWorks();
   return new ClusterKv(new Database(new Connection(acquire(), database)));
 }

@@ -66,7 +66,7 @@ async function patchedOpenKv(path?: string | null): Promise<unknown> {
 }
 
 function openInCluster(database: string): DenoKv | Promise<DenoKv> {
-  const options = connectOptions();
+  const options = readConnectOptionsFromEnv();
   // The sanitizer expects a test's close() to free all that the test has opened, and nothing else.
   if (isTestRun()) return openKv({ ...options, database });
   return openHandle(database, () => {
@@ -105,7 +105,7 @@ function databaseNameFromUrl(path: string): string | undefined {
   return folder === undefined ? undefined : url.slice(folder.length);
 }
 
-function connectOptions(): OpenKvOptions<TokenSource> {
+function readConnectOptionsFromEnv(): OpenKvOptions<TokenSource> {
   const tls = Object.entries(TLS_VARIABLES).flatMap(([field, name]) => {
     const file = readEnvVariable(name);
     return file === undefined ? [] : [[field, Deno.readTextFileSync(file)]];

@@ -15,7 +15,7 @@ export const KV_LIMITS = {
   backoffs: 5,
 } as const;
 
-const MESSAGES = {
+const INVALID_REQUEST_MESSAGES = {
   writeKeyBytes: `Key too large for write (max ${KV_LIMITS.writeKeyBytes} bytes)`,
   readKeyBytes: `Key too large for read (max ${KV_LIMITS.readKeyBytes} bytes)`,
   valueBytes: `Value too large (max ${KV_LIMITS.valueBytes} bytes)`,
@@ -52,8 +52,15 @@ const MESSAGES = {
 } as const;
 
 /** Creates the `TypeError` for a request that breaks a rule or limit. */
-export function invalidRequestError(rule: keyof typeof MESSAGES, detail?: string): TypeError {
-  return new TypeError(detail === undefined ? MESSAGES[rule] : `${MESSAGES[rule]}: ${detail}`);
+export function invalidRequestError(
+  rule: keyof typeof INVALID_REQUEST_MESSAGES,
+  detail?: string,
+): TypeError {
+  return new TypeError(
+    detail === undefined
+      ? INVALID_REQUEST_MESSAGES[rule]
+      : `${INVALID_REQUEST_MESSAGES[rule]}: ${detail}`,
+  );
 }
 
 /**

@@ -38,10 +38,10 @@ interface StoredBlob {
 
 /** The bytes of `{}` in V8's format. */
 const SERIALIZED_EMPTY_OBJECT = "o{\0";
-const WEB_TYPES = ["Blob", "File", "CryptoKey", "DOMException"];
+const WEB_TYPES_NEEDING_DENO_CORE = ["Blob", "File", "CryptoKey", "DOMException"];
 
-const core = denoCore();
-const CLONE_DESERIALIZERS = core?.getCloneableDeserializers() ?? {};
+const denoInternalCore = findDenoInternalCore();
+const CLONE_DESERIALIZERS = denoInternalCore?.getCloneableDeserializers() ?? {};
 const STORAGE_DESERIALIZERS: Deserializers = {
   ...CLONE_DESERIALIZERS,
   "RaftKV.Blob": ({ bytes, mimeType: type, name, lastModified = 0 }: StoredBlob) =>
@@ -57,7 +57,7 @@ const STORAGE_DESERIALIZERS: Deserializers = {
  */
 export function serialize(value: unknown): Uint8Array {
   try {
-    return core?.serialize(value, { forStorage: true }) ?? serializeBuiltInTypes(value);
+    return denoInternalCore?.serialize(value, { forStorage: true }) ?? serializeBuiltInTypes(value);
   } catch (cause) {
     if (cause instanceof TypeError) throw cause;
     throw new TypeError(cause instanceof Error ? cause.message : String(cause), { cause });
@@ -69,9 +69,9 @@ export function serialize(value: unknown): Uint8Array {
  * may then refer to a `Blob` in its memory.
  */
 export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknown {
-  if (core === undefined) return v8.deserialize(bytes);
+  if (denoInternalCore === undefined) return v8.deserialize(bytes);
   try {
-    return core.deserialize(bytes, {
+    return denoInternalCore.deserialize(bytes, {
       forStorage: true,
       deserializers: isClone ? CLONE_DESERIALIZERS : STORAGE_DESERIALIZERS,
     });
@@ -97,21 +97,22 @@ function deserializeFromNode(bytes: Uint8Array): unknown {
 
 /** Whether a serialized value may refer to a `Blob` of this process. */
 export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean {
-  return core !== undefined && Buffer.from(buffer, byteOffset, length).includes("mimeType");
+  return denoInternalCore !== undefined &&
+    Buffer.from(buffer, byteOffset, length).includes("mimeType");
 }
 
 /**
  * Reads the blobs in a cloned value, so that they serialize with their bytes. Returns null if it
  * has no blobs.
  */
-export function readBlobs(clone: unknown): Promise<unknown> | null {
+export function inlineBlobBytes(clone: unknown): Promise<unknown> | null {
   const blobs = [...reachableObjectsOf(clone)].filter((part) => part instanceof Blob);
-  if (core === undefined || blobs.length === 0) return null;
+  if (denoInternalCore === undefined || blobs.length === 0) return null;
   return Promise.all(blobs.map(async (blob) => {
     const file = blob instanceof File ? { name: blob.name, lastModified: blob.lastModified } : {};
     const bytes = await blob.arrayBuffer();
     const stored: StoredBlob = { type: "RaftKV.Blob", bytes, mimeType: blob.type, ...file };
-    Object.defineProperty(blob, core.hostObjectBrand, { value: () => stored });
+    Object.defineProperty(blob, denoInternalCore.hostObjectBrand, { value: () => stored });
   }));
 }
 
@@ -120,7 +121,7 @@ export function readBlobs(clone: unknown): Promise<unknown> | null {
  *
  * @throws {TypeError} in Bun and workerd
  */
-export function checkSerializer(): void {
+export function checkV8SerializerWorks(): void {
   try {
     if (deserialize(Uint8Array.of(0xff, 15, 0x54)) === true && serialize(true)[2] === 0x54) return;
   } catch {
@@ -141,14 +142,14 @@ function serializeBuiltInTypes(value: unknown): Uint8Array {
   if (!serialized.includes(SERIALIZED_EMPTY_OBJECT)) return serialized;
   for (const part of reachableObjectsOf(value)) {
     const type = Reflect.get(part, Symbol.toStringTag);
-    if (WEB_TYPES.includes(type)) {
+    if (WEB_TYPES_NEEDING_DENO_CORE.includes(type)) {
       throw new TypeError(`Cannot store a ${type}: Convert it to bytes`);
     }
   }
   return serialized;
 }
 
-function denoCore(): DenoCore | undefined {
+function findDenoInternalCore(): DenoCore | undefined {
   const deno = Object(Reflect.get(globalThis, "Deno"));
   const found: Partial<DenoCore> | undefined = deno[deno.internal]?.core;
   const isKnown = found?.serialize && found.deserialize && found.getCloneableDeserializers &&

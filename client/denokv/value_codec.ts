@@ -4,11 +4,11 @@ import { types } from "node:util";
 import { asFormat15 } from "@raftkv/core/deno-kv";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";
 import { isKvU64, KvU64 } from "./kv_u64.ts";
-import { deserialize, mayHaveBlob, readBlobs, serialize } from "./serializer.ts";
+import { deserialize, inlineBlobBytes, mayHaveBlob, serialize } from "./serializer.ts";
 import { trimViews } from "./trim_views.ts";
 
 /** An encoded value. It is a promise only if the value holds a `Blob`, whose bytes must be read. */
-export type Encoded = Required<KvValue> | Promise<Required<KvValue>>;
+export type EncodedValueOrPromise = Required<KvValue> | Promise<Required<KvValue>>;
 
 /**
  * The tag of an `ArrayBuffer` view in V8's format. `V8_BUFFER_VIEW_SUBTAGS` has the subtags of the typed arrays
@@ -22,7 +22,7 @@ const V8_BUFFER_VIEW_SUBTAGS = "bBCwWdDhfFqQ?";
  *
  * @throws {TypeError} if it has a part that cannot be cloned, such as a function
  */
-export function encodeValue(value: unknown): Encoded {
+export function encodeValue(value: unknown): EncodedValueOrPromise {
   if (types.isUint8Array(value)) return { data: new Uint8Array(value), encoding: ENCODING.bytes };
   if (!isKvU64(value)) return encodeV8(value);
   const data = new Uint8Array(8);
@@ -38,7 +38,7 @@ export function decodeValue(data: Uint8Array, encoding: number | undefined): unk
   return deserialize(asFormat15(copy));
 }
 
-function encodeV8(value: unknown): Encoded {
+function encodeV8(value: unknown): EncodedValueOrPromise {
   const encodedOf = (data: Uint8Array) => ({ data: asFormat15(data), encoding: ENCODING.v8 });
   const serialized = serialize(value);
   const hasBlobs = mayHaveBlob(serialized);
@@ -48,7 +48,7 @@ function encodeV8(value: unknown): Encoded {
   // The clone has exactly what V8 serialized, whatever getters and classes the original has, and is
   // safe to change.
   const clone = trimViews(deserialize(serialized, { isClone: true }));
-  const reading = hasBlobs ? readBlobs(clone) : null;
+  const reading = hasBlobs ? inlineBlobBytes(clone) : null;
   return reading?.then(() => encodedOf(serialize(clone))) ?? encodedOf(serialize(clone));
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
@@ -22,7 +22,7 @@ import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { createParts } from "../parts.ts";
-import { interceptionOf } from "../runtime/choice.ts";
+import { createInterceptionCheck } from "../runtime/choice.ts";
 import { framesOf, skipToLatestFrames } from "./watch_frames.ts";
 import { WatchPools } from "./watch_pools.ts";
 
@@ -39,7 +39,7 @@ const HEDGE_DELAY_MS_MAX = 1_500;
  */
 const IN_FLIGHT_MAX = 64;
 /**
- * After a response larger than `MESSAGE_BYTES_MAX`, reads use HTTP for this time, since more large
+ * After a response larger than `WEBSOCKET_REQUEST_BYTES_MAX`, reads use HTTP for this time, since more large
  * responses are likely.
  */
 const HTTP_AFTER_LARGE_READ_MS = 1_000;
@@ -68,7 +68,7 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #callers = new WeakMap<object, Limiters>();
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
-  /** The time of the last read response that was larger than `MESSAGE_BYTES_MAX`. */
+  /** The time of the last read response that was larger than `WEBSOCKET_REQUEST_BYTES_MAX`. */
   #largeReadMs = -Infinity;
   #released: Promise<void> | undefined;
 
@@ -79,7 +79,9 @@ export class KvConnectClient implements AsyncDisposable {
    */
   constructor(options: ConnectOptions<TokenSource>) {
     const { discover = true } = options;
-    const needsFetch = options.webSocket === undefined ? interceptionOf(options.tls) : undefined;
+    const needsFetch = options.webSocket === undefined
+      ? createInterceptionCheck(options.tls)
+      : undefined;
     const { context, connections: { send }, requester, fetch, release } = createParts(
       { ...options, discover: Boolean(discover) },
       { closed: this.#closing.signal, attemptStepMs: HEDGE_DELAY_MS_MAX, needsFetch },
@@ -129,12 +131,12 @@ export class KvConnectClient implements AsyncDisposable {
   ): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
     return this.#limit("reads", caller, async (timeoutMs) => {
-      const isSmall = message.length <= MESSAGE_BYTES_MAX &&
+      const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
         timeoutMs,
       });
-      if (output.length > MESSAGE_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
+      if (output.length > WEBSOCKET_REQUEST_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
       return output;
     });
   }
@@ -172,7 +174,7 @@ export class KvConnectClient implements AsyncDisposable {
       fields: { database },
       message,
       prefer: "leader",
-      isSmall: message.length <= MESSAGE_BYTES_MAX,
+      isSmall: message.length <= WEBSOCKET_REQUEST_BYTES_MAX,
       check: isBytes,
     });
     const call = message instanceof Promise ? message.then(callOf) : callOf(message);

@@ -6,7 +6,7 @@ import type { Timers } from "../time/timers.ts";
 /** The silence after which a node counts as hung: it sends a ping every five seconds. */
 const SILENCE_MS_MAX = 7_000;
 /** The size of the length prefix before each message, in bytes. */
-const LENGTH_BYTES = 4;
+const LENGTH_PREFIX_BYTES = 4;
 
 /** The signal that ends a watch's stream, and the timers that detect a silent node. */
 export interface FrameOptions {
@@ -19,10 +19,10 @@ export async function* framesOf(
   stream: ReadableStream<Uint8Array>,
   options: FrameOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const length = new Uint8Array(LENGTH_BYTES);
+  const length = new Uint8Array(LENGTH_PREFIX_BYTES);
   let target = length;
   let filled = 0;
-  for await (let chunk of chunksOf(stream, options)) {
+  for await (let chunk of readChunksUntilSilence(stream, options)) {
     for (;;) {
       const part = chunk.subarray(0, target.length - filled);
       target.set(part, filled);
@@ -40,7 +40,7 @@ export async function* framesOf(
   }
 }
 
-async function* chunksOf(
+async function* readChunksUntilSilence(
   stream: ReadableStream<Uint8Array>,
   { signal, timers }: FrameOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {

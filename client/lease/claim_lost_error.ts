@@ -3,7 +3,7 @@
 import { brand } from "../brand.ts";
 import { KvError, withCause } from "../kv_error.ts";
 
-const EXPLANATIONS: Readonly<Record<ClaimLostError["kind"], string>> = {
+const EXPLANATION_BY_LOSS_KIND: Readonly<Record<ClaimLostError["kind"], string>> = {
   deleted: "Its key was deleted",
   overwritten: "Its key was overwritten",
   lease_ended: "Its lease has expired or was revoked",
@@ -50,7 +50,7 @@ export class ClaimLostError extends KvError {
    * @param cause The failure that has led to the loss, which the message then names.
    */
   constructor(what: string, kind: ClaimLostError["kind"], cause?: unknown) {
-    super(`Lost the ${what}: ${EXPLANATIONS[kind]}`, {
+    super(`Lost the ${what}: ${EXPLANATION_BY_LOSS_KIND[kind]}`, {
       code: "lease_not_found",
       retryable: false,
       outcome: "unknown",

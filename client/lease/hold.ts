@@ -32,7 +32,7 @@ const WATCH_DELAY_MS = 50;
 const LEASE_CHECK_TIMEOUT_MS = 100;
 
 /** A lock or leadership that this client holds. Renews its lease, detects its loss, and releases it. */
-export class Hold {
+export class HeldLockOrLeadership {
   readonly key: string;
   readonly token: number;
   readonly #store: ClaimStore;

@@ -8,7 +8,7 @@ import type { OnRetryWait } from "../request/reporter.ts";
 import type { LeaseTime } from "../kv.ts";
 import { type LeaseTerm, renewIfLocallyExpired, withStoreLostSignal } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
-import { type LeaseOptions, readFields, type ReadOptions } from "../options.ts";
+import { consistencyAndRevisionOf, type LeaseOptions, type ReadOptions } from "../options.ts";
 import type { RequestOptions } from "../request_options.ts";
 import type { Requester } from "../request/requester.ts";
 import type { Timers } from "../time/timers.ts";
@@ -91,7 +91,7 @@ export class Leases {
   async *ids(options: ReadOptions): AsyncGenerator<string, void, undefined> {
     let after: string | undefined;
     for (;;) {
-      const call = callOf("leases", { after, ...readFields(options) });
+      const call = callOf("leases", { after, ...consistencyAndRevisionOf(options) });
       const { leases, more } = await this.#context.requester.read(call, options);
       yield* leases;
       after = leases.at(-1);
@@ -100,7 +100,7 @@ export class Leases {
   }
 
   #time(id: string, options: ReadOptions): Promise<LeaseTime> {
-    const call = callOf("leaseTimeToLive", { lease: id, ...readFields(options) });
+    const call = callOf("leaseTimeToLive", { lease: id, ...consistencyAndRevisionOf(options) });
     return this.#context.requester.read(call, options);
   }
 

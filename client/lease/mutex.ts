@@ -7,7 +7,7 @@
 
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { Hold, isOverwritten } from "./hold.ts";
+import { HeldLockOrLeadership, isOverwritten } from "./hold.ts";
 import {
   KeepAlive,
   type LeaseTerm,
@@ -47,17 +47,17 @@ export async function tryClaim(
   store: ClaimStore,
   prefix: string,
   { what, value, options, isBusy = false }: ClaimRequest,
-): Promise<Hold | null> {
+): Promise<HeldLockOrLeadership | null> {
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
   const refuse = (error: unknown) => Promise.reject(withPermissionAdvice(error, prefix));
   const term = await store.grant(ttl, request).catch(refuse);
-  return await withPlaceInQueue(store, { term, isBusy }, async (context) => {
+  return await acquireOrRevokeLease(store, { term, isBusy }, async (context) => {
     const key = lockKeyForLease(prefix, term);
     const place = { key, value, lease: term.id };
     const token = await store.putFirst(prefix, place, withStoreLostSignal(term, request));
     if (token === null) return null;
     const inTime = await renewIfLocallyExpired(term, context, request);
-    return new Hold(store, { what, key, token, revision: token, term: inTime });
+    return new HeldLockOrLeadership(store, { what, key, token, revision: token, term: inTime });
   }).catch(refuse);
 }
 
@@ -72,18 +72,18 @@ export async function claim(
   store: ClaimStore,
   prefix: string,
   request: ClaimRequest,
-): Promise<Hold> {
+): Promise<HeldLockOrLeadership> {
   const { timeoutMs, ...options } = request.options;
   if (timeoutMs === 0) {
     const taken = await tryClaim(store, prefix, { ...request, options });
     if (taken === null) throw lockTimeoutError(timeoutMs, { isBehind: true });
     return taken;
   }
-  const waitLimit = new WaitLimit(request.options, store);
+  const waitLimit = new LockWaitScope(request.options, store);
   try {
     for (let attempts = 1;; attempts++) {
       try {
-        return await joinQueue(store, prefix, { ...request, waitLimit });
+        return await joinQueueAndAcquire(store, prefix, { ...request, waitLimit });
       } catch (error) {
         waitLimit.signal.throwIfAborted();
         if (!isPositionLost(error)) throw withPermissionAdvice(error, prefix);
@@ -96,15 +96,15 @@ export async function claim(
 }
 
 /** Joins the queue and waits until the client is the first. */
-async function joinQueue(
+async function joinQueueAndAcquire(
   store: ClaimStore,
   prefix: string,
-  { waitLimit, ...asked }: ClaimRequest & { readonly waitLimit: WaitLimit },
-): Promise<Hold> {
+  { waitLimit, ...asked }: ClaimRequest & { readonly waitLimit: LockWaitScope },
+): Promise<HeldLockOrLeadership> {
   const { what, value, options, isBusy = false } = asked;
   const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
-  return await withPlaceInQueue(store, { term, isBusy }, async (context) => {
+  return await acquireOrRevokeLease(store, { term, isBusy }, async (context) => {
     // Leases do not expire during an outage, so a waiting client keeps its position.
     const waiting = new KeepAlive(term, context, { expiresLocally: false });
     const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
@@ -112,9 +112,9 @@ async function joinQueue(
     try {
       const key = lockKeyForLease(prefix, term);
       const { createRevision: token } = await store.put(key, value, { ...request, lease: term.id });
-      const revision = await untilFirst(store, { prefix, term, request, waitLimit });
+      const revision = await waitUntilFirstInQueue(store, { prefix, term, request, waitLimit });
       const inTime = await renewIfLocallyExpired(waiting.term, context, request);
-      return new Hold(store, { what, key, token, revision, term: inTime });
+      return new HeldLockOrLeadership(store, { what, key, token, revision, term: inTime });
     } finally {
       scope.dispose();
       waiting.end(new DOMException("The wait is over", "AbortError"));
@@ -126,7 +126,7 @@ async function joinQueue(
  * Runs `take`, which tries to acquire a lock with a lease, and tracks that lease in `places`
  * meanwhile. Revokes the lease unless `take` returns a hold.
  */
-async function withPlaceInQueue<Taken extends Hold | null>(
+async function acquireOrRevokeLease<Taken extends HeldLockOrLeadership | null>(
   store: ClaimStore,
   { term, isBusy }: { readonly term: LeaseTerm; readonly isBusy: boolean },
   take: (context: LeaseContext) => Promise<Taken>,
@@ -183,13 +183,13 @@ export function earliestCreatedEntry(entries: readonly Entry[]): Entry | null {
 }
 
 /** Waits until the client's key is first in the queue, and returns a revision at which it is. */
-async function untilFirst(
+async function waitUntilFirstInQueue(
   store: ClaimStore,
   { prefix, term, request, waitLimit }: {
     readonly prefix: string;
     readonly term: LeaseTerm;
     readonly request: RequestOptions & { readonly signal: AbortSignal };
-    readonly waitLimit: WaitLimit;
+    readonly waitLimit: LockWaitScope;
   },
 ): Promise<number> {
   const key = lockKeyForLease(prefix, term);
@@ -247,7 +247,7 @@ function lockTimeoutError(
 }
 
 /** Limits the wait for a lock. Its signal is aborted by the caller's signal, or at the timeout. */
-class WaitLimit {
+class LockWaitScope {
   /** Whether another client was seen ahead in the queue. This chooses the message of the timeout. */
   isBehind = false;
   readonly #ended = new AbortController();

@@ -7,7 +7,7 @@ import { backoffMs } from "../time/backoff.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { Storable } from "../txn/value.ts";
-import { Lifecycle, type LifecycleContext } from "../watch/lifecycle.ts";
+import { type LifecycleContext, MirrorOrRegistrationLifecycle } from "../watch/lifecycle.ts";
 import { watchWithReconnects } from "../watch/watcher.ts";
 import { KeepAlive, withStoreLostSignal } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
@@ -73,7 +73,7 @@ export class Registration implements AsyncDisposable {
   readonly #context: RegistrationContext;
   readonly #values: RegisteredValues;
   readonly #ttl: number;
-  readonly #lifecycle: Lifecycle;
+  readonly #lifecycle: MirrorOrRegistrationLifecycle;
   readonly #scope: RequestScope;
   readonly #keeping: Promise<void>;
   /**
@@ -113,7 +113,11 @@ export class Registration implements AsyncDisposable {
     this.#values = new RegisteredValues(wanted.value);
     this.#ttl = wanted.ttl ?? TTL_SECONDS_DEFAULT;
     const what = `registration of ${JSON.stringify(this.key)}`;
-    this.#lifecycle = new Lifecycle(context, { ...wanted, what, outcome: "unknown" });
+    this.#lifecycle = new MirrorOrRegistrationLifecycle(context, {
+      ...wanted,
+      what,
+      outcome: "unknown",
+    });
     this.#scope = this.#lifecycle.scope;
     this.#keeping = this.#keep();
   }
@@ -295,7 +299,9 @@ export class Registration implements AsyncDisposable {
     if (isUnchanged && value.result === "written") return;
     // A key with our lease is ours, even if the write that created it had an unknown outcome.
     if (found !== null && !hasLease && !isCreator) {
-      return this.#report(takenError(this.key, { isOwn: places.has(found.lease ?? "") }));
+      return this.#report(
+        keyAlreadyExistsError(this.key, { isOwn: places.has(found.lease ?? "") }),
+      );
     }
     const ifUnchanged = found && { modRevision: found.modRevision };
     const request = withStoreLostSignal(term, {
@@ -345,7 +351,7 @@ function replacedStoreError(): KvError {
   return new KvError("Cannot keep the lease: Its store was replaced", detail);
 }
 
-function takenError(key: string, { isOwn }: { readonly isOwn: boolean }): KvError {
+function keyAlreadyExistsError(key: string, { isOwn }: { readonly isOwn: boolean }): KvError {
   const cause = isOwn
     ? "This client has registered it already; call set or close of that registration"
     : "Somebody else has created it";

@@ -35,7 +35,7 @@ export interface ViewContext extends ClaimContext {
 export function viewOf(context: ViewContext, name: string): Namespace {
   const { kv, requester, leases, claims: { places } } = context;
   const translation = new Translation(name);
-  const requests = basicRequests(context, translation);
+  const requests = createNamespacedKvMethods(context, translation);
   const updater = context.updater.within(requests, translation.prefix.text);
   const watching: LifecycleContext = {
     ...context.watching,
@@ -60,7 +60,7 @@ export function viewOf(context: ViewContext, name: string): Namespace {
   return view;
 }
 
-type BasicRequests = Pick<
+type NamespacedKvMethods = Pick<
   Namespace,
   | "get"
   | "put"
@@ -74,7 +74,10 @@ type BasicRequests = Pick<
   | "leaseTime"
 >;
 
-function basicRequests({ kv, requester }: ViewContext, translation: Translation): BasicRequests {
+function createNamespacedKvMethods(
+  { kv, requester }: ViewContext,
+  translation: Translation,
+): NamespacedKvMethods {
   const { prefix } = translation;
   const sendTxn: SendTxn = async (fields, options) => {
     const call = callOf("txn", { ...translation.fullTxn(fields) });

@@ -19,7 +19,7 @@ import { StoreMonitor } from "./store_monitor.ts";
  */
 const CLUSTER_ID_WAIT_MS_MAX = 500;
 /** The interval at which the client asks for the members. */
-const REFRESH_MS = 60_000;
+const MEMBERS_REFRESH_INTERVAL_MS = 60_000;
 /**
  * The interval of member requests while the leader's URL is unknown, or the member list is known to
  * be outdated.
@@ -296,7 +296,7 @@ export class Discovery {
     const isNew = index !== null && index > named;
     const intervalMs = endpoints.lacksLeaderUrl || learned < named
       ? STALE_MEMBERS_REFRESH_MS
-      : REFRESH_MS;
+      : MEMBERS_REFRESH_INTERVAL_MS;
     if (!isNew && timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
     if (isNew) this.#membersIndex.named = index;

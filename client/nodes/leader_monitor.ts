@@ -9,9 +9,9 @@ import type { Timers } from "../time/timers.ts";
  * How long the leader must be silent before the other nodes are pinged. They elect no new leader
  * sooner.
  */
-const SILENCE_MS_MIN = 550;
+const SILENCE_BEFORE_PINGS_MS = 550;
 /** The factor by which the leader's silence must grow before the other nodes are pinged again. */
-const SILENCE_GROWTH = 1.25;
+const PING_BACKOFF_FACTOR = 1.25;
 
 export interface LeaderMonitorContext {
   readonly timers: Timers;
@@ -78,8 +78,8 @@ export class LeaderMonitor {
   #check(waiting: AttemptsAwaitingLeader): void {
     const { timers } = this.#context;
     const silenceMs = timers.nowMs() - waiting.heardMs;
-    const isSilent = silenceMs >= SILENCE_MS_MIN;
-    const nextMs = isSilent ? silenceMs * SILENCE_GROWTH : SILENCE_MS_MIN;
+    const isSilent = silenceMs >= SILENCE_BEFORE_PINGS_MS;
+    const nextMs = isSilent ? silenceMs * PING_BACKOFF_FACTOR : SILENCE_BEFORE_PINGS_MS;
     waiting.cancel = timers.after(Math.ceil(nextMs - silenceMs), () => this.#check(waiting));
     if (isSilent) this.#askOthers(waiting);
   }

@@ -7,7 +7,7 @@ import type { Timers } from "../time/timers.ts";
  * The event queue of one request, with a single reader and one timer (the alarm). When the alarm
  * fires it adds the event `due`, or `deadline` if the request times out first.
  */
-export class Inbox<Event> {
+export class EventQueueWithAlarm<Event> {
   readonly #timers: Timers;
   readonly #scope: RequestScope;
   readonly #events: (Event | "due" | "deadline")[] = [];

@@ -7,7 +7,7 @@
 import type { Outcome } from "@raftkv/core/api";
 import {
   type AttemptFailure,
-  lastCopyOutcomeOf,
+  outcomeIgnoringResendsOf,
   type RequestKind,
   SERVER_TIMEOUT_MS_MAX,
   writeOutcomeOf,
@@ -55,7 +55,8 @@ const HEDGE_DELAY_MS_MIN = 1_000;
 const NO_TIMEOUT_HEDGE_DELAY_MS = 5_000;
 
 /** The time within which any live node responds: the server's longest timeout, plus a margin. */
-export const RESPONSE_MS_MAX: number = SERVER_TIMEOUT_MS_MAX + 2 * NO_TIMEOUT_HEDGE_DELAY_MS;
+export const LIVE_NODE_RESPONSE_MS_MAX: number = SERVER_TIMEOUT_MS_MAX +
+  2 * NO_TIMEOUT_HEDGE_DELAY_MS;
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(input: RetryInput): RetryDecision {
@@ -92,14 +93,17 @@ export function hasTimeFor(
 /** Returns the time after which an attempt is overdue, if its request has `remainingMs` left. */
 export function hedgeDelayMsOf(remainingMs: number): number {
   if (remainingMs === Infinity) return NO_TIMEOUT_HEDGE_DELAY_MS;
-  return Math.min(Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE), RESPONSE_MS_MAX);
+  return Math.min(
+    Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE),
+    LIVE_NODE_RESPONSE_MS_MAX,
+  );
 }
 
 function nextStepOf(input: RetryInput): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = input;
   // Only the last copy of a resent request counts here. If that was refused, another attempt is no
   // more likely to apply the change twice than that copy was.
-  if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";
+  if (request === "admin" && outcomeIgnoringResendsOf(failure) === "unknown") return "final";
   switch (failure.kind) {
     case "refused":
     case "lost":

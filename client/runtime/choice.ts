@@ -43,7 +43,9 @@ export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly s
   if (runtime === "deno") return deno.networkOf(tls, endpoints);
   if (runtime === "node" && hasNodeModules()) return node.networkOf(tls);
   if (tls === undefined) {
-    return runtime === "node" ? { ...web.network(), lookups: node.fetchLookups } : web.network();
+    return runtime === "node"
+      ? { ...web.createWebNetwork(), lookups: node.fetchDnsTracker }
+      : web.createWebNetwork();
   }
   if (hasNodeModules()) return { ...node.networkOf(tls), webSocket: false };
   throw new TypeError(
@@ -53,7 +55,7 @@ export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly s
 
 /** Returns a form of the runtime's `fetch` that sends each request at most once; null if it has none. */
 export function nonResendingFetch(fetch: Fetch, scope?: RuntimeGlobals): Fetch | null {
-  return { deno: deno.sendingOnce(fetch), node: fetch, web: null }[detectRuntime(scope)];
+  return { deno: deno.withoutFetchResends(fetch), node: fetch, web: null }[detectRuntime(scope)];
 }
 
 /**
@@ -69,7 +71,9 @@ export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
  * Returns a function that tells whether a proxy, mock or tracer may need to see the requests to an
  * endpoint, so that they must use HTTP.
  */
-export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) => boolean {
+export function createInterceptionCheck(
+  tls: TlsOptions | undefined,
+): (endpoint: string) => boolean {
   const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"
     ? deno.interception()
@@ -79,5 +83,5 @@ export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) 
 
 /** Whether the program may connect to a URL without a prompt. */
 export function hasNetPermission(url: string): boolean {
-  return detectRuntime() !== "deno" || deno.isPermitted(url);
+  return detectRuntime() !== "deno" || deno.hasNetPermissionInDeno(url);
 }

@@ -2,13 +2,13 @@
 // WebSocket. Deno requires permissions, and honours the proxy environment variables. Its built-in
 // `WebSocket` is used where a proxy or a mock must get the connection.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import type { Fetch } from "../connection/http.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { deno, type HttpClient } from "./deno_api.ts";
 import { denoDial } from "./deno_dial.ts";
-import { fetchLookups } from "./deno_lookups.ts";
-import { isLocal, mayUseProxy, ProxyBypass } from "./deno_proxy.ts";
+import { fetchDnsTracker } from "./deno_lookups.ts";
+import { isPlaintextLoopbackUrl, mayUseProxy, ProxyBypass } from "./deno_proxy.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./network.ts";
 import { TcpWebSocket } from "./tcp_web_socket.ts";
@@ -33,11 +33,11 @@ export function networkOf(tls: TlsOptions | undefined, endpoints: readonly strin
       : bypass.clientFor(url);
   // Create the HTTP clients now. Otherwise Deno's resource sanitizer would blame the first test
   // that uses a shared client for them.
-  for (const url of endpoints.filter(isPermitted)) clientFor(url);
+  for (const url of endpoints.filter(hasNetPermissionInDeno)) clientFor(url);
   return {
-    fetch: fetchWith(clientFor),
-    webSocket: denoSockets(tls, () => tls === undefined ? {} : { client }),
-    lookups: fetchLookups,
+    fetch: fetchWithHttpClient(clientFor),
+    webSocket: denoSocketOpener(tls, () => tls === undefined ? {} : { client }),
+    lookups: fetchDnsTracker,
     close: () => [client, bypass].forEach((each) => each?.close()),
   };
 }
@@ -48,13 +48,13 @@ export function http2Fetch(tls: TlsOptions): FetchPool {
   const client = httpClientOf({ ...tls, ...versions });
   const bypass = new ProxyBypass(versions);
   return {
-    fetch: fetchWith((url) => bypass.clientFor(url) ?? client),
+    fetch: fetchWithHttpClient((url) => bypass.clientFor(url) ?? client),
     close: () => [client, bypass].forEach((each) => each.close()),
   };
 }
 
 /** Keeps a `fetch` from sending a request again when a reused connection breaks. */
-export function sendingOnce(fetch: Fetch): Fetch {
+export function withoutFetchResends(fetch: Fetch): Fetch {
   // Deno streams a blob, and cannot send a stream again.
   return (url, init) => fetch(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) });
 }
@@ -65,7 +65,7 @@ export function sendingOnce(fetch: Fetch): Fetch {
  * @param classOptionsOf Returns the options that give Deno's built-in `WebSocket` the same
  *   certificates.
  */
-export function denoSockets(
+export function denoSocketOpener(
   tls: TlsOptions | undefined,
   classOptionsOf: (url: string) => object,
 ): OpenSocket {
@@ -102,8 +102,9 @@ export function isTestRun(): boolean {
 
 function mayBeProxied(endpoint: string): boolean {
   try {
-    if (isLocal(endpoint)) return false;
-    return mayUseProxy(new URL(endpoint)) ?? !isLocal(endpoint.replace("https:", "http:"));
+    if (isPlaintextLoopbackUrl(endpoint)) return false;
+    return mayUseProxy(new URL(endpoint)) ??
+      !isPlaintextLoopbackUrl(endpoint.replace("https:", "http:"));
   } catch {
     // Some hosts of Deno have no permissions.
     return true;
@@ -111,7 +112,7 @@ function mayBeProxied(endpoint: string): boolean {
 }
 
 /** Whether Deno has granted access to the host of a URL. */
-export function isPermitted(url: string): boolean {
+export function hasNetPermissionInDeno(url: string): boolean {
   try {
     return deno().permissions.querySync(permissionFor(new URL(url))).state === "granted";
   } catch {
@@ -130,7 +131,7 @@ function mayConnectDirectly(text: string): boolean {
   try {
     // The runtime's class throws at once for a missing permission, and so ends the request.
     if (deno().permissions.requestSync(permissionFor(url)).state !== "granted") return false;
-    return "startTls" in deno() && (isLocal(text) || mayUseProxy(url) !== true);
+    return "startTls" in deno() && (isPlaintextLoopbackUrl(text) || mayUseProxy(url) !== true);
   } catch {
     // Some hosts of Deno have no permissions.
     return false;
@@ -138,14 +139,14 @@ function mayConnectDirectly(text: string): boolean {
 }
 
 function permissionFor(url: URL): object {
-  return { name: "net", host: `${url.hostname}:${addressOf(url).port}` };
+  return { name: "net", host: `${url.hostname}:${hostAndPortOf(url).port}` };
 }
 
 function httpClientOf({ ca, ...own }: TlsOptions & { readonly http2: boolean }): HttpClient {
   return deno().createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
 }
 
-function fetchWith(clientFor: (url: string) => HttpClient | null): Fetch {
+function fetchWithHttpClient(clientFor: (url: string) => HttpClient | null): Fetch {
   return (url, init) => {
     const client = clientFor(url);
     return globalThis.fetch(url, client === null ? init : { ...init, client } as RequestInit);

@@ -1,6 +1,6 @@
 // TCP connections in Deno. They avoid its `node:tls`, which accepts certificates that its `fetch` refuses.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { deno, type DenoConnection } from "./deno_api.ts";
 import type { Dial, TcpConnection } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
@@ -9,7 +9,7 @@ import type { TlsOptions } from "./tls_options.ts";
  * The origins whose last TLS handshake got no response. The set is global because all clients of a
  * process share its file descriptors.
  */
-const silentServers = new Set<string>();
+const originsWithHungHandshake = new Set<string>();
 
 /**
  * Returns a function that opens TCP or TLS connections in Deno. It checks certificates as Deno's
@@ -17,8 +17,8 @@ const silentServers = new Set<string>();
  */
 export function denoDial({ ca, ...own }: TlsOptions): Dial {
   return async (url, signal) => {
-    const { host: hostname, port } = addressOf(url);
-    if (silentServers.has(url.origin)) await awaitAnyResponse(url, signal);
+    const { host: hostname, port } = hostAndPortOf(url);
+    if (originsWithHungHandshake.has(url.origin)) await awaitAnyResponse(url, signal);
     const plain = await deno().connect({ hostname, port, signal });
     closeOnAbort(signal, plain).setNoDelay();
     if (url.protocol === "ws:") return wrapDenoConnection(plain);
@@ -30,7 +30,7 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
       ? await deno().startTls(plain, options)
       : await deno().connectTls(options);
     await closeOnAbort(signal, secure).handshake().catch((error) => {
-      if (signal.aborted) silentServers.add(url.origin);
+      if (signal.aborted) originsWithHungHandshake.add(url.origin);
       throw error;
     });
     return wrapDenoConnection(secure);
@@ -50,7 +50,7 @@ async function awaitAnyResponse(url: URL, signal: AbortSignal): Promise<void> {
   });
   socket.close();
   signal.throwIfAborted();
-  silentServers.delete(url.origin);
+  originsWithHungHandshake.delete(url.origin);
 }
 
 function closeOnAbort<T extends Disposable>(signal: AbortSignal, connection: T): T {

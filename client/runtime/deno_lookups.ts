@@ -1,6 +1,6 @@
 // The DNS lookups of Deno's `fetch`.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { SLOW_RESPONSE_THRESHOLD_MS } from "../connection/limits.ts";
 import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
@@ -53,12 +53,12 @@ export class ProbingDnsTracker implements DnsLookupTracker {
   }
 }
 
-function lookUp(url: URL): Promise<boolean> {
+function probeHostResolves(url: URL): Promise<boolean> {
   return new Promise((resolve) => {
     if (mayUseProxy(url) === true) return resolve(true);
     // With the port, Deno asks for no wider permission than the request needs. That option is not
     // documented. Without it, a narrow permission fails the lookup, which holds no dial back.
-    const { port } = addressOf(url);
+    const { port } = hostAndPortOf(url);
     loadBuiltInModule("node:dns").lookup(
       url.hostname,
       { port },
@@ -71,4 +71,6 @@ function lookUp(url: URL): Promise<boolean> {
  * Tracks DNS for Deno's `fetch`. All clients of the process use it, since they share the lookup
  * threads.
  */
-export const fetchLookups: DnsLookupTracker = /* @__PURE__ */ new ProbingDnsTracker(lookUp);
+export const fetchDnsTracker: DnsLookupTracker = /* @__PURE__ */ new ProbingDnsTracker(
+  probeHostResolves,
+);

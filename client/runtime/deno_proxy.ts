@@ -1,7 +1,7 @@
 // HTTP proxies in Deno: tells whether one applies to a URL, and keeps loopback requests away from
 // it, since a proxy cannot reach this machine's loopback address.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { deno, type HttpClient } from "./deno_api.ts";
 
 /** Matches the origin of an `http` or `ws` URL whose host is a loopback address or `localhost`. */
@@ -10,7 +10,7 @@ const LOCAL_ORIGIN = /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])
 const IPV4 = /^\d{1,3}(?:\.\d{1,3}){3}$/;
 
 /** Whether a URL is an `http` or `ws` URL whose host is a loopback address or `localhost`. */
-export function isLocal(url: string): boolean {
+export function isPlaintextLoopbackUrl(url: string): boolean {
   return LOCAL_ORIGIN.test(url);
 }
 
@@ -40,7 +40,7 @@ export class ProxyBypass {
   #create(url: URL): HttpClient | null {
     try {
       if (mayUseProxy(url) === false) return null;
-      const { host: hostname, port } = addressOf(url);
+      const { host: hostname, port } = hostAndPortOf(url);
       // The runtime has no option for "no proxy". This one overrides the environment.
       const proxy = { transport: "tcp", hostname, port };
       return deno().createHttpClient({ ...this.#options, proxy });
@@ -77,7 +77,7 @@ export function findProxyVariable(
   const variable = [name, name.toLowerCase(), "ALL_PROXY", "all_proxy"].find((each) => read(each));
   if (variable === undefined) return null;
   const entries = (read("NO_PROXY") || read("no_proxy") || "").split(",");
-  const { host } = addressOf(url);
+  const { host } = hostAndPortOf(url);
   return { variable, isBypassed: entries.some((entry) => matchesNoProxyEntry(entry.trim(), host)) };
 }
 

@@ -13,7 +13,7 @@ export interface Frame {
 
 /** Random bytes for the masks of many frames. A call for each would cost more than the rest of a frame. */
 const randomMaskPool = new Uint8Array(4_096);
-let masksUsed = randomMaskPool.length;
+let maskPoolBytesUsed = randomMaskPool.length;
 
 /** Returns a whole message as one masked frame. */
 export function encodeFrame(opcode: number, payload: Uint8Array): Uint8Array {
@@ -24,11 +24,11 @@ export function encodeFrame(opcode: number, payload: Uint8Array): Uint8Array {
   frame[0] = 0x80 | opcode;
   frame[1] = 0x80 | (lengthBytes === 0 ? length : lengthBytes === 2 ? 126 : 127);
   for (let at = 1 + lengthBytes, rest = length; at > 1; at--, rest >>>= 8) frame[at] = rest;
-  if (masksUsed === randomMaskPool.length) {
+  if (maskPoolBytesUsed === randomMaskPool.length) {
     crypto.getRandomValues(randomMaskPool);
-    masksUsed = 0;
+    maskPoolBytesUsed = 0;
   }
-  const mask = randomMaskPool.subarray(masksUsed, masksUsed += 4);
+  const mask = randomMaskPool.subarray(maskPoolBytesUsed, maskPoolBytesUsed += 4);
   frame.set(mask, start - 4);
   for (let at = 0; at < length; at++) frame[start + at] = payload[at]! ^ mask[at & 3]!;
   return frame;

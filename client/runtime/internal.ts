@@ -7,6 +7,6 @@
 
 export type { DnsLookupTracker } from "../connection/lookups.ts";
 export { unrefRuntimeTimer } from "./idle_sockets.ts";
-export { denoSockets, isTestRun, sendingOnce } from "./deno.ts";
-export { fetchLookups } from "./deno_lookups.ts";
+export { denoSocketOpener, isTestRun, withoutFetchResends } from "./deno.ts";
+export { fetchDnsTracker } from "./deno_lookups.ts";
 export { findProxyVariable } from "./deno_proxy.ts";

@@ -2,7 +2,7 @@
 // and TCP for the client's own WebSocket. The global `WebSocket` is used where an undici dispatcher
 // or a mock must get the connection.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";
@@ -28,7 +28,7 @@ const nodeGlobals = globalThis as unknown as NodeGlobals;
 export function networkOf(tls: TlsOptions | undefined): Network {
   const webSocket = nodeSocketOpener(tls);
   return tls === undefined
-    ? { ...GLOBAL_FETCH, webSocket, lookups: fetchLookups }
+    ? { ...GLOBAL_FETCH, webSocket, lookups: fetchDnsTracker }
     : { ...httpsFetch(tls), webSocket, lookups: sharedDnsResolver };
 }
 
@@ -56,7 +56,7 @@ export function isIntercepted(tls: TlsOptions | undefined): boolean {
 /** Returns a dial that checks a certificate as `node:https` does. */
 function nodeDial(tls: TlsOptions): Dial {
   return (url, signal) => {
-    const { host, port } = addressOf(url);
+    const { host, port } = hostAndPortOf(url);
     const net = loadBuiltInModule("node:net");
     const options = { host, port, lookup: sharedDnsResolver.lookup };
     const name = net.isIP(host) === 0 ? { servername: host } : {};
@@ -93,7 +93,7 @@ const CONCURRENT_DNS_LOOKUPS_MAX = 2;
  * lookup by the client would take the only other lookup thread. If Node removes that list, no dial
  * is held back, and lookups pile up while DNS is silent.
  */
-export const fetchLookups: DnsLookupTracker = {
+export const fetchDnsTracker: DnsLookupTracker = {
   waitReasonOf(url) {
     const requests = nodeGlobals.process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);

@@ -4,7 +4,7 @@ import type { TcpConnection } from "./network.ts";
 
 interface Modules {
   "node:dns": { readonly lookup: LookUp };
-  "node:http2": { connect(origin: string, options: object): Session };
+  "node:http2": { connect(origin: string, options: object): Http2Session };
   "node:https": Https;
   "node:net": NetOrTlsModule & { isIP(host: string): number };
   "node:tls": NetOrTlsModule;
@@ -29,7 +29,7 @@ interface NetOrTlsModule {
 
 interface Https {
   readonly Agent: new (options: object) => { destroy(): void };
-  request(url: string, options: object, onResponse: (response: Incoming) => void): {
+  request(url: string, options: object, onResponse: (response: HttpsIncomingMessage) => void): {
     on(event: "error", listener: (error: Error) => void): { end(body: unknown): void };
   };
 }
@@ -41,23 +41,23 @@ export interface Body extends AsyncIterable<Uint8Array> {
 }
 
 /** A response of `node:https`. */
-export interface Incoming extends Body {
+export interface HttpsIncomingMessage extends Body {
   readonly statusCode: number;
   readonly headers: Record<string, string>;
 }
 
 /** An HTTP/2 client connection of `node:http2`. */
-export interface Session {
+export interface Http2Session {
   readonly closed: boolean;
   readonly destroyed: boolean;
-  on(event: "error", listener: () => void): Session;
-  request(headers: object, options: object): Stream;
+  on(event: "error", listener: () => void): Http2Session;
+  request(headers: object, options: object): Http2Stream;
   destroy(): void;
 }
 
-interface Stream extends Body {
-  on(event: "response", listener: (headers: Record<string, string>) => void): Stream;
-  on(event: "error" | "close", listener: (error?: Error) => void): Stream;
+interface Http2Stream extends Body {
+  on(event: "response", listener: (headers: Record<string, string>) => void): Http2Stream;
+  on(event: "error" | "close", listener: (error?: Error) => void): Http2Stream;
   end(body: unknown): void;
 }
 

@@ -2,7 +2,12 @@
 // for certificates or for HTTP/2.
 
 import type { Fetch } from "../connection/http.ts";
-import { type Body, type Incoming, loadBuiltInModule, type Session } from "./node_api.ts";
+import {
+  type Body,
+  type Http2Session,
+  type HttpsIncomingMessage,
+  loadBuiltInModule,
+} from "./node_api.ts";
 import { sharedDnsResolver } from "./node_lookups.ts";
 import type { FetchPool } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";
@@ -12,7 +17,7 @@ export function httpsFetch(tls: TlsOptions): FetchPool {
   const https = loadBuiltInModule("node:https");
   const agent = new https.Agent({ ...tls, keepAlive: true, lookup: sharedDnsResolver.lookup });
   const fetch: Fetch = async (url, { method, headers, signal, body }) => {
-    const incoming = await new Promise<Incoming>((resolve, reject) =>
+    const incoming = await new Promise<HttpsIncomingMessage>((resolve, reject) =>
       https.request(url, { method, headers, signal, agent }, resolve)
         .on("error", (cause) => reject(new TypeError("Cannot send the request", { cause })))
         .end(body)
@@ -26,7 +31,7 @@ export function httpsFetch(tls: TlsOptions): FetchPool {
 export function http2Fetch(tls: TlsOptions): FetchPool {
   const http2 = loadBuiltInModule("node:http2");
   const { lookup } = sharedDnsResolver;
-  const sessions = new Map<string, Session>();
+  const sessions = new Map<string, Http2Session>();
   const sessionOf = (origin: string) => {
     const known = sessions.get(origin);
     if (known !== undefined && !known.closed && !known.destroyed) return known;

@@ -16,7 +16,7 @@ export const GLOBAL_FETCH: FetchPool = {
 };
 
 /** Creates the `fetch` and WebSocket opener of one client from the runtime's globals. */
-export function network(): Network {
+export function createWebNetwork(): Network {
   return { ...GLOBAL_FETCH, webSocket: webSocketOpener(), lookups: NOOP_DNS_TRACKER };
 }
 

@@ -79,7 +79,12 @@ export function put<T = Json, Stored = T>(
   options: Lifetime & { readonly prevKv?: boolean } = {},
 ): TxnOperation<PutResult<T>> {
   const { prevKv } = options;
-  return operation("put", { key, ...valueFields(value), ...lifetimeFields(options), prevKv });
+  return createTxnOperation("put", {
+    key,
+    ...valueFields(value),
+    ...lifetimeFields(options),
+    prevKv,
+  });
 }
 
 /** Creates a transaction operation that reads a key. Its result is null if the key does not exist. */
@@ -95,7 +100,7 @@ export function remove<T = Json>(
   key: string,
   { prevKv }: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
-  return operation("delete", { key, prevKv });
+  return createTxnOperation("delete", { key, prevKv });
 }
 
 /** Creates a transaction operation that deletes all keys of a selection. */
@@ -103,7 +108,7 @@ export function removeAll<T = Json>(
   selection: Selection,
   { prevKv }: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
-  return operation("delete", { ...selectionFields(selection), prevKv });
+  return createTxnOperation("delete", { ...selectionFields(selection), prevKv });
 }
 
 /** Creates a transaction operation that reads the keys of a selection. */
@@ -119,7 +124,7 @@ export function range<T = Json>(
 ): TxnOperation<RangeResult<T>> {
   const { limit, reverse, keysOnly } = selection;
   const order = reverse === true ? "desc" : undefined;
-  return operation("range", { ...selectionFields(selection), limit, order, keysOnly });
+  return createTxnOperation("range", { ...selectionFields(selection), limit, order, keysOnly });
 }
 
 /** The step and the bounds of a counter: 64-bit integers. */
@@ -175,7 +180,7 @@ export function lifetimeFields({ ttl, lease }: Lifetime): {
   return { ...ttl === undefined ? {} : { ttl }, ...id === undefined ? {} : { lease: id } };
 }
 
-function operation<Result>(
+function createTxnOperation<Result>(
   kind: string,
   fields: Readonly<Record<string, unknown>>,
 ): TxnOperation<Result> {

@@ -33,14 +33,16 @@ export type ValueFields =
  */
 export function valueFields(value: unknown, before?: RawValue): ValueFields {
   if (isBytes(value)) return { value: base64Of(value), encoding: "base64" };
-  if (value instanceof RawValue) return rawFields(value);
+  if (value instanceof RawValue) return valueFieldsOfRawValue(value);
   const seen = before === undefined ? undefined : JSON.parse(before.json);
   if (before?.encoding !== undefined) {
-    return value === seen ? rawFields(before) : valueFields(value);
+    return value === seen ? valueFieldsOfRawValue(before) : valueFields(value);
   }
   const numbers = before === undefined ? undefined : findLossyNumbers(before.json);
   const { text, isPlain } = jsonOf(value, numbers);
-  if (before !== undefined && text === jsonOf(seen, numbers).text) return rawFields(before);
+  if (before !== undefined && text === jsonOf(seen, numbers).text) {
+    return valueFieldsOfRawValue(before);
+  }
   return { value: isPlain ? value : new RawValue(text) } as ValueFields;
 }
 
@@ -52,7 +54,7 @@ export function bytesOf(entry: Pick<KeyValueJson, "value" | "encoding">): Uint8A
   return rawOf(entry).bytes;
 }
 
-function rawFields(value: RawValue): ValueFields {
+function valueFieldsOfRawValue(value: RawValue): ValueFields {
   const { encoding } = value;
   return { value, ...encoding === undefined ? {} : { encoding } } as unknown as ValueFields;
 }

@@ -31,7 +31,7 @@ export interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeo
  * it if there is neither a timeout nor `onError`. It ends when the caller's signal is aborted or the
  * client is closed.
  */
-export class Lifecycle {
+export class MirrorOrRegistrationLifecycle {
   /** The scope whose signal is aborted when the mirror or registration ends. */
   readonly scope: RequestScope;
   /** The last failure that the registration has reported, while it still blocks progress. */

@@ -7,7 +7,7 @@ import { backoffMs } from "../time/backoff.ts";
 import { deferred } from "../time/deferred.ts";
 import { onAbort, type RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import { Lifecycle, type LifecycleContext } from "./lifecycle.ts";
+import { type LifecycleContext, MirrorOrRegistrationLifecycle } from "./lifecycle.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import { watchWithReconnects } from "./watcher.ts";
 
@@ -68,7 +68,7 @@ const EVENT_LOOP_BLOCKING_MS_MAX = 5;
 export class Mirror<T = Json> implements AsyncDisposable {
   readonly #context: LifecycleContext;
   readonly #source: MirrorSource<T>;
-  readonly #lifecycle: Lifecycle;
+  readonly #lifecycle: MirrorOrRegistrationLifecycle;
   readonly #scope: RequestScope;
   #entries = new Map<string, StoredEntry<T>>();
   /** The revision of the last change. */
@@ -106,7 +106,11 @@ export class Mirror<T = Json> implements AsyncDisposable {
     this.#context = context;
     this.#source = source;
     const what = `mirror of ${JSON.stringify(source.prefix)}`;
-    this.#lifecycle = new Lifecycle(context, { ...source, what, outcome: "not_applied" });
+    this.#lifecycle = new MirrorOrRegistrationLifecycle(context, {
+      ...source,
+      what,
+      outcome: "not_applied",
+    });
     this.#scope = this.#lifecycle.scope;
     onAbort(this.#scope.signal, () => this.#wake());
   }

@@ -134,8 +134,9 @@ export function httpRequestOf(
     if (value === undefined) continue;
     const location = httpFieldLocationsOf(op).get(name) ?? "query";
     if (name === "requestId") headers["x-request-id"] = String(value);
-    else if (location === "header") headers[headerName(name).toLowerCase()] = headerText(value);
-    else if (location === "body") inBody[name] = value;
+    else if (location === "header") {
+      headers[headerName(name).toLowerCase()] = formatHeaderValue(value);
+    } else if (location === "body") inBody[name] = value;
     else if (location === "query") query.set(name, String(value));
     // URL parsers resolve a segment of one or two dots, even if it is encoded.
     else if (value === "." || value === ".." || (isKeyInQuery && name === "key")) {
@@ -163,6 +164,6 @@ export function httpFieldLocationsOf(op: OperationName): ReadonlyMap<string, Fie
 }
 
 /** Returns a revision as an entity tag, and other values unchanged. */
-function headerText(value: unknown): string {
+function formatHeaderValue(value: unknown): string {
   return typeof value === "number" ? `"${value}"` : String(value);
 }

@@ -124,7 +124,9 @@ export function stringifyWithRawValues(part: unknown): string {
 }
 
 /** Copies fields, so that later changes by the program do not affect the request. */
-export function copyFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
+export function copyFieldsAsRawJson(
+  fields: Readonly<Record<string, unknown>>,
+): Record<string, unknown> {
   const copy = { ...fields };
   for (const name of Object.keys(copy)) {
     if (typeof copy[name] === "object") copy[name] = new RawValue(stringifyField(name, copy[name]));

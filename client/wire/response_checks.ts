@@ -35,11 +35,13 @@ const compiledPredicateByShape = new Map<Shape, Predicate>();
  */
 export function hasShape<const S extends Shape>(value: unknown, shape: S): value is TypeOf<S> {
   let predicate = compiledPredicateByShape.get(shape);
-  if (predicate === undefined) compiledPredicateByShape.set(shape, predicate = compile(shape));
+  if (predicate === undefined) {
+    compiledPredicateByShape.set(shape, predicate = compileShapePredicate(shape));
+  }
   return predicate(value);
 }
 
-function compile(shape: Shape): Predicate {
+function compileShapePredicate(shape: Shape): Predicate {
   const parsed = parseShape(shape);
   switch (parsed.kind) {
     case "primitive":
@@ -52,15 +54,18 @@ function compile(shape: Shape): Predicate {
       // Not compiled yet, since a shape may contain itself.
       return (value) => hasShape(value, parsed.shape);
     case "array": {
-      const isItem = compile(parsed.item);
+      const isItem = compileShapePredicate(parsed.item);
       return (value) => Array.isArray(value) && value.every(isItem);
     }
     case "union": {
-      const members = parsed.members.map(compile);
+      const members = parsed.members.map(compileShapePredicate);
       return (value) => members.some((isMember) => isMember(value));
     }
     case "object": {
-      const fields = parsed.fields.map((field) => ({ ...field, isValid: compile(field.shape) }));
+      const fields = parsed.fields.map((field) => ({
+        ...field,
+        isValid: compileShapePredicate(field.shape),
+      }));
       return (value) =>
         isObject(value) &&
         fields.every(({ name, isOptional, isValid }) =>
@@ -96,21 +101,21 @@ const FAILURE_SHAPE = {
  * Whether a value is the `error` object of a failed response. Unknown codes are accepted, since
  * `retryable` and `outcome` decide about retries.
  */
-export function isFailure(value: unknown): value is FailureBody["error"] {
+export function isApiErrorObject(value: unknown): value is FailureBody["error"] {
   return hasShape(value, FAILURE_SHAPE) && /^[a-z_]+$/.test(value.code) &&
     (value.outcome === "not_applied" || value.outcome === "unknown");
 }
 
 /** Whether a value is the JSON body of an error response. */
 export function isFailureBody(value: unknown): value is FailureBody {
-  return isObject(value) && isFailure(value.error);
+  return isObject(value) && isApiErrorObject(value.error);
 }
 
 /**
  * Parses a JSON response, keeping exact values. Returns undefined if the text is not JSON, which
  * then fails every shape check.
  */
-export function parseJson(text: string): unknown {
+export function tryParseJsonKeepingRaw(text: string): unknown {
   try {
     return parseResponse(text);
   } catch {

@@ -9,7 +9,7 @@
  * Returns the host, without IPv6 brackets, and the port of an HTTP or WebSocket URL. The port is 80
  * or 443 if the URL has none.
  */
-export function addressOf(
+export function hostAndPortOf(
   { hostname, port, protocol }: Readonly<Record<"hostname" | "port" | "protocol", string>>,
 ): { host: string; port: number } {
   return {

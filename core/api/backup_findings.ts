@@ -3,13 +3,13 @@
 import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer } from "./json.ts";
-import { describeSettingNames } from "./setting_names.ts";
+import { describeFlagEnvAndOption } from "./setting_names.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
   return [
     ...otherStoreFindings(status),
-    ...scheduleFindings(status),
+    ...missingBackupFindings(status),
     ...corruptBackupFindings(status),
     ...backupSpaceFindings(status),
   ];
@@ -17,11 +17,13 @@ export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] 
 
 const BACKUP_WARNING_FIELDS = { kind: "backup", level: "warning" } as const;
 
-function scheduleFindings({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+function missingBackupFindings(
+  { backups, nodes, leaderId }: ClusterStatusAnswer,
+): readonly Finding[] {
   if (backups === undefined) {
     // If no other machine can reach the cluster, it is probably a local test that needs no backups.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const remedy = `Start the nodes with ${describeSettingNames("--backup-dir")}.`;
+    const remedy = `Start the nodes with ${describeFlagEnvAndOption("--backup-dir")}.`;
     return [{ ...BACKUP_WARNING_FIELDS, problem: "No member writes scheduled backups.", remedy }];
   }
   const failures = backups.failures.map(({ nodeId, reason }): Finding => ({
@@ -29,7 +31,7 @@ function scheduleFindings({ backups, nodes, leaderId }: ClusterStatusAnswer): re
     level: backups.last === null ? "critical" : "warning",
     problem: `${nodeId} cannot save backups: ${reason}.`,
     remedy: `Check the volume, the space and the owner of its ${
-      describeSettingNames("--backup-dir")
+      describeFlagEnvAndOption("--backup-dir")
     }.`,
   }));
   if (!isBackupOverdue(backups)) return failures;
@@ -60,20 +62,20 @@ function backupSpaceFindings({ nodes }: ClusterStatusAnswer): readonly Finding[]
       ...BACKUP_WARNING_FIELDS,
       problem: `${id} has deleted backups for lack of space, and has ${count} of ${keep}.`,
       remedy: `Extend the file system of ${path}, or lower ${
-        describeSettingNames("--backup-keep")
+        describeFlagEnvAndOption("--backup-keep")
       }.`,
     }];
   });
 }
 
 /** The backups of another store in the directory of one member. */
-interface OtherBackupsOnNode extends OtherBackupsJson {
+interface OtherStoreBackupsOnNode extends OtherBackupsJson {
   readonly nodeId: string;
   readonly directory: string;
 }
 
 function otherStoreFindings({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[] {
-  const all = nodes.flatMap(({ id: nodeId, host }): readonly OtherBackupsOnNode[] => {
+  const all = nodes.flatMap(({ id: nodeId, host }): readonly OtherStoreBackupsOnNode[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
     // A node lists the stores of kind `lost` last. Their findings should come first.
@@ -86,12 +88,12 @@ function otherStoreFindings({ nodes, storeId }: ClusterStatusAnswer): readonly F
 }
 
 function findingForOtherStore(
-  found: readonly OtherBackupsOnNode[],
+  found: readonly OtherStoreBackupsOnNode[],
   { hasId }: { readonly hasId: boolean },
 ): Finding {
   const { store, kind, setBack, nodeId, file, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
-  const holdersOf = (some: readonly OtherBackupsOnNode[]) =>
+  const holdersOf = (some: readonly OtherStoreBackupsOnNode[]) =>
     some.map((each) => each.nodeId).join(", ");
   const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
   const commands = Array.from(

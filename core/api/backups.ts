@@ -79,8 +79,9 @@ export function isBackupOverdue({ last, intervalMs }: BackupsJson): boolean {
  * in which the number is at least 2, or else seconds.
  */
 export function describeAge(ageMs: number): string {
-  const [unit, unitMs] = AGE_UNITS.find(([, unitMs]) => ageMs >= 2 * unitMs) ?? ["s", 1_000];
+  const [unit, unitMs] = AGE_UNIT_LABELS_AND_MS.find(([, unitMs]) => ageMs >= 2 * unitMs) ??
+    ["s", 1_000];
   return `${Math.floor(ageMs / unitMs)} ${unit}`;
 }
 
-const AGE_UNITS = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;
+const AGE_UNIT_LABELS_AND_MS = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;

@@ -10,4 +10,4 @@
  * requests must use HTTP. A node translates a read request of this size without yielding, and a
  * larger message would delay the calls queued behind it on the same WebSocket.
  */
-export const MESSAGE_BYTES_MAX = 32_768;
+export const WEBSOCKET_REQUEST_BYTES_MAX = 32_768;

@@ -10,7 +10,7 @@ import { describeAge } from "./backups.ts";
 import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
-import { describeSettingNames } from "./setting_names.ts";
+import { describeFlagEnvAndOption } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
@@ -33,7 +33,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
       .flatMap((check) => check(status)),
     ...[
       certificateExpiryFindings,
-      credentialFindings,
+      faultyCredentialFileFindings,
       processMemoryFindings,
       diskSpaceFindings,
       unsavedStateFindings,
@@ -79,8 +79,8 @@ function nodeHostStatusesOf(
 }
 
 const DAY_MS = 86_400_000;
-const EXPIRY_WARNING_MS = 30 * DAY_MS;
-const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
+const CERTIFICATE_EXPIRY_WARNING_MS = 30 * DAY_MS;
+const CERTIFICATE_EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 
 /** Slower syncs cause a warning, since every write waits for one. A healthy disk is far faster. */
 const SLOW_SYNC_WARNING_MS = 100;
@@ -164,7 +164,7 @@ function waitingLearnerFindings({ nodes, leaderId }: ClusterStatusAnswer): reado
         level: "warning",
         problem: `${id} stays a learner: its quota of ${mebibytes} MiB is too small for the store.`,
         remedy:
-          `Restart it with more memory or a larger ${describeSettingNames("--quota-bytes")}, ` +
+          `Restart it with more memory or a larger ${describeFlagEnvAndOption("--quota-bytes")}, ` +
           "or delete keys.",
       }];
     }
@@ -174,7 +174,7 @@ function waitingLearnerFindings({ nodes, leaderId }: ClusterStatusAnswer): reado
       level: "warning",
       problem: `${id} stays a learner: the leader does not reach it at ${url}.`,
       remedy:
-        `Start it there, correct its ${describeSettingNames("--advertise")} or the firewall, ` +
+        `Start it there, correct its ${describeFlagEnvAndOption("--advertise")} or the firewall, ` +
         "or remove it.",
     }];
   });
@@ -185,7 +185,7 @@ function versionFindings({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): re
   const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
     version === undefined ? [] : [{ id, version }]
   );
-  const limit = describeSettingNames("--cluster-version-max");
+  const limit = describeFlagEnvAndOption("--cluster-version-max");
   const newest = Math.max(...known.map(({ version }) => version));
   return known.filter(({ version }) => version < newest).map(({ id, version }) => ({
     kind: "version",
@@ -223,20 +223,20 @@ function certificateExpiryFindings({ host, nodeId }: NodeHostStatus): readonly F
   if (host?.certificate === undefined) return [];
   const { subject, expiresMs } = host.certificate;
   const leftMs = expiresMs - host.timeMs;
-  if (leftMs >= EXPIRY_WARNING_MS) return [];
+  if (leftMs >= CERTIFICATE_EXPIRY_WARNING_MS) return [];
   const when = leftMs > 0
     ? `expires in ${describeAge(leftMs)}`
     : `expired ${describeAge(-leftMs)} ago`;
   return [{
     kind: "certificate",
-    level: leftMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
+    level: leftMs < CERTIFICATE_EXPIRY_CRITICAL_MS ? "critical" : "warning",
     problem: `The certificate "${subject}" in the chain of ${nodeId} ${when}.`,
     remedy: "Renew it with raftkv certs --renew or at your CA. If it is the CA's own " +
       "certificate, change the CA: see docs/security.md. The node needs no restart.",
   }];
 }
 
-function credentialFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
+function faultyCredentialFileFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
   const { unusable = [], faults = [] } = host ?? {};
   const finding = { kind: "credentials", level: "warning" } as const;
   return [
@@ -308,7 +308,7 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
     remedy: `Delete keys that you can spare (raftkv du shows the largest), ${leases}or raise ` +
-      `${describeSettingNames("--quota-bytes")}${
+      `${describeFlagEnvAndOption("--quota-bytes")}${
         describeWhereQuotaIsSet(nodes, memory.quotaBytes)
       }.`,
     ...since?.memory && { since: since.memory },
@@ -402,7 +402,7 @@ function unprotectedPortFindings({ host, nodeId }: NodeHostStatus): readonly Fin
     }.`,
     remedy: lack === "tls"
       ? `Give it a certificate from raftkv certs, and set ${
-        describeSettingNames("--tls-mode")
+        describeFlagEnvAndOption("--tls-mode")
       } to required.`
       : "Run raftkv auth enable.",
   }));

@@ -74,7 +74,7 @@ export function endOfString(text: string, at: number): number {
 /** Returns the position of the first character from `at` on that is not white space. */
 export function skipSpace(text: string, at: number): number {
   const code = text.charCodeAt(at);
-  return code > SPACE && code < DELETE ? at : indexOfNextMatch(/\S/g, text, at);
+  return code > SPACE_CHAR_CODE && code < DELETE_CHAR_CODE ? at : indexOfNextMatch(/\S/g, text, at);
 }
 
 function indexOfNextMatch(character: RegExp, text: string, at: number): number {
@@ -82,6 +82,6 @@ function indexOfNextMatch(character: RegExp, text: string, at: number): number {
   return character.test(text) ? character.lastIndex - 1 : text.length;
 }
 
-/** The character codes strictly between `SPACE` and `DELETE` are the visible ASCII characters. */
-const SPACE = 0x20;
-const DELETE = 0x7f;
+/** The character codes strictly between `SPACE_CHAR_CODE` and `DELETE_CHAR_CODE` are the visible ASCII characters. */
+const SPACE_CHAR_CODE = 0x20;
+const DELETE_CHAR_CODE = 0x7f;

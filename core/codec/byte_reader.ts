@@ -66,8 +66,8 @@ export class ByteReader {
   u64(): number {
     const low = this.u32();
     const high = this.u32();
-    if (high >= TWO_21) this.fail("Integer above 2^53 - 1");
-    return high * TWO_32 + low;
+    if (high >= TWO_POW_21) this.fail("Integer above 2^53 - 1");
+    return high * TWO_POW_32 + low;
   }
 
   /** Reads eight bytes, little endian: an integer from -2^63 to 2^63 - 1. */
@@ -154,5 +154,5 @@ export class ByteReader {
 }
 
 const VARINT_BYTES_MAX = 8;
-const TWO_21 = 0x20_0000;
-const TWO_32 = 0x1_0000_0000;
+const TWO_POW_21 = 0x20_0000;
+const TWO_POW_32 = 0x1_0000_0000;

@@ -56,8 +56,8 @@ export class ByteWriter {
   /** Writes eight bytes: an integer from 0 to 2^53 - 1. */
   u64(value: number): void {
     checkInteger(value);
-    this.u32(value % TWO_32);
-    this.u32(Math.floor(value / TWO_32));
+    this.u32(value % TWO_POW_32);
+    this.u32(Math.floor(value / TWO_POW_32));
   }
 
   /** Writes eight bytes: an integer from -2^63 to 2^63 - 1. */
@@ -77,7 +77,7 @@ export class ByteWriter {
     this.#grow(8);
     const buffer = this.#buffer;
     let rest = value;
-    while (rest >= TWO_28) {
+    while (rest >= TWO_POW_28) {
       buffer[this.#size++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 128);
     }
@@ -158,8 +158,8 @@ export function varintBytes(value: number): number {
   return bytes;
 }
 
-const TWO_28 = 0x1000_0000;
-const TWO_32 = 0x1_0000_0000;
+const TWO_POW_28 = 0x1000_0000;
+const TWO_POW_32 = 0x1_0000_0000;
 
 function checkInteger(value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) {

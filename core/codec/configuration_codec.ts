@@ -46,7 +46,9 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 export function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   checkEncodable(configuration);
-  writer.u8(configuration.index === undefined ? VERSION_FIRST : FORMAT_VERSION_WITH_INDEX);
+  writer.u8(
+    configuration.index === undefined ? FORMAT_VERSION_WITHOUT_INDEX : FORMAT_VERSION_WITH_INDEX,
+  );
   if (configuration.index !== undefined) writer.varint(configuration.index);
   writer.varint(members.length);
   for (const { id, url, incarnation } of members) {
@@ -74,7 +76,7 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
  */
 export function readConfiguration(reader: ByteReader): Configuration {
   const version = reader.u8();
-  if (version !== VERSION_FIRST && version !== FORMAT_VERSION_WITH_INDEX) {
+  if (version !== FORMAT_VERSION_WITHOUT_INDEX && version !== FORMAT_VERSION_WITH_INDEX) {
     reader.fail("Configuration is of an unknown version");
   }
   const index = version === FORMAT_VERSION_WITH_INDEX ? readLogIndex(reader) : null;
@@ -90,7 +92,7 @@ export function readConfiguration(reader: ByteReader): Configuration {
     previous = id;
     const url = reader.text();
     const roles = reader.u8();
-    checkRoles(roles, reader);
+    checkRoleBits(roles, reader);
     const holds = (role: number) => (roles & role) !== 0;
     if (holds(VOTER_BIT)) voters.push(id);
     if (holds(OUTGOING_VOTER_BIT)) votersOutgoing.push(id);
@@ -105,7 +107,7 @@ export function readConfiguration(reader: ByteReader): Configuration {
   return index === null ? configuration : { ...configuration, index };
 }
 
-function checkRoles(roles: number, reader: ByteReader): void {
+function checkRoleBits(roles: number, reader: ByteReader): void {
   const holds = (role: number) => (roles & role) !== 0;
   if (
     roles >= 2 * HAS_INCARNATION_BIT ||
@@ -122,7 +124,7 @@ function checkRoles(roles: number, reader: ByteReader): void {
   }
 }
 
-const VERSION_FIRST = 1;
+const FORMAT_VERSION_WITHOUT_INDEX = 1;
 const FORMAT_VERSION_WITH_INDEX = 2;
 const VOTER_BIT = 1;
 const OUTGOING_VOTER_BIT = 2;

@@ -2,7 +2,7 @@
 // character becomes the lone surrogate U+DC00 plus that byte, as in Python's `surrogateescape`.
 // Well-formed text never contains a lone surrogate.
 
-import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
+import { decodeUtf8, toUtf8BinaryString } from "./utf8.ts";
 
 const ESCAPE_SURROGATE_BASE = 0xdc00;
 /**
@@ -34,7 +34,7 @@ export function unescapeBytes(text: string): string | null {
   if (parts.some((part, at) => at % 2 === 0 && !part.isWellFormed())) return null;
   return parts.map((part, at) =>
     at % 2 === 0
-      ? encodeUtf8(part)
+      ? toUtf8BinaryString(part)
       : String.fromCharCode(part.charCodeAt(0) - ESCAPE_SURROGATE_BASE)
   ).join("");
 }

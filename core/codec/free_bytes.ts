@@ -7,6 +7,6 @@ import { TransientBuffer } from "./transient_bytes.ts";
  * Frees the whole buffer behind an array at once, if `allocateTransientBytes` allocated it. All views of
  * that buffer become empty. Does nothing for any other array.
  */
-export function freeBytes({ buffer }: Uint8Array): void {
+export function freeIfTransient({ buffer }: Uint8Array): void {
   if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
 }

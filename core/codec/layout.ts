@@ -94,7 +94,7 @@ export function list<T>({ write, read }: Layout<T>, itemBytesMin = 1): Layout<re
  *
  * @param unknownTag The error message for reading a byte that is not in `tags`.
  */
-export function oneOf<Name extends string>(
+export function stringEnumLayout<Name extends string>(
   unknownTag: string,
   tags: Readonly<Record<NoInfer<Name>, number>>,
 ): Layout<Name> {

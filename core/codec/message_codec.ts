@@ -27,7 +27,7 @@ export interface DecodeFailure {
 /** Encodes a message. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(messageSlab.reserve(estimateMessageBytes(message)));
-  writer.u8(VERSION);
+  writer.u8(MESSAGE_FORMAT_VERSION);
   MESSAGE_LAYOUT.write(writer, message);
   return messageSlab.keep(writer.finish());
 }
@@ -50,7 +50,7 @@ export function decodeMessage(bytes: Uint8Array): Message | DecodeFailure {
 }
 
 function readMessage(reader: ByteReader): Message {
-  if (reader.u8() !== VERSION) reader.fail("Message is of an unknown version");
+  if (reader.u8() !== MESSAGE_FORMAT_VERSION) reader.fail("Message is of an unknown version");
   return MESSAGE_LAYOUT.read(reader);
 }
 
@@ -66,7 +66,7 @@ function estimateMessageBytes(message: Message): number {
       return size;
     }
     case "entries_request":
-      return SMALL_MESSAGE_BYTES + POSITION_BYTES_MAX * message.positions.length;
+      return SMALL_MESSAGE_BYTES + LOG_POSITION_BYTES_MAX * message.positions.length;
     case "snapshot_request":
     case "snapshot_supply":
       return SNAPSHOT_CHUNK_HEADER_BYTES + message.chunk.data.length;
@@ -85,8 +85,8 @@ function estimateMessageBytes(message: Message): number {
  */
 const messageSlab = new ByteSlab();
 
-const VERSION = 1;
+const MESSAGE_FORMAT_VERSION = 1;
 const SMALL_MESSAGE_BYTES = 64;
 const SNAPSHOT_CHUNK_HEADER_BYTES = 1_024;
-const POSITION_BYTES_MAX = 16;
+const LOG_POSITION_BYTES_MAX = 16;
 const PROPOSAL_ID_BYTES_MAX = 16;

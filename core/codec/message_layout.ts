@@ -34,7 +34,7 @@ import {
   type Layout,
   list,
   nullable,
-  oneOf,
+  stringEnumLayout,
   struct,
   text,
   union,
@@ -42,7 +42,7 @@ import {
 } from "./layout.ts";
 import { readSnapshotChunk, writeSnapshotChunk } from "./snapshot_codec.ts";
 
-const POSITION_BYTES_MIN = 2;
+const LOG_POSITION_BYTES_MIN = 2;
 const PEER_ACK_TIME_BYTES_MIN = 3;
 
 /**
@@ -61,7 +61,7 @@ const term: Layout<Term> = { write: varint.write, read: readTerm };
 const index: Layout<LogIndex> = { write: varint.write, read: readLogIndex };
 const round: Layout<ReadRound> = { write: varint.write, read: readRound };
 const id: Layout<NodeId> = { write: text.write, read: readNodeId };
-const idOrNull = { write: writeNodeIdOrNull, read: readNodeIdOrNull };
+const nullableNodeIdLayout = { write: writeNodeIdOrNull, read: readNodeIdOrNull };
 const logPositionLayout = { write: writeLogPosition, read: readLogPosition };
 const configuration = { write: writeConfiguration, read: readConfiguration };
 const chunk = { write: writeSnapshotChunk, read: readSnapshotChunk };
@@ -80,16 +80,19 @@ const writeTimesLayout = nullable(struct<WriteTimes>({
   peers: list(struct({ id, ackMs: durationLayout }), PEER_ACK_TIME_BYTES_MIN),
 }));
 
-const proposalFailureLayout = oneOf<ProposalFailure>("Proposal failure has an unknown code", {
-  not_leader: 1,
-  no_leader: 2,
-  overloaded: 3,
-  stopping: 4,
-  lost: 5,
-  unknown: 6,
-  storage_full: 7,
-  quota_exceeded: 8,
-});
+const proposalFailureLayout = stringEnumLayout<ProposalFailure>(
+  "Proposal failure has an unknown code",
+  {
+    not_leader: 1,
+    no_leader: 2,
+    overloaded: 3,
+    stopping: 4,
+    lost: 5,
+    unknown: 6,
+    storage_full: 7,
+    quota_exceeded: 8,
+  },
+);
 
 const appliedResultLayout = struct<Extract<ForwardResult, { kind: "applied" }>>({
   kind: constant("applied"),
@@ -111,7 +114,7 @@ const forwardResultLayout: Layout<ForwardResult> = {
 };
 
 const readIndexLayout = struct<ReadIndex>({
-  proof: oneOf("Read index has an unknown kind of proof", { quorum: 1, lease: 2 }),
+  proof: stringEnumLayout("Read index has an unknown kind of proof", { quorum: 1, lease: 2 }),
   index,
 });
 
@@ -136,7 +139,12 @@ const adminRequestLayout = union<AdminRequest, "kind">({
     fields: {
       change: struct({
         add: list(
-          struct<WithoutIncarnation<NewMember>>({ id, url: text, votes: flag, replaces: idOrNull }),
+          struct<WithoutIncarnation<NewMember>>({
+            id,
+            url: text,
+            votes: flag,
+            replaces: nullableNodeIdLayout,
+          }),
         ),
         remove: list(id),
         promote: list(id),
@@ -145,7 +153,7 @@ const adminRequestLayout = union<AdminRequest, "kind">({
       expectedIndex: nullable(varint),
     },
   },
-  transfer_leadership: { tag: 2, fields: { target: idOrNull } },
+  transfer_leadership: { tag: 2, fields: { target: nullableNodeIdLayout } },
 });
 
 const adminResultLayout = union<AdminResult, "kind">({
@@ -156,7 +164,7 @@ const adminResultLayout = union<AdminResult, "kind">({
   membership_refused: {
     tag: 2,
     fields: {
-      reason: oneOf("Refused membership change has an unknown reason code", {
+      reason: stringEnumLayout("Refused membership change has an unknown reason code", {
         change_in_progress: 1,
         configuration_changed: 2,
         already_member: 3,
@@ -173,7 +181,7 @@ const adminResultLayout = union<AdminResult, "kind">({
   transfer_refused: {
     tag: 4,
     fields: {
-      reason: oneOf("Refused leadership transfer has an unknown reason code", {
+      reason: stringEnumLayout("Refused leadership transfer has an unknown reason code", {
         unknown_member: 1,
         not_a_voter: 2,
         no_heir: 3,
@@ -186,7 +194,7 @@ const adminResultLayout = union<AdminResult, "kind">({
 
 const status = struct<NodeStatus>({
   id,
-  role: oneOf("Role is unknown", {
+  role: stringEnumLayout("Role is unknown", {
     follower: 1,
     pre_candidate: 2,
     candidate: 3,
@@ -194,7 +202,7 @@ const status = struct<NodeStatus>({
     learner: 5,
   }),
   term,
-  leaderId: idOrNull,
+  leaderId: nullableNodeIdLayout,
   lastIndex: index,
   commitIndex: index,
   appliedIndex: index,
@@ -249,7 +257,7 @@ export const MESSAGE_LAYOUT: Layout<Message> = union<Message, "type">({
   entries_request: {
     tag: 41,
     fields: {
-      positions: list(logPositionLayout, POSITION_BYTES_MIN),
+      positions: list(logPositionLayout, LOG_POSITION_BYTES_MIN),
       snapshot: nullable(struct({ index, offsetBytes: varint })),
     },
   },

@@ -37,12 +37,12 @@ export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): vo
  */
 export function readSnapshotPoint(reader: ByteReader): SnapshotPoint {
   const last = readLogPosition(reader);
-  const history = reader.skip(HISTORY_MARKER) ? readTermHistory(reader) : null;
+  const history = reader.skip(TERM_HISTORY_MARKER_BYTE) ? readTermHistory(reader) : null;
   return { last, configuration: readConfiguration(reader), ...history && { history } };
 }
 
 function writeTermHistory(writer: ByteWriter, { sinceMs, terms }: LogHistory): void {
-  writer.u8(HISTORY_MARKER);
+  writer.u8(TERM_HISTORY_MARKER_BYTE);
   writer.varint(sinceMs);
   writer.varint(terms.length);
   for (const start of terms) {
@@ -114,5 +114,5 @@ const DIGEST_BYTES = 32;
  * Announces the optional `history` of a snapshot point. No encoded configuration begins with this
  * byte, so the reader can tell which of the two follows.
  */
-const HISTORY_MARKER = 128;
+const TERM_HISTORY_MARKER_BYTE = 128;
 const TERM_START_BYTES_MIN = 3;

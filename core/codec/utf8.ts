@@ -36,7 +36,7 @@ export function writeUtf8(text: string, target: Uint8Array): void {
       target[to++] = point;
       continue;
     }
-    target[to++] = LEAD_BITS[size - 2]! | (point >>> (6 * (size - 1)));
+    target[to++] = LEAD_BYTE_PREFIXES[size - 2]! | (point >>> (6 * (size - 1)));
     for (let shift = 6 * (size - 2); shift >= 0; shift -= 6) {
       target[to++] = 0x80 | ((point >>> shift) & 0x3f);
     }
@@ -69,7 +69,7 @@ export function readUtf8(bytes: Uint8Array): string | null {
  *
  * @throws {RangeError} if the text holds half a surrogate pair
  */
-export function encodeUtf8(text: string): string {
+export function toUtf8BinaryString(text: string): string {
   if (!NOT_ASCII.test(text)) return text;
   const bytes = new Uint8Array(utf8SizeBytes(text));
   writeUtf8(text, bytes);
@@ -84,7 +84,7 @@ export function decodeUtf8(binary: string): string | null {
 const NOT_ASCII = /[\x80-\uffff]/;
 
 /** The high bits of the lead byte of sequences of 2, 3 and 4 bytes. */
-const LEAD_BITS = [0xc0, 0xe0, 0xf0];
+const LEAD_BYTE_PREFIXES = [0xc0, 0xe0, 0xf0];
 
 /**
  * The smallest code points that need 2, 3 and 4 bytes. A smaller one in that many bytes is an

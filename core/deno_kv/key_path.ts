@@ -62,7 +62,7 @@ export function endOfFolder(key: string, start: number): number {
  * Returns null if the bytes are not a valid tuple.
  */
 export function pathOfTuple(tuple: string): string | null {
-  const parts = splitTuple(tuple)?.map(textOfPart);
+  const parts = splitTuple(tuple)?.map(pathSegmentOfTuplePart);
   return parts === undefined || parts.includes(null) ? null : ["", ...parts].join("/");
 }
 
@@ -111,7 +111,7 @@ function tupleOfAnyPath(path: string): string | null {
   return tuple !== "" && pathOfTuple(tuple) === path ? tuple : null;
 }
 
-function textOfPart(part: string): string | null {
+function pathSegmentOfTuplePart(part: string): string | null {
   const tag = part.charCodeAt(0);
   if (tag === PART_TAG.bytes) return `$${toHex(contentOf(part))}`;
   if (tag === PART_TAG.string) {

@@ -2,7 +2,7 @@
 // `deno/app/'users'/21bff0(1)`. All strings here are text, not binary strings.
 
 import { printable } from "../api/printable.ts";
-import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
+import { decodeUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import { STORED_KEY_BYTES_MAX } from "../kv/records/record.ts";
 import { decodeTuple, encodePart, type KeyPart } from "../kv_connect/tuple.ts";
 import { databaseOf, folderOfDatabase, pathOfTuple, tupleOfPath } from "./key_path.ts";
@@ -35,7 +35,7 @@ export const HIDDEN_KEY_WARNING: string =
 export function denoKeyOf(key: string): DenoKey | null {
   const database = databaseOf(key);
   if (database === null || key.length > STORED_KEY_BYTES_MAX || !key.isWellFormed()) return null;
-  const tuple = tupleOfPath(encodeUtf8(key.slice(folderOfDatabase(database).length)));
+  const tuple = tupleOfPath(toUtf8BinaryString(key.slice(folderOfDatabase(database).length)));
   return tuple === null ? null : { database, parts: decodeTuple(tuple)! };
 }
 

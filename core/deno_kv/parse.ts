@@ -24,10 +24,10 @@ import {
  * @throws {SyntaxError} with the line and column of the mistake
  */
 export function parseValueNotation(text: string): Token[] {
-  return new Parser(text).parse();
+  return new ValueNotationParser(text).parse();
 }
 
-class Parser {
+class ValueNotationParser {
   readonly #text: string;
   readonly #tokens: Token[] = [];
   /**
@@ -136,7 +136,7 @@ class Parser {
     const names = new Set(["length"]);
     this.#container(array, () => {
       const name = this.#maybeName();
-      if (name !== null && isIndex(name)) this.#fail("An item has no name");
+      if (name !== null && isArrayIndex(name)) this.#fail("An item has no name");
       if (name !== null) return this.#property(names, name);
       if (names.size > 1) this.#fail("Items come before properties");
       const holes = this.#match(/<([1-9]\d*) empty items?>/y)?.[1];
@@ -296,7 +296,7 @@ class Parser {
   }
 }
 
-function isIndex(name: string): boolean {
+function isArrayIndex(name: string): boolean {
   return /^(?:0|[1-9]\d*)$/.test(name) && Number(name) < ARRAY_LENGTH_MAX;
 }
 

@@ -66,7 +66,7 @@ export function* printFragments(
       continue;
     }
     const open = opened.at(-1);
-    if (open !== undefined && !isNamed) yield* separatorFragments(open);
+    if (open !== undefined && !isNamed) yield* openerOrSeparatorFragments(open);
     isNamed = false;
     if (isPrimitive(token)) yield* primitiveFragments(token);
     else if (token.kind === "name") {
@@ -79,7 +79,7 @@ export function* printFragments(
     else {
       const label = labels.get(ordinal++);
       if (label !== undefined) yield `<ref *${label}> `;
-      yield* objectFragments(token, opened);
+      yield* leafOrContainerStartFragments(token, opened);
     }
   }
 }
@@ -98,12 +98,12 @@ export function wrapIntoLines(fragments: readonly string[], columns: number): st
   };
   for (let at = 0; at < fragments.length; at++) {
     const fragment = fragments[at]!;
-    if (OPENERS.has(fragment)) {
+    if (OPENING_BRACKETS.has(fragment)) {
       const end = closingBracketIfFits(fragments, { start: at, columns: columns - line.length });
       line += end === null ? fragment.trim() : fragments.slice(at, end + 1).join("");
       if (end === null) breakLine(1);
       else at = end;
-    } else if (CLOSERS.has(fragment)) {
+    } else if (CLOSING_BRACKETS.has(fragment)) {
       breakLine(-1);
       line += fragment.trim();
     } else if (fragment !== ", ") line += fragment;
@@ -129,8 +129,8 @@ function closingBracketIfFits(
   for (let at = start, depth = 0; at < fragments.length; at++) {
     const fragment = fragments[at]!;
     if ((left -= fragment.length) < 0) return null;
-    if (OPENERS.has(fragment)) depth++;
-    else if (CLOSERS.has(fragment) && --depth === 0) return at;
+    if (OPENING_BRACKETS.has(fragment)) depth++;
+    else if (CLOSING_BRACKETS.has(fragment) && --depth === 0) return at;
   }
   return null;
 }
@@ -147,7 +147,7 @@ function continuesLineOfNumbers(line: string, next = ""): boolean {
  * Yields the opening bracket or the separator before a container's next item. The bracket is
  * delayed until the first item, so that an empty object prints as `{}` without spaces.
  */
-function* separatorFragments(open: OpenContainer): Fragments {
+function* openerOrSeparatorFragments(open: OpenContainer): Fragments {
   const { kind } = open.start;
   if (open.count === 0) yield kind === "array" ? "[" : "{ ";
   else yield kind === "map" && open.count % 2 === 1 ? " => " : ", ";
@@ -164,7 +164,7 @@ function* containerEndFragments({ start, count }: OpenContainer): Fragments {
   yield " }";
 }
 
-function* objectFragments(token: Start | Leaf, opened: OpenContainer[]): Fragments {
+function* leafOrContainerStartFragments(token: Start | Leaf, opened: OpenContainer[]): Fragments {
   switch (token.kind) {
     case "date": {
       const date = new Date(token.timeMs);
@@ -180,7 +180,9 @@ function* objectFragments(token: Start | Leaf, opened: OpenContainer[]): Fragmen
       return yield `, "${flags}")`;
     }
     case "boxed":
-      yield `${BOXED_CLASSES[typeof token.value as keyof typeof BOXED_CLASSES]}(`;
+      yield `${
+        BOXED_CLASS_NAMES_BY_TYPE[typeof token.value as keyof typeof BOXED_CLASS_NAMES_BY_TYPE]
+      }(`;
       yield* primitiveFragments(token.value);
       return yield ")";
     case "binary":
@@ -222,9 +224,14 @@ function printPrimitive(value: Primitive): string {
 }
 
 const CONTAINER_CLASS_NAMES = { map: "Map", set: "Set", host: "HostObject" };
-const BOXED_CLASSES = { string: "String", number: "Number", bigint: "BigInt", boolean: "Boolean" };
-const OPENERS: ReadonlySet<string> = new Set(["{ ", "["]);
-const CLOSERS: ReadonlySet<string> = new Set([" }", "]"]);
+const BOXED_CLASS_NAMES_BY_TYPE = {
+  string: "String",
+  number: "Number",
+  bigint: "BigInt",
+  boolean: "Boolean",
+};
+const OPENING_BRACKETS: ReadonlySet<string> = new Set(["{ ", "["]);
+const CLOSING_BRACKETS: ReadonlySet<string> = new Set([" }", "]"]);
 const INDENT_LEVELS_MAX = 16;
 const IDENTIFIER = /^[A-Za-z_$][\w$]{0,255}$/;
 const ONLY_NUMBERS_PATTERN = /^[-\d.n, ]+$/;

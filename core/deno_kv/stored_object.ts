@@ -8,7 +8,7 @@
 import { concatBytes } from "../bytes.ts";
 import { bytesOf } from "../codec/byte_string.ts";
 import { DecodeError } from "../codec/decode_error.ts";
-import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
+import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
 import { isPrimitive, type Primitive, type Token } from "./token.ts";
@@ -55,7 +55,7 @@ function storedObjectFromJson(json: unknown): StoredObjectProperties | null {
   const properties = new Map(Object.entries(json));
   const encoded = (value: unknown): EncodedValue => ({
     encoding: "json",
-    value: bytesOf(encodeUtf8(JSON.stringify(value))),
+    value: bytesOf(toUtf8BinaryString(JSON.stringify(value))),
   });
   return {
     primitive: (name) => isPrimitive(properties.get(name)) ? properties.get(name) : undefined,
@@ -70,7 +70,7 @@ function storedObjectFromJson(json: unknown): StoredObjectProperties | null {
 }
 
 /** A property of a serialized object. */
-interface Property {
+interface V8SerializedProperty {
   readonly name: string;
   /** The tokens of the property's value. */
   readonly tokens: readonly Token[];
@@ -118,7 +118,7 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
 }
 
 /** Yields the properties of the outermost object, whose start the reader has read. */
-function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Property> {
+function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<V8SerializedProperty> {
   for (let objects = 1;;) {
     const start = reader.offsetBytes;
     const ordinal = objects;
@@ -132,7 +132,9 @@ function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Prop
       if (isPrimitive(token)) continue;
       if (token.kind === "end") depth--;
       if (CONTAINER_KINDS.includes(token.kind)) depth++;
-      if (CONTAINER_KINDS.includes(token.kind) || LEAF_KINDS.includes(token.kind)) objects++;
+      if (CONTAINER_KINDS.includes(token.kind) || LEAF_OBJECT_TOKEN_KINDS.includes(token.kind)) {
+        objects++;
+      }
     } while (depth > 0);
     const bytes = serialized.subarray(start, reader.offsetBytes);
     yield { name: key.name, tokens, ordinal, bytes };
@@ -140,10 +142,10 @@ function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Prop
 }
 
 const CONTAINER_KINDS: readonly string[] = ["object", "array", "map", "set", "error", "host"];
-const LEAF_KINDS: readonly string[] = ["date", "regexp", "boxed", "binary"];
+const LEAF_OBJECT_TOKEN_KINDS: readonly string[] = ["date", "regexp", "boxed", "binary"];
 
 /** Serializes the value of a property alone. Returns null if it refers to an object outside of it. */
-function encodePropertyValue({ tokens, ordinal }: Property): EncodedValue | null {
+function encodePropertyValue({ tokens, ordinal }: V8SerializedProperty): EncodedValue | null {
   const own: Token[] = [];
   for (const token of tokens) {
     if (isPrimitive(token) || token.kind !== "reference") own.push(token);

@@ -7,7 +7,7 @@ import type { BinaryType, ErrorName } from "./token.ts";
  * The versions of V8's serialization format that the reader accepts, because their tags are known
  * to match those in this file.
  */
-export const VERSIONS: readonly number[] = [15, 16];
+export const READABLE_V8_VERSIONS: readonly number[] = [15, 16];
 
 /**
  * The tag bytes of V8's serialization format: those that begin each type of value, and those that
@@ -49,10 +49,10 @@ export const TAG = {
 } as const;
 
 /** The tags of the fields of an error. */
-export const ERROR_TAG = { message: 0x6d, stack: 0x73, cause: 0x63, end: 0x2e } as const;
+export const ERROR_FIELD_TAGS = { message: 0x6d, stack: 0x73, cause: 0x63, end: 0x2e } as const;
 
 /** The tags of the classes of errors. A plain `Error` has none. */
-export const ERROR_CLASSES: ReadonlyMap<number, ErrorName> = new Map([
+export const ERROR_CLASS_NAMES_BY_TAG: ReadonlyMap<number, ErrorName> = new Map([
   [0x45, "EvalError"],
   [0x52, "RangeError"],
   [0x46, "ReferenceError"],
@@ -98,4 +98,4 @@ export const LENGTH_TRACKING_VIEW_FLAG = 1;
 export const DENO_HOST_OBJECT_MARKER = 0xffff_ffff;
 
 /** The flags of a regular expression, in the order of their bits in V8's format, from the lowest. */
-export const REGEXP_FLAGS = "gimyusldv";
+export const REGEXP_FLAGS_IN_BIT_ORDER = "gimyusldv";

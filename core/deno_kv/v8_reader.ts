@@ -17,12 +17,12 @@ import {
 } from "./token.ts";
 import {
   DENO_HOST_OBJECT_MARKER,
-  ERROR_CLASSES,
-  ERROR_TAG,
+  ERROR_CLASS_NAMES_BY_TAG,
+  ERROR_FIELD_TAGS,
   LENGTH_TRACKING_VIEW_FLAG,
-  REGEXP_FLAGS,
+  READABLE_V8_VERSIONS,
+  REGEXP_FLAGS_IN_BIT_ORDER,
   TAG,
-  VERSIONS,
   VIEW_TAGS,
   VIEW_TYPES,
 } from "./v8_format.ts";
@@ -77,7 +77,9 @@ export class V8Reader implements Iterable<Token> {
   constructor(bytes: Uint8Array) {
     const reader = this.#reader = new ByteReader(bytes);
     this.#binaryBytesLeft = 4 * bytes.length + 65_536;
-    if (!reader.skip(0xff) || !VERSIONS.includes(reader.varint())) reader.fail("Unknown format");
+    if (!reader.skip(0xff) || !READABLE_V8_VERSIONS.includes(reader.varint())) {
+      reader.fail("Unknown format");
+    }
   }
 
   /** The number of bytes read. */
@@ -128,12 +130,14 @@ export class V8Reader implements Iterable<Token> {
         break;
       case "error":
         // Node 20 writes the stack after the cause.
-        if (reader.skip(ERROR_TAG.stack)) {
+        if (reader.skip(ERROR_FIELD_TAGS.stack)) {
           start.stack = this.#string();
           this.hasNodeForms = true;
         }
-        if (reader.skip(ERROR_TAG.end)) return this.#close();
-        if (open.count > 0 || !reader.skip(ERROR_TAG.cause)) reader.fail("Unknown field of error");
+        if (reader.skip(ERROR_FIELD_TAGS.end)) return this.#close();
+        if (open.count > 0 || !reader.skip(ERROR_FIELD_TAGS.cause)) {
+          reader.fail("Unknown field of error");
+        }
         break;
       case "host":
         if (open.count > 0) return this.#close();
@@ -290,9 +294,9 @@ export class V8Reader implements Iterable<Token> {
   #error(): ErrorStart {
     const reader = this.#reader;
     const error: ErrorStart = { kind: "error", name: "Error" };
-    for (const [tag, name] of ERROR_CLASSES) if (reader.skip(tag)) error.name = name;
-    if (reader.skip(ERROR_TAG.message)) error.message = this.#string();
-    if (reader.skip(ERROR_TAG.stack)) error.stack = this.#string();
+    for (const [tag, name] of ERROR_CLASS_NAMES_BY_TAG) if (reader.skip(tag)) error.name = name;
+    if (reader.skip(ERROR_FIELD_TAGS.message)) error.message = this.#string();
+    if (reader.skip(ERROR_FIELD_TAGS.stack)) error.stack = this.#string();
     return error;
   }
 
@@ -331,6 +335,6 @@ export class V8Reader implements Iterable<Token> {
 
   #flags(): string {
     const bits = this.#reader.varint();
-    return [...REGEXP_FLAGS].filter((_, at) => bits >> at & 1).sort().join("");
+    return [...REGEXP_FLAGS_IN_BIT_ORDER].filter((_, at) => bits >> at & 1).sort().join("");
   }
 }

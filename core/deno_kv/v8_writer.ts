@@ -12,9 +12,9 @@ import {
 } from "./token.ts";
 import {
   DENO_HOST_OBJECT_MARKER,
-  ERROR_CLASSES,
-  ERROR_TAG,
-  REGEXP_FLAGS,
+  ERROR_CLASS_NAMES_BY_TAG,
+  ERROR_FIELD_TAGS,
+  REGEXP_FLAGS_IN_BIT_ORDER,
   TAG,
   VIEW_TAGS,
   VIEW_TYPES,
@@ -103,7 +103,7 @@ export class V8Writer {
     if (start.kind === "array" && !start.isSparse) return;
     open.count++;
     if (start.kind === "array") writePrimitive(this.#writer, open.index++);
-    if (start.kind === "error") this.#writer.u8(ERROR_TAG.cause);
+    if (start.kind === "error") this.#writer.u8(ERROR_FIELD_TAGS.cause);
   }
 
   #object(token: Start | Leaf): void {
@@ -115,7 +115,9 @@ export class V8Writer {
       case "regexp":
         writer.u8(TAG.regexp);
         writePrimitive(writer, token.source);
-        writer.varint([...token.flags].reduce((bits, f) => bits | 1 << REGEXP_FLAGS.indexOf(f), 0));
+        writer.varint(
+          [...token.flags].reduce((bits, f) => bits | 1 << REGEXP_FLAGS_IN_BIT_ORDER.indexOf(f), 0),
+        );
         break;
       case "boxed":
         writeBoxed(writer, token.value);
@@ -201,17 +203,17 @@ function writeContainerStart(writer: ByteWriter, start: Start): void {
 }
 
 function writeErrorFields(writer: ByteWriter, error: ErrorStart): void {
-  for (const [tag, name] of ERROR_CLASSES) if (name === error.name) writer.u8(tag);
+  for (const [tag, name] of ERROR_CLASS_NAMES_BY_TAG) if (name === error.name) writer.u8(tag);
   for (const field of ["message", "stack"] as const) {
     if (error[field] === undefined) continue;
-    writer.u8(ERROR_TAG[field]);
+    writer.u8(ERROR_FIELD_TAGS[field]);
     writeString(writer, error[field]);
   }
 }
 
 function writeContainerEnd(writer: ByteWriter, { start, count }: OpenContainer): void {
   if (start.kind === "host") return;
-  if (start.kind === "error") return writer.u8(ERROR_TAG.end);
+  if (start.kind === "error") return writer.u8(ERROR_FIELD_TAGS.end);
   if (start.kind !== "array") writer.u8(END_TAGS[start.kind]);
   else writer.u8(start.isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd);
   writer.varint(count);

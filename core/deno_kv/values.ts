@@ -3,7 +3,7 @@
 import { finishSteps } from "../steps.ts";
 import { bytesOf } from "../codec/byte_string.ts";
 import { DecodeError } from "../codec/decode_error.ts";
-import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
+import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import {
   type EncodedValue,
   encodeNumeric,
@@ -42,7 +42,7 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
   if (u64 !== null) return `KvU64(${u64}n)`;
   let tokens: Token[];
   try {
-    tokens = [...tokensOf(stored)];
+    tokens = [...tokenizeStoredValue(stored)];
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
@@ -64,7 +64,7 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
     yield* u64Of(stored) === null
-      ? printFragments(withEmptiedBinaryTokens(tokensOf(stored)))
+      ? printFragments(withEmptiedBinaryTokens(tokenizeStoredValue(stored)))
       : [printValue(stored)!];
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
@@ -87,7 +87,8 @@ export function parseValue(text: string): EncodedValue {
   }
   const v8 = v8OfTokens(tokens);
   const asText = finishSteps(readableOfV8(v8));
-  const readable = asText && { encoding: asText.encoding, value: bytesOf(encodeUtf8(asText.text)) };
+  const readable = asText &&
+    { encoding: asText.encoding, value: bytesOf(toUtf8BinaryString(asText.text)) };
   return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
 }
 
@@ -119,7 +120,7 @@ function u64Of({ encoding, value }: EncodedValue): bigint | null {
   return encoding === "json" ? u64In(value) : null;
 }
 
-function tokensOf({ encoding, value }: EncodedValue): Iterable<Token> {
+function tokenizeStoredValue({ encoding, value }: EncodedValue): Iterable<Token> {
   if (encoding === "text") return [readUtf8(value)];
   if (encoding === "json") {
     const tokens: Token[] = [];

@@ -4,7 +4,7 @@
 
 import type { StoreIdentity } from "./relation.ts";
 
-const MEDIA_TYPE = "application/vnd.raftkv";
+const RAFTKV_VENDOR_MEDIA_TYPE = "application/vnd.raftkv";
 
 /**
  * Returns the `Accept` media range that names a store by its cluster id and store id, or null if it
@@ -15,7 +15,7 @@ export function encodeStoreMediaRange({ clusterId, storeId }: StoreIdentity): st
   const parameterOf = (name: string, id: string | null | undefined) =>
     /^[\w.-]+$/.test(id ?? "") ? `;${name}=${id}` : "";
   const parameters = parameterOf("cluster", clusterId) + parameterOf("store", storeId);
-  return parameters === "" ? null : MEDIA_TYPE + parameters;
+  return parameters === "" ? null : RAFTKV_VENDOR_MEDIA_TYPE + parameters;
 }
 
 /**
@@ -23,7 +23,7 @@ export function encodeStoreMediaRange({ clusterId, storeId }: StoreIdentity): st
  * undefined.
  */
 export function decodeStoreMediaRange(accept: string): StoreIdentity {
-  const start = accept.indexOf(MEDIA_TYPE);
+  const start = accept.indexOf(RAFTKV_VENDOR_MEDIA_TYPE);
   if (start < 0) return {};
   const [range = ""] = accept.slice(start).split(",", 1);
   return {

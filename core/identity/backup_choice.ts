@@ -6,15 +6,15 @@ import { type BackedUpStore, storeExistsSinceMs } from "./backups.ts";
 import { compareStores, type StoreIdentity } from "./relation.ts";
 
 /** The fields of a backup that identify its store. */
-interface Backup extends StoreIdentity {
+interface BackupStoreIdsAndRevision extends StoreIdentity {
   readonly storeId: string | null;
   readonly revision: number;
 }
 
 /** The backups in a directory that are listed under the same store name. */
 interface BackupGroup {
-  readonly backups: readonly Backup[];
-  readonly latest: Backup;
+  readonly backups: readonly BackupStoreIdsAndRevision[];
+  readonly latest: BackupStoreIdsAndRevision;
 }
 
 /**
@@ -23,7 +23,7 @@ interface BackupGroup {
  */
 export function mayBeBackupOf(
   store: StoreIdentity,
-  backup: Pick<Backup, "clusterId" | "storeId">,
+  backup: Pick<BackupStoreIdsAndRevision, "clusterId" | "storeId">,
 ): boolean {
   const relation = compareStores(store, backup);
   return relation === "same" || (relation === "unknown" && backup.storeId === null);
@@ -33,7 +33,7 @@ export function mayBeBackupOf(
  * Returns the store to restore if the directory has backups of exactly one. Otherwise returns null,
  * and the operator must choose.
  */
-export function storeToRestore<S extends BackupGroup>(stores: readonly S[]): S | null {
+export function storeToRestoreIfOnlyOne<S extends BackupGroup>(stores: readonly S[]): S | null {
   return singleOrNull(stores);
 }
 

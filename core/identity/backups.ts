@@ -46,7 +46,7 @@ export function carriesStoreId(backup: BackupMetadata, storeId: string | null): 
  * @param store The store's state after a linearizable read that began when the backup already
  *   existed.
  */
-export function compareWithBackup(
+export function compareStoreHistoryWithBackup(
   store: { readonly point: CommitWithTermHistory; readonly revision: number },
   backup: { readonly point: CommitWithTermHistory | undefined; readonly revision: number },
 ): Relation {
@@ -103,7 +103,7 @@ export function classifyBackedUpStore(
  * Whether `store` began after `earlier`, which had data, and started over instead of continuing its
  * history.
  */
-export function startedOverAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
+export function hasStoreStartedOverAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
   const first = store.backups[0]!;
   const latest = earlier.backups.at(-1)!;
   if (store === earlier || latest.revision === EMPTY_STORE_REVISION) return false;

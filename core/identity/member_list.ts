@@ -72,8 +72,8 @@ export function mayAdoptMemberList(peer: NodeMembership, own: NodeMembership): b
   const isShared = (member: Member) => compareStores({ members: [member] }, peer) === "same";
   const knowsNone = own.members.every(({ incarnation }) => incarnation === undefined);
   return isNamed(peer) && isNamed(own) &&
-    !belongToDifferentStores(memberListOf(own), memberListOf(peer)) &&
-    (knowsNone || memberListOf(own).members.some(isShared));
+    !belongToDifferentStores(memberListIncludingSelf(own), memberListIncludingSelf(peer)) &&
+    (knowsNone || memberListIncludingSelf(own).members.some(isShared));
 }
 
 /** A node, and the members of a configuration in its log. */
@@ -90,17 +90,20 @@ export interface NodeMembership {
  * Returns a node's member list, including the node itself with its current incarnation, even if it
  * is not a member.
  */
-export function memberListOf({ clusterId, self, members }: NodeMembership): Roster {
+export function memberListIncludingSelf({ clusterId, self, members }: NodeMembership): Roster {
   const others = members.filter(({ id }) => id !== self.id);
   return { clusterId, nodeId: self.id, members: [...others, self] };
 }
 
 function knowsIncarnationOf(roster: Roster, peer: Roster): boolean {
-  const known = memberIn(roster, peer.nodeId)?.incarnation;
-  return compareIds(known, memberIn(peer, peer.nodeId)?.incarnation) === "same";
+  const known = findMemberById(roster, peer.nodeId)?.incarnation;
+  return compareIds(known, findMemberById(peer, peer.nodeId)?.incarnation) === "same";
 }
 
 /** Finds the member with this id in a member list or a configuration. */
-export function memberIn({ members }: Pick<Roster, "members">, id: string): Member | undefined {
+export function findMemberById(
+  { members }: Pick<Roster, "members">,
+  id: string,
+): Member | undefined {
   return members.find((member) => member.id === id);
 }

@@ -42,7 +42,7 @@ export {
   backupGroupsForRollback,
   backupsOfPreviousStore,
   mayBeBackupOf,
-  storeToRestore,
+  storeToRestoreIfOnlyOne,
 } from "./backup_choice.ts";
 export { decodeStoreMediaRange, encodeStoreMediaRange } from "./accepted_store.ts";
 export {
@@ -63,18 +63,18 @@ export {
 } from "./relation.ts";
 export {
   belongToDifferentStores,
+  findMemberById,
   isFromSelf,
   isIndexOfRestoredStore,
   mayAdoptMemberList,
-  memberIn,
-  memberListOf,
+  memberListIncludingSelf,
   type NodeMembership,
 } from "./member_list.ts";
 export {
   carriesStoreId,
   classifyBackedUpStore,
-  compareWithBackup,
+  compareStoreHistoryWithBackup,
+  hasStoreStartedOverAfter,
   provesStoreLost,
   type RunningStore,
-  startedOverAfter,
 } from "./backups.ts";

@@ -1,4 +1,4 @@
-// Decides when a node must stop itself. The node passes what it observes to `checkNodeIdentity`, which returns
+// Decides when a node must stop itself. The node passes what it observes to `decideWhetherNodeMustStop`, which returns
 // one of four decisions:
 //
 //   continue  The observation proves nothing against the node.
@@ -33,20 +33,25 @@ import {
 } from "./relation.ts";
 import {
   belongToDifferentStores,
+  findMemberById,
   isFromSelf,
   isIndexOfRestoredStore,
-  memberIn,
   type Roster,
   type RosterAnswer,
 } from "./member_list.ts";
 
-/** Something that a node has observed, as the input of `checkNodeIdentity`. `own` describes the node itself. */
+/** Something that a node has observed, as the input of `decideWhetherNodeMustStop`. `own` describes the node itself. */
 export type IdentityObservation =
   /**
    * An empty node with `--heal on` has queried all listed members. `leaders` are the leaders among
    * them.
    */
-  | { kind: "survey"; own: EmptyNode; surveys: readonly Survey[]; leaders: readonly Leader[] }
+  | {
+    kind: "survey";
+    own: EmptyNode;
+    surveys: readonly Survey[];
+    leaders: readonly LeaderUrlAndClusterId[];
+  }
   /** A running node with an empty log has received a member list from the URL of a listed member. */
   | { kind: "listed_member_response"; own: Roster; member: NodeId; answer: RosterAnswer }
   /**
@@ -61,15 +66,20 @@ export type IdentityObservation =
    * A peer whose discovery message needed confirmation has returned its members by a linearizable
    * read, which proves that it has a quorum.
    */
-  | { kind: "conflicting_membership"; own: OwnMembership; witness: NodeId; list: MemberList }
+  | {
+    kind: "conflicting_membership";
+    own: OwnMembership;
+    witness: NodeId;
+    list: QuorumConfirmedMemberList;
+  }
   /**
    * A running node has read the member list from another node, to check that it is still a member.
    */
-  | { kind: "member_list"; own: OwnMembership; list: MemberList }
+  | { kind: "member_list"; own: OwnMembership; list: QuorumConfirmedMemberList }
   /**
    * A starting node has read the member list, since it has joined and its log names no members yet.
    */
-  | { kind: "member_list_at_start"; own: OwnMembership; list: MemberList }
+  | { kind: "member_list_at_start"; own: OwnMembership; list: QuorumConfirmedMemberList }
   /**
    * A node with data was started with `--cluster`. `surveys` are the responses of the listed
    * members.
@@ -87,7 +97,7 @@ export type IdentityObservation =
   | { kind: "failure"; error: unknown };
 
 /**
- * The decision of `checkNodeIdentity`: whether the node continues, waits, exits or fences its directory, and
+ * The decision of `decideWhetherNodeMustStop`: whether the node continues, waits, exits or fences its directory, and
  * why.
  */
 export type IdentityDecision =
@@ -119,7 +129,9 @@ interface FencedByPeer {
    * `stores` is set if a sole voter stops in favour of another store that has a quorum. It
    * describes both stores, since the operator may want to keep either.
    */
-  readonly reason: Fence & { readonly stores?: { own: OwnMembership; other: MemberList } };
+  readonly reason: Fence & {
+    readonly stores?: { own: OwnMembership; other: QuorumConfirmedMemberList };
+  };
 }
 
 type ExitReason =
@@ -134,7 +146,7 @@ type ExitReason =
   /**
    * The node is empty, and a listed member leads a different cluster, which does not know the node.
    */
-  | { kind: "other_leader"; leader: Leader }
+  | { kind: "other_leader"; leader: LeaderUrlAndClusterId }
   /**
    * The node has run as a cluster of its own, and the cluster that `--cluster` lists exists as
    * well.
@@ -156,15 +168,15 @@ export interface Fence {
 }
 
 /** Decides whether the member list of another node forces this node to fence its directory. */
-export function checkNodeIdentity(
+export function decideWhetherNodeMustStop(
   facts: IdentityObservation & { kind: "listed_member_response" | "handshake" },
 ): ContinueDecision | FencedByPeer;
 /**
  * Decides from an observation whether the node may continue, or must wait, exit or fence its
  * directory.
  */
-export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision;
-export function checkNodeIdentity(facts: IdentityObservation): IdentityDecision {
+export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityDecision;
+export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityDecision {
   switch (facts.kind) {
     case "survey":
       return decideEmptyNodeStart(facts);
@@ -246,7 +258,7 @@ export type HealingStep =
    */
   | { readonly kind: "wait"; readonly member: Member };
 
-interface Leader {
+interface LeaderUrlAndClusterId {
   readonly url: string;
   readonly clusterId: string;
 }
@@ -313,7 +325,7 @@ function checkListedMemberResponse(
     // A member that has a different list but no data yet can still be corrected.
     return answer.index > 0 ? fenceDecision("other_cluster", member) : continueDecision("no_proof");
   }
-  if (!isFromMember || memberIn(answer, own.nodeId) !== undefined) {
+  if (!isFromMember || findMemberById(answer, own.nodeId) !== undefined) {
     return continueDecision("no_proof");
   }
   const hasSuccessor = answer.members.some(({ id }) => hasName(id, own.nodeId));
@@ -333,7 +345,7 @@ function checkMemberThatCannotStart(
  * received data since it sent its query, and has not bootstrapped a store without that member.
  */
 function recordsIncarnationOf(own: Roster, member: NodeId): boolean {
-  return memberIn(own, member)?.incarnation !== undefined;
+  return findMemberById(own, member)?.incarnation !== undefined;
 }
 
 // Members that lost their data may have bootstrapped a second store despite those checks. They stop
@@ -353,10 +365,10 @@ function checkHandshakeMemberList(
  * member whose incarnation `own` has never recorded. Any other sender was removed or superseded.
  */
 export function provesLoss(witness: Roster, own: Roster): boolean {
-  const member = memberIn(own, witness.nodeId);
+  const member = findMemberById(own, witness.nodeId);
   if (member === undefined || member.incarnation !== undefined) return false;
-  const before = memberIn(witness, own.nodeId);
-  const now = memberIn(own, own.nodeId);
+  const before = findMemberById(witness, own.nodeId);
+  const now = findMemberById(own, own.nodeId);
   // An empty node derives the cluster id from its settings, which may yield a different id than it
   // had before. The URL then identifies it.
   const isSameNode = !haveDifferentClusterIds(witness, own) || before?.url === now?.url;
@@ -423,7 +435,8 @@ export interface OwnMembership {
 }
 
 /** A member list from a linearizable read, which proves that the list's store has a quorum. */
-export interface MemberList extends Pick<OwnMembership, "clusterId" | "storeId" | "revision"> {
+export interface QuorumConfirmedMemberList
+  extends Pick<OwnMembership, "clusterId" | "storeId" | "revision"> {
   readonly members: readonly Member[];
   /** The log index of the configuration that lists these members. */
   readonly index: number;
@@ -447,7 +460,7 @@ function checkStillMember(
   const hasData = own.hasCorruption ||
     own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
   if (relation === "unknown" && hasData) return continueDecision("no_proof");
-  const listed = memberIn(list, own.self.id);
+  const listed = findMemberById(list, own.self.id);
   if (listed === undefined) {
     return isMemberListOutdated(list, own)
       ? continueDecision("no_proof")
@@ -462,7 +475,7 @@ function checkStillMember(
     : exitDecision({ kind: "other_directory" });
 }
 
-function compareWithOwnStore(list: MemberList, own: OwnMembership): Relation {
+function compareWithOwnStore(list: QuorumConfirmedMemberList, own: OwnMembership): Relation {
   return compareStores({ ...own, members: own.configuration.members }, list);
 }
 
@@ -472,7 +485,10 @@ function compareWithOwnStore(list: MemberList, own: OwnMembership): Relation {
  * the node's store has never seen. This replaces `provesLoss` when that other member has healed: it
  * then has a new id, so there is no handshake with it.
  */
-function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boolean {
+function runsSecondStoreAfterDataLoss(
+  own: OwnMembership,
+  list: QuorumConfirmedMemberList,
+): boolean {
   if (haveDifferentClusterIds(own, list) || isIndexOfRestoredStore(own.index)) return false;
   const isMetByList = (name: string) =>
     list.members.some(({ id, incarnation }) => hasName(id, name) && incarnation !== undefined);
@@ -487,7 +503,7 @@ function runsSecondStoreAfterDataLoss(own: OwnMembership, list: MemberList): boo
  * This happens if the list comes from a node with an old disk.
  */
 function isMemberListOutdated(
-  list: MemberList,
+  list: QuorumConfirmedMemberList,
   { self, configuration, index }: OwnMembership,
 ): boolean {
   return list.index < index && configuration.members.some(({ id }) => id === self.id);

@@ -24,10 +24,10 @@ export function hashContents(state: KvState): Steps<string> {
   hash.addInteger(state.revision);
   hash.addInteger(state.compactRevision);
   return hashSections(hash, [
-    addRecords(hash, state.records.view()),
-    addHistory(hash, state.history.view(), state.compactRevision),
-    addLeases(hash, state.leases.view()),
-    addAuth(hash, state.auth.capture()),
+    hashRecordsInSteps(hash, state.records.view()),
+    hashHistoryInSteps(hash, state.history.view(), state.compactRevision),
+    hashLeasesInSteps(hash, state.leases.view()),
+    hashAuthInSteps(hash, state.auth.capture()),
   ]);
 }
 
@@ -43,7 +43,7 @@ function* hashSections(hash: RollingHash, sections: readonly Steps<void>[]): Ste
 // A corrupt key or revision can make a scan jump back, or past the end. So each loop stops after as
 // many items as the view has, or at a step that finds none.
 
-function* addRecords(hash: RollingHash, records: RecordReader): Steps<void> {
+function* hashRecordsInSteps(hash: RollingHash, records: RecordReader): Steps<void> {
   for (let left = records.size, start = KEY_FIRST; left > 0;) {
     let work = 0;
     records.scanRecords(start, (record) => {
@@ -58,7 +58,7 @@ function* addRecords(hash: RollingHash, records: RecordReader): Steps<void> {
   }
 }
 
-function* addHistory(
+function* hashHistoryInSteps(
   hash: RollingHash,
   history: HistoryView,
   compactRevision: number,
@@ -81,7 +81,7 @@ function* addHistory(
   }
 }
 
-function* addLeases(hash: RollingHash, leases: LeaseReader): Steps<void> {
+function* hashLeasesInSteps(hash: RollingHash, leases: LeaseReader): Steps<void> {
   const writer = new ByteWriter();
   for (let left = leases.size, after = 0; left > 0; left -= WORK_UNITS_PER_STEP) {
     for (const id of leases.ids(after, WORK_UNITS_PER_STEP)) {
@@ -92,7 +92,7 @@ function* addLeases(hash: RollingHash, leases: LeaseReader): Steps<void> {
   }
 }
 
-function* addAuth(hash: RollingHash, items: readonly AuthChange[]): Steps<void> {
+function* hashAuthInSteps(hash: RollingHash, items: readonly AuthChange[]): Steps<void> {
   const writer = new ByteWriter();
   for (const item of items) {
     writeAuthChange(writer, item);

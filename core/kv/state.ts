@@ -70,7 +70,7 @@ export interface KvState {
   /** The dates of the readable revisions; empty before version 4. */
   times: RevisionTimes;
   /** The replicated time of about one revision a minute, oldest first. Compaction by age uses it. */
-  marks: readonly TimeMark[];
+  marks: readonly RevisionTimeMark[];
   /** The log index of the last applied command, or 0. */
   appliedIndex: number;
   readonly clock: ReplicatedClock;
@@ -82,7 +82,7 @@ export interface KvState {
  * A revision, and a replicated time at which it was the current one. Compaction by age uses these
  * marks.
  */
-export interface TimeMark {
+export interface RevisionTimeMark {
   readonly revision: number;
   readonly timeMs: number;
 }

@@ -57,7 +57,7 @@ interface Field {
 type FieldValuesByName = Record<string, unknown>;
 
 /** How many more fields may be decoded. A message shares this budget with all messages nested in it. */
-interface FieldBudget {
+interface RemainingFieldCount {
   fields: number;
 }
 
@@ -96,12 +96,12 @@ class Codec implements MessageCodec<unknown> {
    * Decodes a message, which may be nested in another, and subtracts its fields from the budget
    * `left`.
    */
-  read(bytes: Uint8Array, left: FieldBudget): FieldValuesByName {
+  read(bytes: Uint8Array, left: RemainingFieldCount): FieldValuesByName {
     const reader = new ByteReader(bytes);
     const values: FieldValuesByName = {};
     while (reader.remainingBytes > 0) {
       if (--left.fields < 0) reader.fail(`There are more than ${DECODED_FIELDS_MAX} fields`);
-      const tag = readInteger(reader);
+      const tag = readSignedVarint64(reader);
       if (tag < 8) reader.fail("Field has no number");
       const field = this.#byNumber.get(Math.floor(tag / 8));
       const content = readRawFieldValue(reader, tag % 8);
@@ -193,9 +193,9 @@ function writeScalar(writer: ByteWriter, value: unknown, type: FieldType): void 
 
 /** Reads the content of a field; null for the wire types that no known field has. */
 function readRawFieldValue(reader: ByteReader, wireType: number): number | Uint8Array | null {
-  if (wireType === VARINT_WIRE_TYPE) return readInteger(reader);
+  if (wireType === VARINT_WIRE_TYPE) return readSignedVarint64(reader);
   if (wireType === DELIMITED_WIRE_TYPE) {
-    const size = readInteger(reader);
+    const size = readSignedVarint64(reader);
     return size < 0 ? reader.fail("Length is negative") : reader.raw(size);
   }
   reader.raw(FIXED_BYTES_BY_WIRE_TYPE[wireType] ?? reader.fail("Wire type is unknown"));
@@ -206,7 +206,7 @@ function readRawFieldValue(reader: ByteReader, wireType: number): number | Uint8
 function decodeFieldValue(
   content: number | Uint8Array | null,
   type: Field["type"],
-  left: FieldBudget,
+  left: RemainingFieldCount,
 ): unknown {
   if (typeof content === "number") {
     return type === "bool"
@@ -221,13 +221,13 @@ function decodeFieldValue(
   if (type !== "packed") return type.read(content, left);
   const items: number[] = [];
   for (const reader = new ByteReader(content); reader.remainingBytes > 0;) {
-    items.push(readInteger(reader));
+    items.push(readSignedVarint64(reader));
   }
   return items;
 }
 
 /** Reads a signed 64-bit integer. Beyond 2^53 it is rounded. */
-function readInteger(reader: ByteReader): number {
+function readSignedVarint64(reader: ByteReader): number {
   let value = 0;
   let complement = 0;
   for (let size = 1, scale = 1; size < VARINT_BYTES_MAX; size++, scale *= 128) {

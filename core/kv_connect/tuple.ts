@@ -3,7 +3,7 @@
 
 import { fromHex, toHex } from "../bytes.ts";
 import { bytesOf, toBinaryString } from "../codec/byte_string.ts";
-import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
+import { decodeUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 
 /** One element of a Deno KV key, such as `"users"` or `1` in `["users", 1]`. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean;
@@ -31,13 +31,13 @@ export const DOUBLE_PART_BYTES = 9;
 export function encodePart(part: KeyPart): string | null {
   switch (typeof part) {
     case "string":
-      return delimitedPart(PART_TAG.string, encodeUtf8(part.toWellFormed()));
+      return delimitedPart(PART_TAG.string, toUtf8BinaryString(part.toWellFormed()));
     case "number":
-      return char(PART_TAG.double) + encodeDouble(part);
+      return charFromCode(PART_TAG.double) + encodeDouble(part);
     case "bigint":
-      return encodeInteger(part);
+      return encodeBigintPart(part);
     case "boolean":
-      return char(part ? PART_TAG.true : PART_TAG.false);
+      return charFromCode(part ? PART_TAG.true : PART_TAG.false);
     default:
       return delimitedPart(PART_TAG.bytes, toBinaryString(part));
   }
@@ -83,7 +83,7 @@ export function decodePart(part: string): KeyPart | null {
  * and a final zero byte.
  */
 export function delimitedPart(tag: number, content: string): string {
-  return `${char(tag)}${content.replaceAll("\0", "\0\xff")}\0`;
+  return `${charFromCode(tag)}${content.replaceAll("\0", "\0\xff")}\0`;
 }
 
 /**
@@ -131,23 +131,23 @@ function decodeDouble(part: string): number {
   return scratchDoubleView.getFloat64(0);
 }
 
-function encodeInteger(value: bigint): string | null {
-  if (value === 0n) return char(PART_TAG.zero);
+function encodeBigintPart(value: bigint): string | null {
+  if (value === 0n) return charFromCode(PART_TAG.zero);
   const digits = (value < 0n ? -value : value).toString(16);
   const magnitude = fromHex(digits.length % 2 === 0 ? digits : `0${digits}`);
   if (magnitude.length > 0xff) return null;
   const distance = Math.min(magnitude.length, LENGTH_PREFIXED_BIGINT_BYTES_MIN);
   const body = distance === LENGTH_PREFIXED_BIGINT_BYTES_MIN
-    ? char(magnitude.length) + magnitude
+    ? charFromCode(magnitude.length) + magnitude
     : magnitude;
   return value < 0n
-    ? char(PART_TAG.zero - distance) + toBinaryString(bytesOf(body).map((byte) => ~byte))
-    : char(PART_TAG.zero + distance) + body;
+    ? charFromCode(PART_TAG.zero - distance) + toBinaryString(bytesOf(body).map((byte) => ~byte))
+    : charFromCode(PART_TAG.zero + distance) + body;
 }
 
 /** A bigint of this many bytes or more has its length in an extra byte, instead of in its tag. */
 const LENGTH_PREFIXED_BIGINT_BYTES_MIN = 9;
 const DOUBLE_SIGN_BIT = 1n << 63n;
 const QUIET_NAN = 0x7ff8n << 48n;
-const char = String.fromCharCode;
+const charFromCode = String.fromCharCode;
 const scratchDoubleView = new DataView(new ArrayBuffer(8));

@@ -35,7 +35,7 @@ export class MachineVersionError extends Error {
  *
  * @throws {RangeError} unless they are consecutive positive integers in ascending order
  */
-export function declaredVersionsOf(
+export function validateDeclaredVersions(
   { versions = [FIRST_MACHINE_VERSION] }: { readonly versions?: readonly number[] },
 ): readonly number[] {
   const first = Array.isArray(versions) ? versions[0] : undefined;

@@ -26,15 +26,15 @@ export class VisitedObjectNumbering {
    * the next number, and returns null.
    */
   numberIfSeen(object: object): number | null {
-    const known = StampedObject.stampOf(object) ?? this.#mapped.get(object) ?? -1;
+    const known = ObjectWithVisitNumber.stampOf(object) ?? this.#mapped.get(object) ?? -1;
     if (known >= this.#firstStamp) return known - this.#firstStamp;
     const stamp = VisitedObjectNumbering.#nextStamp++;
     if (known >= 0) {
-      StampedObject.renew(object as StampedObject, stamp);
+      ObjectWithVisitNumber.renew(object as ObjectWithVisitNumber, stamp);
     } else if (this.#mapped.size < OBJECTS_TRACKED_IN_MAP_MAX || !Object.isExtensible(object)) {
       this.#mapped.set(object, stamp);
     } else {
-      new StampedObject(object, stamp);
+      new ObjectWithVisitNumber(object, stamp);
     }
     return null;
   }
@@ -50,7 +50,7 @@ class PrivateFieldInjectorBase {
   }
 }
 
-class StampedObject extends PrivateFieldInjectorBase {
+class ObjectWithVisitNumber extends PrivateFieldInjectorBase {
   #stamp: number;
 
   constructor(object: object, stamp: number) {
@@ -62,7 +62,7 @@ class StampedObject extends PrivateFieldInjectorBase {
     return #stamp in object ? object.#stamp : undefined;
   }
 
-  static renew(object: StampedObject, stamp: number): void {
+  static renew(object: ObjectWithVisitNumber, stamp: number): void {
     object.#stamp = stamp;
   }
 }

@@ -14,7 +14,7 @@ export const PLAIN_DEPTH_MAX = 100;
  * From this array length on, `Object.values` counts the properties faster than `Object.keys`, which
  * creates a string for each index.
  */
-const COUNT_BY_VALUES_LENGTH_MIN = 100;
+const OBJECT_VALUES_FASTER_FROM_LENGTH = 100;
 
 /**
  * Whether a state consists only of JSON values, nested at most `PLAIN_DEPTH_MAX` deep, with no
@@ -26,7 +26,9 @@ export function isPlainJson(state: unknown): boolean {
 
 /** Returns the number of an array's items and other enumerable properties. */
 export function propertyCountOf(array: readonly unknown[]): number {
-  return (array.length < COUNT_BY_VALUES_LENGTH_MIN ? Object.keys(array) : Object.values(array))
+  return (array.length < OBJECT_VALUES_FASTER_FROM_LENGTH
+    ? Object.keys(array)
+    : Object.values(array))
     .length;
 }
 

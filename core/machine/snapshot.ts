@@ -104,11 +104,13 @@ export function encodeMachineSnapshot(
  * complete. Its `finish` throws a `DecodeError` if the header is incomplete, or from a later
  * release.
  */
-export function machineSnapshotReader(onRead: (snapshot: MachineSnapshot) => void): StateRestorer {
+export function createMachineSnapshotRestorer(
+  onRead: (snapshot: MachineSnapshot) => void,
+): StateRestorer {
   const slices: Uint8Array[] = [];
   return {
     push: (slice) => void slices.push(slice.slice()),
-    finish: () => onRead(decode(concatBytes(slices.splice(0)))),
+    finish: () => onRead(decodeMachineSnapshot(concatBytes(slices.splice(0)))),
   };
 }
 
@@ -117,7 +119,7 @@ export function formatStateHash({ hash }: MachineSnapshotHeader): string {
   return hash.toString(16).padStart(8, "0");
 }
 
-function decode(bytes: Uint8Array): MachineSnapshot {
+function decodeMachineSnapshot(bytes: Uint8Array): MachineSnapshot {
   const reader = new ByteReader(bytes);
   if (!isMachineSnapshot(bytes)) {
     const head = { ...INITIAL_MACHINE_HEAD, revision: reader.u64(), hash: reader.u32() };

@@ -78,13 +78,13 @@ const OLD_READER_DEPTH_MAX = 1_800;
 /** Maximum number of path segments in an error message. The middle of a longer path is left out. */
 const SHOWN_PATH_SEGMENTS_MAX = 20;
 
-type Fields = Record<string | number, unknown>;
+type IndexableContainer = Record<string | number, unknown>;
 
 /**
  * The serialized form of a value. Null means that the value is plain, and `JSON.stringify` can
  * write it.
  */
-type SerializedText = string | null;
+type TextOrNullIfPlain = string | null;
 
 /**
  * Serializes a state as tagged JSON. It checks every value, but builds text only for tagged values
@@ -116,7 +116,7 @@ class StateWriter {
     return text ?? JSON.stringify(state);
   }
 
-  #visitItem(container: ContainerBeingWritten): SerializedText {
+  #visitItem(container: ContainerBeingWritten): TextOrNullIfPlain {
     const { items, names, at } = container;
     if (names !== null) {
       const { value, get, set } = Object.getOwnPropertyDescriptor(items, names[at]!)!;
@@ -134,7 +134,7 @@ class StateWriter {
    * Serializes a value that is not a container. For a container, makes it the current one so that
    * its items are visited next, and returns null.
    */
-  #visit(value: unknown): SerializedText {
+  #visit(value: unknown): TextOrNullIfPlain {
     if (typeof value === "string" || typeof value === "boolean" || value === null) return null;
     if (typeof value === "object") return this.#visitObject(value);
     if (typeof value === "number") {
@@ -146,7 +146,7 @@ class StateWriter {
     return throwUnsavable(this.#current, `a ${typeof value}`);
   }
 
-  #visitObject(value: object): SerializedText {
+  #visitObject(value: object): TextOrNullIfPlain {
     const number = this.#numbers.numberIfSeen(value);
     if (number !== null) return this.#tag("same", `${number}`, "an object that it holds twice");
     if (hasSymbolKey(value)) throwUnsavable(this.#current, "an object with a symbol as a key");
@@ -158,7 +158,7 @@ class StateWriter {
     return this.#open(value, looksTagged ? "object" : null);
   }
 
-  #visitInstance(value: object, prototype: object): SerializedText {
+  #visitInstance(value: object, prototype: object): TextOrNullIfPlain {
     if (prototype === Uint8Array.prototype) {
       return this.#tag("Uint8Array", `"${(value as Uint8Array).toBase64()}"`);
     }
@@ -181,7 +181,7 @@ class StateWriter {
     return null;
   }
 
-  #close(container: ContainerBeingWritten): SerializedText {
+  #close(container: ContainerBeingWritten): TextOrNullIfPlain {
     const { items, tag, length, holes } = container;
     if (tag !== null) return this.#tag(tag, container.finish());
     if (Array.isArray(items) && propertyCountOf(items) > length - holes) {
@@ -202,7 +202,7 @@ class ContainerBeingWritten {
    * The object or array itself. For a Set it is an array of the items, and for a Map an array of
    * alternating keys and values.
    */
-  readonly items: Fields;
+  readonly items: IndexableContainer;
   /** The property names of an object; null for an array, Map or Set. */
   readonly names: readonly string[] | null;
   readonly tag: "object" | "dictionary" | "Map" | "Set" | null;
@@ -221,7 +221,7 @@ class ContainerBeingWritten {
     tag: ContainerBeingWritten["tag"],
     parent: ContainerBeingWritten | null,
   ) {
-    this.items = items as Fields;
+    this.items = items as IndexableContainer;
     this.names = Array.isArray(items) ? null : Object.keys(items);
     this.tag = tag;
     this.parent = parent;
@@ -321,7 +321,7 @@ class StateReader {
    */
   #valueOf(json: unknown): unknown {
     if (typeof json !== "object" || json === null) return json;
-    const fields = json as Fields;
+    const fields = json as IndexableContainer;
     return Object.hasOwn(fields, "$")
       ? this.#readTagged(fields.$, fields.v)
       : this.#readPlain(fields);
@@ -344,13 +344,13 @@ class StateReader {
       case "Set":
         return this.#readSet(content as readonly unknown[]);
       case "object":
-        return this.#readPlain(content as Fields);
+        return this.#readPlain(content as IndexableContainer);
       case "dictionary":
         return this.#readPlain(Object.setPrototypeOf(content, null));
       case "same":
-        return this.#objects[content as number] ?? fail(`Object ${content} is unknown`);
+        return this.#objects[content as number] ?? throwSyntaxError(`Object ${content} is unknown`);
       default:
-        return fail(`The tag ${tag} is unknown`);
+        return throwSyntaxError(`The tag ${tag} is unknown`);
     }
   }
 
@@ -375,18 +375,18 @@ class StateReader {
 
   /** Adds the steps that replace the items of an object or array by their values. */
   #scheduleItems(holder: object): void {
-    const items = holder as Fields;
+    const items = holder as IndexableContainer;
     const names = Array.isArray(holder) ? null : Object.keys(holder);
     for (let at = (names ?? holder as unknown[]).length - 1; at >= 0; at--) {
       const key = names?.[at] ?? at;
       const json = items[key];
       if (typeof json !== "object" || json === null) continue;
-      if (names === null && (json as Fields).$ === "hole") delete items[key];
+      if (names === null && (json as IndexableContainer).$ === "hole") delete items[key];
       else this.#scheduleItem(items, key);
     }
   }
 
-  #scheduleItem(items: Fields, key: string | number): void {
+  #scheduleItem(items: IndexableContainer, key: string | number): void {
     // The property already exists, so this assignment sets no prototype even if the name is
     // `__proto__`.
     this.#steps.push(() => items[key] = this.#valueOf(items[key]));
@@ -398,6 +398,6 @@ class StateReader {
   }
 }
 
-function fail(reason: string): never {
+function throwSyntaxError(reason: string): never {
   throw new SyntaxError(reason);
 }

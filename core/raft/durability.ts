@@ -31,7 +31,7 @@ interface BatchBeingWritten {
 }
 
 /** Tracks how much of a node's term, vote and log is on disk, and forms the next batch to write. */
-export class Durability {
+export class DurabilityTracker {
   #hardState: HardState;
   /** The index up to which the log in memory has been written to disk. */
   #written: LogIndex;

@@ -24,7 +24,7 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
 }
 
 /** Asks the target to campaign once it has the whole log. */
-export function advanceTransfer<Token>(state: NodeState<Token>): void {
+export function maybeSendTimeoutNow<Token>(state: NodeState<Token>): void {
   const { role } = state;
   if (role.kind !== "leader" || role.transfer === null || role.transfer.asked) return;
   const target = role.progress.get(role.transfer.target);

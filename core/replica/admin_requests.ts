@@ -16,9 +16,9 @@ import type { RaftNode } from "../raft/node.ts";
 import type { ForwardedRequest } from "./forwarded_requests.ts";
 import { type ForwardingOptions, ForwardingQueue } from "./forwarding_queue.ts";
 import type { RequestId } from "./messages.ts";
-import type { Origin, WaitingRequest } from "./origin.ts";
+import type { Origin, RequestWithOrigin } from "./origin.ts";
 import type { ReplicaOutput } from "./output.ts";
-import type { ProposalIds } from "./proposal_ids.ts";
+import type { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 
 /** The event that completes a request which the leader has started. */
 type CompletionCondition =
@@ -32,7 +32,7 @@ type CompletionCondition =
   /** Waits for another node to be elected leader. */
   | { readonly kind: "leader" };
 
-interface StartedRequest extends WaitingRequest<AdminRequest> {
+interface StartedRequest extends RequestWithOrigin<AdminRequest> {
   completion: CompletionCondition;
 }
 
@@ -48,7 +48,7 @@ const FORWARDED_REQUEST_TIMEOUT_MS = 60_000;
 export class AdminRequests {
   readonly #output: ReplicaOutput<unknown>;
   readonly #queue: ForwardingQueue<AdminRequest>;
-  readonly #ids: ProposalIds;
+  readonly #ids: ProposalIdAssignerAndStripper;
   #started: StartedRequest[] = [];
   #appliedTerm = 0;
 
@@ -87,7 +87,7 @@ export class AdminRequests {
     host: { readonly nowMs: number; readonly isUp: (peer: NodeId) => boolean },
   ): void {
     if (this.#queue.count > 0) this.#endFulfilledTransfers(node);
-    const start = ({ origin, body }: WaitingRequest<AdminRequest>): "hold" | void => {
+    const start = ({ origin, body }: RequestWithOrigin<AdminRequest>): "hold" | void => {
       // A leader refuses changes until it has committed an entry of its term.
       if (body.kind === "change_membership" && this.#appliedTerm < node.term) return "hold";
       const started = startRequest(node, body, this.#ids.idOf(origin));

@@ -5,17 +5,17 @@
 import { INDEX_ZERO, type LogIndex, type LogPosition } from "../raft/ids.ts";
 
 /** The shortest time between choosing two positions to record, in milliseconds. */
-const INTERVAL_MS = 1_000;
+const RECORDING_INTERVAL_MS_MIN = 1_000;
 
 /**
  * How long a record waits for its entry to reach this node's disk, in milliseconds. If a record
  * names an entry that the log lacks, the node must wait for a leader after a restart. But without
  * any record, it would serve an old state.
  */
-const DISK_WAIT_MS = 250;
+const WAIT_FOR_DURABLE_ENTRY_MS_MAX = 250;
 
 /** Chooses which applied position to store on disk, and when: at most once a second. */
-export class AppliedPositionRecorder {
+export class AppliedRecordScheduler {
   /**
    * The last index that was recorded. It starts at 0, since the record found at the start may not
    * be durable.
@@ -28,8 +28,8 @@ export class AppliedPositionRecorder {
 
   /** The time at which `next` must be called, or infinity. */
   get dueMs(): number {
-    if (this.#chosen !== null) return this.#chosenAtMs + DISK_WAIT_MS;
-    return this.#isBehind ? this.#chosenAtMs + INTERVAL_MS : Infinity;
+    if (this.#chosen !== null) return this.#chosenAtMs + WAIT_FOR_DURABLE_ENTRY_MS_MAX;
+    return this.#isBehind ? this.#chosenAtMs + RECORDING_INTERVAL_MS_MIN : Infinity;
   }
 
   /**

@@ -18,7 +18,7 @@ import type { ReadIndexRequests } from "./read_index_requests.ts";
 const WAITING_REQUESTS_MAX = 100_000;
 
 /** A request that waits until the node has caught up. */
-interface WaitingForCatchUp {
+interface WaitingRequestDeadlines {
   readonly deadlineMs: number;
   /**
    * When the request fails if catching up depends on other nodes. This is earlier than
@@ -47,7 +47,7 @@ type RaftNodeView = Pick<RaftNode<unknown>, "id" | "commitIndex" | "configuratio
 export class StartupCatchUpTracker {
   readonly #node: RaftNodeView;
   readonly #options: CatchUpOptions;
-  readonly #waiting = new Map<RequestId, WaitingForCatchUp>();
+  readonly #waiting = new Map<RequestId, WaitingRequestDeadlines>();
   #hasRequestedReadIndex = false;
   #hasState = false;
 

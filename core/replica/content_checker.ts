@@ -27,7 +27,7 @@ import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { voteResult } from "../raft/quorum.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
-import type { ComparisonContext } from "./corruption_checker.ts";
+import type { TimeAppliedIndexAndLinks } from "./corruption_checker.ts";
 import type { ContentAgreement, ContentStatus, RequestId } from "./messages.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -36,7 +36,7 @@ import type { ReplicaOutput } from "./output.ts";
  * The shortest pause between two periodic rounds. A round that an operator requests does not wait
  * for it.
  */
-const PAUSE_MS_MIN = 5_000;
+const PAUSE_BETWEEN_ROUNDS_MS_MIN = 5_000;
 
 /**
  * Within its bounds, the pause between rounds is this multiple of the slowest member's hashing time.
@@ -48,7 +48,7 @@ const PAUSE_TO_HASHING_TIME_RATIO = 200;
  * The longest pause between rounds. It is capped because a machine that was suspended while hashing
  * reports a hashing time of hours.
  */
-const PAUSE_MS_MAX = 3_600_000;
+const PAUSE_BETWEEN_ROUNDS_MS_MAX = 3_600_000;
 
 /**
  * After the latest hash, a round waits for missing ones for `MISSING_HASH_WAIT_MS_MIN` plus `WAIT_TO_HASHING_TIME_RATIO`
@@ -80,7 +80,7 @@ interface HashComparisonRound {
  * A client's request for a comparison. `after` is the round that was current when it arrived; any
  * later round fulfils it.
  */
-interface ClientRequest {
+interface PendingComparisonRequest {
   readonly after: HashComparisonRound | null;
   readonly deadlineMs: number;
 }
@@ -105,7 +105,7 @@ export class ContentChecker implements ContentStatus {
   readonly #options: ContentCheckerOptions;
   readonly #node: ContentCheckerOptions["node"];
   readonly #output: ReplicaOutput<unknown>;
-  readonly #requests = new Map<RequestId, ClientRequest>();
+  readonly #requests = new Map<RequestId, PendingComparisonRequest>();
   #round: HashComparisonRound | null = null;
   #agreement: ContentAgreement | null = null;
   /** The last round in which hashes differed. It is cleared when the members involved agree again. */
@@ -124,7 +124,7 @@ export class ContentChecker implements ContentStatus {
     this.#options = options;
     this.#node = options.node;
     this.#output = options.output;
-    this.#dueMs = options.nowMs + PAUSE_MS_MIN;
+    this.#dueMs = options.nowMs + PAUSE_BETWEEN_ROUNDS_MS_MIN;
   }
 
   get pendingCount(): number {
@@ -167,7 +167,7 @@ export class ContentChecker implements ContentStatus {
   }
 
   /** Sends the hash that the host has computed. */
-  onHashed({ round, hash, workMs }: ContentHash, context: ComparisonContext): void {
+  onHashed({ round, hash, workMs }: ContentHash, context: TimeAppliedIndexAndLinks): void {
     this.#broadcast({ type: "comparison_hash", round, hash, workMs }, context);
   }
 
@@ -175,7 +175,7 @@ export class ContentChecker implements ContentStatus {
   onMessage(
     from: NodeId,
     message: ComparisonMessage,
-    { nowMs, appliedIndex }: Omit<ComparisonContext, "isUp">,
+    { nowMs, appliedIndex }: Omit<TimeAppliedIndexAndLinks, "isUp">,
   ): void {
     if (message.type === "comparison_request") {
       this.#isRoundRequested = true;
@@ -188,7 +188,10 @@ export class ContentChecker implements ContentStatus {
     if (message.type === "comparison_start") return;
     // Even a hash that arrives too late for its round lengthens the pause, so that the member's
     // next hash is in time.
-    const pauseMs = Math.min(PAUSE_TO_HASHING_TIME_RATIO * message.workMs, PAUSE_MS_MAX);
+    const pauseMs = Math.min(
+      PAUSE_TO_HASHING_TIME_RATIO * message.workMs,
+      PAUSE_BETWEEN_ROUNDS_MS_MAX,
+    );
     this.#dueMs = Math.max(this.#dueMs, nowMs + pauseMs);
     const round = this.#round!;
     if (order < 0 || message.round.index !== round.id.index) return;
@@ -204,7 +207,7 @@ export class ContentChecker implements ContentStatus {
    * @returns Whether to call it again soon. The others must receive this replica's hash before it stops.
    * @throws {ContentsOutvotedError} if a majority of the voters have other contents
    */
-  flush(context: ComparisonContext): boolean {
+  flush(context: TimeAppliedIndexAndLinks): boolean {
     if (this.#outvoted !== null) throw this.#outvoted;
     if (this.#hasNewHash) this.#evaluate(this.#round!);
     if (this.#requests.size > 0) this.#serveRequests(context);
@@ -223,14 +226,14 @@ export class ContentChecker implements ContentStatus {
     return hashContents !== undefined && appliedVersionOf(machine) >= VERSIONS.contentHashes.state;
   }
 
-  #maybeBegin(context: ComparisonContext): void {
+  #maybeBegin(context: TimeAppliedIndexAndLinks): void {
     const isDue = context.nowMs >= this.#dueMs && this.isCompared;
     if (!isDue && !(this.#isRoundRequested && this.#canHash)) return;
     const { term, lastIndex: index } = this.#node;
     const last = this.#round?.id.term === term ? this.#round : null;
     if (last !== null && !this.#hasEnded(last, context)) return;
     this.#isRoundRequested = false;
-    this.#dueMs = context.nowMs + PAUSE_MS_MIN;
+    this.#dueMs = context.nowMs + PAUSE_BETWEEN_ROUNDS_MS_MIN;
     const round = { term, number: (last?.id.number ?? 0) + 1, index };
     this.#broadcast({ type: "comparison_start", round }, context);
   }
@@ -239,7 +242,7 @@ export class ContentChecker implements ContentStatus {
     if (this.#hasNewHash) this.#evaluate(this.#round!);
     const hashes = new Map<NodeId, string>();
     this.#round = { id, beganMs: nowMs, hashes, revision: null, heardMs: Infinity, workMs: 0 };
-    this.#dueMs = nowMs + PAUSE_MS_MIN;
+    this.#dueMs = nowMs + PAUSE_BETWEEN_ROUNDS_MS_MIN;
     this.#askedMs = -Infinity;
   }
 
@@ -265,7 +268,7 @@ export class ContentChecker implements ContentStatus {
     }
   }
 
-  #serveRequests(context: ComparisonContext): void {
+  #serveRequests(context: TimeAppliedIndexAndLinks): void {
     const round = this.#round;
     const { term, leaderId } = this.#node;
     for (const [requestId, { after, deadlineMs }] of this.#requests) {
@@ -283,7 +286,7 @@ export class ContentChecker implements ContentStatus {
     }
   }
 
-  #askLeader({ nowMs }: ComparisonContext): void {
+  #askLeader({ nowMs }: TimeAppliedIndexAndLinks): void {
     const { id, leaderId } = this.#node;
     if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + ROUND_REQUEST_RETRY_MS) {
       return;
@@ -299,11 +302,11 @@ export class ContentChecker implements ContentStatus {
    */
   #hasEnded(
     { hashes, heardMs, workMs }: HashComparisonRound,
-    { nowMs, isUp }: ComparisonContext,
+    { nowMs, isUp }: TimeAppliedIndexAndLinks,
   ): boolean {
     const graceMs = Math.min(
       MISSING_HASH_WAIT_MS_MIN + WAIT_TO_HASHING_TIME_RATIO * workMs,
-      PAUSE_MS_MAX,
+      PAUSE_BETWEEN_ROUNDS_MS_MAX,
     );
     const isAwaited = (id: NodeId) => !hashes.has(id) && (id === this.#node.id || isUp(id));
     return nowMs >= heardMs + graceMs ||
@@ -326,7 +329,7 @@ export class ContentChecker implements ContentStatus {
     return voteResult(this.#node.configuration, new Map(side.map((id) => [id, true]))) === "won";
   }
 
-  #broadcast(message: ComparisonMessage, context: ComparisonContext): void {
+  #broadcast(message: ComparisonMessage, context: TimeAppliedIndexAndLinks): void {
     for (const { id } of this.#node.configuration.members) {
       if (context.isUp(id)) this.#output.send(id, message);
     }

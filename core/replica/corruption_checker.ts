@@ -29,7 +29,7 @@ interface MemberHashesAtIndex {
  * A checkpoint at which another member's hash differs. It is kept until a majority decides which
  * hash is right.
  */
-interface Mismatch {
+interface UndecidedHashMismatch {
   readonly own: string;
   readonly checkpoint: MemberHashesAtIndex;
   sinceMs: number | null;
@@ -44,7 +44,7 @@ export interface RaftNodeView {
 }
 
 /** The current time, applied index and connections, which both checkers need to compare hashes. */
-export interface ComparisonContext {
+export interface TimeAppliedIndexAndLinks {
   readonly nowMs: number;
   /** The last applied entry, or null while a received snapshot replaces the state. */
   readonly appliedIndex: LogIndex | null;
@@ -64,12 +64,12 @@ const MISMATCH_WAIT_HEARTBEATS_MAX = 30;
  * Detects diverged state machines by comparing this replica's `stateHash` with those of the other
  * members.
  */
-export class CorruptionChecker {
+export class StateHashDivergenceChecker {
   readonly #machine: StateMachine<unknown>;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
   readonly #checkpoints = new Map<LogIndex, MemberHashesAtIndex>();
-  readonly #mismatches = new Map<LogIndex, Mismatch>();
+  readonly #mismatches = new Map<LogIndex, UndecidedHashMismatch>();
   #announcedIndex = 0;
   #announcedMs = -Infinity;
 
@@ -109,7 +109,7 @@ export class CorruptionChecker {
    *   before it stops.
    * @throws {StateDivergedError} if this replica's state is not that of the majority
    */
-  flush(node: RaftNodeView, context: ComparisonContext): boolean {
+  flush(node: RaftNodeView, context: TimeAppliedIndexAndLinks): boolean {
     if (node.role === "leader") this.#maybeAnnounce(node, context);
     let hasMore = false;
     if (this.#mismatches.size > 0) this.#confirmEarlier(node);
@@ -120,7 +120,10 @@ export class CorruptionChecker {
     return hasMore;
   }
 
-  #maybeAnnounce(node: RaftNodeView, { nowMs, appliedIndex, isUp }: ComparisonContext): void {
+  #maybeAnnounce(
+    node: RaftNodeView,
+    { nowMs, appliedIndex, isUp }: TimeAppliedIndexAndLinks,
+  ): void {
     if (appliedIndex === null || appliedIndex === 0) return;
     const intervalHeartbeats = appliedIndex > this.#announcedIndex ? 1 : HASH_RESEND_HEARTBEATS;
     if (nowMs - this.#announcedMs < intervalHeartbeats * this.#heartbeatMs) return;
@@ -156,9 +159,9 @@ export class CorruptionChecker {
   #decide(
     index: LogIndex,
     { mismatch, node, context }: {
-      readonly mismatch: Mismatch;
+      readonly mismatch: UndecidedHashMismatch;
       readonly node: RaftNodeView;
-      readonly context: ComparisonContext;
+      readonly context: TimeAppliedIndexAndLinks;
     },
   ): void {
     const { own, checkpoint } = mismatch;
@@ -203,7 +206,7 @@ export class CorruptionChecker {
     { id, configuration }: RaftNodeView,
     { index, hash, asks, isUp }:
       & Pick<StateHash, "index" | "asks">
-      & Pick<ComparisonContext, "isUp">
+      & Pick<TimeAppliedIndexAndLinks, "isUp">
       & {
         readonly hash: string | null;
       },

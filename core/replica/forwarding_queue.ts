@@ -44,9 +44,9 @@ import type {
 import type { RaftNode } from "../raft/node.ts";
 import { type ForwardedRequest, ForwardedRequests } from "./forwarded_requests.ts";
 import { NotLeaderBackoff } from "./not_leader_backoff.ts";
-import type { Origin, PeerOrigin, WaitingRequest } from "./origin.ts";
+import type { Origin, PeerOrigin, RequestWithOrigin } from "./origin.ts";
 import type { ReplicaOutput } from "./output.ts";
-import type { ProposalIds } from "./proposal_ids.ts";
+import type { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 import { RequestDeduplicator } from "./request_deduplicator.ts";
 
 /** Options shared by `Proposals` and `AdminRequests`, which both forward requests to the leader. */
@@ -59,7 +59,7 @@ export interface ForwardingOptions<Result> {
   readonly sender: number;
   /** The term that storage recovered. An earlier run of this node may have led in it. */
   readonly termAtStart: Term;
-  readonly ids: ProposalIds;
+  readonly ids: ProposalIdAssignerAndStripper;
 }
 
 /** The options in which the queue of commands and the queue of administrative requests differ. */
@@ -92,7 +92,7 @@ export class ForwardingQueue<Body> {
   readonly #options: QueueOptions<Body>;
   readonly #received = new RequestDeduplicator();
   readonly #backoff = new NotLeaderBackoff();
-  #waiting: WaitingRequest<Body>[] = [];
+  #waiting: RequestWithOrigin<Body>[] = [];
   /**
    * Whether retried requests were added to `#waiting`, which must then be sorted back into arrival
    * order.
@@ -169,7 +169,7 @@ export class ForwardingQueue<Body> {
     { nowMs, isUp, start, isUndecided = false }: {
       readonly nowMs: number;
       readonly isUp: (peer: NodeId) => boolean;
-      readonly start: (request: WaitingRequest<Body>) => "hold" | void;
+      readonly start: (request: RequestWithOrigin<Body>) => "hold" | void;
       readonly isUndecided?: boolean;
     },
   ): void {
@@ -177,7 +177,7 @@ export class ForwardingQueue<Body> {
     const mustWait = isUndecided || this.#forwarded.isUndecidedBefore(term);
     this.#isLeaderBusy = role === "leader" && !node.isHandingOver && !mustWait;
     this.#isHolding = false;
-    if (this.#isUnsorted) this.#waiting.sort((a, b) => sortKeyOf(a) - sortKeyOf(b));
+    if (this.#isUnsorted) this.#waiting.sort((a, b) => arrivalOrderOf(a) - arrivalOrderOf(b));
     this.#isUnsorted = false;
     if (role === "leader") {
       if (this.#isLeaderBusy && this.#waiting.length > 0) this.#start(node, start);
@@ -207,7 +207,7 @@ export class ForwardingQueue<Body> {
    * not while the node stops. A request of a peer or of the state machine fails as `lost`, and its
    * sender decides whether to retry.
    */
-  retry({ origin, body }: WaitingRequest<Body>): void {
+  retry({ origin, body }: RequestWithOrigin<Body>): void {
     if (origin.kind !== "client") return this.fail(origin, "lost");
     if (this.#isStopping) return this.fail(origin, "stopping");
     this.#bytes += this.#options.sizeOf(body);
@@ -340,7 +340,7 @@ export class ForwardingQueue<Body> {
 
   #start(
     node: Pick<RaftNode<unknown>, "term" | "isHandingOver">,
-    start: (request: WaitingRequest<Body>) => "hold" | void,
+    start: (request: RequestWithOrigin<Body>) => "hold" | void,
   ): void {
     for (const request of this.#takeWaiting()) {
       const { origin } = request;
@@ -404,13 +404,13 @@ export class ForwardingQueue<Body> {
     this.fail(this.#take(request).origin, request.fallbackFailure!);
   }
 
-  #hold(request: WaitingRequest<Body>): void {
+  #hold(request: RequestWithOrigin<Body>): void {
     this.#isHolding = true;
     this.#bytes += this.#options.sizeOf(request.body);
     this.#waiting.push(request);
   }
 
-  #takeWaiting(): WaitingRequest<Body>[] {
+  #takeWaiting(): RequestWithOrigin<Body>[] {
     const waiting = this.#waiting;
     this.#waiting = [];
     return waiting;
@@ -433,7 +433,7 @@ export class ForwardingQueue<Body> {
     }
   }
 
-  #release({ body }: WaitingRequest<Body>): void {
+  #release({ body }: RequestWithOrigin<Body>): void {
     this.#bytes -= this.#options.sizeOf(body);
     invariant(this.#bytes >= 0, "a request leaves the queue once");
   }
@@ -443,6 +443,6 @@ export class ForwardingQueue<Body> {
  * Returns the sort key of a request. The requests of this node's clients come first, in order of
  * arrival.
  */
-function sortKeyOf({ origin }: WaitingRequest<unknown>): number {
+function arrivalOrderOf({ origin }: RequestWithOrigin<unknown>): number {
   return origin.kind === "client" ? origin.requestId : Number.MAX_SAFE_INTEGER;
 }

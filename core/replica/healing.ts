@@ -4,7 +4,7 @@
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { hasName, nameOf } from "../raft/membership/member_name.ts";
-import { type MembershipChange, urlSwapMoves } from "../raft/membership/membership.ts";
+import { type MembershipChange, membersWithSwappedUrls } from "../raft/membership/membership.ts";
 
 /**
  * Returns the membership change that adds `successor` in place of the members with the same name or
@@ -15,7 +15,7 @@ export function healingChange(
   configuration: Configuration,
   successor: Member,
 ): MembershipChange {
-  const move = unannouncedUrlChanges(configuration, successor);
+  const move = urlSwapIfHealerMoved(configuration, successor);
   const members = configuration.members.map((member) =>
     move.find(({ id }) => id === member.id) ?? member
   );
@@ -48,7 +48,7 @@ export function memberReplacementChange(
  * member's URL, and lost its directory before the log recorded that. The other member may still
  * have its data and must not be replaced, so the two exchange URLs.
  */
-function unannouncedUrlChanges(
+function urlSwapIfHealerMoved(
   { members, candidates }: Configuration,
   successor: Member,
 ): readonly Member[] {
@@ -57,5 +57,5 @@ function unannouncedUrlChanges(
   const namesake = settled.find(isNamesake);
   const holder = settled.find(({ url }) => url === successor.url);
   if (namesake === undefined || holder === undefined || isNamesake(holder)) return [];
-  return urlSwapMoves(members, [namesake.url, holder.url]);
+  return membersWithSwappedUrls(members, [namesake.url, holder.url]);
 }

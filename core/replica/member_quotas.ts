@@ -8,7 +8,7 @@ import type { MemberReports } from "./member_reports.ts";
 import type { ReportedQuota } from "./state_machine.ts";
 
 /** The progress of a leader's state machine. */
-interface ApplyProgress {
+interface LeaderCaughtUpFlag {
   /**
    * Whether the state machine has applied all entries of earlier terms. Until then the leader does
    * not know the size of the state.
@@ -36,7 +36,7 @@ export class MemberQuotas {
    */
   list(
     configuration: Configuration,
-    { isCurrent }: ApplyProgress,
+    { isCurrent }: LeaderCaughtUpFlag,
   ): readonly ReportedQuota[] | undefined {
     if (!isCurrent) return undefined;
     return configuration.members.map(({ id }) => {
@@ -49,7 +49,11 @@ export class MemberQuotas {
    * Whether a learner's quota allows its promotion: it has reported a large enough quota, or it is
    * not asked for reports, as with a release that has no quotas.
    */
-  hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: ApplyProgress): boolean {
+  hasMemory(
+    learner: NodeId,
+    configuration: Configuration,
+    { isCurrent }: LeaderCaughtUpFlag,
+  ): boolean {
     if (this.#machine.isFullAt === undefined) return true;
     if (!this.#reports.latest.has(learner)) return !this.#reports.isPolled(learner);
     return isCurrent && !this.#lacksMemory(learner, configuration);

@@ -22,7 +22,7 @@ import type { StateMachine } from "./state_machine.ts";
 
 type StateMachineView = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
 
-interface SentRequest {
+interface SentReportRequest {
   readonly requestId: number;
   readonly sentMs: number;
   readonly revision: number;
@@ -42,7 +42,7 @@ export class MemberReports {
    * The connected peers that support reports, each with the request that awaits its response, or
    * null.
    */
-  readonly #peers = new Map<NodeId, SentRequest | null>();
+  readonly #peers = new Map<NodeId, SentReportRequest | null>();
   readonly #latest = new Map<NodeId, ReceivedReport>();
   #lastRequestId: number;
   #askedMs = -Infinity;
@@ -177,7 +177,7 @@ function extraReportFieldOf(
 
 function toReceivedReport(
   { stateVersion, timeMs, quotaBytes }: MemberReport,
-  { sentMs, revision }: SentRequest,
+  { sentMs, revision }: SentReportRequest,
   now: Instant,
 ): ReceivedReport {
   const skewMs = skewMsOf(timeMs, { sentMs, now });

@@ -4,7 +4,7 @@ import type { NodeId, Term } from "../raft/ids.ts";
 import type { RequestId } from "./messages.ts";
 
 /** The sender of a request, who gets its result. */
-export type Origin = ClientOrigin | PeerOrigin | OwnOrigin;
+export type Origin = ClientOrigin | PeerOrigin | MaintenanceCommandOrigin;
 
 /** A client of this node. */
 export interface ClientOrigin {
@@ -29,14 +29,14 @@ export interface PeerOrigin {
 }
 
 /** This node itself, which proposes a maintenance command of its state machine. */
-interface OwnOrigin {
+interface MaintenanceCommandOrigin {
   readonly kind: "own";
   readonly deadlineMs: number;
   readonly onEnd: () => void;
 }
 
 /** A command or an administrative request, with its sender. */
-export interface WaitingRequest<Body> {
+export interface RequestWithOrigin<Body> {
   readonly origin: Origin;
   readonly body: Body;
 }

@@ -4,10 +4,10 @@
 import { drawId } from "../random.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { AdminRequests } from "./admin_requests.ts";
-import { AppliedPositionRecorder } from "./applied_recorder.ts";
+import { AppliedRecordScheduler } from "./applied_recorder.ts";
 import { StartupCatchUpTracker } from "./catch_up.ts";
 import { ContentChecker } from "./content_checker.ts";
-import { CorruptionChecker } from "./corruption_checker.ts";
+import { StateHashDivergenceChecker } from "./corruption_checker.ts";
 import { MemberQuotas } from "./member_quotas.ts";
 import { MemberReports } from "./member_reports.ts";
 import { MemberVersions } from "./member_versions.ts";
@@ -15,7 +15,7 @@ import { UnansweredRequestTracker } from "./open_requests.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
 import { MaintenanceCommandProposer } from "./periodic_commands.ts";
-import { ProposalIds } from "./proposal_ids.ts";
+import { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 import { Proposals } from "./proposals.ts";
 import { type ReadIndexRecipient, ReadIndexRequests } from "./read_index_requests.ts";
 import { RemovalDetector } from "./removal_detector.ts";
@@ -28,13 +28,13 @@ import { StatusQueries } from "./status_queries.ts";
 export class ReplicaParts<Result> {
   readonly node: RaftNode<ReadIndexRecipient>;
   readonly open: UnansweredRequestTracker = new UnansweredRequestTracker();
-  readonly ids: ProposalIds;
+  readonly ids: ProposalIdAssignerAndStripper;
   readonly proposals: Proposals<Result>;
   readonly reads: ReadIndexRequests;
   readonly catchUp: StartupCatchUpTracker;
-  readonly recorder: AppliedPositionRecorder = new AppliedPositionRecorder();
+  readonly recorder: AppliedRecordScheduler = new AppliedRecordScheduler();
   readonly queries: StatusQueries;
-  readonly checker: CorruptionChecker;
+  readonly checker: StateHashDivergenceChecker;
   readonly contents: ContentChecker;
   readonly admin: AdminRequests;
   readonly snapshots: SnapshotCoordinator;
@@ -64,7 +64,7 @@ export class ReplicaParts<Result> {
     this.node = node;
     this.heartbeatMs = heartbeatMs;
     this.responseTimeoutMs = 5 * heartbeatMs;
-    const ids = this.ids = new ProposalIds(options);
+    const ids = this.ids = new ProposalIdAssignerAndStripper(options);
     const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output, ids };
     this.proposals = new Proposals(machine, { ...run, reporting });
     this.admin = new AdminRequests(run);
@@ -77,7 +77,7 @@ export class ReplicaParts<Result> {
       output,
     });
     this.queries = new StatusQueries(this.responseTimeoutMs, output);
-    this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
+    this.checker = new StateHashDivergenceChecker(machine, { heartbeatMs, output });
     const { hashContents, now: { monotonicMs: nowMs } } = options;
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });
     this.maintenance = new MaintenanceCommandProposer(machine, { node, random });

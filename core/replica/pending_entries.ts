@@ -5,10 +5,10 @@
 import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";
 import type { LogIndex, LogPosition, Term } from "../raft/ids.ts";
-import type { Origin, WaitingRequest } from "./origin.ts";
+import type { Origin, RequestWithOrigin } from "./origin.ts";
 
 /** A command with its sender. */
-type Command = WaitingRequest<Uint8Array>;
+type Command = RequestWithOrigin<Uint8Array>;
 
 /** An entry that is not applied yet. */
 export interface PendingEntry {

@@ -23,7 +23,7 @@ const LOCAL_PROPOSAL_ID: ProposalId = { sender: 0, requestId: 0 };
  * Assigns proposal ids to entries, and strips them where the disk format or a peer does not support
  * them.
  */
-export class ProposalIds {
+export class ProposalIdAssignerAndStripper {
   readonly #machine: object;
   readonly #isReadBy: ((peer: NodeId) => boolean) | undefined;
   #mayStore: boolean;
@@ -33,7 +33,7 @@ export class ProposalIds {
     this.#isReadBy = readsProposalIds;
     // An id in the recovered log shows that cluster version 5 is active, even if this run has not
     // yet applied the entry that activated it.
-    this.#mayStore = hasAnyId(recoveredEntries(recovered));
+    this.#mayStore = anyEntryHasProposalId(recoveredEntries(recovered));
   }
 
   /**
@@ -54,7 +54,11 @@ export class ProposalIds {
     this.#mayStore ||= appliedVersionOf(this.#machine) >= VERSIONS.proposalIds.state;
     if (batch === null || this.#mayStore) return batch;
     const { entries, repairs } = batch;
-    return { ...batch, entries: entries.map(withoutId), repairs: repairs.map(withoutId) };
+    return {
+      ...batch,
+      entries: entries.map(withoutProposalId),
+      repairs: repairs.map(withoutProposalId),
+    };
   }
 
   /**
@@ -64,22 +68,22 @@ export class ProposalIds {
   readonly forLink = (envelope: Envelope): Envelope => {
     const { to, message } = envelope;
     if (message.type !== "append_request" && message.type !== "entries_response") return envelope;
-    if (this.#isReadBy?.(to) === true || !message.entries.some(hasId)) return envelope;
-    return { to, message: { ...message, entries: message.entries.map(withoutId) } };
+    if (this.#isReadBy?.(to) === true || !message.entries.some(hasProposalId)) return envelope;
+    return { to, message: { ...message, entries: message.entries.map(withoutProposalId) } };
   };
 }
 
-function hasId({ proposal }: Entry): boolean {
+function hasProposalId({ proposal }: Entry): boolean {
   return proposal !== undefined;
 }
 
-function withoutId(entry: Entry): Entry {
-  if (!hasId(entry)) return entry;
+function withoutProposalId(entry: Entry): Entry {
+  if (!hasProposalId(entry)) return entry;
   const { index, term, kind, timeMs, payload } = entry;
   return { index, term, kind, timeMs, payload };
 }
 
-function hasAnyId(entries: Iterable<StoredEntry>): boolean {
+function anyEntryHasProposalId(entries: Iterable<StoredEntry>): boolean {
   for (const entry of entries) if ("proposal" in entry) return true;
   return false;
 }

@@ -4,7 +4,7 @@
 import type { Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { Roster, RosterAnswer } from "../identity/member_list.ts";
-import { checkNodeIdentity, type Fence } from "../identity/stop_decision.ts";
+import { decideWhetherNodeMustStop, type Fence } from "../identity/stop_decision.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
 
@@ -87,7 +87,12 @@ export class SecondStoreGuard {
    */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const verdict = answer &&
-      checkNodeIdentity({ kind: "listed_member_response", own: this.roster, member, answer });
+      decideWhetherNodeMustStop({
+        kind: "listed_member_response",
+        own: this.roster,
+        member,
+        answer,
+      });
     if (verdict?.action === "fence") return this.fence(verdict.reason);
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
@@ -105,7 +110,7 @@ export class SecondStoreGuard {
    */
   onRoster(peer: Roster): boolean {
     const own = { ...this.roster, index: this.#options.replica.configurationIndex };
-    const { action, reason } = checkNodeIdentity({ kind: "handshake", own, peer });
+    const { action, reason } = decideWhetherNodeMustStop({ kind: "handshake", own, peer });
     if (action === "fence") this.fence(reason);
     return reason === "no_proof";
   }

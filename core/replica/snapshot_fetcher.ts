@@ -10,7 +10,7 @@ import type { SnapshotChunk, SnapshotMeta } from "../raft/snapshot/snapshot.ts";
 const ATTEMPTS_PER_CHUNK_MAX = 5;
 
 /** The member that sends the snapshot. */
-interface SnapshotSource {
+interface DownloadFromMember {
   readonly id: NodeId;
   /** The snapshot that the member is sending, or null before the first chunk. */
   readonly meta: SnapshotMeta | null;
@@ -23,7 +23,7 @@ interface SnapshotSource {
 /** Tracks the download of a snapshot for a repair: which member to ask, for which chunk, and when. */
 export class SnapshotFetcher {
   readonly #repeatMs: number;
-  #source: SnapshotSource | null = null;
+  #source: DownloadFromMember | null = null;
 
   /** @param repeatMs Time until the first repetition of a request that got no response. */
   constructor(repeatMs: number) {
@@ -39,11 +39,11 @@ export class SnapshotFetcher {
     if (before !== null && nowMs < before.dueMs) return null;
     const isKept = before !== null && before.meta !== null &&
       before.attempts < ATTEMPTS_PER_CHUNK_MAX;
-    const source = isKept ? before : newSource(memberAfter(before?.id, up));
+    const source = isKept ? before : newDownloadFromMember(memberAfter(before?.id, up));
     this.#source = source;
     if (source === null) return null;
     this.#onRequested(source, nowMs);
-    return { to: source.id, offset: offsetOf(source) };
+    return { to: source.id, offset: nextChunkPositionOf(source) };
   }
 
   /** Whether a received chunk is the next one to store. */
@@ -74,7 +74,7 @@ export class SnapshotFetcher {
     source.offsetBytes = nextOffsetBytes;
     source.attempts = 0;
     this.#onRequested(source, nowMs);
-    return offsetOf(source);
+    return nextChunkPositionOf(source);
   }
 
   /** Cancels the download. If `peer` is given, does so only if that peer is the source. */
@@ -82,16 +82,16 @@ export class SnapshotFetcher {
     if (peer === undefined || this.#source?.id === peer) this.#source = null;
   }
 
-  #onRequested(source: SnapshotSource, nowMs: number): void {
+  #onRequested(source: DownloadFromMember, nowMs: number): void {
     source.dueMs = nowMs + this.#repeatMs * 2 ** source.attempts++;
   }
 }
 
-function newSource(id: NodeId | null): SnapshotSource | null {
+function newDownloadFromMember(id: NodeId | null): DownloadFromMember | null {
   return id === null ? null : { id, meta: null, offsetBytes: 0, attempts: 0, dueMs: 0 };
 }
 
-function offsetOf({ meta, offsetBytes }: SnapshotSource): SnapshotOffset {
+function nextChunkPositionOf({ meta, offsetBytes }: DownloadFromMember): SnapshotOffset {
   return { index: meta?.last.index ?? INDEX_ZERO, offsetBytes };
 }
 

@@ -160,7 +160,7 @@ export class AuditLog {
         if (text.length < CHUNK_BYTES) continue;
         chunks.push(Buffer.from(text));
         text = "";
-        if (scheduler.isSpent && this.#pendingBytes < PAUSABLE_BACKLOG_BYTES_MAX) {
+        if (scheduler.isSpent && this.#pendingBytes < BACKLOG_BYTES_TO_STOP_YIELDING) {
           await scheduler.pause("prompt");
         }
       }
@@ -237,7 +237,7 @@ function authChangeAuditFields(change: AuthChange): object {
 }
 
 const FILE_BYTES_MAX = 33_554_432;
-const PAUSABLE_BACKLOG_BYTES_MAX = FILE_BYTES_MAX / 8;
+const BACKLOG_BYTES_TO_STOP_YIELDING = FILE_BYTES_MAX / 8;
 const CHUNK_BYTES = 65_536;
 /**
  * The audit log is synced after this many bytes. Otherwise the rename at a rotation would flush the

@@ -37,7 +37,7 @@ export interface CredentialsOptions {
 }
 
 /** The state of a node's certificates, secret and root token, for status and metrics. */
-export interface CredentialGauges {
+export interface CredentialsStatus {
   /** The certificate of the chain that expires first; null without TLS. */
   readonly certificate: EarliestCertificateExpiry | null;
   /** The kinds of credentials, such as "secret", whose changed files the node could not load. */
@@ -109,7 +109,7 @@ export class Credentials implements Disposable {
   }
 
   /** The state of the credentials, for status and metrics. */
-  get gauges(): CredentialGauges {
+  get gauges(): CredentialsStatus {
     const { requiresTls } = this;
     const certificate = this.#inUse?.chain.expiry ?? null;
     return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };

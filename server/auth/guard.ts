@@ -26,7 +26,7 @@ export type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
  * token that a program under `raftkv lock` finds in RAFTKV_TOKEN. It matches no access token, since
  * those have at least 16 characters.
  */
-const MISTAKEN_FENCING_TOKEN_HASH = hashToken("0");
+const FENCING_LIKE_TOKEN_SENTINEL = hashToken("0");
 
 /** Authenticates the callers of one node, and checks their permissions. */
 export class Guard {
@@ -94,7 +94,7 @@ export class Guard {
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === CACHED_TOKEN_HASHES_MAX) this.#hashes.clear();
-      hash = /^\d{1,15}$/.test(token) ? MISTAKEN_FENCING_TOKEN_HASH : hashToken(token);
+      hash = /^\d{1,15}$/.test(token) ? FENCING_LIKE_TOKEN_SENTINEL : hashToken(token);
       this.#hashes.set(token, hash);
     }
     return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
@@ -153,7 +153,7 @@ export class Guard {
 
 function unauthenticatedMessage(credential: string): string {
   if (credential === "") return "The request needs a bearer token.";
-  if (credential === MISTAKEN_FENCING_TOKEN_HASH) {
+  if (credential === FENCING_LIKE_TOKEN_SENTINEL) {
     return "The token looks like a fencing token. Under raftkv lock and raftkv elect, the access " +
       "token is in RAFTKV_ACCESS_TOKEN.";
   }

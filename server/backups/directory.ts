@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { DecodeError } from "@raftkv/core/codec";
 import {
   carriesStoreId,
-  compareWithBackup,
+  compareStoreHistoryWithBackup,
   provesStoreLost,
   type Relation,
 } from "@raftkv/core/identity/internal";
@@ -27,11 +27,11 @@ import {
   backupNamesWithLostMarker,
   LOST_HISTORY_MARKER_SUFFIX,
   parseScheduledBackupNames,
-  prepareTempBackupPath,
   readChunks,
   readHeader,
   type ScheduledBackup,
   scheduledPath,
+  sweepDraftsAndPickNewPath,
   withStoreStartTime,
   writeBackup,
 } from "./files.ts";
@@ -176,7 +176,7 @@ export class BackupDirectory {
   compareWith(store: StoreView): void {
     for (const { path, revision } of this.#uncompared) {
       const examined = this.#examined.get(path)!;
-      examined.relation = compareWithBackup(store, { point: examined.point, revision });
+      examined.relation = compareStoreHistoryWithBackup(store, { point: examined.point, revision });
     }
     this.#listed = this.#listed.map((backup) => this.#withRelation(backup));
   }
@@ -229,7 +229,7 @@ export class BackupDirectory {
    * backup.
    */
   newDraft(): Promise<string> {
-    return prepareTempBackupPath(this.#options.directory, this.#options.host);
+    return sweepDraftsAndPickNewPath(this.#options.directory, this.#options.host);
   }
 
   /** Writes and verifies a backup, and returns its path. */

@@ -17,7 +17,7 @@ export interface DataDirectorySpaceNeeds {
  * Two directories whose free space differs by at most this much are assumed to share it. Volumes of
  * one ZFS or btrfs pool have different device ids, but about the same free space.
  */
-const SAME_POOL_FREE_GAP_BYTES_MAX = 1_048_576;
+const SAME_VOLUME_TOLERANCE_BYTES = 1_048_576;
 
 /**
  * Returns the bytes by which the backups in a directory may grow. It is negative if they have taken space
@@ -48,6 +48,6 @@ async function sharesVolume(
 ): Promise<boolean> {
   const dataFreeBytes = await disk.freeBytes(data.directory);
   const isOnePool = freeBytes !== null && dataFreeBytes !== null &&
-    Math.abs(freeBytes - dataFreeBytes) <= SAME_POOL_FREE_GAP_BYTES_MAX;
+    Math.abs(freeBytes - dataFreeBytes) <= SAME_VOLUME_TOLERANCE_BYTES;
   return isOnePool || await disk.volumeOf(directory) === await disk.volumeOf(data.directory);
 }

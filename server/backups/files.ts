@@ -194,7 +194,7 @@ const SCHEDULED_NAME_PATTERN =
  * that a crash has left. Returns a new temporary path, which no other node that shares the
  * directory uses.
  */
-export async function prepareTempBackupPath(
+export async function sweepDraftsAndPickNewPath(
   directory: string,
   { clock, disk, randomBytes }: Pick<Host, "clock" | "disk" | "randomBytes">,
 ): Promise<string> {

@@ -141,14 +141,14 @@ export class ScheduledBackups {
   }
 
   /**
-   * Ends the schedule, and aborts a backup in progress. It waits at most `STOP_MS_MAX` for a hung
+   * Ends the schedule, and aborts a backup in progress. It waits at most `SHUTDOWN_WAIT_MS_MAX` for a hung
    * disk.
    */
   async stop(): Promise<void> {
     this.#stopped.abort();
     this.#timer?.cancel();
     const late = Promise.withResolvers<void>();
-    const timer = this.#options.host.clock.setTimer(STOP_MS_MAX, late.resolve);
+    const timer = this.#options.host.clock.setTimer(SHUTDOWN_WAIT_MS_MAX, late.resolve);
     await Promise.race([this.#running, late.promise]);
     timer.cancel();
   }
@@ -352,4 +352,4 @@ const STORE_ID_WAIT_MS_MAX = 60_000;
  * `STATE_CAPTURE_TIMEOUT_MS`, since an attempt may wait for two linearizable reads.
  */
 const DISK_HANG_TIMEOUT_MS = 30_000;
-const STOP_MS_MAX = 5_000;
+const SHUTDOWN_WAIT_MS_MAX = 5_000;

@@ -1,7 +1,7 @@
 // Groups the scheduled backups of a directory by store. A directory holds backups of several stores
 // after a restore, a recovery, or the loss of all data directories.
 
-import { provesStoreLost, startedOverAfter } from "@raftkv/core/identity/internal";
+import { hasStoreStartedOverAfter, provesStoreLost } from "@raftkv/core/identity/internal";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
@@ -67,7 +67,7 @@ export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
     }),
   ).sort((a, b) => a.latest.revision - b.latest.revision || a.endMs - b.endMs);
   const beganAnew = stores.filter((store) =>
-    stores.some((other) => startedOverAfter(store, other))
+    stores.some((other) => hasStoreStartedOverAfter(store, other))
   );
   return [...beganAnew, ...stores.filter((store) => !beganAnew.includes(store))];
 }

@@ -76,7 +76,7 @@ export function fieldOf(name: string): string {
 }
 
 /** Creates a setting for a time in milliseconds, at most an hour. */
-export function millisecondsSetting(name: string, meaning: string): Setting<number> {
+export function durationSettingUpToAnHour(name: string, meaning: string): Setting<number> {
   return durationSetting({ name, meaning, min: 1, max: UNIT_MS.hour });
 }
 

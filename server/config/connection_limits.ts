@@ -2,8 +2,8 @@
 
 import {
   byteSizeSetting,
+  durationSettingUpToAnHour,
   integerSetting,
-  millisecondsSetting,
   type Setting,
   type SettingReader,
 } from "./config_sources.ts";
@@ -58,23 +58,23 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
     min: 16_384,
     max: 1_048_576,
   }),
-  headersMsMax: millisecondsSetting(
+  headersMsMax: durationSettingUpToAnHour(
     "headers-ms-max",
     `time limit for receiving the headers (default ${LISTENER_LIMITS.headersMsMax})`,
   ),
-  requestMsMax: millisecondsSetting(
+  requestMsMax: durationSettingUpToAnHour(
     "request-ms-max",
     `time limit for receiving a request (default ${LISTENER_LIMITS.requestMsMax})`,
   ),
-  answerMsMax: millisecondsSetting(
+  answerMsMax: durationSettingUpToAnHour(
     "answer-ms-max",
     `time limit for sending a response, or a part of a stream (default ${LISTENER_LIMITS.answerMsMax})`,
   ),
-  idleMsMax: millisecondsSetting(
+  idleMsMax: durationSettingUpToAnHour(
     "idle-ms-max",
     `time until an idle connection is closed (default ${LISTENER_LIMITS.idleMsMax})`,
   ),
-  closeMsMax: millisecondsSetting(
+  closeMsMax: durationSettingUpToAnHour(
     "close-ms-max",
     `time that a stopping node waits for requests (default ${LISTENER_LIMITS.closeMsMax})`,
   ),

@@ -108,7 +108,7 @@ export function readServerCertificates(files: TlsFiles): Certificates {
   if (last !== undefined && areTlsFilesUnchanged(files, last)) return last;
   const certificates = readCertificates(files);
   // The runtime sends the CAs after the chain, in one message of at most 64 KiB.
-  if (certificates.cert.length + (certificates.ca?.length ?? 0) <= PEM_CHARACTERS_MAX) {
+  if (certificates.cert.length + (certificates.ca?.length ?? 0) <= HANDSHAKE_PEM_CHARACTERS_MAX) {
     lastValidCertificates.set(files, certificates);
     return certificates;
   }
@@ -131,7 +131,7 @@ function areTlsFilesUnchanged(files: TlsFiles, { cert, key, ca }: Certificates):
  * The size in PEM that is sure to fit in 64 KiB: PEM takes more than four characters for three
  * bytes.
  */
-const PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
+const HANDSHAKE_PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
 
 /**
  * Reads one or more certificates.

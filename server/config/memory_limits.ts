@@ -42,10 +42,10 @@ const HEAP_PER_STORE_BYTE = 3;
 const MEMORY_PER_REQUEST_BYTE = 8;
 
 /** The buffers that V8 lets pile up before it collects them. */
-const GARBAGE_BYTES = 64 * MIB;
+const UNCOLLECTED_BUFFER_BYTES = 64 * MIB;
 
 /** Large requests may use a third of the memory that the node has beyond this size. */
-const MEMORY_BEFORE_BUDGET_BYTES = 512 * MIB;
+const BYTES_EXCLUDED_FROM_BUDGET = 512 * MIB;
 const MEMORY_PER_REQUEST_BUDGET_BYTE = 3 * MEMORY_PER_REQUEST_BYTE;
 
 /**
@@ -64,7 +64,7 @@ const QUOTA_BYTES_MIN = 8 * MIB;
  */
 export function allowanceWithin(memoryBytes: number): number {
   const bytes =
-    Math.floor((memoryBytes - MEMORY_BEFORE_BUDGET_BYTES) / MEMORY_PER_REQUEST_BUDGET_BYTE / MIB) *
+    Math.floor((memoryBytes - BYTES_EXCLUDED_FROM_BUDGET) / MEMORY_PER_REQUEST_BUDGET_BYTE / MIB) *
     MIB;
   return Math.min(Math.max(BUDGET_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
 }
@@ -99,7 +99,7 @@ export function residentBytesMaxOf(
 ): number {
   const burstBytes = allowanceBytes === 0
     ? 0
-    : GARBAGE_BYTES + MEMORY_PER_REQUEST_BYTE * allowanceBytes;
+    : UNCOLLECTED_BUFFER_BYTES + MEMORY_PER_REQUEST_BYTE * allowanceBytes;
   return RUNTIME_BASE_BYTES +
     (MEMORY_PER_STORE_BYTE + (hasBackups ? STORE_COPIES_FOR_BACKUPS : 0)) * storeBytes + burstBytes;
 }

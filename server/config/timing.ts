@@ -3,7 +3,7 @@
 import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
 import {
   ConfigError,
-  millisecondsSetting,
+  durationSettingUpToAnHour,
   type Setting,
   type SettingReader,
 } from "./config_sources.ts";
@@ -83,7 +83,7 @@ export function checkTiming(timing: RaftTiming, reader: SettingReader): void {
  * because any number turns adaptive timing off.
  */
 function electionTimeoutSetting(name: string, meaning: string): Setting<number | "adaptive"> {
-  const fixed = millisecondsSetting(name, meaning);
+  const fixed = durationSettingUpToAnHour(name, meaning);
   return {
     ...fixed,
     expected: `${fixed.expected}, or adaptive`,
@@ -93,7 +93,7 @@ function electionTimeoutSetting(name: string, meaning: string): Setting<number |
 
 /** The settings for heartbeats, election timeouts and lease reads. */
 export const TIMING_SETTINGS = {
-  heartbeatMs: millisecondsSetting(
+  heartbeatMs: durationSettingUpToAnHour(
     "heartbeat-ms",
     `interval of the leader's heartbeats (default ${DEFAULT_TIMING.heartbeatMs})`,
   ),
@@ -105,7 +105,7 @@ export const TIMING_SETTINGS = {
     "election-timeout-ms-max",
     `longest election timeout (default adaptive: at most ${DEFAULT_TIMING.electionTimeoutMsMax})`,
   ),
-  leaseDriftMs: millisecondsSetting(
+  leaseDriftMs: durationSettingUpToAnHour(
     "lease-drift-ms",
     "maximum clock drift during one election timeout; setting it enables lease reads",
   ),

@@ -4,7 +4,7 @@
 import type { Timers } from "@raftkv/client";
 
 /** How long a deferred timer exists only as an entry in a set, before it gets a real timer. */
-export const DEFERRAL_MS = 50;
+export const REAL_TIMER_CREATION_DELAY_MS = 50;
 
 interface DeferredTimer {
   readonly dueMs: number;
@@ -31,11 +31,13 @@ export function deferredTimers(base: Timers): Timers {
   return {
     nowMs: () => base.nowMs(),
     after(delayMs, callback) {
-      if (delayMs <= DEFERRAL_MS || delayMs === Infinity) return base.after(delayMs, callback);
+      if (delayMs <= REAL_TIMER_CREATION_DELAY_MS || delayMs === Infinity) {
+        return base.after(delayMs, callback);
+      }
       const nowMs = base.nowMs();
       if (deferred.size === 0) {
-        cancelShared = base.after(DEFERRAL_MS, startAll);
-        sharedDueMs = nowMs + DEFERRAL_MS;
+        cancelShared = base.after(REAL_TIMER_CREATION_DELAY_MS, startAll);
+        sharedDueMs = nowMs + REAL_TIMER_CREATION_DELAY_MS;
       }
       const timer: DeferredTimer = { dueMs: nowMs + delayMs, callback, cancel: null };
       deferred.add(timer);

@@ -1,6 +1,6 @@
 // Custom state machines, which nodes replicate in place of the key-value store.
 
-import { declaredVersionsOf, encodeMachineEntry } from "@raftkv/core/internal";
+import { encodeMachineEntry, validateDeclaredVersions } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";
 import {
   encodeCommand,
@@ -61,7 +61,7 @@ export function defineStateMachine<State, Command, Result, Query = void, Answer 
   definition: StateMachineDefinition<State, Command, Result, Query, Answer>,
 ): DefinedStateMachine<State, Command, Result, Query, Answer> {
   // This throws if the versions are invalid.
-  declaredVersionsOf(definition);
+  validateDeclaredVersions(definition);
   return {
     encode(command, { version = 1 } = {}) {
       const json = encodeCommand(command);

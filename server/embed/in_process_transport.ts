@@ -18,7 +18,7 @@ import type { FlagRewriter } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** The client options that connect a client to the node in the same process, without a socket. */
-export interface InProcessTransport {
+export interface InProcessClientOptions {
   readonly direct: DirectChannel;
   readonly inOrder: WriteOrderingHook;
   readonly alarms: Timers;
@@ -30,14 +30,14 @@ export interface InProcessTransport {
  * Returns the options that connect one client handle to its embedded node. Requests use direct
  * calls; one that the node declines there is sent to its Hono app instead.
  */
-export function inProcessTransport(
+export function inProcessClientOptions(
   node: StoreNode,
   wording: FlagRewriter,
   timers: Timers = systemTimers,
-): InProcessTransport {
+): InProcessClientOptions {
   const alarms = deferredTimers(timers);
   const order = new WriteOrder(node.api.whenProposed!, alarms);
-  const fetch = orderedFetch(order, inProcessFetch(node, wording));
+  const fetch = fetchHoldingWriteQueuePlace(order, inProcessFetch(node, wording));
   const direct = directChannel(async (request) => {
     const { idempotencyKey } = request.fields;
     const call = node.api.sendDirect!(request, { isOrdered: order.isFirst(idempotencyKey) });
@@ -55,7 +55,7 @@ export function inProcessTransport(
  * Wraps `fetch` so that a write keeps its place in `order` for as long as the node works on it,
  * even though the returned promise rejects as soon as the caller aborts.
  */
-function orderedFetch(order: WriteOrder, fetch: Fetch): Fetch {
+function fetchHoldingWriteQueuePlace(order: WriteOrder, fetch: Fetch): Fetch {
   return (url, init) => {
     const idempotencyKey = (init.headers as Record<string, string>)["idempotency-key"];
     const { signal } = init;

@@ -48,7 +48,7 @@ export function formatSettingsEntryName(name: string): string {
  * @param further Additional option names that are valid for this call.
  * @throws {ConfigError} if an unknown option looks like a root token or TLS option
  */
-export function warnOfUnknownNames(
+export function warnOrThrowOnUnknownOptions(
   options: Pick<OpenOptions, "settings">,
   further: readonly string[],
 ): void {

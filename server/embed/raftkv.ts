@@ -15,8 +15,8 @@ import { DefaultWarnings } from "./default_warnings.ts";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
-import { inProcessTransport } from "./in_process_transport.ts";
-import { type NodeSetup, readOptions } from "./read_options.ts";
+import { inProcessClientOptions } from "./in_process_transport.ts";
+import { type EmbeddedNodeConfigAndWording, nodeSetupFromOptions } from "./read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "./directory_in_use.ts";
 import { acquireSharedNode, type OnEvent } from "./shared_nodes.ts";
 
@@ -99,14 +99,14 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
  */
 export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
   async open(options: OpenOptions<TokenSource> = {}): Promise<EmbeddedKv & ConnectedClient> {
-    return await openClientOnEmbeddedNode(readOptions(options), connect, {
+    return await openClientOnEmbeddedNode(nodeSetupFromOptions(options), connect, {
       ...options,
       isShared: false,
     });
   },
 
   async openKv(options: EmbeddedDenoKvOptions<TokenSource> = {}): Promise<EmbeddedDenoKv> {
-    const setup = readOptions(options, ["database"]);
+    const setup = nodeSetupFromOptions(options, ["database"]);
     const { database = "default" } = options;
     checkDatabaseName(database);
     const open = (connection: ConnectOptions<TokenSource>) => openKv({ ...connection, database });
@@ -117,9 +117,9 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
     options: OpenOptions<TokenSource> = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
-    const setup = readOptions(options);
+    const setup = nodeSetupFromOptions(options);
     const { timeoutMs, onEvent } = options;
-    return await startNodeWithRewording(
+    return await startNodeWithEventReporting(
       (start) => openMachine(defined, setup.config, { ...start, timeoutMs }),
       { ...setup, listeners: () => onEvent ? [onEvent] : [] },
     ).catch(rethrowerWithInUseAdvice("Let one program own it and serve the others"));
@@ -128,7 +128,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
 
 /** Starts or shares a node, and opens a client on it. Closing the client releases the node. */
 async function openClientOnEmbeddedNode<Store extends object>(
-  setup: NodeSetup,
+  setup: EmbeddedNodeConfigAndWording,
   open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
   options: OpenOptions<TokenSource> & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
@@ -136,7 +136,10 @@ async function openClientOnEmbeddedNode<Store extends object>(
   const { token = config.rootToken, timeoutMs, onError } = options;
   const { node, release } = await acquireSharedNode(config, {
     start: (listeners) =>
-      startNodeWithRewording((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
+      startNodeWithEventReporting((start) => startEmbeddedNode(config, start), {
+        ...setup,
+        listeners,
+      }),
     onEvent: options.onEvent,
     isShared: options.isShared,
   }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
@@ -145,7 +148,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
       endpoints: [node.url],
       discover: false,
       token,
-      ...inProcessTransport(node, wording),
+      ...inProcessClientOptions(node, wording),
       onClose: release,
       ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },
@@ -161,9 +164,9 @@ async function openClientOnEmbeddedNode<Store extends object>(
  * Starts a node, and rewords its errors and events to name the program's options instead of flags.
  * Problems are printed on the console while there is no `onEvent` listener.
  */
-async function startNodeWithRewording<Started>(
+async function startNodeWithEventReporting<Started>(
   start: (options: StartOptions) => Promise<Started>,
-  { config, opensPort, wording, listeners }: NodeSetup & {
+  { config, opensPort, wording, listeners }: EmbeddedNodeConfigAndWording & {
     readonly listeners: () => readonly OnEvent[];
   },
 ): Promise<Started> {

@@ -16,13 +16,13 @@ import {
   optionNameOfSetting,
   SETTINGS,
   spellingsOf,
-  warnOfUnknownNames,
+  warnOrThrowOnUnknownOptions,
 } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
 import { FlagRewriter } from "./wording.ts";
 
 /** The configuration of an embedded node, as derived from a program's options. */
-export interface NodeSetup {
+export interface EmbeddedNodeConfigAndWording {
   readonly config: NodeConfig;
   readonly opensPort: boolean;
   /** Rewords the node's messages to name the program's options instead of command-line flags. */
@@ -44,13 +44,13 @@ type GivenSettings = ReadonlyMap<string, GivenSetting>;
  * The settings that a program has given. Each is valid on its own; their combination is not checked
  * yet.
  */
-export interface SettingsWithWording {
+export interface GivenSettingsAndFlagRewriter {
   readonly given: GivenSettings;
   readonly wording: FlagRewriter;
 }
 
-/** The other inputs of {@linkcode readSettings}. */
-interface ReadSettingsOptions {
+/** The other inputs of {@linkcode collectGivenSettings}. */
+interface CollectGivenSettingsOptions {
   /** Additional option names that are valid for this call. */
   readonly further?: readonly string[];
   /** The `RAFTKV_*` variables, which override the options; null if the program reads none. */
@@ -64,11 +64,11 @@ interface ReadSettingsOptions {
  * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if a value is invalid, or two contradict each other
  */
-export function readOptions(
+export function nodeSetupFromOptions(
   options: OpenOptions<TokenSource>,
   further: readonly string[] = [],
-): NodeSetup {
-  const { given, wording } = readSettings(options, { further });
+): EmbeddedNodeConfigAndWording {
+  const { given, wording } = collectGivenSettings(options, { further });
   try {
     const opensPort = given.has("listen") || given.has("cluster");
     return { config: buildNodeConfig(given), opensPort, wording };
@@ -83,10 +83,10 @@ export function readOptions(
  * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if a value is invalid
  */
-export function readSettings(
+export function collectGivenSettings(
   options: OpenOptions<TokenSource>,
-  { further = [], variables = null }: ReadSettingsOptions,
-): SettingsWithWording {
+  { further = [], variables = null }: CollectGivenSettingsOptions,
+): GivenSettingsAndFlagRewriter {
   if (!isRecord(options)) {
     throw new TypeError(
       `Expected options, such as { directory: "./data" }: ${inspectValue(options)}`,
@@ -95,7 +95,7 @@ export function readSettings(
   if (options.settings !== undefined && !isRecord(options.settings)) {
     throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
-  warnOfUnknownNames(options, further);
+  warnOrThrowOnUnknownOptions(options, further);
   const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
   const given = new Map<string, GivenSetting>();
   for (const setting of SETTINGS) {
@@ -196,7 +196,7 @@ const EXPECTED_TEXT_BY_LIST_SETTING: Readonly<Record<string, string>> = {
 };
 
 /** The settings that secure a node (root token, TLS). Settings of one group are alternatives. */
-const SECURITY_SETTINGS: readonly (readonly string[])[] = [
+const SECURITY_SETTING_NAME_GROUPS: readonly (readonly string[])[] = [
   ["root-token", "root-token-file"],
   ["tls-cert"],
 ];
@@ -210,7 +210,7 @@ function refuseUndefinedSecurityOptions(
   options: OpenOptions<TokenSource>,
   given: GivenSettings,
 ): void {
-  for (const names of SECURITY_SETTINGS) {
+  for (const names of SECURITY_SETTING_NAME_GROUPS) {
     if (names.some((name) => given.has(name))) continue;
     const settings = SETTINGS.filter(({ name }) => names.includes(name));
     const [mention] = settings.flatMap((setting) => optionEntriesForSetting(options, setting));

@@ -11,10 +11,10 @@ import { ETCD_VERSION } from "./protocol/methods.ts";
 import type { EtcdService } from "./protocol/service.ts";
 import { cappedCallTimeoutMs, type EtcdStore } from "./store.ts";
 
-const ANY_TOKEN_PERMISSION = { kind: "token" } as const;
+const NEEDS_ANY_VALID_TOKEN = { kind: "token" } as const;
 
 /** Returns the methods of the services Cluster and Maintenance. */
-export function clusterMethods(
+export function clusterAndMaintenanceMethods(
   store: EtcdStore,
   { admin, reports, isListOpen }: Services & { readonly isListOpen: boolean },
 ): Pick<EtcdService, "memberList" | "status" | "alarm" | "moveLeader"> {
@@ -37,8 +37,8 @@ export function clusterMethods(
       if (isAnonymous && isListOpen && service.guard.isEnforced) return respond();
       try {
         return await (linearizable
-          ? store.read(call, { needs: ANY_TOKEN_PERMISSION }, respond)
-          : store.execute(call, { kind: "node", needs: ANY_TOKEN_PERMISSION, respond }));
+          ? store.read(call, { needs: NEEDS_ANY_VALID_TOKEN }, respond)
+          : store.execute(call, { kind: "node", needs: NEEDS_ANY_VALID_TOKEN, respond }));
       } catch (thrown) {
         const lacksToken = thrown instanceof ApiError && thrown.code === "unauthenticated";
         throw isAnonymous && lacksToken ? ETCD_ERRORS.memberListClosed : thrown;
@@ -48,13 +48,13 @@ export function clusterMethods(
     status: (_, call) =>
       store.execute(call, {
         kind: "node",
-        needs: ANY_TOKEN_PERMISSION,
+        needs: NEEDS_ANY_VALID_TOKEN,
         respond: () => statusOf(store, reports),
       }),
 
     // An alarm clears automatically, so there is never one to deactivate.
     alarm: ({ action }, call) =>
-      store.read(call, { needs: ANY_TOKEN_PERMISSION }, () => {
+      store.read(call, { needs: NEEDS_ANY_VALID_TOKEN }, () => {
         if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.manualAlarm;
         return {
           header: store.header(),

@@ -32,7 +32,7 @@ import type { Call, EtcdService } from "./protocol/service.ts";
 import { keyRangeOf, toPutOperation } from "./requests.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
-import { eventFormat } from "./watcher.ts";
+import { createEtcdWatchFormat } from "./watcher.ts";
 import { WatchSession } from "../service/watches/range_watch.ts";
 
 /** The time to live of the lease that a contender without one gets. */
@@ -61,7 +61,11 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, LockOrEl
     },
 
     async unlock({ key }, call) {
-      const { revision } = await commitOne(store, deletionOf(singleKeyRange(key)), call);
+      const { revision } = await commitOne(
+        store,
+        deletionOf(singleKeyRange(key)),
+        call,
+      );
       return { header: store.header(revision) };
     },
 
@@ -75,8 +79,10 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, LockOrEl
     async proclaim({ leader, value }, call) {
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
       const operations = [contenderPut(leader.key, { value, lease: leader.lease })];
-      const txn = { compares: [leaderKeyCompare(leader)], operations, otherwise: [] };
-      const { succeeded, revision } = await commitTxn(store, txn, call).catch(rethrowAsLockError);
+      const txn = { compares: [stillLeaderTxnCondition(leader)], operations, otherwise: [] };
+      const { succeeded, revision } = await commitTxn(store, txn, call).catch(
+        rethrowMappingLeaseNotFound,
+      );
       if (!succeeded) throw ETCD_ERRORS.notElected;
       return { header: store.header(revision) };
     },
@@ -92,7 +98,7 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, LockOrEl
     async resign({ leader }, call) {
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
       const operations = [deletionOf(singleKeyRange(leader.key))];
-      const txn = { compares: [leaderKeyCompare(leader)], operations, otherwise: [] };
+      const txn = { compares: [stillLeaderTxnCondition(leader)], operations, otherwise: [] };
       return { header: store.header((await commitTxn(store, txn, call)).revision) };
     },
   };
@@ -113,7 +119,7 @@ interface Winner {
  * A contender's key in the queue of a lock or election, right after a call has created it or taken
  * it over.
  */
-interface ContenderKey extends Pick<Winner, "createRevision" | "joinRevision"> {
+interface ContenderKeyRevisions extends Pick<Winner, "createRevision" | "joinRevision"> {
   readonly modRevision: number;
   /**
    * Whether an earlier call may already have won with this key. If so, this call must not delete it
@@ -183,7 +189,7 @@ class ContenderQueue {
     const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
     const put = contenderPut(bytes, { lease, value: contender.value });
     const own = singleKeyRange(bytes);
-    const place = await this.#enter(put, wins).catch(rethrowAsLockError);
+    const place = await this.#enter(put, wins).catch(rethrowMappingLeaseNotFound);
     const { createRevision, modRevision, joinRevision } = place;
     try {
       await this.#awaitEarlier(createRevision);
@@ -205,13 +211,13 @@ class ContenderQueue {
   }
 
   /** Creates the key of a contender, or takes it over from an earlier call. */
-  async #enter(put: EtcdPut, wins: RecentWinners): Promise<ContenderKey> {
+  async #enter(put: EtcdPut, wins: RecentWinners): Promise<ContenderKeyRevisions> {
     const own = { start: put.key, end: keyAfter(put.key) };
     while (true) {
       const { revision: joinRevision, results: [found] } = await commitTxn(this.#store, {
         compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
         operations: [put],
-        otherwise: [{ ...OLDEST_KEY_RANGE, ...own }],
+        otherwise: [{ ...OLDEST_KEY_READ_OPTIONS, ...own }],
       }, this.#call);
       const before = firstRecordOfRangeResult(found);
       const { createRevision = joinRevision, modRevision = joinRevision } = before ?? {};
@@ -234,7 +240,7 @@ class ContenderQueue {
     const own = { start: put.key, end: keyAfter(put.key) };
     return commitTxn(this.#store, {
       compares: [{ ...own, target: "create", relation: "=", operand: createRevision }],
-      operations: [put, { ...OLDEST_KEY_RANGE, ...this.#keys }],
+      operations: [put, { ...OLDEST_KEY_READ_OPTIONS, ...this.#keys }],
       otherwise: [],
     }, this.#call);
   }
@@ -288,7 +294,7 @@ class ContenderQueue {
   }
 
   async #read(fields: Partial<EtcdRange>, serializable = false) {
-    const range = { ...OLDEST_KEY_RANGE, ...this.#keys, ...fields };
+    const range = { ...OLDEST_KEY_READ_OPTIONS, ...this.#keys, ...fields };
     const options = { call: this.#call, serializable };
     while (true) {
       try {
@@ -309,7 +315,11 @@ class ContenderQueue {
   /** Yields the events after a revision. It ends if they are compacted, or the tokens no longer allow them. */
   async *#events(range: KeyRange, after: number): AsyncGenerator<Event> {
     const { signal, caller } = this.#call;
-    const session = new WatchSession(this.#store.service, caller, eventFormat(this.#store));
+    const session = new WatchSession(
+      this.#store.service,
+      caller,
+      createEtcdWatchFormat(this.#store),
+    );
     this.#hasWaited = true;
     const close = () => session.close();
     signal.addEventListener("abort", close);
@@ -335,7 +345,7 @@ function firstRecordOfRangeResult(
   return result?.kind === "range" ? result.records[0] : undefined;
 }
 
-function rethrowAsLockError(thrown: unknown): never {
+function rethrowMappingLeaseNotFound(thrown: unknown): never {
   const lacksLease = thrown instanceof ApiError && thrown.code === "lease_not_found";
   throw lacksLease ? ETCD_ERRORS.contenderLeaseNotFound : thrown;
 }
@@ -344,7 +354,9 @@ function contenderPut(key: Uint8Array, fields: Omit<CampaignRequest, "name">): E
   return toPutOperation({ key, ...fields, prevKv: false, ignoreValue: false, ignoreLease: false });
 }
 
-function leaderKeyCompare({ key, rev }: NonNullable<ProclaimRequest["leader"]>): EtcdCompare {
+function stillLeaderTxnCondition(
+  { key, rev }: NonNullable<ProclaimRequest["leader"]>,
+): EtcdCompare {
   return { ...singleKeyRange(key), target: "create", relation: "=", operand: rev };
 }
 
@@ -357,7 +369,7 @@ function deletionOf({ start, end }: KeyRange) {
 }
 
 /** The options of a range that reads only the oldest key, by create revision. */
-const OLDEST_KEY_RANGE = {
+const OLDEST_KEY_READ_OPTIONS = {
   kind: "range",
   revision: 0,
   limit: 1,

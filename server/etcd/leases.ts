@@ -30,10 +30,10 @@ const STREAM_RENEWALS_IN_FLIGHT_MAX = 256;
 
 const LEASES_PER_PAGE = 1_024;
 
-type LeaseMethod = `lease${"Grant" | "Revoke" | "KeepAlive" | "TimeToLive" | "Leases"}`;
+type LeaseMethodName = `lease${"Grant" | "Revoke" | "KeepAlive" | "TimeToLive" | "Leases"}`;
 
 /** Returns the methods of the service Lease. */
-export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
+export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethodName> {
   return {
     leaseGrant: (request, call) => grant(store, request, call),
 
@@ -45,7 +45,8 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
       return { header: store.header(revision) };
     },
 
-    leaseKeepAlive: (requests, call) => mapInOrder(requests, ({ id }) => renew(store, id, call)),
+    leaseKeepAlive: (requests, call) =>
+      mapConcurrentlyKeepingOrder(requests, ({ id }) => renew(store, id, call)),
 
     leaseTimeToLive({ id, keys }, call) {
       const lease = leaseIdOf(id);
@@ -134,7 +135,7 @@ function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
 }
 
 /** Starts the work for each request as it arrives, and yields the results in the order of the requests. */
-async function* mapInOrder<Request, Response>(
+async function* mapConcurrentlyKeepingOrder<Request, Response>(
   requests: AsyncIterable<Request>,
   respond: (request: Request) => Promise<Response>,
 ): AsyncGenerator<Response> {

@@ -12,13 +12,13 @@ import { cappedCallTimeoutMs, type EtcdStore } from "./store.ts";
 const SNAPSHOT_CHUNK_BYTES_MAX = 131_072;
 
 /** Returns the implementations of etcd's `Snapshot` and `Defragment`. */
-export function maintenanceMethods(
+export function snapshotAndDefragmentMethods(
   store: EtcdStore,
   admin: AdminService,
 ): Pick<EtcdService, "snapshot" | "defragment"> {
   return {
     async *snapshot(_, call) {
-      for await (const response of await openBackup({ store, admin }, call)) {
+      for await (const response of await openSnapshotResponseStream({ store, admin }, call)) {
         call.signal.throwIfAborted();
         yield response;
       }
@@ -36,7 +36,7 @@ export function maintenanceMethods(
 
 type SnapshotResponse = Encodable<"SnapshotResponse">;
 
-async function openBackup(
+async function openSnapshotResponseStream(
   { store, admin }: { readonly store: EtcdStore; readonly admin: AdminService },
   call: Call,
 ): Promise<AsyncIterable<SnapshotResponse>> {

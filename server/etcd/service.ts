@@ -18,18 +18,18 @@
 import { ETCD_DEFAULTS, type EtcdConfig } from "../config/etcd_settings.ts";
 import type { Services } from "../service/services.ts";
 import { authAndHealthMethods } from "./access.ts";
-import { clusterMethods } from "./cluster.ts";
+import { clusterAndMaintenanceMethods } from "./cluster.ts";
 import { concurrencyMethods } from "./concurrency.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./leases.ts";
-import { maintenanceMethods } from "./maintenance.ts";
+import { snapshotAndDefragmentMethods } from "./maintenance.ts";
 import type { EtcdService } from "./protocol/service.ts";
-import { type EtcdNode, EtcdStore } from "./store.ts";
+import { EtcdStore, type EtcdStoreDependencies } from "./store.ts";
 import { watchMethods } from "./watch_stream.ts";
 
 /** Creates the implementations of all methods of etcd's API for a node. */
 export function createEtcdService(
-  node: EtcdNode & Services,
+  node: EtcdStoreDependencies & Services,
   config: Partial<EtcdConfig> = {},
 ): EtcdService {
   const store = new EtcdStore(node);
@@ -42,8 +42,8 @@ export function createEtcdService(
     ...watchMethods(store, { hasUnaskedProgress: etcdUnaskedProgress }),
     ...leaseMethods(store),
     ...concurrencyMethods(store),
-    ...clusterMethods(store, { ...node, isListOpen: etcdOpenMemberList }),
-    ...maintenanceMethods(store, node.admin),
+    ...clusterAndMaintenanceMethods(store, { ...node, isListOpen: etcdOpenMemberList }),
+    ...snapshotAndDefragmentMethods(store, node.admin),
     ...authAndHealthMethods(node, () => store.header()),
   };
 }

@@ -16,7 +16,7 @@ import { seededRandom } from "../host/random.ts";
 import type { Random } from "@raftkv/core";
 
 /** The parts of a node that serve etcd's API. */
-export interface EtcdNode {
+export interface EtcdStoreDependencies {
   readonly service: StoreService;
   readonly machine: KvStateMachine;
   readonly largeReads: Semaphore;
@@ -51,7 +51,7 @@ export class EtcdStore {
   readonly random: Random;
   readonly #largeReads: Semaphore;
 
-  constructor({ service, machine, largeReads }: EtcdNode) {
+  constructor({ service, machine, largeReads }: EtcdStoreDependencies) {
     this.#largeReads = largeReads;
     this.service = service;
     this.machine = machine;

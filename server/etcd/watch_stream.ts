@@ -23,7 +23,7 @@ import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS } from "./protocol/status.ts";
 import { clampToSafeCount, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
-import { eventFormat, eventOf, fragmentsOf } from "./watcher.ts";
+import { createEtcdWatchFormat, eventOf, fragmentsOf } from "./watcher.ts";
 import type { Timer } from "../host/host.ts";
 
 /**
@@ -48,7 +48,7 @@ const EVENT_KINDS = ["put", "delete"] as const;
  * The `cancel_reason` of a watch that is denied, by failure code. The texts are etcd's errors as Go
  * prints them.
  */
-const CANCEL_REASONS: Partial<Record<ApiError["code"], string>> = {
+const CANCEL_REASONS_BY_AUTH_ERROR: Partial<Record<ApiError["code"], string>> = {
   unauthenticated: "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
   permission_denied: "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
 };
@@ -133,7 +133,11 @@ class WatchStream {
     this.#node = node;
     this.#store = node.store;
     this.#call = call;
-    this.#session = new WatchSession(node.store.service, call.caller, eventFormat(node.store));
+    this.#session = new WatchSession(
+      node.store.service,
+      call.caller,
+      createEtcdWatchFormat(node.store),
+    );
     this.#progressAtMs = node.store.service.host.clock.nowMs() + PROGRESS_NOTIFY_INTERVAL_MS;
     node.streams.add(this);
     call.signal.addEventListener("abort", () => this.#close(call.signal.reason));
@@ -211,7 +215,7 @@ class WatchStream {
     const denial = isAllowed
       ? null
       : await store.read(this.#call, { needs, serializable: true }, () => null).catch(
-        cancelReasonOf,
+        authCancelReasonOrRethrow,
       );
     if (session.isEnded) throw this.#failure;
     const header = store.header();
@@ -295,7 +299,9 @@ class WatchStream {
     const store = this.#store;
     if (notice.kind === "compacted") return this.#resume(notice.watch);
     if (notice.kind === "denied") {
-      return [this.#cancel(notice.watch, { cancelReason: cancelReasonOf(notice.denial) })];
+      return [
+        this.#cancel(notice.watch, { cancelReason: authCancelReasonOrRethrow(notice.denial) }),
+      ];
     }
     if (notice.kind !== "events") return [];
     const { watch, messages, revision } = notice;
@@ -357,8 +363,8 @@ function watchQuotaCost({ start, end }: Pick<Watch, "start" | "end">): number {
  * Returns the `cancel_reason` for a watch that is denied. It rethrows any other failure, which ends
  * the whole stream.
  */
-function cancelReasonOf(thrown: unknown): string {
-  const reason = thrown instanceof ApiError ? CANCEL_REASONS[thrown.code] : undefined;
+function authCancelReasonOrRethrow(thrown: unknown): string {
+  const reason = thrown instanceof ApiError ? CANCEL_REASONS_BY_AUTH_ERROR[thrown.code] : undefined;
   if (reason === undefined) throw thrown;
   return reason;
 }

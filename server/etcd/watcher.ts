@@ -8,7 +8,7 @@ import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 
 /** Returns the `WatchFormat` that converts the store's events into etcd's `Event` messages. */
-export function eventFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
+export function createEtcdWatchFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
   // etcd cannot read the records before its compact revision. So events up to that revision have no
   // `prev_kv`, unless the watch has been up to date.
   const hasPast = (revision: number, { isCurrent }: RangeWatch) =>

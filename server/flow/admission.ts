@@ -9,7 +9,12 @@
 import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { type FairItem, fairnessKeyOf, FairQueue, type Sender } from "./fair_queue.ts";
-import { ADMISSION_COST_MIN, BACKLOG_SHARE, POLL_COST, SLICE_COST } from "./limits.ts";
+import {
+  ADMISSION_COST_MIN,
+  ADMITTED_COST_PER_SLICE_MAX,
+  BACKLOG_SURCHARGE_FRACTION,
+  UNQUEUED_COST_PER_POLL_MAX,
+} from "./limits.ts";
 
 /** The parts of a host that admission control uses. */
 export interface AdmissionHost {
@@ -25,7 +30,7 @@ export type Admit = (cost: number) => Promise<void> | null;
 
 interface WaitingWork extends FairItem {
   readonly sender: Sender;
-  /** The cost without the surcharge for the connection's backlog (`BACKLOG_SHARE`). */
+  /** The cost without the surcharge for the connection's backlog (`BACKLOG_SURCHARGE_FRACTION`). */
   readonly ownCost: number;
   readonly begin: () => void;
 }
@@ -51,10 +56,13 @@ export class Admission {
   admit(sender: Sender, cost: number): Promise<void> | null {
     const { clock, scheduler } = this.#host;
     // The largest reads may hold thousands of tiny frames, and only the scheduler sleeps after those.
-    if (this.#waiting.isEmpty && this.#pollCost < POLL_COST && cost <= SLICE_COST) {
+    if (
+      this.#waiting.isEmpty && this.#pollCost < UNQUEUED_COST_PER_POLL_MAX &&
+      cost <= ADMITTED_COST_PER_SLICE_MAX
+    ) {
       this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
       // Start the timer that resets the count early, so that a light load never reaches the limit.
-      if (this.#pollCost >= POLL_COST / 4) {
+      if (this.#pollCost >= UNQUEUED_COST_PER_POLL_MAX / 4) {
         this.#timer ??= clock.setTimer(POLL_COST_RESET_DELAY_MS, this.#onPoll);
       }
       return null;
@@ -62,7 +70,7 @@ export class Admission {
     if (this.#waiting.isEmpty) scheduler.defer(this.#slice, "prompt");
     const backlog = this.#backlogs.get(sender) ?? 0;
     this.#backlogs.set(sender, backlog + cost);
-    const surcharge = BACKLOG_SHARE * Math.min(backlog, SLICE_COST);
+    const surcharge = BACKLOG_SURCHARGE_FRACTION * Math.min(backlog, ADMITTED_COST_PER_SLICE_MAX);
     const owner = fairnessKeyOf(sender);
     return new Promise((begin) =>
       this.#waiting.add({ owner, cost: cost + surcharge, ownCost: cost, sender, begin })
@@ -81,7 +89,7 @@ export class Admission {
   };
 
   readonly #slice = (): void => {
-    for (let cost = 0, item; cost < SLICE_COST && (item = this.#waiting.take());) {
+    for (let cost = 0, item; cost < ADMITTED_COST_PER_SLICE_MAX && (item = this.#waiting.take());) {
       cost += item.cost;
       this.#backlogs.set(item.sender, this.#backlogs.get(item.sender)! - item.ownCost);
       item.begin();

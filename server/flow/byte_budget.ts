@@ -20,7 +20,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
-import { ResponseWindows } from "./response_windows.ts";
+import { ResponseMemoryAllocator } from "./response_windows.ts";
 import { Semaphore } from "./semaphore.ts";
 
 /** The longest time that a large request body, already received, waits for memory from the budget. */
@@ -46,7 +46,7 @@ export class ByteBudget {
    * Limits the memory of large responses. They have a separate allowance of the same size, so that
    * no request waits for a client that reads slowly.
    */
-  readonly responses: ResponseWindows;
+  readonly responses: ResponseMemoryAllocator;
   readonly #clock: Clock;
   readonly #bytes: Semaphore;
   /** The functions that grant the waiting reservations, oldest first. */
@@ -59,7 +59,7 @@ export class ByteBudget {
     this.#clock = clock;
     this.sizeBytes = sizeBytes;
     this.#bytes = new Semaphore(sizeBytes);
-    this.responses = new ResponseWindows(sizeBytes, clock);
+    this.responses = new ResponseMemoryAllocator(sizeBytes, clock);
   }
 
   /** Whether any request is waiting for a reservation before the rest of it is read. */

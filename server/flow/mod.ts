@@ -10,11 +10,11 @@
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
 //   2. a handshake, a request  Admission          the thread, if very many have arrived together
 //      or a socket's bytes
-//      an embedded call        YieldTimer         a poll, if its program has kept the thread for long
+//      an embedded call        EventLoopYielder         a poll, if its program has kept the thread for long
 //      a request in memory     ByteBudget         earlier requests to end
 //   3. a write                 WriteQueue         earlier writes of its class to be applied
 //      a read                  Pacer              its slice of the thread
-//   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
+//   4. a response to a read    ResponseMemoryAllocator    a window, if very many responses are being sent
 //   5. the next chunk          StreamedResponse   its own client to read the last chunk
 //
 // The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals overtake the
@@ -46,17 +46,17 @@
 // `take` overdraws, and `release` gives back.
 
 export { Admission, type Admit } from "./admission.ts";
-export { YieldTimer } from "./yield_timer.ts";
+export { EventLoopYielder } from "./yield_timer.ts";
 export { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "./byte_budget.ts";
-export { hasWaitedTooLong, type QueueWaitTimes } from "./deadline.ts";
+export { isOverdueInStandingQueue, type QueueWaitTimes } from "./deadline.ts";
 export { fairnessKeyOf } from "./fair_queue.ts";
-export { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "./limits.ts";
+export { READ_BEFORE_RESERVING_BYTES_MAX, SMALL_REQUEST_BYTES } from "./limits.ts";
 export { ThreadTimePacer } from "./pacer.ts";
-export { type PinnedMemory, pinStoreView } from "./pins.ts";
+export { describeStoreViewPin, type PinnedMemory } from "./pins.ts";
 export {
   RESPONSE_MEMORY_WINDOW_BYTES,
-  type ResponseWindow,
-  type WindowRequest,
+  type ResponseMemoryGrant,
+  type ResponseMemoryRequest,
 } from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
 export { chunksOfText, type ChunkSource, StreamedResponse } from "./streamed_response.ts";

@@ -23,7 +23,7 @@ interface PinnedStoreView {
  * Describes the memory that a newly taken view of the store may keep alive. Without `freedBytes`,
  * the view counts as a whole copy of the state.
  */
-export function pinStoreView(
+export function describeStoreViewPin(
   store: {
     readonly stateBytes: number;
     readonly freedBytes?: number;

@@ -13,7 +13,7 @@ export interface ConnectionWriteFlow<Write> {
  * One priority class of the write queue. It serves connections (flows) by fair queueing, while the
  * total cost of its writes in flight is below a limit.
  */
-export class PriorityClass<Write extends FairItem> {
+export class WritePriorityClassQueue<Write extends FairItem> {
   readonly #costMax: number;
   readonly #bytesMax: number;
   readonly #flows = new FairQueue<FairItem & { readonly flow: ConnectionWriteFlow<Write> }>();

@@ -19,7 +19,7 @@ import { type PinnedMemory, responsesOverPinLimit } from "./pins.ts";
 export const RESPONSE_MEMORY_WINDOW_BYTES = 131_072;
 
 /** A response fails after it has waited this long for a window of memory. */
-export const WINDOW_WAIT_SECONDS_MAX = 60;
+export const RESPONSE_MEMORY_WAIT_SECONDS_MAX = 60;
 
 /**
  * A response counts as stalled once its client has read nothing for this long. The old data that a
@@ -28,7 +28,7 @@ export const WINDOW_WAIT_SECONDS_MAX = 60;
 export const SLOW_CLIENT_GRACE_SECONDS = 5;
 
 /** A response's request for a window: the memory that it may hold until its client has read it. */
-export interface WindowRequest {
+export interface ResponseMemoryRequest {
   /**
    * The memory that the response needs at a time. At most a quarter of the total is charged for it.
    */
@@ -45,7 +45,7 @@ export interface WindowRequest {
    * wait.
    */
   readonly call?: { readonly signal: AbortSignal };
-  /** The longest wait, to about a second, if it is shorter than {@linkcode WINDOW_WAIT_SECONDS_MAX}. */
+  /** The longest wait, to about a second, if it is shorter than {@linkcode RESPONSE_MEMORY_WAIT_SECONDS_MAX}. */
   readonly waitMsMax?: number;
   /** Whether the response gets its window at once, even if that exceeds the memory limit. */
   readonly overdraws?: boolean;
@@ -54,7 +54,7 @@ export interface WindowRequest {
 }
 
 /** The memory that one response has been granted until its client has read it. */
-export interface ResponseWindow {
+export interface ResponseMemoryGrant {
   /** Records that the response is waiting for its client to read a chunk. */
   readonly onBlocked: () => void;
   /** Records that the client has read the chunk. */
@@ -76,7 +76,7 @@ interface OpenResponse {
   blockedSeconds: number | null;
 }
 
-interface Waiter extends PromiseWithResolvers<ResponseWindow> {
+interface Waiter extends PromiseWithResolvers<ResponseMemoryGrant> {
   readonly secondsMax: number;
 }
 
@@ -84,10 +84,10 @@ interface Waiter extends PromiseWithResolvers<ResponseWindow> {
  * Grants memory ("windows") to a node's large responses. A response that does not fit waits,
  * without holding up others that do fit.
  */
-export class ResponseWindows {
+export class ResponseMemoryAllocator {
   readonly #sizeBytes: number;
   readonly #clock: Clock;
-  readonly #memory: DynamicThresholdPool;
+  readonly #memory: PerConnectionCappedMemoryPool;
   /** The responses that have a window or wait for one, oldest first. */
   readonly #open = new Set<OpenResponse>();
   readonly #waiting = new Map<OpenResponse, Waiter>();
@@ -97,7 +97,7 @@ export class ResponseWindows {
   constructor(sizeBytes: number, clock: Clock) {
     this.#sizeBytes = sizeBytes;
     this.#clock = clock;
-    this.#memory = new DynamicThresholdPool(sizeBytes);
+    this.#memory = new PerConnectionCappedMemoryPool(sizeBytes);
   }
 
   /** Whether any response waits. */
@@ -106,7 +106,7 @@ export class ResponseWindows {
   }
 
   /** Returns a window if memory is plentiful, so that three quarters stay free, and else null. */
-  maybeAcquire(request: WindowRequest): ResponseWindow | null {
+  maybeAcquire(request: ResponseMemoryRequest): ResponseMemoryGrant | null {
     if (this.#memory.freeBytes - request.sizeBytes < 0.75 * this.#sizeBytes) return null;
     return this.#grant(this.#add(request));
   }
@@ -116,12 +116,12 @@ export class ResponseWindows {
    *
    * @throws {ApiError} `timeout`, or the reason for which the call ends first
    */
-  async acquire(request: WindowRequest): Promise<ResponseWindow> {
+  async acquire(request: ResponseMemoryRequest): Promise<ResponseMemoryGrant> {
     const { call, waitMsMax = Infinity, overdraws = false } = request;
     const response = this.#add(request);
     if (overdraws || this.#memory.fits(response)) return this.#grant(response);
-    const secondsMax = Math.min(waitMsMax / SECOND_MS, WINDOW_WAIT_SECONDS_MAX);
-    const waiter = { ...Promise.withResolvers<ResponseWindow>(), secondsMax };
+    const secondsMax = Math.min(waitMsMax / SECOND_MS, RESPONSE_MEMORY_WAIT_SECONDS_MAX);
+    const waiter = { ...Promise.withResolvers<ResponseMemoryGrant>(), secondsMax };
     this.#waiting.set(response, waiter);
     const signal = call?.signal;
     const onAbort = () => this.#remove(response, signal?.reason);
@@ -130,7 +130,9 @@ export class ResponseWindows {
     return await waiter.promise.finally(() => signal?.removeEventListener("abort", onAbort));
   }
 
-  #add({ sizeBytes: neededBytes, pin, connection = {}, onEvicted }: WindowRequest): OpenResponse {
+  #add(
+    { sizeBytes: neededBytes, pin, connection = {}, onEvicted }: ResponseMemoryRequest,
+  ): OpenResponse {
     const sizeBytes = Math.ceil(Math.min(neededBytes, this.#sizeBytes / 4));
     const response = { sizeBytes, pin, connection, onEvicted, ageSeconds: 0, blockedSeconds: null };
     this.#open.add(response);
@@ -138,7 +140,7 @@ export class ResponseWindows {
     return response;
   }
 
-  #grant(response: OpenResponse): ResponseWindow {
+  #grant(response: OpenResponse): ResponseMemoryGrant {
     this.#memory.take(response);
     return {
       onBlocked: () => response.blockedSeconds = 0,
@@ -243,7 +245,7 @@ export class ResponseWindows {
  * thus leave space for smaller ones, and a busy connection leaves space for others. Network
  * switches call this a dynamic threshold.
  */
-class DynamicThresholdPool {
+class PerConnectionCappedMemoryPool {
   freeBytes: number;
   readonly #heldBytes = new WeakMap<object, number>();
 

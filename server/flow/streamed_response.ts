@@ -8,8 +8,8 @@ import type { Host } from "../host/host.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import {
   RESPONSE_MEMORY_WINDOW_BYTES,
-  type ResponseWindow,
-  type WindowRequest,
+  type ResponseMemoryGrant,
+  type ResponseMemoryRequest,
 } from "./response_windows.ts";
 
 /**
@@ -44,7 +44,7 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
    */
   #chunks: ChunkSource<Chunk> | null;
   readonly #options: StreamedResponseOptions;
-  #window: ResponseWindow | undefined;
+  #window: ResponseMemoryGrant | undefined;
 
   constructor(chunks: ChunkSource<Chunk>, options: StreamedResponseOptions) {
     this.#chunks = chunks;
@@ -56,7 +56,7 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
    *
    * @throws {ApiError} `timeout`, or the failure of the check
    */
-  async open(request: Partial<Omit<WindowRequest, "onEvicted">>): Promise<this> {
+  async open(request: Partial<Omit<ResponseMemoryRequest, "onEvicted">>): Promise<this> {
     this.#window = await this.#options.service.budget.responses.acquire({
       sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES,
       ...request,

@@ -18,10 +18,10 @@ import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Host } from "../host/host.ts";
 import { DuplicateWriteGroups } from "./copy_groups.ts";
-import { hasWaitedTooLong } from "./deadline.ts";
+import { isOverdueInStandingQueue } from "./deadline.ts";
 import * as limits from "./limits.ts";
 import { ThreadTimePacer } from "./pacer.ts";
-import { type ConnectionWriteFlow, PriorityClass } from "./priority_class.ts";
+import { type ConnectionWriteFlow, WritePriorityClassQueue } from "./priority_class.ts";
 
 /** A connection that can have many requests in flight, such as a WebSocket. */
 export interface PipelinedConnection {
@@ -59,7 +59,7 @@ export interface WriteQueueOptions {
 
 interface WriteQueueEntry {
   readonly write: QueuedWrite;
-  readonly priority: PriorityClass<WriteQueueEntry>;
+  readonly priority: WritePriorityClassQueue<WriteQueueEntry>;
   readonly flow: ConnectionWriteFlow<WriteQueueEntry>;
   readonly owner: string;
   /**
@@ -77,9 +77,9 @@ interface WriteQueueEntry {
  */
 export class WriteQueue {
   readonly #options: WriteQueueOptions;
-  readonly #renewals: PriorityClass<WriteQueueEntry>;
-  readonly #small: PriorityClass<WriteQueueEntry>;
-  readonly #costly: PriorityClass<WriteQueueEntry>;
+  readonly #renewals: WritePriorityClassQueue<WriteQueueEntry>;
+  readonly #small: WritePriorityClassQueue<WriteQueueEntry>;
+  readonly #costly: WritePriorityClassQueue<WriteQueueEntry>;
   readonly #waiting = new Map<QueuedWrite, WriteQueueEntry>();
   readonly #flows = new Map<object | undefined, ConnectionWriteFlow<WriteQueueEntry>>();
   readonly #renewalFlows = new Map<object | undefined, ConnectionWriteFlow<WriteQueueEntry>>();
@@ -97,14 +97,23 @@ export class WriteQueue {
 
   constructor(options: WriteQueueOptions) {
     const { writesMax, budgetBytes = Infinity } = options;
-    const bytesMax = Math.min(limits.WAITING_BYTES_MAX, limits.WAITING_SHARE_MAX * budgetBytes);
+    const bytesMax = Math.min(
+      limits.WRITE_QUEUE_CLASS_BYTES_MAX,
+      limits.WRITE_QUEUE_BUDGET_SHARE_MAX * budgetBytes,
+    );
     this.#options = options;
     this.#term = options.replica.term;
     this.#copies = new DuplicateWriteGroups(options.copies);
     this.#rejections = new ThreadTimePacer(options.host);
-    this.#renewals = new PriorityClass(writesMax ?? limits.RENEWALS_MAX, bytesMax);
-    this.#small = new PriorityClass(writesMax ?? limits.SMALL_WRITES_MAX, bytesMax);
-    this.#costly = new PriorityClass(limits.PROPOSED_COST_MAX, bytesMax);
+    this.#renewals = new WritePriorityClassQueue(
+      writesMax ?? limits.LEASE_RENEWALS_IN_FLIGHT_MAX,
+      bytesMax,
+    );
+    this.#small = new WritePriorityClassQueue(
+      writesMax ?? limits.SMALL_WRITES_IN_FLIGHT_MAX,
+      bytesMax,
+    );
+    this.#costly = new WritePriorityClassQueue(limits.COSTLY_WRITES_IN_FLIGHT_COST_MAX, bytesMax);
   }
 
   /**
@@ -122,11 +131,14 @@ export class WriteQueue {
     const { connection, isRenewal, owner } = write;
     const isSmall = this.#isSmall(write.cost, connection);
     const priority = isRenewal ? this.#renewals : isSmall ? this.#small : this.#costly;
-    const sizeBytes = Math.max(write.payload.length, limits.WAITING_BYTES_MIN);
+    const sizeBytes = Math.max(write.payload.length, limits.QUEUED_WRITE_CHARGE_BYTES_MIN);
     if (this.#isDraining && !priority.isEmpty) return write.reject(new ApiError("stopping"));
     if (!priority.maybeAdmit(owner, sizeBytes)) return write.reject(OVERLOADED_ERROR);
     const cost = priority === this.#costly
-      ? Math.min(Math.ceil(write.cost) + limits.ENTRY_COST, limits.PROPOSED_COST_MAX)
+      ? Math.min(
+        Math.ceil(write.cost) + limits.LOG_ENTRY_FIXED_COST,
+        limits.COSTLY_WRITES_IN_FLIGHT_COST_MAX,
+      )
       : 1;
     const sinceMs = this.#options.host.clock.nowMs();
     const flow = this.#flowsOf(write).getOrInsert(connection ?? write, { writes: [], sinceMs });
@@ -172,8 +184,10 @@ export class WriteQueue {
   #isSmall(cost: number, connection: QueuedWrite["connection"]): boolean {
     // While costly writes wait, a connection with many pending requests may overtake them with only
     // a few small writes.
-    const bytesMax = this.#costly.isEmpty ? limits.PIPELINE_BYTES_MAX : limits.SMALL_REQUEST_BYTES;
-    return cost <= limits.SMALL_COST_MAX && (connection?.pendingBytes ?? 0) <= bytesMax;
+    const bytesMax = this.#costly.isEmpty
+      ? limits.SMALL_WRITE_BACKLOG_BYTES_MAX
+      : limits.SMALL_REQUEST_BYTES;
+    return cost <= limits.SMALL_WRITE_COST_MAX && (connection?.pendingBytes ?? 0) <= bytesMax;
   }
 
   #advance(nowMs: number): void {
@@ -197,7 +211,7 @@ export class WriteQueue {
     this.#term = term;
     // A renewal takes effect from the time at which the leader appends it, so it must not wait for
     // earlier ones to commit.
-    if (leaderId !== null && nowMs >= this.#renewedAtMs + RENEWAL_WAIT_MS_MAX) {
+    if (leaderId !== null && nowMs >= this.#renewedAtMs + RENEWAL_SLOTS_RESET_AFTER_MS) {
       this.#renewals.forgetInFlight();
     }
   }
@@ -247,7 +261,7 @@ export class WriteQueue {
   #maybeExpire(waiting: WriteQueueEntry, nowMs: number): boolean {
     const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
     const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
-    if (!hasWaitedTooLong(write.deadlineMs - sinceMs, wait)) return false;
+    if (!isOverdueInStandingQueue(write.deadlineMs - sinceMs, wait)) return false;
     const failure = this.#options.replica.leaderId === null ? NO_LEADER_ERROR : OVERLOADED_ERROR;
     this.#remove(waiting);
     this.#copies.delete(write);
@@ -278,7 +292,7 @@ const EXPIRY_SWEEP_INTERVAL_MS = 50;
  * If no lease renewal was proposed for this long, those in flight stop counting toward their limit,
  * so that waiting renewals can proceed.
  */
-const RENEWAL_WAIT_MS_MAX = 250;
+const RENEWAL_SLOTS_RESET_AFTER_MS = 250;
 
 // These errors are shared, since a stack trace for each of thousands of failures would cost more
 // than the rest of their work.

@@ -17,7 +17,7 @@ const LOOP_TURNS_PER_SOCKET_POLL = 64;
  * Makes an embedding program's calls yield to the event loop after each `BUSY_MS_MAX` of continuous
  * calls. Such a pause is called a break.
  */
-export class YieldTimer {
+export class EventLoopYielder {
   readonly #loop: Omit<EventLoop, "afterPoll">;
   /** The calls under way, and those whose results the program is still working on. */
   #calls = 0;

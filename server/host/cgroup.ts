@@ -5,7 +5,7 @@
 export type ReadText = (path: string) => string;
 
 /** Returns the smallest limit of the process's cgroup and its visible parents, or infinity. */
-export function cgroupLimitBytes(read: ReadText): number {
+export function cgroupMemoryLimitBytes(read: ReadText): number {
   const groups = read("/proc/self/cgroup").split("\n").map((line) => {
     const [id, controllers = "", ...path] = line.split(":");
     return { id, controllers: controllers.split(","), path: path.join(":") };

@@ -4,7 +4,7 @@
 
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, PeerSocket } from "@raftkv/transport";
-import type { DialExtras } from "@raftkv/transport/internal";
+import type { DialHeadersAndCallbacks } from "@raftkv/transport/internal";
 import type { Scheduler } from "../scheduler.ts";
 
 /**
@@ -124,7 +124,11 @@ export interface Network {
    * Opens a WebSocket to a peer's `ws:` or `wss:` URL. It returns at once; the socket's handlers
    * report success or failure.
    */
-  dialPeer(url: string, certificates: DialCertificates | null, extras?: DialExtras): PeerSocket;
+  dialPeer(
+    url: string,
+    certificates: DialCertificates | null,
+    extras?: DialHeadersAndCallbacks,
+  ): PeerSocket;
 }
 
 /** A request to another node. */

@@ -1,6 +1,6 @@
 // The ports and connections of this machine.
 
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { dialWsWithExtras, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { fetchPlain } from "./system_plain_fetch.ts";
@@ -28,7 +28,7 @@ export const systemNetwork: Network = {
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
     const response = await systemLookups.runWithParallelLookup(
-      addressOf(new URL(url)),
+      hostAndPortOf(new URL(url)),
       init.signal,
       send,
     );

@@ -4,7 +4,7 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { arrayBuffer } from "node:stream/consumers";
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { connectTcp } from "@raftkv/transport/internal";
 import type { OutgoingRequest } from "./host.ts";
 
@@ -20,7 +20,7 @@ export async function fetchPlain(
   url: string,
   { body, ...options }: OutgoingRequest,
 ): Promise<Response> {
-  const socket = await connectTcp(addressOf(new URL(url)), options.signal);
+  const socket = await connectTcp(hostAndPortOf(new URL(url)), options.signal);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const outgoing = request(url, { ...options, createConnection: () => socket }, resolve);

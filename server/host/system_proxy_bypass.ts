@@ -25,9 +25,9 @@ export function directWay(
   if (protocol !== "http:" && protocol !== "ws:") {
     if (tls === undefined) return { [Symbol.dispose]() {} };
     const { ca, ...own } = tls;
-    return disposableClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
+    return createDisposableHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
   }
-  return disposableClient({
+  return createDisposableHttpClient({
     // The runtime has no option for "no proxy". This one overrides the environment.
     proxy: {
       transport: "tcp",
@@ -37,7 +37,7 @@ export function directWay(
   });
 }
 
-function disposableClient(options: Deno.CreateHttpClientOptions): DirectWay {
+function createDisposableHttpClient(options: Deno.CreateHttpClientOptions): DirectWay {
   const client = Deno.createHttpClient(options);
   return { client, [Symbol.dispose]: () => client.close() };
 }

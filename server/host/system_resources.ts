@@ -3,7 +3,7 @@
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
 import { isOutOfFiles } from "@raftkv/storage";
-import { cgroupLimitBytes } from "./cgroup.ts";
+import { cgroupMemoryLimitBytes } from "./cgroup.ts";
 import type { MemoryLimits, Resources } from "./host.ts";
 
 /** The resources of this process. */
@@ -39,7 +39,7 @@ export function readMemoryLimits(): MemoryLimits {
     // its directory.
     process.constrainedMemory?.() || Infinity,
     // Without the permission to read, Deno would ask on the terminal.
-    isGranted({ name: "read" }) ? cgroupLimitBytes(readKernelFile) : Infinity,
+    isGranted({ name: "read" }) ? cgroupMemoryLimitBytes(readKernelFile) : Infinity,
   );
   return { memoryBytes, heapBytes };
 }

@@ -34,7 +34,7 @@ export function rawPathAndQueryOf(request: Request): RequestTarget {
 }
 
 /** Creates a response: a lazy one for the listener, and a standard one for any other server. */
-export function newResponse(
+export function newLazyOrStandardResponse(
   c: Pick<Context, "req" | "newResponse">,
   parts: HttpResponse,
 ): Response {

@@ -10,17 +10,17 @@ import { apiErrorOf } from "../service/calls/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { listenerRequestOf, newResponse } from "./adapter.ts";
+import { listenerRequestOf, newLazyOrStandardResponse } from "./adapter.ts";
 import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { denoKvRoutes } from "./deno_kv_routes.ts";
 import { etcdRoutes, gatewayProtocolHooks } from "./etcd_routes.ts";
-import { authenticate, combineMiddleware } from "./middleware.ts";
+import { combineMiddleware, identifyCallerAndSetContext } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
-import { healthCheckRoutes, replyProbe } from "./probes.ts";
+import { individualCheckRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 import { getKeyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
 import { withTimeoutHint } from "./timeout_hint.ts";
@@ -69,13 +69,16 @@ export function createApp(
   const handlerOf = ({ name }: Route) => CUSTOM_HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
   app.use(
-    combineMiddleware(cors(origins), authenticate(services, etcd && gatewayProtocolHooks(etcd))),
+    combineMiddleware(
+      cors(origins),
+      identifyCallerAndSetContext(services, etcd && gatewayProtocolHooks(etcd)),
+    ),
   );
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
     app.route("/", operationRoutes(routes, { handlerOf, monitor, onError }));
   }
-  app.route("/", healthCheckRoutes());
+  app.route("/", individualCheckRoutes());
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
   if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
   if (sockets !== undefined) app.route("/", webSocketRoutes(sockets, origins));
@@ -125,8 +128,11 @@ export function createStartupApp(
   for (const path of ["/livez", "/livez/serializable_read"]) app.all(path, (c) => replyProbe(c));
   app.notFound((c) => {
     const response = failureResponse(new ApiError("no_leader"));
-    return newResponse(c, { ...response, headers: { ...response.headers, ...headers } });
+    return newLazyOrStandardResponse(c, {
+      ...response,
+      headers: { ...response.headers, ...headers },
+    });
   });
-  app.onError((error, c) => newResponse(c, failureResponse(apiErrorOf(error))));
+  app.onError((error, c) => newLazyOrStandardResponse(c, failureResponse(apiErrorOf(error))));
   return app;
 }

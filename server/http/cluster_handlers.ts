@@ -8,16 +8,16 @@ import { snapshot } from "../operations/cluster.ts";
 import { replyBytes, replyJson } from "./response.ts";
 import { AUDIT_PERMISSION, auditLog } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
-import { type ClusterCall, execute } from "../service/calls/service_call.ts";
+import { type AnyMachineCall, execute } from "../service/calls/service_call.ts";
 import { type ServingNode, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
-import { openChunkedBody, throwAsOverloaded } from "./large_response.ts";
+import { openChunkedBody, rethrowTimeoutAsOverloaded } from "./large_response.ts";
 
 type ClusterHandler = RouteHandler<ServingNode, unknown>;
 
 /** Executes an operation that needs no store, and responds with its JSON. */
-export const clusterOperationHandler: RouteHandler<ServingNode, ClusterCall> = async (
+export const clusterOperationHandler: RouteHandler<ServingNode, AnyMachineCall> = async (
   c,
   route,
 ) => {
@@ -47,7 +47,7 @@ export const auditHandler: RouteHandler = async (c, route) => {
   await execute(service, readCall(fields, AUDIT_PERMISSION, () => null), caller);
   const check = () => service.guard.check(caller, [AUDIT_PERMISSION]);
   const chunks = service.auditLog?.read() ?? [].values();
-  const body = await openChunkedBody(c, chunks, { check }).catch(throwAsOverloaded);
+  const body = await openChunkedBody(c, chunks, { check }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, { type: "application/x-ndjson" });
 };
 
@@ -62,7 +62,7 @@ const backupHandler: ClusterHandler = async (c, route) => {
   const { revision, point } = header;
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
   const pin = service.pinView();
-  const body = await openChunkedBody(c, chunks, { pin, check }).catch(throwAsOverloaded);
+  const body = await openChunkedBody(c, chunks, { pin, check }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },

@@ -8,7 +8,7 @@ import type { ServiceCall } from "../service/calls/service_call.ts";
 import type { Services, ServingNode, StoreService } from "../service/services.ts";
 
 /** The state of one request to the API. `path` is relative to where the app is mounted. */
-export interface ApiRequest<Service = StoreService> extends RequestTarget, Services<Service> {
+export interface ApiRequestState<Service = StoreService> extends RequestTarget, Services<Service> {
   /** The path under which the app is mounted, percent-encoded; empty if it is served at the root. */
   readonly base: string;
   readonly caller: Caller;
@@ -37,7 +37,7 @@ export interface ApiEnv<Service = StoreService> {
      */
     readonly isOriginChecked?: true;
   };
-  readonly Variables: { readonly raftkv: ApiRequest<Service> };
+  readonly Variables: { readonly raftkv: ApiRequestState<Service> };
 }
 
 /** The Hono bindings for a node that serves the app itself, at the root path. */
@@ -49,7 +49,7 @@ export const ROOT_PATH_BINDINGS: ApiEnv["Bindings"] = { raftkvBase: "" };
  */
 export interface ApiContext<Service = StoreService>
   extends Pick<Context<ApiEnv>, "req" | "res" | "env" | "error" | "newResponse"> {
-  get(key: "raftkv"): ApiRequest<Service>;
+  get(key: "raftkv"): ApiRequestState<Service>;
 }
 
 /** The context of a handler that needs no store. */

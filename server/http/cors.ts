@@ -4,7 +4,7 @@
 import type { Context, MiddlewareHandler } from "hono";
 import type { Origins } from "../config/origins.ts";
 import { failureResponse } from "../listener/message.ts";
-import { newResponse } from "./adapter.ts";
+import { newLazyOrStandardResponse } from "./adapter.ts";
 
 /**
  * Refuses the requests of web pages whose origin is not allowed, and adds CORS headers for allowed
@@ -16,7 +16,7 @@ export function cors(origins: Origins): MiddlewareHandler {
     const origin = c.req.header("origin");
     const host = hostOf(c);
     const failure = origins.denialOf({ method: c.req.method, origin, host });
-    if (failure !== null) return newResponse(c, failureResponse(failure));
+    if (failure !== null) return newLazyOrStandardResponse(c, failureResponse(failure));
     await next();
     if (origins.isEmpty || c.res.status === 101) return;
     const { headers } = c.res;

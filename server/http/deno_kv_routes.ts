@@ -6,19 +6,23 @@ import { ATOMIC_WRITE_OUTPUT, isRepeatable, lateFailureOf, WATCH } from "@raftkv
 import type * as z from "zod";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
-import { duration } from "../operations/fields.ts";
+import { durationSchema } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
-import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
+import type { DatabaseCall, DatabaseServingNode } from "../kv_connect/call.ts";
 import type { Databases } from "../kv_connect/databases.ts";
 import { serveMetadataExchange } from "../kv_connect/metadata.ts";
-import { type LargeRead, type RequestedRange, snapshotRead } from "../kv_connect/snapshot_read.ts";
+import {
+  type DeferredLargeResponse,
+  type RequestedRange,
+  snapshotRead,
+} from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
 import {
+  decodeReadToStoreRanges,
+  decodeWriteToStoreCommand,
   parseMessage,
   READ_TIMEOUT_MS_DEFAULT,
-  translateRead,
-  translateWrite,
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "../kv_connect/requests.ts";
 import { runSteps } from "../steps.ts";
@@ -26,7 +30,7 @@ import { parseBearerToken } from "../auth/tokens.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
-import { allowOnlyMethods, withBody, withMetrics } from "./middleware.ts";
+import { allowOnlyMethods, withMetrics, withRequestBodyRead } from "./middleware.ts";
 import { honoPatternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { prefersMediaType, replyBytes, replyFailure } from "./response.ts";
@@ -34,7 +38,7 @@ import {
   memoryRequestForWholeBody,
   openChunkedBody,
   replyHoldingMemoryWindow,
-  throwAsOverloaded,
+  rethrowTimeoutAsOverloaded,
 } from "./large_response.ts";
 import { RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
 
@@ -45,7 +49,10 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   const callOf = databaseCallParser(databases);
   const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
   const measure = (path: string, handler: ApiHandler) =>
-    withMetrics(node.service.monitor.route("POST", path), { handle: withBody(handler), onError });
+    withMetrics(node.service.monitor.route("POST", path), {
+      handle: withRequestBodyRead(handler),
+      onError,
+    });
   const post = (path: string, handler: ApiHandler) =>
     app.post(honoPatternOf(path), measure(path, handler)).all(allowOnlyMethods("POST"));
 
@@ -57,7 +64,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
     const { command } = await runSteps(
-      translateWrite(call.database, c.get("raftkv").body),
+      decodeWriteToStoreCommand(call.database, c.get("raftkv").body),
       call.node.service.host,
     );
     await writes.dryRun(call, command);
@@ -104,7 +111,7 @@ function databaseCallParser({ node, databaseOf }: Databases): (c: ApiContext) =>
     parseQuery(
       query,
       KNOWN_QUERY_PARAMETERS,
-      (_, value) => timeoutMs = parsedOrThrow("timeout", duration.safeParse(value)),
+      (_, value) => timeoutMs = parsedOrThrow("timeout", durationSchema.safeParse(value)),
     );
     // Deno's `fetch` sends the same `User-Agent` as `Deno.openKv`, but also sends `Accept-Language`.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
@@ -136,7 +143,7 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
 
 async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> {
   const wanted = await runSteps(
-    translateRead(call.database, c.get("raftkv").body),
+    decodeReadToStoreRanges(call.database, c.get("raftkv").body),
     call.node.service.host,
   );
   const read = await snapshotRead(call, wanted);
@@ -144,7 +151,7 @@ async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> 
   const window = call.node.service.budget.responses.maybeAcquire(
     memoryRequestForWholeBody(c, read.sizeBytes),
   );
-  if (window === null) return replyInChunks(c, read, wanted);
+  if (window === null) return replyLargeReadInChunks(c, read, wanted);
   return replyHoldingMemoryWindow(
     c,
     window,
@@ -152,9 +159,9 @@ async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> 
   );
 }
 
-async function replyInChunks(
+async function replyLargeReadInChunks(
   c: ApiContext,
-  read: LargeRead,
+  read: DeferredLargeResponse,
   wanted: readonly RequestedRange[],
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
@@ -164,7 +171,7 @@ async function replyInChunks(
     sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES + read.valueBytesMax,
     pin: service.pinView(),
     check: () => service.guard.check(caller, wanted),
-  }).catch(throwAsOverloaded);
+  }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, PROTOBUF_REPLY_OPTIONS);
 }
 
@@ -174,7 +181,7 @@ async function atomicWrite(
   writes: AtomicWrites,
 ): Promise<Response> {
   const { write, command } = await runSteps(
-    translateWrite(call.database, c.get("raftkv").body),
+    decodeWriteToStoreCommand(call.database, c.get("raftkv").body),
     call.node.service.host,
   );
   const key = c.req.header("idempotency-key");
@@ -205,7 +212,7 @@ async function atomicWrite(
  * Responds with a failure, as plain text unless the client prefers JSON. KV Connect clients retry
  * any 5xx forever, so in plain text a write whose outcome is unknown gets a 409.
  */
-function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Response {
+function replyError(c: ApiContext, thrown: unknown, node: DatabaseServingNode): Response {
   const failure = apiErrorOf(thrown);
   const { code, message, outcome } = failure;
   if (code === "internal") node.onInternalError(thrown);
@@ -219,7 +226,7 @@ function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Respons
       status: 409,
       headers,
     })
-    : replyBytes(c, message, { status: KV_CONNECT_STATUSES[status] ?? 400, headers });
+    : replyBytes(c, message, { status: KV_CONNECT_STATUS_BY_HTTP_STATUS[status] ?? 400, headers });
 }
 
 function isWrite(c: ApiContext): boolean {
@@ -238,7 +245,7 @@ function invalidArgumentError(reason: string): ApiError {
 /**
  * Maps the HTTP status of a failure to the status that KV Connect clients get. Any other becomes 400.
  */
-const KV_CONNECT_STATUSES: Readonly<Record<number, number>> = {
+const KV_CONNECT_STATUS_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
   401: 401,
   403: 403,
   429: 503,

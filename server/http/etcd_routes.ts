@@ -9,10 +9,14 @@ import {
   type OpenCall,
   unimplementedError,
 } from "../etcd/protocol/dispatcher.ts";
-import { jsonChunks, parseJson, splitConcatenatedJson } from "../etcd/protocol/json.ts";
+import {
+  jsonChunks,
+  parseMessageFromJsonText,
+  splitConcatenatedJson,
+} from "../etcd/protocol/json.ts";
 import {
   CHUNK_BYTES,
-  encodedSizeOf,
+  encodedSizeUpToCutoff,
   type Message,
   type MessageType,
   messageTypeNamed,
@@ -28,7 +32,12 @@ import type {
   ApiHandler,
   StorelessApiContext,
 } from "./context.ts";
-import { allowOnlyMethods, type OtherProtocolHooks, withBody, withMetrics } from "./middleware.ts";
+import {
+  allowOnlyMethods,
+  type OtherProtocolHooks,
+  withMetrics,
+  withRequestBodyRead,
+} from "./middleware.ts";
 import { memoryRequestForWholeBody, openChunkedBody } from "./large_response.ts";
 import { replyBytes, replyFailure, replyJson } from "./response.ts";
 import { chunksOfText } from "../flow/mod.ts";
@@ -47,7 +56,9 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   for (const [name, { gatewayPaths }] of Object.entries(METHODS)) {
     for (const path of gatewayPaths) {
       const route = monitor.route("POST", `/v3${gatewayPaths[0]}`);
-      const handle = withBody((c: ApiContext) => serve(c, dispatcher, name as MethodName));
+      const handle = withRequestBodyRead((c: ApiContext) =>
+        serve(c, dispatcher, name as MethodName)
+      );
       routes.set(path, withMetrics(route, { handle, onError }));
     }
   }
@@ -102,8 +113,8 @@ const VERSION_JSON = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.
  * data, and not again while it sends the response.
  */
 const NO_PERMISSION_RECHECK = () => null;
-const DISCONNECT_LISTENER_DELAY_MS = 5_000;
-const JSON_TYPE = { type: "application/json" };
+const ABORT_SIGNAL_SUBSCRIBE_DELAY_MS = 5_000;
+const JSON_REPLY_OPTIONS = { type: "application/json" };
 
 function grpcMetadataFromHeaders({ headers }: Request): Metadata {
   return { get: (name) => headers.get(`grpc-metadata-${name}`) ?? headers.get(name) ?? undefined };
@@ -139,7 +150,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
     isStreaming = true;
     const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
     const lines = jsonLineStream(c, { method, first, responses, call, errorOf });
-    return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
+    return replyBytes(c, lines, { ...JSON_REPLY_OPTIONS, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
   }
@@ -150,10 +161,14 @@ async function parseRequestMessage(
   text: string,
   dispatcher: Dispatcher,
 ): Promise<Message> {
-  const request = await parseJson(messageTypeNamed(name), text, dispatcher.service.host.scheduler);
+  const request = await parseMessageFromJsonText(
+    messageTypeNamed(name),
+    text,
+    dispatcher.service.host.scheduler,
+  );
   if (text.length > CHUNK_BYTES) {
     dispatcher.checkSize(
-      encodedSizeOf(messageTypeNamed(name), request, { sizeBytesMax: Infinity }),
+      encodedSizeUpToCutoff(messageTypeNamed(name), request, { sizeBytesMax: Infinity }),
     );
   }
   return request;
@@ -203,7 +218,10 @@ function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): 
     listen();
     return null;
   }
-  const timer = c.get("raftkv").service.host.clock.setTimer(DISCONNECT_LISTENER_DELAY_MS, listen);
+  const timer = c.get("raftkv").service.host.clock.setTimer(
+    ABORT_SIGNAL_SUBSCRIBE_DELAY_MS,
+    listen,
+  );
   return { [Symbol.dispose]: () => timer.cancel() };
 }
 
@@ -223,14 +241,14 @@ async function replyMessage(
   { method, call }: { readonly method: Method; readonly call: OpenCall },
 ): Promise<Response> {
   const type = messageTypeNamed(method.response);
-  if (encodedSizeOf(type, response) <= CHUNK_BYTES) {
+  if (encodedSizeUpToCutoff(type, response) <= CHUNK_BYTES) {
     return replyJson(c, [...jsonChunks(type, response)].join(""));
   }
   const body = await openChunkedBody(c, chunksOfText(jsonChunks(type, response)), {
     ...responseMemoryRequest(type, response, { service: c.get("raftkv").service, call }),
     check: NO_PERMISSION_RECHECK,
   });
-  return replyBytes(c, body, JSON_TYPE);
+  return replyBytes(c, body, JSON_REPLY_OPTIONS);
 }
 
 /** A streaming call whose first response message is available. */
@@ -300,7 +318,7 @@ async function* jsonLineChunks(
       if (typeof chunk !== "number") yield chunk;
     }
   }
-  if (encodedSizeOf(type, message) <= CHUNK_BYTES) {
+  if (encodedSizeUpToCutoff(type, message) <= CHUNK_BYTES) {
     if (scheduler.isSpent) await scheduler.pause("prompt");
     yield Buffer.from(`{"result":${[...jsonChunks(type, message)].join("")}}\n`);
     return;

@@ -4,9 +4,9 @@
 import { ApiError } from "@raftkv/core/api";
 import {
   type ChunkSource,
-  type ResponseWindow,
+  type ResponseMemoryGrant,
+  type ResponseMemoryRequest,
   StreamedResponse,
-  type WindowRequest,
 } from "../flow/mod.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import type { StorelessApiContext } from "./context.ts";
@@ -16,7 +16,7 @@ import type { StorelessApiContext } from "./context.ts";
  * again before each chunk.
  */
 export interface ChunkedBodyOptions
-  extends Partial<Omit<WindowRequest, "connection" | "onEvicted">> {
+  extends Partial<Omit<ResponseMemoryRequest, "connection" | "onEvicted">> {
   readonly check: () => ApiError | null;
 }
 
@@ -40,7 +40,7 @@ export async function openChunkedBody(
  * Rethrows the failure of a wait for a response window. `timeout` becomes `overloaded`, which is
  * how the HTTP API and Deno KV report it.
  */
-export function throwAsOverloaded(thrown: unknown): never {
+export function rethrowTimeoutAsOverloaded(thrown: unknown): never {
   const isTimeout = thrown instanceof ApiError && thrown.code === "timeout";
   throw isTimeout ? new ApiError("overloaded", thrown.message) : thrown;
 }
@@ -52,7 +52,7 @@ export function throwAsOverloaded(thrown: unknown): never {
 export function memoryRequestForWholeBody(
   c: StorelessApiContext,
   bodyBytes: number,
-): WindowRequest {
+): ResponseMemoryRequest {
   // Eviction cannot take back a body that its connection already holds. The listener disconnects
   // the connections that hold too much memory.
   const onEvicted = () => {};
@@ -69,7 +69,7 @@ export function memoryRequestForWholeBody(
  */
 export async function replyHoldingMemoryWindow(
   c: StorelessApiContext,
-  window: ResponseWindow,
+  window: ResponseMemoryGrant,
   respond: () => Response | Promise<Response>,
 ): Promise<Response> {
   const whenSent = listenerRequestOf(c.req.raw)?.whenSent;

@@ -11,10 +11,10 @@ import { type AppOptions, errorHandler } from "./app.ts";
 import { CLUSTER_HANDLERS, clusterOperationHandler } from "./cluster_handlers.ts";
 import type { ApiEnv } from "./context.ts";
 import { cors } from "./cors.ts";
-import { authenticate, combineMiddleware } from "./middleware.ts";
+import { combineMiddleware, identifyCallerAndSetContext } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
-import { healthCheckRoutes } from "./probes.ts";
+import { individualCheckRoutes } from "./probes.ts";
 import { replyFailure } from "./response.ts";
 import type { Origins } from "../config/origins.ts";
 
@@ -26,7 +26,7 @@ export function createCustomStateMachineApp(
   const { guard, monitor } = services.service;
   const onError = errorHandler(onInternalError);
   const app = new Hono({ getPath });
-  app.use(combineMiddleware(cors(origins), authenticate(services)));
+  app.use(combineMiddleware(cors(origins), identifyCallerAndSetContext(services)));
   app.use(async (c: Context<ApiEnv<ServingNode>>, next) => {
     const { caller, path } = c.get("raftkv");
     // The token of nodes without a secret is accepted only on the members route, and only on the
@@ -41,7 +41,7 @@ export function createCustomStateMachineApp(
     onError,
   });
   app.route("/", routes);
-  app.route("/", healthCheckRoutes());
+  app.route("/", individualCheckRoutes());
   app.notFound((c: Context) =>
     replyFailure(c, new ApiError("route_not_found", NO_SUCH_ROUTE_MESSAGE))
   );

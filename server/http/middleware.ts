@@ -13,9 +13,9 @@ import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { requireToken } from "../service/calls/service_call.ts";
 import {
   BUDGET_WAIT_MS_MAX,
+  READ_BEFORE_RESERVING_BYTES_MAX,
   type Reservation,
   SMALL_REQUEST_BYTES,
-  UNRESERVED_BYTES,
 } from "../flow/mod.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import { listenerRequestOf, rawPathAndQueryOf } from "./adapter.ts";
@@ -58,7 +58,7 @@ const NATIVE_ONLY_PROTOCOL_HOOKS: OtherProtocolHooks = {
  * it is malformed or meant for another store. It does not check permissions: they depend on the
  * keys in a request, so `execute` checks them, for WebSockets too.
  */
-export function authenticate(
+export function identifyCallerAndSetContext(
   { service, admin, reports }: Services<ServingNode>,
   { callerAt, refuse }: OtherProtocolHooks = NATIVE_ONLY_PROTOCOL_HOOKS,
 ): InnerMiddleware {
@@ -147,7 +147,7 @@ export function withMetrics<Service extends ServingNode>(
  * Wraps a handler so that the request body is read before it runs. A large body needs a valid
  * token, counts against the node's memory budget, and is handled in a time slice of the scheduler.
  */
-export function withBody<Service extends ServingNode>(
+export function withRequestBodyRead<Service extends ServingNode>(
   handler: ApiHandler<Service>,
 ): ApiHandler<Service> {
   return (c) => {
@@ -216,7 +216,7 @@ async function readBodyThenHandle(
       if (wasSmall && body.sizeBytes > SMALL_REQUEST_BYTES) {
         await requireToken(request.service, request.caller);
       }
-      if (body.sizeBytes <= UNRESERVED_BYTES) continue;
+      if (body.sizeBytes <= READ_BEFORE_RESERVING_BYTES_MAX) continue;
       if (reservation === null) {
         reservation = budget.reserve();
         const timer = clock.setTimer(BUDGET_WAIT_MS_MAX, reservation.end);

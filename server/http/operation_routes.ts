@@ -5,7 +5,7 @@ import type { Monitor } from "../monitor/monitor.ts";
 import type { Route } from "../operations/routes.ts";
 import type { ServingNode } from "../service/services.ts";
 import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
-import { allowOnlyMethods, withBody, withMetrics } from "./middleware.ts";
+import { allowOnlyMethods, withMetrics, withRequestBodyRead } from "./middleware.ts";
 
 /** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
 export interface RoutesOptions<Service, Call> {
@@ -30,7 +30,7 @@ export function operationRoutes<Service extends ServingNode, Call>(
     for (const route of ofPath) {
       const method = route.method.toUpperCase();
       const handler = handlerOf(route);
-      const handle = withBody<Service>((c) => handler(c, route));
+      const handle = withRequestBodyRead<Service>((c) => handler(c, route));
       app.on(method, pattern, withMetrics(monitor.route(method, path), { handle, onError }));
     }
     app.all(pattern, allowOnlyMethods(...ofPath.map(({ method }) => method.toUpperCase())));

@@ -5,7 +5,7 @@ import { accepts } from "@std/http/negotiation";
 import type { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
 import type { ServingNode } from "../service/services.ts";
-import { listenerRequestOf, newResponse } from "./adapter.ts";
+import { listenerRequestOf, newLazyOrStandardResponse } from "./adapter.ts";
 import type { StorelessApiContext } from "./context.ts";
 import { formatServerTimingHeader, type ResponseInfo } from "../service/response_info.ts";
 
@@ -74,16 +74,16 @@ function replyWithNodeHeaders(
   const { status = 200, isEndless = false, etag } = options;
   const parts = { status, headers, body, isEndless };
   addNodeHeaders(headers, c.get("raftkv").service, options);
-  if (listenerRequestOf(c.req.raw) !== undefined) return newResponse(c, parts);
+  if (listenerRequestOf(c.req.raw) !== undefined) return newLazyOrStandardResponse(c, parts);
   // The server that mounts the app may compress responses. That would delay the events of a watch,
   // and turn an entity tag into a weak one, which `If-Match` then refuses.
   if ((isEndless || etag !== undefined) && c.req.header("accept-encoding") !== undefined) {
     headers["cache-control"] += ", no-transform";
   }
-  if (c.req.method !== "HEAD") return newResponse(c, parts);
+  if (c.req.method !== "HEAD") return newLazyOrStandardResponse(c, parts);
   // Hono would drop a stream without cancelling it.
   cancelBody(parts);
-  return newResponse(c, { ...parts, body: null });
+  return newLazyOrStandardResponse(c, { ...parts, body: null });
 }
 
 function contentHeaders(type: string): Record<string, string> {

@@ -2,7 +2,7 @@
 // reading keys, which may also respond with raw bytes, a 304 or newline-delimited JSON.
 
 import { invariant, LIMITS } from "@raftkv/core";
-import { freeBytes } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";
@@ -27,7 +27,7 @@ import {
   keyResponse,
   rangeViewCall,
   rereadKeyWithoutCopy,
-  wholeRange,
+  unlimitedRangeOperation,
 } from "../operations/read.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import {
@@ -41,7 +41,7 @@ import {
   memoryRequestForWholeBody,
   openChunkedBody,
   replyHoldingMemoryWindow,
-  throwAsOverloaded,
+  rethrowTimeoutAsOverloaded,
 } from "./large_response.ts";
 import { chunksOfText, type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
 import { keyResponseJsonBytes, keyResponseJsonParts } from "../json/kv_json.ts";
@@ -99,7 +99,7 @@ async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promis
     ...memoryRequestForWholeBody(c, LIMITS.listBytesMax),
     waitMsMax: call.timeoutMs,
   };
-  const window = await service.budget.responses.acquire(request).catch(throwAsOverloaded);
+  const window = await service.budget.responses.acquire(request).catch(rethrowTimeoutAsOverloaded);
   return replyHoldingMemoryWindow(
     c,
     window,
@@ -118,7 +118,7 @@ async function replyInChunks(
     pin: service.pinView(),
     waitMsMax: call.timeoutMs,
     check: () => service.guard.check(caller, permissionsNeededBy(call)),
-  }).catch(throwAsOverloaded);
+  }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, options);
 }
 
@@ -157,7 +157,7 @@ export const getKeyHandler: RouteHandler = async (c, route) => {
   const options = { call, revision, served, etag: etagOf(record.modRevision) };
   if (form === "bytes") {
     const headers = { ...keyMetadataHeaders(record), "content-length": `${record.value.length}` };
-    return replyInChunks(c, splitIntoChunks(record.value), { ...options, headers });
+    return replyInChunks(c, copyIntoChunks(record.value), { ...options, headers });
   }
   const chunks = chunksOfText(keyResponseJsonParts(record, revision), "\n");
   return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
@@ -178,7 +178,7 @@ function buildGetKeyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> 
 }
 
 /** Splits a value into chunks. They are copies, since a program that mounts the app may modify them. */
-function* splitIntoChunks(bytes: Uint8Array): Generator<Uint8Array> {
+function* copyIntoChunks(bytes: Uint8Array): Generator<Uint8Array> {
   const chunkBytes = RESPONSE_MEMORY_WINDOW_BYTES / 2;
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.slice(at, at + chunkBytes);
 }
@@ -192,7 +192,7 @@ function replyKey(
   const options = { revision, served, etag: etagOf(record.modRevision) };
   if (form === "document") {
     const body = joinParts(keyResponseJsonBytes(record, revision));
-    freeBytes(record.value);
+    freeIfTransient(record.value);
     return replyBytes(c, body, { ...options, type: JSON_TYPE });
   }
   return form === "bytes"
@@ -238,12 +238,14 @@ function chooseResponseForm(c: ApiContext, found: FoundKey): KeyResponseForm {
 export const rangeHandler: RouteHandler = async (c, route) => {
   if (!prefersMediaType(c, NDJSON_TYPE)) return await operationHandler(c, route);
   const { service, caller } = c.get("raftkv");
-  const query = wholeRange.parse(await requestFields(c, { ...route, schema: wholeRange }));
+  const query = unlimitedRangeOperation.parse(
+    await requestFields(c, { ...route, schema: unlimitedRangeOperation }),
+  );
   // A count is one line either way.
   if (query.countOnly === true) {
     return replyOperationResult(
       c,
-      await execute(service, wholeRange.call(query, c.get("raftkv")), caller),
+      await execute(service, unlimitedRangeOperation.call(query, c.get("raftkv")), caller),
     );
   }
   const call = rangeViewCall(query);

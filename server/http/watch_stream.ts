@@ -39,7 +39,7 @@ export const watchHandler: RouteHandler = async (c, route) => {
   const isLines = prefersMediaType(c, "application/x-ndjson", { usual: "text/event-stream" });
   const stream = watchStream(service, watch, {
     caller,
-    encode: isLines ? encodeLine : encodeServerSentEvent,
+    encode: isLines ? encodeNdjsonLine : encodeServerSentEvent,
   });
   // Python's `requests` reads any `text/*` without a charset as Latin-1.
   const type = isLines ? "application/x-ndjson" : "text/event-stream; charset=utf-8";
@@ -65,7 +65,7 @@ function watchStream(
   { caller, encode }: { readonly caller: Caller; readonly encode: typeof encodeServerSentEvent },
 ): ReadableStream<Uint8Array> {
   const session = new WatchSession(service, caller, {
-    nameOf: () => encode === encodeLine ? "lines" : "events",
+    nameOf: () => encode === encodeNdjsonLine ? "lines" : "events",
     isBatched: false,
     *build(events, revision) {
       return encode(yield* eventsMessage(events, revision, asked), { type: "events", revision });
@@ -116,7 +116,7 @@ function encodeServerSentEvent(
   return encoder.encode(`event: ${type}\n${id}data: ${json}\n\n`);
 }
 
-function encodeLine(json: string): Uint8Array {
+function encodeNdjsonLine(json: string): Uint8Array {
   return encoder.encode(`${json}\n`);
 }
 

@@ -16,7 +16,7 @@ export type ChunkedText = string | TextSteps;
  * Runs the first step of building a string. Returns the string if that finished it, and else the
  * generator.
  */
-export function runFirstTextStep(slices: TextSteps): ChunkedText {
+export function finishTextIfOneStep(slices: TextSteps): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
 }

@@ -7,7 +7,7 @@
  * The entries of the transition table that are actions instead of states. They are smaller than
  * {@linkcode LOWEST_STATE}.
  */
-export const ACTION = {
+export const PARSER_ACTION = {
   refuse: 0,
   skipSpace: 1,
   endNumber: 2,
@@ -38,7 +38,7 @@ export function kindOfState(state: number): StateKind {
   return stateKinds[state / TRANSITIONS_PER_STATE]!;
 }
 
-const SPACE = " \t\n\r";
+const WHITESPACE_CHARACTERS = " \t\n\r";
 const DIGITS = "0123456789";
 
 /**
@@ -58,7 +58,7 @@ function setTransition(state: number, characters: string, next: number): number 
 }
 
 function newBetweenTokensState(): number {
-  return setTransition(newState("between"), SPACE, ACTION.skipSpace);
+  return setTransition(newState("between"), WHITESPACE_CHARACTERS, PARSER_ACTION.skipSpace);
 }
 
 /**
@@ -110,13 +110,13 @@ function addNumberStates(before: number, after: number): void {
   for (const state of [zero, integer]) setTransition(state, ".", point);
   for (const state of [zero, integer, fraction]) setTransition(state, "eE", letterE);
   for (const state of [zero, integer, fraction, exponent]) {
-    setTransition(state, SPACE, ACTION.endNumber);
+    setTransition(state, WHITESPACE_CHARACTERS, PARSER_ACTION.endNumber);
   }
 }
 
 function addValueStates(before: number, after: number): void {
-  setTransition(before, "[", ACTION.openArray);
-  setTransition(before, "{", ACTION.openObject);
+  setTransition(before, "[", PARSER_ACTION.openArray);
+  setTransition(before, "{", PARSER_ACTION.openObject);
   addStringStates(before, after);
   addNumberStates(before, after);
   for (const [first, ...rest] of ["true", "false", "null"]) {
@@ -135,9 +135,9 @@ export interface ContainerStates {
 function addArrayStates(): ContainerStates {
   const [value, afterValue] = [newBetweenTokensState(), newBetweenTokensState()];
   setTransition(afterValue, ",", value);
-  setTransition(afterValue, "]", ACTION.close);
+  setTransition(afterValue, "]", PARSER_ACTION.close);
   addValueStates(value, afterValue);
-  return { first: setTransition(newState("between", value), "]", ACTION.close), afterValue };
+  return { first: setTransition(newState("between", value), "]", PARSER_ACTION.close), afterValue };
 }
 
 function addObjectStates(): ContainerStates {
@@ -146,9 +146,9 @@ function addObjectStates(): ContainerStates {
   addStringStates(name, afterName);
   setTransition(afterName, ":", value);
   setTransition(afterValue, ",", name);
-  setTransition(afterValue, "}", ACTION.close);
+  setTransition(afterValue, "}", PARSER_ACTION.close);
   addValueStates(value, afterValue);
-  return { first: setTransition(newState("between", name), "}", ACTION.close), afterValue };
+  return { first: setTransition(newState("between", name), "}", PARSER_ACTION.close), afterValue };
 }
 
 /** The states of an array. */

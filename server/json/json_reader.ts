@@ -216,7 +216,7 @@ export class JsonReader {
 
   #fail(): never {
     const place = this.#at < this.#text.length ? `at character ${this.#at + 1}` : "at its end";
-    const hint = SHELL_STRIPPED_QUOTES.test(this.#text)
+    const hint = SHELL_STRIPPED_QUOTES_PATTERN.test(this.#text)
       ? " A shell may have removed its double quotes."
       : "";
     throw new ApiError("invalid_json", `The body is not valid JSON ${place}.${hint}`);
@@ -224,7 +224,7 @@ export class JsonReader {
 }
 
 /** Matches the start of `'{"name": 1}'` after cmd or PowerShell 5 has stripped its double quotes. */
-const SHELL_STRIPPED_QUOTES = /^'?\{ ?\w{1,64}:/;
+const SHELL_STRIPPED_QUOTES_PATTERN = /^'?\{ ?\w{1,64}:/;
 
 function nestingTooDeepError(): ApiError {
   return new ApiError("invalid_body", `The body nests deeper than ${BODY_DEPTH_MAX} levels.`);

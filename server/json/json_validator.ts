@@ -1,11 +1,11 @@
 // Validates an array or object without splitting it into tokens. A value for the store stays text.
 
 import {
-  ACTION,
   ARRAY_STATES,
   kindOfState,
   LOWEST_STATE,
   OBJECT_STATES,
+  PARSER_ACTION,
   TRANSITIONS,
 } from "./json_grammar.ts";
 import { RawJson } from "./raw_json.ts";
@@ -76,7 +76,7 @@ export class JsonValidator {
   #run(until: number): ValidationResult {
     const { written } = encoder.encodeInto(this.#text.slice(this.at, until), utf8Scratch);
     // Local copies, since the loop would otherwise load and check each import at every use.
-    const { close, skipSpace, endNumber, refuse, openArray } = ACTION;
+    const { close, skipSpace, endNumber, refuse, openArray } = PARSER_ACTION;
     const [table, firstState, open] = [TRANSITIONS, LOWEST_STATE, this.#open];
     let state = this.#state;
     for (let at = 0; at < written; at++) {

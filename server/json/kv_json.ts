@@ -19,7 +19,7 @@ export function keyResponseJson(record: KvRecord, revision: number): ChunkedText
 
 /** Like `keyResponseJson`, but yields the JSON in short parts, for streaming. */
 export function keyResponseJsonParts(record: KvRecord, revision: number): Iterable<string> {
-  return keyValueParts(record, `,"revision":${revision}`);
+  return keyValueJsonParts(record, `,"revision":${revision}`);
 }
 
 /**
@@ -33,7 +33,7 @@ export function keyResponseJsonBytes(record: KvRecord, revision: number): Uint8A
   return [
     Buffer.from(`{"key":${keyJson(record.key)},"value":`),
     record.value,
-    Buffer.from(`,${revisionFields(record)},"revision":${revision}}\n`),
+    Buffer.from(`,${revisionAndLeaseJsonFields(record)},"revision":${revision}}\n`),
   ];
 }
 
@@ -88,7 +88,7 @@ export function itemJsonParts(
   record: KvRecord,
   { keysOnly = false }: { readonly keysOnly?: boolean },
 ): string | Generator<string> {
-  if (record.value.length > VALUE_PART_BYTES && !keysOnly) return keyValueParts(record, "");
+  if (record.value.length > VALUE_PART_BYTES && !keysOnly) return keyValueJsonParts(record, "");
   return itemJson(record, { keysOnly }) as string;
 }
 
@@ -99,23 +99,25 @@ export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean
 
 /** Returns the JSON of a key (`KeyValueJson`) without its value. */
 export function keyOnlyItemJson(record: KvRecord): string {
-  return `{"key":${keyJson(record.key)},${revisionFields(record)}}`;
+  return `{"key":${keyJson(record.key)},${revisionAndLeaseJsonFields(record)}}`;
 }
 
 function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
   return withPrefixAndSuffix(valueFields(record), [
     `{"key":${keyJson(record.key)},`,
-    `,${revisionFields(record)}${moreFields}}`,
+    `,${revisionAndLeaseJsonFields(record)}${moreFields}}`,
   ]);
 }
 
-function* keyValueParts(record: KvRecord, moreFields: string): Generator<string> {
+function* keyValueJsonParts(record: KvRecord, moreFields: string): Generator<string> {
   yield `{"key":${keyJson(record.key)},`;
-  yield* valueParts(record);
-  yield `,${revisionFields(record)}${moreFields}}`;
+  yield* valueFieldJsonParts(record);
+  yield `,${revisionAndLeaseJsonFields(record)}${moreFields}}`;
 }
 
-function revisionFields({ createRevision, modRevision, version, lease }: KvRecord): string {
+function revisionAndLeaseJsonFields(
+  { createRevision, modRevision, version, lease }: KvRecord,
+): string {
   return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}` +
     leaseField(lease);
 }
@@ -131,7 +133,7 @@ export function leaseField(lease: number | undefined): string {
 function valueFields({ value, encoding }: KvRecord): ChunkedText {
   switch (encoding) {
     case "text":
-      if (value.length > LONG_TEXT_BYTES) return longTextField(value);
+      if (value.length > LONG_TEXT_BYTES) return longTextValueFieldInSteps(value);
       return `"value":${JSON.stringify(decodeUtf8OrThrow(value))}`;
     case "json":
       return `"value":${decodeUtf8OrThrow(value)}`;
@@ -144,16 +146,18 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
  * Writes the JSON member `value` of a long string in steps, since escaping takes ten times as long
  * as copying.
  */
-function* longTextField(value: Uint8Array): TextSteps {
+function* longTextValueFieldInSteps(value: Uint8Array): TextSteps {
   let json = "";
-  for (const part of valueParts({ value, encoding: "text" })) {
+  for (const part of valueFieldJsonParts({ value, encoding: "text" })) {
     yield WORK_UNITS_PER_STEP;
     json += part;
   }
   return json;
 }
 
-function* valueParts({ value, encoding }: Pick<KvRecord, "value" | "encoding">): Generator<string> {
+function* valueFieldJsonParts(
+  { value, encoding }: Pick<KvRecord, "value" | "encoding">,
+): Generator<string> {
   yield encoding === "json" ? '"value":' : '"value":"';
   for (let start = 0, end; start < value.length; start = end) {
     end = start + VALUE_PART_BYTES;
@@ -183,7 +187,7 @@ export function keyJson(key: Key): string {
  * escaped, so that no byte is lost.
  */
 export function keyText(key: Key): string {
-  if (ASCII.test(key)) return key;
+  if (ONLY_ASCII_PATTERN.test(key)) return key;
   const text = lenientDecoder.decode(keyToBytes(key));
   return text.includes("\ufffd") ? escapeBytes(key) : text;
 }
@@ -199,4 +203,4 @@ function decodeUtf8OrThrow(bytes: Uint8Array): string {
 const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 // deno-lint-ignore no-control-regex -- the range of ASCII begins with them
-const ASCII = /^[\x00-\x7f]*$/;
+const ONLY_ASCII_PATTERN = /^[\x00-\x7f]*$/;

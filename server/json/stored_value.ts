@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ByteSlab } from "@raftkv/core/codec";
 import type { FailureCode } from "@raftkv/core/api";
-import { freeBytes } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/internal";
 import type { ValueEncoding } from "@raftkv/core/kv";
 import { ExactNumber, RawJson } from "./raw_json.ts";
 
@@ -33,7 +33,7 @@ export interface ValueRejection {
  *
  * @param given The value as `JsonBuilder` has parsed it, or raw bytes; undefined if it is missing.
  */
-export function storedValueOf(
+export function toStoredValueOrRejection(
   given: unknown,
   options: { readonly isBase64: boolean },
 ): StoredValue | ValueRejection {
@@ -61,7 +61,7 @@ function bytesOf(given: unknown): StoredValue | ValueRejection {
 
 function toStoredTextOrJson(given: unknown): StoredValue | ValueRejection {
   if (typeof given === "string" && given.isWellFormed()) {
-    return { value: utf8Of(given), encoding: "text" };
+    return { value: encodeUtf8InSlab(given), encoding: "text" };
   }
   const value = compactJsonBytes(given, VALUE_DEPTH_MAX);
   return value === null
@@ -79,7 +79,7 @@ function compactJsonBytes(value: unknown, depthMax: number): Uint8Array | null {
   if (value instanceof ExactNumber) return encoder.encode(value.source);
   if (!(value instanceof RawJson)) return encoder.encode(JSON.stringify(value));
   if (value.depth > depthMax) return null;
-  const bytes = utf8Of(value.source);
+  const bytes = encodeUtf8InSlab(value.source);
   return value.isCompact ? bytes : stripJsonWhitespace(bytes);
 }
 
@@ -106,11 +106,11 @@ function isSpace(byte: number): boolean {
  * Encodes a value as UTF-8, in memory for short-lived data: the bytes are needed only until their
  * command has been encoded.
  */
-export function utf8Of(text: string): Uint8Array {
+export function encodeUtf8InSlab(text: string): Uint8Array {
   const reserved = valueSlab.reserve(text.length);
   if (encoder.encodeInto(text, reserved).read === text.length) return valueSlab.keep(reserved);
   // The text is not ASCII, so it needs more than one byte per character.
-  freeBytes(reserved);
+  freeIfTransient(reserved);
   const bytes = valueSlab.keep(valueSlab.reserve(Buffer.byteLength(text)));
   encoder.encodeInto(text, bytes);
   return bytes;

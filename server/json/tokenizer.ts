@@ -4,13 +4,13 @@
 export const NO_NUMBER = -1;
 
 /** A range of positions in the text, from `from` up to but not including `until`. */
-export interface Span {
+export interface TextRange {
   readonly from: number;
   readonly until: number;
 }
 
 /** Returns the first position without white space, at most `until`. */
-export function skipWhitespace(text: string, { from, until }: Span): number {
+export function skipWhitespace(text: string, { from, until }: TextRange): number {
   let at = from;
   for (; at < until; at++) {
     const code = text.charCodeAt(at);
@@ -23,7 +23,7 @@ export function skipWhitespace(text: string, { from, until }: Span): number {
  * Scans the inside of a JSON string, and returns the position of the closing quote or of the first
  * invalid character. It stops at `until`, or after an escape that crosses `until`.
  */
-export function stringContentEnd(text: string, { from, until }: Span): number {
+export function stringContentEnd(text: string, { from, until }: TextRange): number {
   let at = from;
   let plain = 0;
   while (at < until) {

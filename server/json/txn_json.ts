@@ -26,18 +26,22 @@ export function* deleteRangeResponseJson(
 
 /** Writes the JSON member `prevKvs` with a leading comma; empty if the client did not ask for it. */
 function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextSteps {
-  return prevKvs === undefined ? "" : `,"prevKvs":[${yield* joinWithCommas(prevKvs, recordJson)}]`;
+  return prevKvs === undefined
+    ? ""
+    : `,"prevKvs":[${yield* joinWithCommas(prevKvs, recordOrNullJson)}]`;
 }
 
 /** Returns the JSON member `prevKv` with a leading comma; empty if the client did not ask for it. */
 export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
-  return prevKv === undefined ? "" : withPrefixAndSuffix(recordJson(prevKv), [',"prevKv":', ""]);
+  return prevKv === undefined
+    ? ""
+    : withPrefixAndSuffix(recordOrNullJson(prevKv), [',"prevKv":', ""]);
 }
 
 function operationResultJson(result: OperationResult): ChunkedText {
   switch (result.kind) {
     case "get":
-      return withPrefixAndSuffix(recordJson(result.record), ['{"get":{"kv":', "}}"]);
+      return withPrefixAndSuffix(recordOrNullJson(result.record), ['{"get":{"kv":', "}}"]);
     case "put":
       return withPrefixAndSuffix(prevKvField(result.prevKv), [
         `{"put":{${writtenRevisionFields(result)}${leaseField(result.lease)}`,
@@ -60,18 +64,18 @@ function* deleteResultJson({ deleted, prevKvs }: DeleteResult): TextSteps {
   return `{"delete":{"deleted":${deleted}${yield* prevKvsField(prevKvs)}}}`;
 }
 
-function* rangeJson({ records, count, more, keysOnly }: ResultOf<"range">): TextSteps {
+function* rangeJson({ records, count, more, keysOnly }: OperationResultOfKind<"range">): TextSteps {
   const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
   return `{"range":{"items":[${items}],"count":${count},"more":${more}}}`;
 }
 
-function* nestedTxnResultJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
+function* nestedTxnResultJson({ succeeded, results }: OperationResultOfKind<"commit">): TextSteps {
   const responses = yield* joinWithCommas(results, operationResultJson);
   return `{"txn":{"succeeded":${succeeded},"responses":[${responses}]}}`;
 }
 
-type ResultOf<Kind> = Extract<OperationResult, { readonly kind: Kind }>;
-type DeleteResult = ResultOf<"delete">;
+type OperationResultOfKind<Kind> = Extract<OperationResult, { readonly kind: Kind }>;
+type DeleteResult = OperationResultOfKind<"delete">;
 
 /** Returns the JSON members `createRevision`, `modRevision` and `version` of a written key. */
 export function writtenRevisionFields(written: {
@@ -83,6 +87,6 @@ export function writtenRevisionFields(written: {
   return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}`;
 }
 
-function recordJson(record: KvRecord | null): ChunkedText {
+function recordOrNullJson(record: KvRecord | null): ChunkedText {
   return record === null ? "null" : itemJson(record, { keysOnly: false });
 }

@@ -23,7 +23,7 @@ import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
 import { execute } from "../service/calls/service_call.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
-import { type DatabaseCall, type DatabaseNode, readLinearizably } from "./call.ts";
+import { type DatabaseCall, type DatabaseServingNode, readLinearizably } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
@@ -33,7 +33,7 @@ type WriteSender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
 
 /** Serves the atomic writes of Deno KV that reach one node. */
 export class AtomicWrites {
-  readonly #node: DatabaseNode;
+  readonly #node: DatabaseServingNode;
   readonly #sessions: SessionPool;
   /** Limits the total size of the large writes that are being proposed at the same time. */
   readonly #largeWrites = new Semaphore(LARGE_WRITES_IN_FLIGHT_BYTES_MAX);
@@ -45,7 +45,7 @@ export class AtomicWrites {
   #pending = 0;
   #isDraining = false;
 
-  constructor(node: DatabaseNode) {
+  constructor(node: DatabaseServingNode) {
     this.#node = node;
     // The session is opened in a single attempt with the default timeout. Unlike a retried write, a
     // second attempt would not share the log entry of the first, and so would lose its late result.
@@ -73,7 +73,7 @@ export class AtomicWrites {
       await this.#checkBeforeProposal(
         call,
         command,
-        sendHead !== undefined && hasRefusableMutation(command),
+        sendHead !== undefined && hasMutationThatCanFail(command),
       );
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
@@ -91,7 +91,7 @@ export class AtomicWrites {
    * it sends the response headers to its own client.
    */
   async dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    await this.#checkBeforeProposal(call, command, hasRefusableMutation(command));
+    await this.#checkBeforeProposal(call, command, hasMutationThatCanFail(command));
     await this.#checkQuota(call, command);
   }
 
@@ -154,7 +154,7 @@ export class AtomicWrites {
     if (
       !await this.#largeWrites.acquireWithin(sizeBytes, {
         clock,
-        waitMsMax: timeoutMs * QUEUE_TIMEOUT_SHARE,
+        waitMsMax: timeoutMs * TIMEOUT_FRACTION_FOR_QUEUEING,
       })
     ) {
       throw new ApiError("overloaded");
@@ -271,7 +271,7 @@ function toAtomicWriteOutput({ succeeded, revision, results }: TxnResponse): Ato
   return { status: STATUS.checkFailure, failedChecks };
 }
 
-function hasRefusableMutation({ mutations }: AtomicWriteCommand): boolean {
+function hasMutationThatCanFail({ mutations }: AtomicWriteCommand): boolean {
   return mutations.some((mutation) => "operand" in mutation || mutation.kind === "delete_prefix");
 }
 
@@ -303,7 +303,7 @@ const SMALL_WRITE_BYTES_MAX = 16_384;
  * The fraction of its timeout for which a large write may wait behind other large ones. A write
  * that starts later risks an unknown outcome.
  */
-const QUEUE_TIMEOUT_SHARE = 2 / 3;
+const TIMEOUT_FRACTION_FOR_QUEUEING = 2 / 3;
 const NODE_AS_SENDER: WriteSender = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
   timeoutMs: TIMEOUT_MS_DEFAULT,

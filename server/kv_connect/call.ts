@@ -8,7 +8,7 @@ import type { Database } from "./database.ts";
 import type { Semaphore } from "../flow/mod.ts";
 
 /** The node that serves the databases. */
-export interface DatabaseNode {
+export interface DatabaseServingNode {
   readonly service: StoreService;
   readonly machine: KvStateMachine;
   /**
@@ -25,7 +25,7 @@ export interface DatabaseNode {
 
 /** A request to a database. */
 export interface DatabaseCall {
-  readonly node: DatabaseNode;
+  readonly node: DatabaseServingNode;
   readonly database: Database;
   readonly caller: Caller;
   /** Identifies the request's connection, if it has one. */

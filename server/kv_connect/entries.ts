@@ -20,7 +20,7 @@ import {
   wrapOpaque,
 } from "@raftkv/core/kv";
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
-import { utf8Of } from "../json/stored_value.ts";
+import { encodeUtf8InSlab } from "../json/stored_value.ts";
 import type { DatabaseCall } from "./call.ts";
 import { type Steps, workUnitsForBytes } from "../steps.ts";
 import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
@@ -61,7 +61,7 @@ export function* toKvEntry(
   yield workUnitsForBytes(record.value.length);
   const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
     ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
-    : wireValueOf(record);
+    : toKvConnectValue(record);
   let value = data;
   if (isSerialized(record)) value = asFormat15(isDenoClient ? yield* withoutNodeForms(data) : data);
   return { key, value, encoding, versionstamp: versionstampOf(record.modRevision) };
@@ -96,12 +96,12 @@ function* v8ToTextOrJson(v8: Uint8Array): Steps<EncodedValue | null> {
   const readable = yield* readableOfV8(v8);
   if (readable === null || readable.text.length > LIMITS.valueBytesMax) return null;
   const { encoding, text } = readable;
-  const value = utf8Of(text);
+  const value = encodeUtf8InSlab(text);
   if (value.length > LIMITS.valueBytesMax) return null;
   return encoding === "text" || u64In(value) === null ? { encoding, value } : null;
 }
 
-function wireValueOf({ encoding, value }: EncodedValue): Required<KvValue> {
+function toKvConnectValue({ encoding, value }: EncodedValue): Required<KvValue> {
   if (encoding === "bytes") return unwrapOpaque(value);
   const u64 = encoding === "json" ? u64In(value) : null;
   if (u64 !== null) {

@@ -1,7 +1,7 @@
 // Reads and writes of Deno KV as messages, for WebSockets and for the node's own program.
 // docs/websocket.md describes them.
 
-import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
 import * as z from "zod";
 import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/fields.ts";
@@ -12,12 +12,12 @@ import { finishSteps, runSteps } from "../steps.ts";
 import { LINEARIZABLE } from "./call.ts";
 import type { Databases } from "./databases.ts";
 import {
+  decodeReadToStoreRanges,
+  decodeWriteToStoreCommand,
   READ_TIMEOUT_MS_DEFAULT,
-  translateRead,
-  translateWrite,
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "./requests.ts";
-import { readAuthorizedRanges } from "./snapshot_read.ts";
+import { readRangesAlreadyAuthorized } from "./snapshot_read.ts";
 
 /**
  * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
@@ -34,8 +34,8 @@ const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
   } catch {
     return addZodIssue(context, "is not base64");
   }
-  if (bytes.length <= MESSAGE_BYTES_MAX) return bytes;
-  const problem = `has more than ${MESSAGE_BYTES_MAX / 1_024} KiB: use HTTP`;
+  if (bytes.length <= WEBSOCKET_REQUEST_BYTES_MAX) return bytes;
+  const problem = `has more than ${WEBSOCKET_REQUEST_BYTES_MAX / 1_024} KiB: use HTTP`;
   return addZodIssue(context, problem, { code: "body_too_large" });
 });
 
@@ -55,7 +55,7 @@ const ATOMIC_WRITE_SCHEMA = messageSchema("atomicWrite", {
  * The result of a read whose response is too large for a message. Such a response needs reserved
  * memory and streaming, which only HTTP has.
  */
-const TOO_LARGE_RESULT: ServiceResponse = { json: '{"isLarge":true}' };
+const READ_TOO_LARGE_RESPONSE: ServiceResponse = { json: '{"isLarge":true}' };
 
 /** Returns the message operations for Deno KV: `snapshotRead` and `atomicWrite`. */
 export function denoKvOperations(
@@ -67,7 +67,7 @@ export function denoKvOperations(
         fields,
       );
     const database = databaseOf(name);
-    const wanted = finishSteps(translateRead(database, message));
+    const wanted = finishSteps(decodeReadToStoreRanges(database, message));
     return {
       kind: "read",
       needs: wanted,
@@ -75,8 +75,10 @@ export function denoKvOperations(
       timeoutMs,
       async respond(store, { caller }) {
         const call = { node, database, caller, timeoutMs, isDenoClient: false };
-        const output = await readAuthorizedRanges(call, { store, wanted });
-        return output instanceof Uint8Array ? base64MessageResponse(output) : TOO_LARGE_RESULT;
+        const output = await readRangesAlreadyAuthorized(call, { store, wanted });
+        return output instanceof Uint8Array
+          ? base64MessageResponse(output)
+          : READ_TOO_LARGE_RESPONSE;
       },
     };
   };
@@ -91,7 +93,7 @@ export function denoKvOperations(
       needs: { kind: "token" },
       async respond({ host }, caller) {
         const call = { node, database, caller, connection, timeoutMs, isDenoClient: false };
-        const { command } = await runSteps(translateWrite(database, message), host);
+        const { command } = await runSteps(decodeWriteToStoreCommand(database, message), host);
         const named = { ...command, ...requestKeyOf(request) };
         const output = await writes.write(call, named, { sendHead: undefined });
         return base64MessageResponse(ATOMIC_WRITE_OUTPUT.encode(output));

@@ -23,7 +23,7 @@ export const READ_TIMEOUT_MS_DEFAULT = 5_000;
 export const WRITE_TIMEOUT_MS_DEFAULT = 30_000;
 
 /** Decodes a `SnapshotRead` message, and translates its ranges into ranges of the store. */
-export function* translateRead(
+export function* decodeReadToStoreRanges(
   database: Database,
   body: Uint8Array,
 ): Steps<readonly RequestedRange[]> {
@@ -31,7 +31,7 @@ export function* translateRead(
 }
 
 /** Decodes an `AtomicWrite` message, and returns it together with the store command that it becomes. */
-export function* translateWrite(
+export function* decodeWriteToStoreCommand(
   database: Database,
   body: Uint8Array,
 ): Steps<{ readonly write: AtomicWrite; readonly command: AtomicWriteCommand }> {

@@ -58,7 +58,7 @@ export function* translateReadRanges(
  * A read whose response is too large to encode at once. It is encoded later, from an immutable view
  * of the store.
  */
-export interface LargeRead {
+export interface DeferredLargeResponse {
   /** The approximate size of the response. */
   readonly sizeBytes: number;
   /** The size of the largest value in the response. */
@@ -73,26 +73,26 @@ export interface LargeRead {
 }
 
 /**
- * Reads ranges linearizably. Returns the encoded response if it is small, and else a `LargeRead`.
+ * Reads ranges linearizably. Returns the encoded response if it is small, and else a `DeferredLargeResponse`.
  *
  * @throws {ApiError} if the values are too large, or the read fails
  */
 export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly RequestedRange[],
-): Promise<Uint8Array | LargeRead> {
+): Promise<Uint8Array | DeferredLargeResponse> {
   return readLinearizably(call, {
     needs: wanted,
-    respond: (store) => readAuthorizedRanges(call, { store, wanted }),
+    respond: (store) => readRangesAlreadyAuthorized(call, { store, wanted }),
   });
 }
 
 /** Like `snapshotRead`, for a caller that has already passed the permission and consistency checks. */
-export function readAuthorizedRanges(
+export function readRangesAlreadyAuthorized(
   call: DatabaseCall,
   ranges: { readonly store: KvReader; readonly wanted: readonly RequestedRange[] },
-): Promise<Uint8Array | LargeRead> {
-  return new RangeReader(call, ranges).begin();
+): Promise<Uint8Array | DeferredLargeResponse> {
+  return new SnapshotReadEncoder(call, ranges).begin();
 }
 
 /** A store record, with its key in Deno KV's encoding. */
@@ -105,7 +105,7 @@ interface FoundEntry {
  * Reads the ranges of one request page by page. Before it pauses, it switches to an immutable view
  * of the store, so that all pages are from one revision.
  */
-class RangeReader implements LargeRead {
+class SnapshotReadEncoder implements DeferredLargeResponse {
   sizeBytes = 0;
   valueBytesMax = 0;
   readonly #call: DatabaseCall;
@@ -127,7 +127,7 @@ class RangeReader implements LargeRead {
     this.#reader = store;
   }
 
-  begin(): Promise<Uint8Array | LargeRead> {
+  begin(): Promise<Uint8Array | DeferredLargeResponse> {
     return this.#run(this.#encodeIfSmall());
   }
 
@@ -153,7 +153,7 @@ class RangeReader implements LargeRead {
   };
 
   /** Finds the size of the response, and encodes it if it is small. */
-  *#encodeIfSmall(): Steps<Uint8Array | LargeRead> {
+  *#encodeIfSmall(): Steps<Uint8Array | DeferredLargeResponse> {
     const ranges: FoundEntry[][] = [];
     let valueBytes = 0;
     for (const wanted of this.#wanted) {
@@ -192,7 +192,7 @@ class RangeReader implements LargeRead {
       }
       ranges.push(wanted.asked.countOnly === true ? this.#countOf(wanted) : { values });
     }
-    const output = { ranges, ...SUCCESS };
+    const output = { ranges, ...SUCCESS_OUTPUT_FIELDS };
     return this.sizeBytes > RESPONSE_MEMORY_WINDOW_BYTES
       ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
       : SNAPSHOT_READ_OUTPUT.encode(output);
@@ -230,7 +230,7 @@ class RangeReader implements LargeRead {
         }
       }
     }
-    chunk.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS));
+    chunk.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS_OUTPUT_FIELDS));
     yield chunk.finish();
   }
 
@@ -295,7 +295,7 @@ class RangeReader implements LargeRead {
   }
 }
 
-const SUCCESS = { readIsStronglyConsistent: true, status: STATUS.success };
+const SUCCESS_OUTPUT_FIELDS = { readIsStronglyConsistent: true, status: STATUS.success };
 /** The Protocol Buffers tag of the response's field `ranges`. */
 const RANGES_PROTOBUF_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */

@@ -7,16 +7,16 @@ import { JsonReader, type JsonSink } from "../json/json_reader.ts";
 import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /** An array, or an object as a map. */
-type Container = unknown[] | Map<string, unknown>;
+type JsonArrayOrMap = unknown[] | Map<string, unknown>;
 
 /**
  * Serializes a value that `JSON.parse` has returned in V8's format. `sizeBytes` is the size of its
  * JSON text.
  */
 export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
-  const writer = new V8Writer(slab.reserve(2 * sizeBytes + 32));
+  const writer = new V8Writer(v8OutputSlab.reserve(2 * sizeBytes + 32));
   writeJsonValue(value, writer);
-  return slab.keep(writer.finish());
+  return v8OutputSlab.keep(writer.finish());
 }
 
 /** Serializes the value of a large JSON text in steps. */
@@ -25,7 +25,7 @@ export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
   if (!isContainer(tree)) return v8OfJson(tree, json.length);
   const writer = new V8Writer(json.length);
   let steppedBytes = 0;
-  function* write(container: Container): Steps<void> {
+  function* write(container: JsonArrayOrMap): Steps<void> {
     writer.write(
       Array.isArray(container)
         ? { kind: "array", length: container.length, isSparse: false }
@@ -45,23 +45,23 @@ export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
   return writer.finish();
 }
 
-function isContainer(value: unknown): value is Container {
+function isContainer(value: unknown): value is JsonArrayOrMap {
   return typeof value === "object" && value !== null;
 }
 
 /** Parses JSON in steps, like `JSON.parse`, but with a `Map` for each object. */
 function* parseJsonWithMaps(json: string): Steps<unknown> {
-  const builder = new TreeBuilder(json);
+  const builder = new JsonTreeBuilder(json);
   const reader = new JsonReader(json, builder);
   do yield WORK_UNITS_PER_STEP; while (!reader.read(STEP_BYTES));
   return builder.top[0];
 }
 
-class TreeBuilder implements JsonSink {
+class JsonTreeBuilder implements JsonSink {
   /** Receives the outermost value. */
   readonly top: unknown[] = [];
   readonly #json: string;
-  readonly #open: Container[] = [this.top];
+  readonly #open: JsonArrayOrMap[] = [this.top];
   #name = "";
   /** The parts of a string that has not ended. */
   #begun = "";
@@ -114,4 +114,4 @@ class TreeBuilder implements JsonSink {
   }
 }
 
-const slab = new ByteSlab();
+const v8OutputSlab = new ByteSlab();

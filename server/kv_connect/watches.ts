@@ -24,7 +24,7 @@ export async function openWatch(
     ({ kind: "key", mode: "read", key: database.keyOf(tuple), tuple }) as const
   );
   await readLinearizably(call, { needs: keys, respond: () => {} });
-  const session = new WatchSession(service, caller, NO_MESSAGES_FORMAT);
+  const session = new WatchSession(service, caller, CHANGE_SIGNAL_ONLY_FORMAT);
   session.countWatches = () => 1;
   const next = machine.revision + 1;
   for (const [id, { key }] of keys.entries()) {
@@ -93,7 +93,7 @@ function* encodeKeyState(key: Key, tuple: string, call: DatabaseCall): Steps<Uin
 /**
  * A watch format that builds no messages: a KV Connect watch only needs to know that a key has changed.
  */
-const NO_MESSAGES_FORMAT: WatchFormat<void> = {
+const CHANGE_SIGNAL_ONLY_FORMAT: WatchFormat<void> = {
   nameOf: () => "none",
   isBatched: false,
   *build() {},

@@ -93,11 +93,11 @@ function storeKeyOfMutation(database: Database, mutation: Mutation): Key {
   return isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
 }
 
-interface ValueFormat {
+interface OpaqueValueOption {
   readonly isOpaque: boolean;
 }
 
-function* toKeyMutation(key: Key, mutation: Mutation, form: ValueFormat): Steps<KeyMutation> {
+function* toKeyMutation(key: Key, mutation: Mutation, form: OpaqueValueOption): Steps<KeyMutation> {
   const { value = {}, expireAtMs = 0 } = mutation;
   const kind = mutationKindOf(mutation);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
@@ -119,7 +119,7 @@ function* toKeyMutation(key: Key, mutation: Mutation, form: ValueFormat): Steps<
 
 function* toStoredSumBound(
   data: Uint8Array | undefined,
-  form: ValueFormat,
+  form: OpaqueValueOption,
 ): Steps<EncodedValue | null> {
   if (data === undefined || data.length === 0) return null;
   return yield* toStoredValue({ data, encoding: ENCODING.v8 }, form);

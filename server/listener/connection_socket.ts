@@ -2,8 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
-import { freeBytes } from "@raftkv/core/internal";
-import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
+import { freeIfTransient } from "@raftkv/core/internal";
+import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../flow/mod.ts";
 import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "./connection.ts";
 import { groupPartsForWrites, joinParts } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
@@ -49,7 +49,7 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
   /** Stops counting the bytes of a ping or pong as part of an incomplete message. */
   onControlFrame(sizeBytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - sizeBytes);
-    if (this.heldBytes <= UNTIMED_MESSAGE_BYTES_MAX) this.deadlineMs = Infinity;
+    if (this.heldBytes <= NO_DEADLINE_MESSAGE_BYTES_MAX) this.deadlineMs = Infinity;
   }
 
   expire(): void {
@@ -65,7 +65,9 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
   }
 
   override _read(): void {
-    if (this.heldBytes > UNRESERVED_BYTES) this.#reservation ??= this.#options?.budget?.reserve();
+    if (this.heldBytes > READ_BEFORE_RESERVING_BYTES_MAX) {
+      this.#reservation ??= this.#options?.budget?.reserve();
+    }
     if (this.#reservation === undefined) this.#receive();
     else this.#reservation.ready.then(() => this.#receive()).catch((error) => this.destroy(error));
   }
@@ -82,7 +84,7 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
   #countReceived(sizeBytes: number): void {
     if (this.#options === null) return;
     const { clock, limits, onReceived } = this.#options;
-    if ((this.heldBytes += sizeBytes) > UNTIMED_MESSAGE_BYTES_MAX) {
+    if ((this.heldBytes += sizeBytes) > NO_DEADLINE_MESSAGE_BYTES_MAX) {
       this.deadlineMs = Math.min(this.deadlineMs, clock.nowMs + limits.requestMsMax);
       onReceived?.(sizeBytes);
     }
@@ -109,7 +111,7 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
 
   #writeJoined(parts: readonly Uint8Array[]): Promise<void> {
     const bytes = joinParts(parts);
-    return writeAll(this.#stream, bytes).then(() => freeBytes(bytes));
+    return writeAll(this.#stream, bytes).then(() => freeIfTransient(bytes));
   }
 
   override _final(onDone: DoneCallback): void {
@@ -126,4 +128,4 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
 type DoneCallback = (error?: Error | null) => void;
 
 /** An unfinished message up to this size has no deadline. */
-const UNTIMED_MESSAGE_BYTES_MAX = 16_384;
+const NO_DEADLINE_MESSAGE_BYTES_MAX = 16_384;

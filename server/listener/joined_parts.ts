@@ -1,7 +1,7 @@
 // Joins the parts of a body or a write in memory that can be freed.
 
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
 
 /**
  * The most bytes that are copied in order to save a socket write. Copying this much costs about as
@@ -10,7 +10,7 @@ import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
 export const JOINED_BYTES_MAX = 262_144;
 
 /** Returns the total size of all parts. */
-export function sizeBytesOf(parts: readonly Uint8Array[]): number {
+export function totalBytesOfParts(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }
 
@@ -34,7 +34,7 @@ export function groupPartsForWrites(parts: readonly Uint8Array[]): Uint8Array[][
 
 /** Concatenates parts into a new buffer, which the caller may free. */
 export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = joinSlab.keep(joinSlab.reserve(sizeBytesOf(parts)));
+  const whole = joinSlab.keep(joinSlab.reserve(totalBytesOfParts(parts)));
   let at = 0;
   for (const part of parts) {
     whole.set(part, at);
@@ -49,19 +49,19 @@ const joinSlab = new ByteSlab();
  * Returns a writer with the same content that can take `moreBytes` more. If it replaces `writer`
  * with a larger one, it frees the old memory.
  */
-export function withCapacity(writer: ByteWriter, moreBytes: number): ByteWriter {
+export function growWriterIfNeeded(writer: ByteWriter, moreBytes: number): ByteWriter {
   const sizeBytes = writer.sizeBytes + moreBytes;
   if (sizeBytes <= SELF_GROWING_WRITER_BYTES_MAX) return writer;
   const written = writer.peek(0);
   if (sizeBytes <= written.buffer.byteLength) return writer;
   const larger = new ByteWriter(allocateTransientBytes(2 * sizeBytes));
   larger.raw(written);
-  freeBytes(written);
+  freeIfTransient(written);
   return larger;
 }
 
 /**
- * Up to this size, `withCapacity` lets a `ByteWriter` grow by itself, in ordinary memory that is never
+ * Up to this size, `growWriterIfNeeded` lets a `ByteWriter` grow by itself, in ordinary memory that is never
  * freed explicitly.
  */
 export const SELF_GROWING_WRITER_BYTES_MAX = 16_384;

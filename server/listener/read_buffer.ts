@@ -1,6 +1,6 @@
 // The buffer into which a connection reads when the size of the next input is unknown.
 
-import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
 
 /**
  * A read buffer that adapts its size. It is large only while reads keep filling it. Once a read has
@@ -8,7 +8,7 @@ import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
  */
 export class ReadBuffer<Result> {
   readonly #consume: (bytes: Uint8Array) => Result;
-  #kept: Uint8Array = new Uint8Array(SMALL_BYTES);
+  #kept: Uint8Array = new Uint8Array(SMALL_BUFFER_BYTES);
   /** The buffer for the next read. */
   space: Uint8Array = this.#kept;
 
@@ -23,16 +23,16 @@ export class ReadBuffer<Result> {
     const result = this.#consume(space.subarray(0, sizeBytes));
     if (sizeBytes < space.length) {
       this.space = this.#kept;
-      if (space !== this.#kept) freeBytes(space);
-    } else if (sizeBytes === SMALL_BYTES) {
-      this.space = this.#kept = new Uint8Array(MEDIUM_BYTES);
-    } else if (sizeBytes === MEDIUM_BYTES) {
-      this.space = allocateTransientBytes(LARGE_BYTES);
+      if (space !== this.#kept) freeIfTransient(space);
+    } else if (sizeBytes === SMALL_BUFFER_BYTES) {
+      this.space = this.#kept = new Uint8Array(MEDIUM_BUFFER_BYTES);
+    } else if (sizeBytes === MEDIUM_BUFFER_BYTES) {
+      this.space = allocateTransientBytes(LARGE_BUFFER_BYTES);
     }
     return result;
   }
 }
 
-const SMALL_BYTES = 4_096;
-const MEDIUM_BYTES = 16_384;
-const LARGE_BYTES = 65_536;
+const SMALL_BUFFER_BYTES = 4_096;
+const MEDIUM_BUFFER_BYTES = 16_384;
+const LARGE_BUFFER_BYTES = 65_536;

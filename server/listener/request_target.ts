@@ -29,9 +29,9 @@ export function parseRequestTarget(url: string): RequestTarget {
  * for the node and another for them.
  */
 export function ambiguousPathFailure(path: string): ApiError | null {
-  const reason = AMBIGUOUS_SEGMENT.test(path)
+  const reason = DOT_SEGMENT_PATTERN.test(path)
     ? "A path segment must not be . or ..; write the slashes of a key as %2F."
-    : NOT_A_PATH_CHARACTER.test(path)
+    : INVALID_PATH_CHARACTER_PATTERN.test(path)
     ? "A path must be visible ASCII without # and \\; write other characters percent-encoded."
     : null;
   if (reason === null) return null;
@@ -48,5 +48,5 @@ function authorityEnd(url: string, from: number): number {
   return mark < 0 || slash < mark ? slash : mark;
 }
 
-const AMBIGUOUS_SEGMENT = /\/(?:\.|%2e){1,2}(?:\/|$)/i;
-const NOT_A_PATH_CHARACTER = /[^!-~]|[#\\]/;
+const DOT_SEGMENT_PATTERN = /\/(?:\.|%2e){1,2}(?:\/|$)/i;
+const INVALID_PATH_CHARACTER_PATTERN = /[^!-~]|[#\\]/;

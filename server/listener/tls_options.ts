@@ -17,7 +17,7 @@ const OPTIONS_BY_CERTIFICATES = new WeakMap<
  *
  * @param version The only version to accept; TLS 1.2 and 1.3 if not given.
  */
-export function serverOptionsOf(
+export function cachedTlsServerOptions(
   certificates: Certificates,
   version?: SecureVersion,
 ): TLSSocketOptions {

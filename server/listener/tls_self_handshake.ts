@@ -4,9 +4,9 @@
 import { once } from "node:events";
 import { duplexPair } from "node:stream";
 import { TLSSocket } from "node:tls";
-import { handshakeAsClient, peerChainOf } from "@raftkv/transport/internal";
+import { peerChainOf, unverifiedClientHandshake } from "@raftkv/transport/internal";
 import type { Handshake } from "../auth/certificate_validator.ts";
-import { serverOptionsOf } from "./tls_options.ts";
+import { cachedTlsServerOptions } from "./tls_options.ts";
 
 /** Runs both sides of a handshake with the options of real connections. */
 export const handshakeWithItself: Handshake = async (certificates, options) => {
@@ -18,12 +18,12 @@ export const handshakeWithItself: Handshake = async (certificates, options) => {
   const [near, far] = duplexPair();
   for (const end of [near, far]) opened.defer(() => end.on("error", () => {}).destroy());
   try {
-    const server = new TLSSocket(far, { ...serverOptionsOf(certificates), isServer: true });
+    const server = new TLSSocket(far, { ...cachedTlsServerOptions(certificates), isServer: true });
     opened.defer(() => server.destroy());
     for (const event of ["error", "_tlsError"]) server.on(event, (error) => failed.abort(error));
     const own = isClient ? { cert, key } : {};
     const [client] = await Promise.all([
-      handshakeAsClient({ socket: near, ca: trusted ?? cert, ...own }, signal),
+      unverifiedClientHandshake({ socket: near, ca: trusted ?? cert, ...own }, signal),
       once(server, "secure", { signal }),
     ]);
     opened.defer(() => client.destroy());

@@ -8,7 +8,7 @@ import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_co
 import type { Certificates } from "../config/credential_files.ts";
 import { HANDSHAKE_COST } from "../flow/limits.ts";
 import type { Admit } from "../flow/mod.ts";
-import { serverOptionsOf } from "./tls_options.ts";
+import { cachedTlsServerOptions } from "./tls_options.ts";
 import { HANDSHAKE_RECORD_TYPE, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
 
@@ -65,7 +65,7 @@ export class TlsServer {
     const second = await readByte(raw);
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
-    const options = serverOptionsOf(certificates);
+    const options = cachedTlsServerOptions(certificates);
     const secure = await stream.handshake(
       offersHttp2 ? options : { ...options, ALPNProtocols: ["http/1.1"] },
       Uint8Array.of(first, second),
@@ -106,11 +106,13 @@ export class TlsServer {
     if (!socket.isSessionReused() || shown.chain().length === 0) return [];
     if (this.#clients.verify(shown).kind === "accepted") return [];
     const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
-    const full = serverOptionsOf(certificates, otherVersion);
+    const full = cachedTlsServerOptions(certificates, otherVersion);
     // A client that lacks the other TLS version drops its session after the fatal alert (RFC 5246,
     // section 7.2.2). But where no certificate is required, it may be served with the session that
     // it has.
-    return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
+    return this.#credentials.tlsMode === "mutual"
+      ? [full]
+      : [full, cachedTlsServerOptions(certificates)];
   }
 }
 

@@ -25,7 +25,7 @@ import type { ByteStream } from "../host/host.ts";
  * which to restart it, to be tried in order; an empty list lets it go on. A handshake that cannot be
  * restarted, as after a HelloRetryRequest, fails unless the list is empty or includes its own options.
  */
-export type HandshakeCheck = (socket: TLSSocket) => TLSSocketOptions[];
+export type ChooseHandshakeRestartOptions = (socket: TLSSocket) => TLSSocketOptions[];
 
 /**
  * The state of a TLS handshake that can still be restarted, because the server has sent nothing yet.
@@ -34,7 +34,7 @@ interface RestartableHandshake {
   /** The client's hello, as far as it has arrived. */
   readonly received: ByteWriter;
   /** Decides whether to restart the handshake; null once it has been called. */
-  check: HandshakeCheck | null;
+  check: ChooseHandshakeRestartOptions | null;
   alternatives: TLSSocketOptions[];
 }
 
@@ -83,7 +83,7 @@ export class TlsStream implements ByteStream {
   async handshake(
     options: TLSSocketOptions,
     first: Uint8Array,
-    check: HandshakeCheck | null = null,
+    check: ChooseHandshakeRestartOptions | null = null,
   ): Promise<TLSSocket> {
     this.#restartable = { received: new ByteWriter(), check, alternatives: [options] };
     this.#saveHello(first);

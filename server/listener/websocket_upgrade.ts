@@ -44,7 +44,8 @@ function subprotocolFailure(offer: string | undefined): ApiError | null {
   const names = offer.split(",").map((name) => name.trim());
   return names.includes(SUBPROTOCOL)
     ? null
-    : new ApiError("invalid_argument", UNSUPPORTED_SUBPROTOCOL);
+    : new ApiError("invalid_argument", UNSUPPORTED_SUBPROTOCOL_MESSAGE);
 }
 
-const UNSUPPORTED_SUBPROTOCOL = `None of the offered subprotocols is supported: Use ${SUBPROTOCOL}`;
+const UNSUPPORTED_SUBPROTOCOL_MESSAGE =
+  `None of the offered subprotocols is supported: Use ${SUBPROTOCOL}`;

@@ -8,4 +8,4 @@
 export { EventLog, type EventLogOptions, formatLine, type LogLine } from "./event_log.ts";
 export { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
 export { eventToReport, type NodeReport } from "./reports.ts";
-export { describeReport, describeSkew, describeUnreachable } from "./sentences.ts";
+export { describeClockSkew, describeReport, describeUnreachable } from "./sentences.ts";

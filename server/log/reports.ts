@@ -17,14 +17,14 @@ export type NodeReport =
   | { readonly event: "short_of_room" }
   | { readonly event: "has_room" }
   | { readonly event: "joining"; readonly url: string; readonly problem: string }
-  | AsReport<Extract<NodeEvent, { kind: "join_stalled" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "join_stalled" }>>
   | { readonly event: "joined"; readonly node: string; readonly cluster: string }
   | {
     readonly event: "catching_up";
     readonly appliedIndex: number;
     readonly commitIndex: number;
   }
-  | AsReport<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
   | { readonly event: "votes" }
   | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
   | {
@@ -34,7 +34,7 @@ export type NodeReport =
     /** Why this node stepped down, if it was the leader itself. */
     readonly reason?: string;
   }
-  | AsReport<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
   | { readonly event: "peer_up"; readonly peer: string }
   | {
     readonly event: "peer_down";
@@ -42,23 +42,27 @@ export type NodeReport =
     readonly reason: string;
     readonly isTentative?: boolean;
   }
-  | AsReport<Extract<NodeEvent, { kind: "peer_unreachable" | "no_majority" | "has_majority" }>>
-  | AsReport<
+  | WithKindRenamedToEvent<
+    Extract<NodeEvent, { kind: "peer_unreachable" | "no_majority" | "has_majority" }>
+  >
+  | WithKindRenamedToEvent<
     Extract<
       NodeEvent,
       { kind: "refusing" | "unprotected" | "reloaded" | "not_reloaded" | "request" | "applied" }
     >
   >
-  | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
-  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
+  | WithKindRenamedToEvent<
+    Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>
+  >
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
   | { readonly event: "faulty_credentials"; readonly reason: string }
-  | AsReport<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
 
 /** The report type of an event that keeps all its fields, with `kind` renamed to `event`. */
-type AsReport<Event> = Event extends { readonly kind: infer Kind }
+type WithKindRenamedToEvent<Event> = Event extends { readonly kind: infer Kind }
   ? Omit<Event, "kind"> & { readonly event: Kind }
   : never;
 

@@ -4,7 +4,11 @@ import { describeMemory } from "@raftkv/core/api";
 import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 import type { NodeReport } from "./reports.ts";
 
-const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
+const MEMORY_LEVEL_BY_EVENT = {
+  memory_ok: "ok",
+  memory_high: "high",
+  memory_full: "full",
+} as const;
 
 const MISSING_PROTECTION_WARNINGS = {
   tokens:
@@ -30,7 +34,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "memory_ok":
     case "memory_high":
     case "memory_full":
-      return `the ${describeMemory({ ...report, level: MEMORY_LEVELS[report.event] })}`;
+      return `the ${describeMemory({ ...report, level: MEMORY_LEVEL_BY_EVENT[report.event] })}`;
     case "has_room":
       return "the disk has space again";
     case "joining":
@@ -68,7 +72,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return report.reason;
     case "request":
     case "applied":
-      return describeFields(report);
+      return formatReportAsKeyValues(report);
     case "backup_saved":
       return `saved a backup of revision ${report.revision} to ${report.file}`;
     case "backup_failed":
@@ -107,7 +111,7 @@ function describeStall(
 }
 
 /** Returns the warning that a peer's clock is ahead of or behind that of `observer`. */
-export function describeSkew(
+export function describeClockSkew(
   { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
   observer = "this node",
 ): string {
@@ -116,7 +120,7 @@ export function describeSkew(
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
 }
 
-type ClusterEvent =
+type ClusterEventName =
   | `${
     | "leader"
     | "peer"
@@ -128,7 +132,7 @@ type ClusterEvent =
   | `${string}_majority`;
 
 function describeClusterEvent(
-  report: Extract<NodeReport, { event: ClusterEvent }>,
+  report: Extract<NodeReport, { event: ClusterEventName }>,
   node: string | null,
 ): string {
   switch (report.event) {
@@ -149,7 +153,7 @@ function describeClusterEvent(
     case "has_majority":
       return "reaches a majority again";
     case "clock_skew":
-      return describeSkew(report);
+      return describeClockSkew(report);
     case "clocks_agree":
       return `the clock of ${report.peer} agrees with that of this node again`;
     case "contents_differ":
@@ -166,7 +170,7 @@ function describeClusterEvent(
 }
 
 function describeJoining(
-  report: Extract<NodeReport, { event: JoiningEvent }>,
+  report: Extract<NodeReport, { event: JoiningEventName }>,
 ): string {
   switch (report.event) {
     case "joining":
@@ -185,7 +189,7 @@ function describeJoining(
   }
 }
 
-type JoiningEvent =
+type JoiningEventName =
   | "joining"
   | "join_stalled"
   | "joined"
@@ -203,7 +207,7 @@ function describeCorruption(
       "this node can still vote, but cannot lead until other nodes have sent intact copies";
 }
 
-function describeFields({ event, ...fields }: NodeReport): string {
+function formatReportAsKeyValues({ event, ...fields }: NodeReport): string {
   const pairs = Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
   return [event, ...pairs].join(" ");
 }

@@ -13,7 +13,7 @@ export function copyWithClasses<Value>(root: Value): Value {
   const copyOf = (value: unknown): unknown => {
     if (typeof value !== "object" || value === null) return value;
     if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
-    const copy = copies.get(value) ?? emptyLike(value);
+    const copy = copies.get(value) ?? createCopyTargetOrNull(value);
     if (copy !== null) copies.set(value, copy);
     return copy ?? value;
   };
@@ -34,7 +34,7 @@ export function copyWithClasses<Value>(root: Value): Value {
   return result as Value;
 }
 
-function emptyLike(value: object): object | null {
+function createCopyTargetOrNull(value: object): object | null {
   if (mayHavePrivateMembers(value)) return null;
   if (Array.isArray(value)) return [];
   if (value instanceof Map) return new Map();

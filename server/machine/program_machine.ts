@@ -12,7 +12,7 @@ import { invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
   APPLIED_VERSION,
-  declaredVersionsOf,
+  createMachineSnapshotRestorer,
   decodeMachineEntry,
   encodeMachineEntry,
   encodeMachineSnapshot,
@@ -21,12 +21,12 @@ import {
   INITIAL_MACHINE_HEAD,
   type MachineSnapshot,
   type MachineSnapshotHeader,
-  machineSnapshotReader,
   MachineVersionError,
   type OldReaderRestrictions,
   readState,
   type SetVersionEntry,
   UnsavableValueError,
+  validateDeclaredVersions,
   VERSIONS,
   writeState,
 } from "@raftkv/core/internal";
@@ -76,7 +76,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /** @throws {RangeError} if the versions are not valid */
   constructor(definition: StateMachineDefinition<State, Command, Result, Query, Answer>) {
-    this.versions = declaredVersionsOf(definition);
+    this.versions = validateDeclaredVersions(definition);
     this.#definition = definition;
     this.#state = definition.initial();
   }
@@ -230,7 +230,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    */
   backup(): readonly Uint8Array[] {
     try {
-      const snapshot = this.#save(NO_READER_LIMITS);
+      const snapshot = this.#save(NO_OLD_READER_RESTRICTIONS);
       this.#restore(snapshot);
       return encodeMachineSnapshot(snapshot, 2);
     } catch (error) {
@@ -245,7 +245,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   whyUnsavable(): string | null {
     try {
       // The program's own `snapshot` function may not be prepared for the initial state.
-      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_READER_LIMITS);
+      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_OLD_READER_RESTRICTIONS);
       return this.saveFailure;
     } catch (error) {
       return this.#noteFailure(error);
@@ -253,7 +253,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   restorer(): StateRestorer {
-    const reader = machineSnapshotReader((snapshot) => {
+    const reader = createMachineSnapshotRestorer((snapshot) => {
       this.#requireDeclared(snapshot.head.version);
       this.#state = this.#restore(snapshot);
       this.#head = snapshot.head;
@@ -287,7 +287,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /** Returns a checker that tests only whether the program can restore a snapshot. */
   backupVerifier(): StateRestorer {
-    return machineSnapshotReader((snapshot) => {
+    return createMachineSnapshotRestorer((snapshot) => {
       // Accept a snapshot of an undeclared version, which its writer has checked. `restorer` then
       // refuses it with an error that tells the operator what to do.
       if (!this.versions.includes(snapshot.head.version)) return;
@@ -437,7 +437,7 @@ const SUPERSEDED_VERSION_REFUSAL: MachineResult<never> = {
 
 const SNAPSHOT_AND_RESTORE_ADVICE = "Define both snapshot and restore";
 
-const NO_READER_LIMITS: OldReaderRestrictions = { isJsonOnly: false };
+const NO_OLD_READER_RESTRICTIONS: OldReaderRestrictions = { isJsonOnly: false };
 
 /**
  * The refusal for an `apply` that returned null or undefined. Older releases include the message in

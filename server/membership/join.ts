@@ -4,9 +4,9 @@
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
-  checkNodeIdentity,
-  type MemberList,
+  decideWhetherNodeMustStop,
   type OwnMembership,
+  type QuorumConfirmedMemberList,
   recoveredEntries,
 } from "@raftkv/core/internal";
 import {
@@ -98,7 +98,7 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
       member.url === own && member.incarnation !== undefined && member.id !== replaces
     );
     if (isLost && request.heals === true) return await askToReplaceLostMember(url, request);
-    const member = adoptableMember(request, response);
+    const member = unusedLearnerOrThrowIfUrlTaken(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
       return response.committed
@@ -119,7 +119,7 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
       );
     }
     if (change.kind !== "responded") return retryableProblemOrThrow(change);
-    const added = adoptableMember(request, change.response);
+    const added = unusedLearnerOrThrowIfUrlTaken(request, change.response);
     return added === null ? REMOVED_AGAIN_PROBLEM : toJoinResult(added, change.list);
   });
 }
@@ -162,7 +162,7 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
         return { member, answer: result.kind === "empty" ? "empty" : responderMemberList(result) };
       }),
     );
-    const verdict = checkNodeIdentity({
+    const verdict = decideWhetherNodeMustStop({
       kind: "survey",
       own: node,
       surveys,
@@ -288,7 +288,7 @@ async function askToReplaceLostMember(
  *
  * @throws {NotAMemberError} if the cluster has removed the node since
  */
-export async function findMembers(
+export async function fetchMembersAndCheckIdentity(
   { recovered, ...node }: Pick<OwnMembership, "clusterId" | "self"> & { recovered: DurableState },
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
@@ -309,7 +309,7 @@ export async function findMembers(
       continue;
     }
     const { list } = result;
-    const verdict = checkNodeIdentity({ kind: "member_list_at_start", own, list });
+    const verdict = decideWhetherNodeMustStop({ kind: "member_list_at_start", own, list });
     throwIfDecidedToStop(verdict, self.id as NodeId);
     if (verdict.reason === "member") return list.members;
     if (verdict.reason === "other_store") {
@@ -348,14 +348,17 @@ async function backOffAfterRound(
   round: number,
   { host, signal }: MembersClientOptions,
 ): Promise<void> {
-  await sleep(host.clock, Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), signal);
+  await sleep(host.clock, Math.min(RETRY_PAUSE_MS_MAX, RETRY_PAUSE_MS_MIN * 2 ** round), signal);
 }
 
 /**
  * Warns about members that cannot be reached at their URLs. The leader dials a new node, so the
  * node would otherwise notice a wrong URL of the leader only at its next start.
  */
-async function warnOfUnreachable({ members }: MemberList, request: JoinRequest): Promise<void> {
+async function warnOfUnreachable(
+  { members }: QuorumConfirmedMemberList,
+  request: JoinRequest,
+): Promise<void> {
   const others = members.filter(({ id, url, incarnation }) =>
     incarnation !== undefined && id !== request.replaces && url !== request.url
   );
@@ -388,7 +391,7 @@ function undialableUrlProblem({ id, url }: MemberJson): string {
  *
  * @throws {JoinRefusedError} if the URL is that of a member with data
  */
-function adoptableMember(
+function unusedLearnerOrThrowIfUrlTaken(
   { url, replaces }: JoinRequest,
   response: MembersAnswer,
 ): MemberJson | null {
@@ -409,7 +412,10 @@ function unusedLearnerAtUrl(url: string, { members }: MembersAnswer): MemberJson
   );
 }
 
-function toJoinResult({ id }: MemberJson, { clusterId, members }: MemberList): JoinResult {
+function toJoinResult(
+  { id }: MemberJson,
+  { clusterId, members }: QuorumConfirmedMemberList,
+): JoinResult {
   return { clusterId, nodeId: id as NodeId, members };
 }
 
@@ -445,5 +451,5 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const MEMBER_POLL_TIMEOUT_MS = 2_000;
 const FIND_MEMBERS_TIMEOUT_MS = 500;
 const ROUNDS_BEFORE_REPORTING = 4;
-const PAUSE_MS_MIN = 100;
-const PAUSE_MS_MAX = 2_000;
+const RETRY_PAUSE_MS_MIN = 100;
+const RETRY_PAUSE_MS_MAX = 2_000;

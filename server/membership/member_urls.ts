@@ -10,7 +10,7 @@ const URLS_MAX = 64;
  * Remembers the alternative URLs of members that were most recently learned from the settings or
  * from other nodes.
  */
-export class MemberUrls {
+export class AlternativeMemberUrls {
   /** Keyed by id and URL, with the newest last. */
   readonly #named = new Map<string, Member>();
 

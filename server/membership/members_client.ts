@@ -1,7 +1,7 @@
 // Reads or changes the members of a cluster over HTTP, which needs no link with a member.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import type { MemberList } from "@raftkv/core/internal";
+import type { QuorumConfirmedMemberList } from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
 import {
@@ -24,8 +24,8 @@ export type MembersResult =
   | {
     readonly kind: "responded";
     readonly response: MembersAnswer;
-    /** The response as a `MemberList`. It proves anything only if the read was linearizable. */
-    readonly list: MemberList;
+    /** The response as a `QuorumConfirmedMemberList`. It proves anything only if the read was linearizable. */
+    readonly list: QuorumConfirmedMemberList;
     readonly from: NodeId | null;
   }
   | {
@@ -81,7 +81,7 @@ interface MembersRequest extends MembersClientOptions {
  * member is silent. A member whose name is still being resolved has not been asked, so it must not
  * count as silent. The resolver's own timeouts end each lookup.
  */
-export const WAIT_FOR_DNS = { lookupMsMax: Infinity } as const;
+export const UNLIMITED_DNS_WAIT_OPTION = { lookupMsMax: Infinity } as const;
 
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function sendMembersRequest(
@@ -134,7 +134,7 @@ async function fetchMembersEndpoint(
     lookupMsMax: request.lookupMsMax ?? DNS_LOOKUP_MS_MAX,
     isLookingUp: () => host.network.isLookingUp(ended),
   };
-  const limitMs = timeoutMs + RESPONSE_TRANSFER_MS;
+  const limitMs = timeoutMs + RESPONSE_TRANSFER_ALLOWANCE_MS;
   using limits = new DisposableStack();
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
@@ -184,7 +184,10 @@ export function responderMemberList(result: MembersResult): RosterAnswer | null 
   return { clusterId, nodeId: result.from, index, members };
 }
 
-function memberListOfResponse(response: MembersAnswer, headers: Headers): MemberList {
+function memberListOfResponse(
+  response: MembersAnswer,
+  headers: Headers,
+): QuorumConfirmedMemberList {
   const { clusterId, storeId = null, index, committed } = response;
   const revision = Number(headers.get("raftkv-revision")) || null;
   const members = response.members.map(({ id, url, incarnation }): Member => ({
@@ -196,7 +199,7 @@ function memberListOfResponse(response: MembersAnswer, headers: Headers): Member
 }
 
 /** Extra time beyond the request's timeout, for the response to travel back. */
-export const RESPONSE_TRANSFER_MS = 1_000;
+export const RESPONSE_TRANSFER_ALLOWANCE_MS = 1_000;
 
 function parseResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");

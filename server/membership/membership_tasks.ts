@@ -28,24 +28,24 @@
 // cannot corrupt it. `https:` URLs prevent that.
 
 import { isFromSelf } from "@raftkv/core/identity/internal";
-import { checkNodeIdentity } from "@raftkv/core/internal";
+import { decideWhetherNodeMustStop } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
-import type { ReportedService } from "../service/reports/sources.ts";
+import type { ServingNodeWithReportFacts } from "../service/reports/sources.ts";
 import type { AdminService } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
 import { askMemberList } from "./members_client.ts";
-import { PeerConnections } from "./peer_connections.ts";
+import { PeerSelector } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
 import { watchListedCluster } from "./start_checks.ts";
 
 export interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
-  readonly service: Pick<ReportedService, "lacksMemory" | "memberStatuses" | "storeId">;
+  readonly service: Pick<ServingNodeWithReportFacts, "lacksMemory" | "memberStatuses" | "storeId">;
   readonly admin: AdminService;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
@@ -71,7 +71,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   const { clock } = options.host;
   const timeoutMs = REQUEST_TIMEOUT_MS;
   const memberList = () => ({ clusterId, nodeId: replica.id, members: replica.members });
-  const peers = new PeerConnections({
+  const peers = new PeerSelector({
     ...options,
     clock,
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
@@ -101,7 +101,9 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   const { snapshotIndex } = replica.status();
   const listed = { clusterId: options.listedClusterId, members: options.listed };
   watchListedCluster(() => ({ ...memberList(), snapshotIndex, listed }), options).catch((error) => {
-    if (!signal.aborted) options.onIdentityDecision(checkNodeIdentity({ kind: "failure", error }));
+    if (!signal.aborted) {
+      options.onIdentityDecision(decideWhetherNodeMustStop({ kind: "failure", error }));
+    }
   });
 
   let configuration: Configuration | null = null;
@@ -122,7 +124,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
 /** Starts the periodic rounds of peer discovery and of the check for removal. */
 function startDiscoveryAndRemovalCheck(
   options: MembershipTaskOptions,
-  connections: PeerConnections,
+  connections: PeerSelector,
 ): RemovalCheck {
   const removal = new RemovalCheck({
     ...options,

@@ -11,7 +11,7 @@ import { sleep, toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { discoveryPauseMs } from "./peer_discovery.ts";
-import { askProcessId, WAIT_FOR_DNS } from "./members_client.ts";
+import { askProcessId, UNLIMITED_DNS_WAIT_OPTION } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
 export interface FormerPeerListenerOptions {
@@ -85,7 +85,7 @@ export class FormerPeerListener implements AsyncDisposable {
       await askProcessId(node.url, {
         host,
         credentials,
-        ...WAIT_FOR_DNS,
+        ...UNLIMITED_DNS_WAIT_OPTION,
         timeoutMs: 0,
         signal: ended,
       });

@@ -5,9 +5,9 @@ import type { Member, NodeId } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { Clock } from "../host/host.ts";
 import { LingeringPeers } from "./lingering_peers.ts";
-import { MemberUrls } from "./member_urls.ts";
+import { AlternativeMemberUrls } from "./member_urls.ts";
 
-export interface PeerConnectionsOptions {
+export interface PeerSelectorOptions {
   readonly clock: Clock;
   readonly replica: Pick<
     Replica<unknown>,
@@ -39,9 +39,9 @@ export interface PeerConnectionsOptions {
  * which that URL does not lead, such as a clone, gets no log entries, so it never catches up, and
  * replaces no member.
  */
-export class PeerConnections {
-  readonly #options: PeerConnectionsOptions;
-  readonly #urls = new MemberUrls();
+export class PeerSelector {
+  readonly #options: PeerSelectorOptions;
+  readonly #urls = new AlternativeMemberUrls();
   readonly #peers: LingeringPeers;
   /** The members that another node named, until the log has caught up. */
   #knownMembers: readonly Member[];
@@ -50,8 +50,8 @@ export class PeerConnections {
   /** The peers that were last passed to `Transport.setPeers`. */
   #linked: readonly Peer[] = [];
 
-  /** Connects to no peer before the first call of {@linkcode PeerConnections.update}. */
-  constructor(options: PeerConnectionsOptions) {
+  /** Connects to no peer before the first call of {@linkcode PeerSelector.update}. */
+  constructor(options: PeerSelectorOptions) {
     const { clock, listed, knownMembers, signal } = options;
     this.#options = options;
     this.#knownMembers = knownMembers;

@@ -9,9 +9,9 @@
 import type { Transport } from "@raftkv/core";
 import {
   belongToDifferentStores,
+  findMemberById,
   mayAdoptMemberList,
-  memberIn,
-  memberListOf,
+  memberListIncludingSelf,
   type NodeMembership,
 } from "@raftkv/core/identity/internal";
 import {
@@ -33,7 +33,7 @@ import type {
   DiscoveryRoundPlanner,
 } from "@raftkv/transport/internal";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
-import type { PeerConnections } from "./peer_connections.ts";
+import type { PeerSelector } from "./peer_connections.ts";
 
 export interface PeerDiscoveryOptions {
   readonly clusterId: string;
@@ -44,7 +44,7 @@ export interface PeerDiscoveryOptions {
   readonly replica: Replica<unknown>;
   readonly timing: RaftTiming;
   readonly transport: Pick<Transport, "isUp">;
-  readonly connections: PeerConnections;
+  readonly connections: PeerSelector;
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
   /** Called with each discovery message, even one from another store. */
@@ -108,13 +108,15 @@ export class PeerDiscovery implements DiscoveryRoundPlanner {
     const { clusterId, replica } = this.#options;
     const directory = incarnation === null ? {} : { incarnation };
     const peer = { clusterId, self: { id, url: sender.url, ...directory }, members };
-    if (belongToDifferentStores(memberListOf(this.#own), memberListOf(peer))) return;
+    if (
+      belongToDifferentStores(memberListIncludingSelf(this.#own), memberListIncludingSelf(peer))
+    ) return;
     for (const url of sender.memberUrls) {
       if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
     }
     if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
     if (!isLogBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;
-    const { url } = memberIn(peer, id)!;
+    const { url } = findMemberById(peer, id)!;
     const member = { id, url, ...directory };
     this.#admitted.delete(id);
     this.#admitted.set(id, { member, position });
@@ -175,13 +177,13 @@ function announcedConfigurationOf(
   replica: Replica<unknown>,
 ): Pick<DiscoveryMessage, "configuration" | "position"> {
   const { id, configuration, configurationIndex, isConfigurationCommitted, damage } = replica;
-  if (memberIn(configuration, id) !== undefined) {
+  if (findMemberById(configuration, id) !== undefined) {
     return { configuration, position: lastPositionOfKnownConfiguration(replica) };
   }
   if (!isConfigurationCommitted && !damage.isStateLost) {
     const index = indexBefore(configurationIndex);
     const before = replica.configurationAt(index);
-    if (memberIn(before, id) !== undefined) {
+    if (findMemberById(before, id) !== undefined) {
       return { configuration: before, position: positionAt(replica, index) };
     }
   }

@@ -5,10 +5,10 @@
 
 import type { Transport } from "@raftkv/core";
 import {
-  checkNodeIdentity,
+  decideWhetherNodeMustStop,
   type IdentityDecision,
-  type MemberList,
   type OwnMembership,
+  type QuorumConfirmedMemberList,
 } from "@raftkv/core/internal";
 import type { Member } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
@@ -18,7 +18,7 @@ import {
   type MembersResult,
   sendMembersRequest,
 } from "./members_client.ts";
-import { OTHER_STORE_REASON } from "./stop_errors.ts";
+import { URL_LEADS_TO_OTHER_STORE_MESSAGE } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
 
@@ -98,7 +98,7 @@ export class RemovalCheck {
     const { replica, signal, onIdentityDecision } = this.#options;
     if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
     if (replica.isRemoved && !signal.aborted) {
-      onIdentityDecision(checkNodeIdentity({ kind: "removed" }));
+      onIdentityDecision(decideWhetherNodeMustStop({ kind: "removed" }));
     }
   }
 
@@ -111,14 +111,19 @@ export class RemovalCheck {
     { from: witness, url, configuration: { members } }: AuthenticatedDiscoveryMessage,
   ): void {
     if (
-      checkNodeIdentity({ kind: "discovery", own: this.#own, members }).reason !==
+      decideWhetherNodeMustStop({ kind: "discovery", own: this.#own, members }).reason !==
         "needs_confirmation"
     ) {
       return;
     }
     this.#ask(url, (list) => {
       this.#options.onIdentityDecision(
-        checkNodeIdentity({ kind: "conflicting_membership", own: this.#own, witness, list }),
+        decideWhetherNodeMustStop({
+          kind: "conflicting_membership",
+          own: this.#own,
+          witness,
+          list,
+        }),
       );
     });
   }
@@ -160,7 +165,7 @@ export class RemovalCheck {
     return this.#unconfirmedPeers.map(({ url }) => url);
   }
 
-  #ask(url: string, onList: (list: MemberList) => void): void {
+  #ask(url: string, onList: (list: QuorumConfirmedMemberList) => void): void {
     const { replica, transport, signal, onFound } = this.#options;
     if (url === this.#options.url || this.#asking.has(url)) return;
     this.#asking.add(url);
@@ -181,9 +186,9 @@ export class RemovalCheck {
     }, ignoreAbort);
   }
 
-  #onList(memberUrl: string, list: MemberList): void {
+  #onList(memberUrl: string, list: QuorumConfirmedMemberList): void {
     const { onMembers, onIdentityDecision } = this.#options;
-    const verdict = checkNodeIdentity({ kind: "member_list", own: this.#own, list });
+    const verdict = decideWhetherNodeMustStop({ kind: "member_list", own: this.#own, list });
     onIdentityDecision(verdict);
     if (verdict.reason === "other_store") return this.#reportOtherStore(memberUrl);
     this.#reported.delete(memberUrl);
@@ -197,7 +202,7 @@ export class RemovalCheck {
     const peer = replica.peers.find(({ id, url }) => url === memberUrl && !transport.isUp(id));
     if (peer === undefined || this.#reported.has(memberUrl)) return;
     this.#reported.add(memberUrl);
-    onEvent({ kind: "peer_down", peer: peer.id, reason: OTHER_STORE_REASON });
+    onEvent({ kind: "peer_down", peer: peer.id, reason: URL_LEADS_TO_OTHER_STORE_MESSAGE });
   }
 
   /**
@@ -205,7 +210,7 @@ export class RemovalCheck {
    * dial it there. Members of the first release need this request; later releases also accept a
    * connection from the node.
    */
-  async #updateUrl(memberUrl: string, { members }: MemberList): Promise<void> {
+  async #updateUrl(memberUrl: string, { members }: QuorumConfirmedMemberList): Promise<void> {
     const { replica: { id }, url, isAdvertised } = this.#options;
     if (!isAdvertised || members.some((member) => member.id === id && member.url === url)) return;
     const body = { move: [{ id, url }] };

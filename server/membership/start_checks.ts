@@ -2,7 +2,7 @@
 // that run for its whole life, and core/identity/stop_decision.ts decides on the results.
 
 import {
-  checkNodeIdentity,
+  decideWhetherNodeMustStop,
   type IdentityDecision,
   type NodeWithClusterSetting,
 } from "@raftkv/core/internal";
@@ -15,7 +15,7 @@ import {
   type MembersClientOptions,
   responderMemberList,
   sendMembersRequest,
-  WAIT_FOR_DNS,
+  UNLIMITED_DNS_WAIT_OPTION,
 } from "./members_client.ts";
 import { CLUSTER_FLAG_ADVICE } from "./stop_errors.ts";
 
@@ -38,11 +38,15 @@ export async function checkListedCluster(
   const others = own.listed.members.filter(({ id }) => !hasName(own.nodeId, id));
   const surveys = await Promise.all(
     (mustAskListedMembers(own) ? others : []).map(async (member) => {
-      const request = { ...client, ...WAIT_FOR_DNS, timeoutMs: LISTED_CLUSTER_TIMEOUT_MS };
+      const request = {
+        ...client,
+        ...UNLIMITED_DNS_WAIT_OPTION,
+        timeoutMs: LISTED_CLUSTER_TIMEOUT_MS,
+      };
       return { member, answer: await askMemberList(member.url, request) };
     }),
   );
-  return checkNodeIdentity({ kind: "listed_cluster", own, surveys });
+  return decideWhetherNodeMustStop({ kind: "listed_cluster", own, surveys });
 }
 
 /**
@@ -67,7 +71,7 @@ export async function watchListedCluster(
 }
 
 function mustAskListedMembers(own: NodeWithClusterSetting): boolean {
-  return checkNodeIdentity({ kind: "listed_cluster", own, surveys: [] }).reason ===
+  return decideWhetherNodeMustStop({ kind: "listed_cluster", own, surveys: [] }).reason ===
     "needs_confirmation";
 }
 
@@ -86,7 +90,7 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
       // Every release serves a stale read, even without a leader.
       const result = await sendMembersRequest(url, {
         ...node,
-        ...WAIT_FOR_DNS,
+        ...UNLIMITED_DNS_WAIT_OPTION,
         timeoutMs: MEMBER_LIST_TIMEOUT_MS,
         softTimeout,
         isStale: true,
@@ -94,7 +98,12 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
       if (result.kind === "keeps_data") {
         const { clusterId } = result;
         onIdentityDecision(
-          checkNodeIdentity({ kind: "member_cannot_start", own: guard.roster, member, clusterId }),
+          decideWhetherNodeMustStop({
+            kind: "member_cannot_start",
+            own: guard.roster,
+            member,
+            clusterId,
+          }),
         );
       }
       guard.onAnswer(member, responderMemberList(result));

@@ -4,8 +4,8 @@
 import { unreachable } from "@raftkv/core";
 import type {
   IdentityDecision,
-  MemberList,
   OwnMembership,
+  QuorumConfirmedMemberList,
   StopDecision,
 } from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
@@ -160,7 +160,11 @@ export function explainFence(
 }
 
 function explainTwoStores(
-  { witness, own, other }: { witness: NodeId; own: OwnMembership; other: MemberList },
+  { witness, own, other }: {
+    witness: NodeId;
+    own: OwnMembership;
+    other: QuorumConfirmedMemberList;
+  },
   self: Member,
 ): string {
   const { id } = self;
@@ -175,7 +179,7 @@ function explainTwoStores(
 }
 
 function describeStore(
-  { storeId, revision }: OwnMembership | MemberList,
+  { storeId, revision }: OwnMembership | QuorumConfirmedMemberList,
   members: readonly Member[],
 ): string {
   const name = storeId === null ? "a store" : `the store ${storeId}`;
@@ -215,6 +219,6 @@ const TWO_STORES_DOCS_LINK = "see docs/troubleshooting.md#two-stores";
  * The reason that is logged when there is no link to a peer because a quorum of another store
  * serves at its URL.
  */
-export const OTHER_STORE_REASON =
+export const URL_LEADS_TO_OTHER_STORE_MESSAGE =
   "Its URL leads to another store. Keep this directory: it may hold the " +
   `only copy of its data (${TWO_STORES_DOCS_LINK})`;

@@ -9,7 +9,7 @@ export interface DiskSpace {
   readonly freeBytes?: number;
 }
 
-const INTERVAL_MS = 5_000;
+const MEASUREMENT_INTERVAL_MS = 5_000;
 
 /**
  * Measures the size and free space of the data directory in the background, so that a node whose
@@ -60,7 +60,7 @@ export class DiskGauge {
     } catch {
       // The directory cannot be read while the process is out of descriptors.
     }
-    this.#dueMs = clock.nowMs() + INTERVAL_MS;
+    this.#dueMs = clock.nowMs() + MEASUREMENT_INTERVAL_MS;
     for (const wake of this.#waiters) wake();
   }
 }

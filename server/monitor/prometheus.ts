@@ -8,7 +8,7 @@ export type Series = readonly [labels: Labels, value: number | Histogram];
 
 /** The upper bounds of the buckets in milliseconds: etcd's, which double, and three smaller ones. */
 const BUCKET_BOUNDS_MS = Array.from({ length: 17 }, (_, at) => 0.125 * 2 ** at);
-const BOUND_LABELS = [...BUCKET_BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
+const BUCKET_BOUND_LABELS = [...BUCKET_BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
 
 /** The count and the sum of the durations that a histogram has recorded. */
 export interface HistogramTotals {
@@ -39,7 +39,9 @@ export class Histogram {
   text(name: string, labels: Labels): string {
     let count = 0;
     const start = `${name}_bucket{${[...formatLabelPairs(labels), "le="]}`;
-    const buckets = BOUND_LABELS.map((le, at) => `${start}${le}} ${count += this.#counts[at]!}\n`);
+    const buckets = BUCKET_BOUND_LABELS.map((le, at) =>
+      `${start}${le}} ${count += this.#counts[at]!}\n`
+    );
     return buckets.join("") + formatSampleLine(`${name}_sum`, labels, this.#sumMs / 1_000) +
       formatSampleLine(`${name}_count`, labels, count);
   }

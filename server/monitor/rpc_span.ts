@@ -11,7 +11,7 @@ const STATUS_NAMES = [
 ];
 
 /** The gRPC statuses for which a server's span is marked as an error. */
-const SERVER_ERRORS: ReadonlySet<string> = new Set(
+const SERVER_ERROR_STATUS_NAMES: ReadonlySet<string> = new Set(
   ["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"],
 );
 
@@ -34,7 +34,7 @@ export function rpcAttributesOf(method: string, authority: string): Attributes {
 export function endRpcSpan(span: Span, code: number): void {
   const name = STATUS_NAMES[code]!;
   span.setAttribute("rpc.response.status_code", name);
-  if (SERVER_ERRORS.has(name)) {
+  if (SERVER_ERROR_STATUS_NAMES.has(name)) {
     span.setAttribute("error.type", name);
     span.setStatus({ code: SpanStatusCode.ERROR });
   }

@@ -4,7 +4,7 @@ import type { SampleJson } from "@raftkv/core/api";
 import type { Histogram, HistogramTotals } from "./prometheus.ts";
 import type { RouteMonitor } from "./route_monitor.ts";
 
-const INTERVAL_MS = 2_000;
+const SAMPLE_INTERVAL_MS = 2_000;
 const SAMPLE_RETENTION_MS = 300_000;
 const FSYNC_MEDIAN_SAMPLES_MIN = 5;
 
@@ -12,11 +12,11 @@ const FSYNC_MEDIAN_SAMPLES_MIN = 5;
  * Matches the routes that probes and dashboards poll. They are left out of the samples, so that an
  * idle node looks idle.
  */
-const MONITORING_ROUTES =
+const UNSAMPLED_ROUTES_PATTERN =
   /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
 
 /** The counters to sample. */
-export interface Counters {
+export interface SampledMetricSources {
   readonly routes: readonly RouteMonitor[];
   readonly fsync: Histogram;
 }
@@ -35,26 +35,26 @@ interface CounterReading {
  * monotonic.
  */
 export class Sampler {
-  readonly #counters: Counters;
+  readonly #counters: SampledMetricSources;
   #readings: readonly CounterReading[] = [];
   #dueMs = 0;
 
-  constructor(counters: Counters) {
+  constructor(counters: SampledMetricSources) {
     this.#counters = counters;
   }
 
   /** Reads the counters if that is due. */
   onTime(nowMs: number, revision: number): void {
     if (nowMs < this.#dueMs) return;
-    this.#dueMs = nowMs + INTERVAL_MS;
+    this.#dueMs = nowMs + SAMPLE_INTERVAL_MS;
     const requests = { count: 0, sumMs: 0 };
     for (const { labels, durations: { total } } of this.#counters.routes) {
-      if (MONITORING_ROUTES.test(labels.route)) continue;
+      if (UNSAMPLED_ROUTES_PATTERN.test(labels.route)) continue;
       requests.count += total.count;
       requests.sumMs += total.sumMs;
     }
     const fsyncs = this.#counters.fsync.total;
-    const fsyncMs = meanMs(this.#readings.at(-1)?.fsyncs ?? fsyncs, fsyncs);
+    const fsyncMs = meanDurationMsBetween(this.#readings.at(-1)?.fsyncs ?? fsyncs, fsyncs);
     this.#readings = [
       ...this.#readings.filter(({ atMs }) => atMs >= nowMs - SAMPLE_RETENTION_MS),
       { atMs: nowMs, revision, requests, fsyncs, fsyncMs },
@@ -82,14 +82,14 @@ export class Sampler {
         requestsPerSecond: roundToThreeDigits(
           (end.requests.count - start.requests.count) / seconds,
         ),
-        requestMs: meanMs(start.requests, end.requests),
+        requestMs: meanDurationMsBetween(start.requests, end.requests),
         fsyncMs: end.fsyncMs,
       };
     });
   }
 }
 
-function meanMs(start: HistogramTotals, end: HistogramTotals): number | null {
+function meanDurationMsBetween(start: HistogramTotals, end: HistogramTotals): number | null {
   const count = end.count - start.count;
   return count === 0 ? null : roundToThreeDigits((end.sumMs - start.sumMs) / count);
 }

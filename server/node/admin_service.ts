@@ -6,7 +6,7 @@ import { VERSIONS } from "@raftkv/core/internal";
 import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
-import { askProcessId, RESPONSE_TRANSFER_MS } from "../membership/members_client.ts";
+import { askProcessId, RESPONSE_TRANSFER_ALLOWANCE_MS } from "../membership/members_client.ts";
 import {
   checkMembersFitInSnapshot,
   membershipFailureOf,
@@ -49,7 +49,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     const { signal } = this.#closed;
     const timeoutMs = Math.min(limit.timeoutMs, URL_PROBE_TIMEOUT_MS);
     const lookupMsMax = Math.min(
-      limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_MS,
+      limit.timeoutMs - timeoutMs - RESPONSE_TRANSFER_ALLOWANCE_MS,
       DNS_LOOKUP_MS_MAX,
     );
     return await askProcessId(url, { host, credentials, timeoutMs, lookupMsMax, signal });

@@ -7,7 +7,7 @@ import type { ClusterVersion } from "../service/requests/cluster_version.ts";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type AuthService = Pick<
+type AuthTaskDependencies = Pick<
   StoreService,
   "guard" | "isStopping" | "proposeThen" | "readThen" | "status"
 >;
@@ -19,7 +19,7 @@ type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "o
  * a token.
  */
 export class AuthTasks {
-  readonly #service: AuthService;
+  readonly #service: AuthTaskDependencies;
   readonly #version: ClusterVersion;
   readonly #options: AuthTaskOptions;
   /**
@@ -35,7 +35,7 @@ export class AuthTasks {
    */
   #dueMs = -Infinity;
 
-  constructor(service: AuthService, version: ClusterVersion, options: AuthTaskOptions) {
+  constructor(service: AuthTaskDependencies, version: ClusterVersion, options: AuthTaskOptions) {
     this.#service = service;
     this.#version = version;
     this.#options = options;

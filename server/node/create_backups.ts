@@ -4,13 +4,13 @@ import { ACCEPT_ALL_VERIFIER, type BackedUpStateMachine } from "../backups/direc
 import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
-import type { ReportedService } from "../service/reports/sources.ts";
+import type { ServingNodeWithReportFacts } from "../service/reports/sources.ts";
 import type { Services } from "../service/services.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** Creates the schedule; null if the node writes no backups. */
 export function createScheduledBackups<Result>(
-  { service, admin }: Omit<Services<NodeService<Result> & ReportedService>, "reports">,
+  { service, admin }: Omit<Services<NodeService<Result> & ServingNodeWithReportFacts>, "reports">,
   { host, config, machine, replica, onEvent }: NodeServiceOptions<Result>,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;

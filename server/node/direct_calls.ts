@@ -6,10 +6,10 @@
 // app. So only the app has to report invalid fields and to budget memory for a large body.
 
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
-import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import { loggableRequestId } from "../auth/tokens.ts";
-import { SMALL_REQUEST_BYTES, YieldTimer } from "../flow/mod.ts";
+import { EventLoopYielder, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import { IncrementalJsonParser, requireJsonObject } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
@@ -27,7 +27,7 @@ export const SAME_TURN_RESPONSE_LENGTH_MAX = 4_096;
 /**
  * The size limit for the body or Deno KV message of a direct write that is first in its handle's
  * queue. A handle has only one such write at a time, so it needs no byte budget. Other direct calls
- * are limited to `SMALL_REQUEST_BYTES`, or to `MESSAGE_BYTES_MAX` for a Deno KV message.
+ * are limited to `SMALL_REQUEST_BYTES`, or to `WEBSOCKET_REQUEST_BYTES_MAX` for a Deno KV message.
  */
 export const ORDERED_WRITE_BYTES_MAX = 65_536;
 
@@ -69,13 +69,13 @@ export interface DirectCallsOptions {
 export class DirectCalls {
   readonly #services: Services;
   readonly #options: DirectCallsOptions;
-  readonly #yieldTimer: YieldTimer;
+  readonly #yieldTimer: EventLoopYielder;
   #isClosed = false;
 
   constructor(services: Services, options: DirectCallsOptions) {
     this.#services = services;
     this.#options = options;
-    this.#yieldTimer = new YieldTimer(services.service.host.scheduler.loop);
+    this.#yieldTimer = new EventLoopYielder(services.service.host.scheduler.loop);
   }
 
   /**
@@ -151,7 +151,7 @@ export class DirectCalls {
     const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
-      const paced = call.kind === "read" ? withEagerResponse(call) : call;
+      const paced = call.kind === "read" ? withResponseTextBuiltAtOnce(call) : call;
       const { result: { json, revision } } = await execute(service, paced, caller);
       const text = typeof json === "string"
         ? json
@@ -172,7 +172,7 @@ function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boo
   const bytesMax = isOrdered
     ? ORDERED_WRITE_BYTES_MAX
     : isMessage
-    ? MESSAGE_BYTES_MAX
+    ? WEBSOCKET_REQUEST_BYTES_MAX
     : SMALL_REQUEST_BYTES;
   return (isMessage ? message.length : body?.length ?? 0) > bytesMax;
 }
@@ -181,7 +181,7 @@ function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boo
  * Changes a read so that it builds its whole response text at once, within the paced read.
  * Otherwise, in a burst, each response that waited to be built would keep a value in memory.
  */
-function withEagerResponse(call: ReadCall): ReadCall {
+function withResponseTextBuiltAtOnce(call: ReadCall): ReadCall {
   const respond: ReadCall["respond"] = (reader, context) => {
     const response = call.respond(reader, context);
     if (response instanceof Promise || typeof response.json === "string") return response;

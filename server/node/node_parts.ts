@@ -45,7 +45,7 @@ export interface FinishedReplicaCycle {
 const PERIODIC_REVIEW_INTERVAL_MS = 250;
 
 /** Calls the lifecycle hooks of a node's components in order. */
-export class NodeParts {
+export class NodePartHookRunner {
   readonly #parts: readonly NodePart[];
   /**
    * The hooks to call after a cycle: `always` after an ordinary one, `applied` after one that has

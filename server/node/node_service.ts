@@ -16,11 +16,11 @@ import type { Credentials } from "../auth/credentials.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
-import { type ByteBudget, type PinnedMemory, pinStoreView } from "../flow/mod.ts";
+import { type ByteBudget, describeStoreViewPin, type PinnedMemory } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { NodeGauges, ReportedService } from "../service/reports/sources.ts";
+import type { NodeGauges, ServingNodeWithReportFacts } from "../service/reports/sources.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type {
@@ -63,7 +63,7 @@ export interface NodeServiceOptions<Result> extends NodeResources {
 }
 
 /** The operations that every node serves, whatever its state machine. Subclasses add the rest. */
-export abstract class NodeService<Result> implements ReportedService {
+export abstract class NodeService<Result> implements ServingNodeWithReportFacts {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
@@ -173,7 +173,7 @@ export abstract class NodeService<Result> implements ReportedService {
   }
 
   pinView(): PinnedMemory {
-    return pinStoreView(this);
+    return describeStoreViewPin(this);
   }
 
   status(): NodeStatus {

@@ -2,7 +2,7 @@
 // end changes, and ends when the CAs no longer accept the other end.
 
 import type { PeerSocket } from "@raftkv/transport";
-import { LINK_HEADERS, MovingSocket } from "@raftkv/transport/internal";
+import { LINK_ID_HEADER_NAMES, MovingSocket } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Host } from "../host/host.ts";
@@ -37,8 +37,8 @@ export class PeerSockets {
       return this.#host.network.dialPeer(url, certificates);
     }
     const id = this.#host.randomBytes(16).toHex();
-    const link = new MovingSocket(this.#connect(url, { [LINK_HEADERS.opens]: id }), {
-      redial: () => this.#connect(url, { [LINK_HEADERS.moves]: id }),
+    const link = new MovingSocket(this.#connect(url, { [LINK_ID_HEADER_NAMES.opens]: id }), {
+      redial: () => this.#connect(url, { [LINK_ID_HEADER_NAMES.moves]: id }),
       onEnd: () => this.#dialed.delete(link),
     });
     this.#dialed.add(link);
@@ -50,8 +50,8 @@ export class PeerSockets {
    * connection takes over an existing link after a certificate change, or was closed.
    */
   accept(socket: PeerSocket, { headers, isSecure }: HttpRequest): PeerSocket | null {
-    const moved = headers.get(LINK_HEADERS.moves);
-    const id = headers.get(LINK_HEADERS.opens);
+    const moved = headers.get(LINK_ID_HEADER_NAMES.moves);
+    const id = headers.get(LINK_ID_HEADER_NAMES.opens);
     if (moved !== undefined) {
       const link = isSecure === true ? this.#accepted.get(moved) : undefined;
       if (link === undefined) socket.terminate();

@@ -160,7 +160,11 @@ export class ProgramService extends MachineService<AnyMachineResult> {
     try {
       return this.#machine.backup();
     } catch (error) {
-      throw new ApiError("internal", `Cannot save a backup: ${reasonOf(error)}`, "not_applied");
+      throw new ApiError(
+        "internal",
+        `Cannot save a backup: ${errorMessageOf(error)}`,
+        "not_applied",
+      );
     }
   }
 
@@ -226,7 +230,7 @@ export class ProgramService extends MachineService<AnyMachineResult> {
       await store.compact(appliedIndex);
     } catch (error) {
       if (error instanceof LostLogError) throw error;
-      this.#reportUnsaved(reasonOf(error));
+      this.#reportUnsaved(errorMessageOf(error));
     }
   }
 
@@ -235,7 +239,7 @@ export class ProgramService extends MachineService<AnyMachineResult> {
   }
 }
 
-function reasonOf(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   if (error instanceof DecodeError) return error.reason;
   return error instanceof Error ? error.message : String(error);
 }

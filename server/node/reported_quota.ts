@@ -9,7 +9,7 @@ import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type QuotaService = Pick<
+type ReportedQuotaDependencies = Pick<
   StoreService,
   "isStopping" | "membership" | "nodeId" | "readThen" | "status"
 >;
@@ -25,12 +25,12 @@ interface ReportedQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config
 export class ReportedQuota {
   /** The quota that fits the node's memory, or that the operator has set. */
   readonly fittingBytes: number;
-  readonly #service: QuotaService;
+  readonly #service: ReportedQuotaDependencies;
   readonly #machine: KvStateMachine;
   #bytes: number;
   #phase: "behind" | "reading" | "settled";
 
-  constructor(service: QuotaService, options: ReportedQuotaOptions) {
+  constructor(service: ReportedQuotaDependencies, options: ReportedQuotaOptions) {
     const { quotaBytes = 0, heapQuotaBytes } = options.config;
     this.#service = service;
     this.#machine = options.machine;
@@ -86,7 +86,7 @@ const READ_TIME_LIMIT = { timeoutMs: 5_000 };
  * none.
  */
 function lastRecordedQuotaBytes(
-  service: QuotaService,
+  service: ReportedQuotaDependencies,
   { machine, store }: ReportedQuotaOptions,
 ): number | undefined {
   const { appliedIndex } = service.status();
@@ -103,7 +103,7 @@ function lastRecordedQuotaBytes(
  * upgrade from an early release, a restore, or the loss of its snapshot. A learner without one is
  * new, or is waiting for more memory.
  */
-function wasVoterBeforeStart(service: QuotaService): boolean {
+function wasVoterBeforeStart(service: ReportedQuotaDependencies): boolean {
   const { learners, members } = service.membership().configuration;
   const isVoter = members.some(({ id }) => id === service.nodeId && !learners.includes(id));
   return isVoter && service.status().lastIndex > 0;

@@ -69,7 +69,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     parts: [
       admin,
       ...service.parts(),
-      memoryReporter(service, onEvent),
+      createMemoryLevelReporter(service, onEvent),
       { onCycle: (nowMs) => authTasks.onCycle(nowMs) },
       { review: () => tokens.review() },
       { review: () => quota.review() },
@@ -129,7 +129,7 @@ function lazyGrpcHandler(etcd: Dispatcher): GrpcHandler {
 }
 
 /** Returns a part that reports when the store nears its quota, reaches it, or falls below it. */
-function memoryReporter(
+function createMemoryLevelReporter(
   service: Pick<StoreService, "events" | "host" | "memory">,
   onEvent: (event: NodeEvent) => void,
 ): NodePart {

@@ -21,7 +21,7 @@ import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { type PinnedMemory, pinStoreView, Semaphore, WriteQueue } from "../flow/mod.ts";
+import { describeStoreViewPin, type PinnedMemory, Semaphore, WriteQueue } from "../flow/mod.ts";
 
 export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
   /** The state machine that the replica applies entries to. */
@@ -106,7 +106,11 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   override pinView(): PinnedMemory {
     const { machine } = this.#options;
     const { sizeBytes: stateBytes, freedBytes } = machine;
-    return pinStoreView({ stateBytes, freedBytes, trackRecords: () => machine.trackRecords() });
+    return describeStoreViewPin({
+      stateBytes,
+      freedBytes,
+      trackRecords: () => machine.trackRecords(),
+    });
   }
 
   get storeId(): string | null {

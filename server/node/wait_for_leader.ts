@@ -15,7 +15,7 @@ export interface LeaderWaitOptions {
  * member that the new leader cannot reach still follows this node, the request is repeated after
  * `pauseMs`.
  */
-export async function waitForNewLeader(
+export async function waitUntilNoLongerFollowed(
   { isStillFollowed, clock }: LeaderWaitOptions,
   { untilMs, pauseMs }: { readonly untilMs: number; readonly pauseMs: number },
 ): Promise<void> {

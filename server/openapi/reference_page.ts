@@ -27,7 +27,7 @@ export function referencePage(document: OpenApiDocument): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${escape(info.title)} reference</title>
-<style>${STYLE}</style>
+<style>${PAGE_CSS}</style>
 </head>
 <body>
 <header>
@@ -75,7 +75,7 @@ function operationHtml({ path, method, operation }: OperationAtPath): string {
   return `<article id="${operationId}">
 <h3><span class="method ${method}">${method}</span> <code>${escape(path)}</code></h3>
 <p>${proseHtml(summary)} Permission: <code>${operation["x-permission"]}</code>.${op}</p>
-${rows.length === 0 ? "" : table(["Parameter", "In", "Form", "Meaning"], rows)}
+${rows.length === 0 ? "" : tableHtml(["Parameter", "In", "Form", "Meaning"], rows)}
 ${body}${successes.join("")}
 <p class="failures">Fails with ${failures.join(" ")}</p>
 </article>`;
@@ -112,10 +112,10 @@ function failuresHtml({ "x-failures": failures }: OpenApiDocument): string {
     `<code>${row.outcome}</code>`,
     proseHtml(row.meaning),
   ]);
-  return table(["Code", "Status", "Retryable", "Outcome", "Meaning"], rows);
+  return tableHtml(["Code", "Status", "Retryable", "Outcome", "Meaning"], rows);
 }
 
-function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+function tableHtml(heads: readonly string[], rows: readonly (readonly string[])[]): string {
   const head = heads.map((text) => `<th>${text}</th>`).join("");
   const body = rows.map((cells) =>
     `<tr>${cells.map((cell, at) => `<td data-head="${heads[at]}">${cell}</td>`).join("")}</tr>`
@@ -140,7 +140,7 @@ function proseHtml(text: string): string {
   return escape(text).replace(/`([^`]+)`/g, "<code>$1</code>");
 }
 
-const STYLE = `
+const PAGE_CSS = `
 :root { color-scheme: light dark; --ink: #1c2024; --paper: #fcfcfd; --soft: #f0f1f3;
   --line: #d9dce1; --quiet: #60646c; --link: #0b5cad; }
 @media (prefers-color-scheme: dark) { :root { --ink: #eceef0; --paper: #111214; --soft: #1d1f23;

@@ -27,7 +27,7 @@ import {
 import { messageSchema, requestSchema, storeOperation } from "./operation.ts";
 import { readCall } from "./read.ts";
 import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
-import { joinWithCommas, runFirstTextStep, type TextSteps } from "../json/chunked_text.ts";
+import { finishTextIfOneStep, joinWithCommas, type TextSteps } from "../json/chunked_text.ts";
 
 const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
 
@@ -56,7 +56,8 @@ function uniqueListSchema<T>(item: z.ZodType<T>, max: number) {
 /** Returns whether authentication and auditing are on, and describes the caller's token. */
 export const auth = storeOperation("auth", {
   fields: { timeout },
-  call: (request) => readCall(request, { kind: "token" }, (_, context) => authResponse(context)),
+  call: (request) =>
+    readCall(request, { kind: "token" }, (_, context) => authStatusResponse(context)),
 });
 
 /** The WebSocket message that sets the token for the socket's further requests. */
@@ -102,7 +103,7 @@ export const roles = storeOperation("roles", {
       request,
       TOKENS_PERMISSION,
       (_, { service }) => ({
-        json: runFirstTextStep(
+        json: finishTextIfOneStep(
           listJson("roles", [ROOT_ROLE, ...service.guard.auth.roles()], roleJson),
         ),
       }),
@@ -148,7 +149,7 @@ export const tokens = storeOperation("tokens", {
       request,
       TOKENS_PERMISSION,
       (_, { service }) => ({
-        json: runFirstTextStep(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
+        json: finishTextIfOneStep(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
       }),
     ),
 });
@@ -177,7 +178,7 @@ export const createToken = storeOperation("createToken", {
   failures: NEW_TOKEN_FAILURES,
   call: (request, { service: { host } }) => {
     const secret = newToken(host);
-    return newTokenCall({ ...request, hash: hashToken(secret) }, { token: secret });
+    return createTokenCall({ ...request, hash: hashToken(secret) }, { token: secret });
   },
 });
 
@@ -195,7 +196,7 @@ export const bindCertificate = storeOperation("bindCertificate", {
   failures: NEW_TOKEN_FAILURES,
   call: ({ commonName, ...request }) => {
     const hash = certificateCredential(commonName ?? request.name);
-    if (hash !== null) return newTokenCall({ ...request, hash });
+    if (hash !== null) return createTokenCall({ ...request, hash });
     const reason = "The commonName must have 1 to 252 characters when it is percent-encoded.";
     throw new ApiError("invalid_argument", reason);
   },
@@ -228,7 +229,7 @@ export const lastChange = storeOperation("lastChange", {
     }),
 });
 
-function newTokenCall(
+function createTokenCall(
   { name, roles, hash, ttl, ...request }:
     & CallFields
     & Omit<AuthToken, "expiresMs">
@@ -259,7 +260,7 @@ function authChangeCall(
   };
 }
 
-function authResponse({ service: { guard }, caller }: CallContext): ServiceResponse {
+function authStatusResponse({ service: { guard }, caller }: CallContext): ServiceResponse {
   const token = guard.tokenOf(caller);
   const response: AuthAnswer = {
     enabled: guard.auth.isEnabled || guard.hasRootToken,

@@ -87,7 +87,7 @@ export function integerSchema(
 }
 
 /** A 64-bit integer, as a number or a string. */
-export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) => {
+export const int64Schema: z.ZodType<bigint> = z.unknown().transform((given, context) => {
   if (given === undefined) return addZodIssue(context, "is missing");
   const source = given instanceof ExactNumber ? given.source : given;
   const isWhole = typeof source === "string"
@@ -117,13 +117,13 @@ export function enumSchema<const Name extends string>(names: readonly Name[]): z
 const DURATION_ERROR = zodErrorOption("must be from 1ms to 60s, as in 500ms or 2s");
 
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
-export const duration: z.ZodType<number> = z.union([
+export const durationSchema: z.ZodType<number> = z.union([
   z.number(DURATION_ERROR),
   z.string(DURATION_ERROR).transform((text) => parseDuration(text, UNIT_MS.millisecond) ?? 0),
 ], DURATION_ERROR).refine((ms) => ms >= 1 && ms <= TIMEOUT_MS_MAX, DURATION_ERROR);
 
 /** The timeout of a request, in milliseconds. */
-export const timeout: z.ZodType<number | undefined> = duration.optional().meta({
+export const timeout: z.ZodType<number | undefined> = durationSchema.optional().meta({
   description: "The longest time for the request: `500ms`, `2s` or a number of milliseconds, " +
     "from 1 ms to 60 s; by default 5 s.",
 });
@@ -139,7 +139,7 @@ export const consistency: z.ZodType<Consistency | undefined> = enumSchema([
 });
 
 /** The greatest age of a stale read, in milliseconds. */
-export const maxStaleness: z.ZodType<number | undefined> = duration.optional().meta({
+export const maxStaleness: z.ZodType<number | undefined> = durationSchema.optional().meta({
   description: "With `stale`: the greatest age of the data, in the form of `timeout`.",
 });
 
@@ -180,9 +180,11 @@ export const revision: z.ZodType<number | undefined> = integerSchema(1).optional
 });
 
 /** The id of a lease: an integer from 1 on, as a number or a string. */
-export const leaseId: z.ZodType<number> = integerSchema(1);
+export const leaseIdSchema: z.ZodType<number> = integerSchema(1);
 
 /** A time to live in seconds. */
-export const ttlSeconds: z.ZodType<number> = integerSchema(1, TTL_SECONDS_MAX, { unit: "seconds" });
+export const ttlSecondsSchema: z.ZodType<number> = integerSchema(1, TTL_SECONDS_MAX, {
+  unit: "seconds",
+});
 
 const encoder = new TextEncoder();

@@ -23,7 +23,7 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
   (given, context): RequestKey => {
     const quoted = /^"((?:[^"\\]|\\["\\])*)"$/.exec(given)?.[1];
     const name = quoted?.replace(/\\(.)/g, "$1") ?? given;
-    if (quoted === undefined && SESSION_REF_PREFIX.test(name)) {
+    if (quoted === undefined && SESSION_REF_PREFIX_PATTERN.test(name)) {
       return parseSessionRef(name) ??
         addZodIssue(context, "must have the form session/sequence", { code: "invalid_session" });
     }
@@ -47,7 +47,7 @@ export function requestKeyOf(
 }
 
 /** Creates the response to a write. */
-export function writeResponse(
+export function responseToWrite(
   { revision, replayed }: Exclude<CacheableResult, Refused>,
   json: ChunkedText,
 ): ServiceResponse {
@@ -61,4 +61,4 @@ function parseSessionRef(name: string): SessionRef | null {
 }
 
 const NO_REQUEST_KEY_FIELD = {};
-const SESSION_REF_PREFIX = /^-?\d*\//;
+const SESSION_REF_PREFIX_PATTERN = /^-?\d*\//;

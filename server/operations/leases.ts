@@ -17,10 +17,10 @@ import {
   type CallFields,
   callOptionsOf,
   integerSchema,
-  leaseId,
-  ttlSeconds,
+  leaseIdSchema,
+  ttlSecondsSchema,
 } from "./fields.ts";
-import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, responseToWrite } from "./idempotency_key.ts";
 import { storeOperation } from "./operation.ts";
 import { rangeReadPermission, READ_FIELDS, readCall } from "./read.ts";
 import { parseKeyRange } from "./keys.ts";
@@ -40,8 +40,8 @@ export const leaseGrant = storeOperation("leaseGrant", {
   fields: {
     ...CALL_FIELDS,
     idempotencyKey,
-    ttl: ttlSeconds.meta({ description: "The time to live, in seconds." }),
-    lease: leaseId.optional().meta({
+    ttl: ttlSecondsSchema.meta({ description: "The time to live, in seconds." }),
+    lease: leaseIdSchema.optional().meta({
       description: "The id of the lease; by default any free one.",
     }),
   },
@@ -134,11 +134,11 @@ function leaseResponse(accepted: AcceptedResult): ServiceResponse {
     case "lease_renewed": {
       const { lease, ttlMs, revision } = accepted;
       const json = JSON.stringify({ lease: `${lease}`, ttl: ttlMs / 1_000, revision });
-      return writeResponse(accepted, json);
+      return responseToWrite(accepted, json);
     }
     case "lease_revoked": {
       const { lease, deleted, revision } = accepted;
-      return writeResponse(accepted, JSON.stringify({ lease: `${lease}`, deleted, revision }));
+      return responseToWrite(accepted, JSON.stringify({ lease: `${lease}`, deleted, revision }));
     }
     default:
       return throwUnexpectedResult(accepted);

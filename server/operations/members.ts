@@ -32,7 +32,7 @@ import {
   zodErrorOption,
 } from "./fields.ts";
 import { clusterOperation, type ParsedFields } from "./operation.ts";
-import type { ClusterCall } from "../service/calls/service_call.ts";
+import type { AnyMachineCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 
@@ -40,11 +40,11 @@ import { seededRandom } from "../host/random.ts";
 const CHANGE_LIST_LENGTH_MAX = 64;
 const URL_CHARACTERS_MAX = 512;
 
-const member: z.ZodType<NodeId, string> = textSchema.transform((value, context) =>
+const memberIdSchema: z.ZodType<NodeId, string> = textSchema.transform((value, context) =>
   parseNodeId(value) ?? addZodIssue(context, "must be the id of a member")
 ).meta({ description: "The id of a member.", override: { type: "string" } });
 
-const name = member.refine(
+const memberNameSchema = memberIdSchema.refine(
   ({ length }) => length <= NAME_LENGTH_MAX,
   zodErrorOption(`must have at most ${NAME_LENGTH_MAX} characters`),
 ).meta({ description: "The name of a member.", override: { type: "string" } });
@@ -80,7 +80,7 @@ function optionalListSchema<T extends z.ZodType>(item: T, description: string) {
 }
 
 const memberIdAndUrlSchema = z.strictObject(
-  { id: member, url },
+  { id: memberIdSchema, url },
   zodErrorOption("must be an object"),
 );
 
@@ -114,12 +114,12 @@ const CHANGE_FIELDS = {
     memberIdAndUrlSchema,
     "Members whose roles go to new nodes at `url`. A voter leaves when its successor votes, and a learner at once.",
   ),
-  remove: optionalListSchema(member, "Members to remove."),
-  promote: optionalListSchema(member, "Learners that become voters."),
+  remove: optionalListSchema(memberIdSchema, "Members to remove."),
+  promote: optionalListSchema(memberIdSchema, "Learners that become voters."),
   move: optionalListSchema(memberIdAndUrlSchema, "Members with a new URL."),
   heal: z
     .strictObject(
-      { url, name: name.optional(), run: run.optional() },
+      { url, name: memberNameSchema.optional(), run: run.optional() },
       zodErrorOption("must be an object"),
     )
     .optional()
@@ -155,7 +155,7 @@ export const changeMembers = clusterOperation("changeMembers", {
 function membershipChangeCall(
   request: ParsedFields<typeof CHANGE_FIELDS>,
   services: Services<ServingNode>,
-): ClusterCall {
+): AnyMachineCall {
   const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
   const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
   const joining = [
@@ -201,7 +201,7 @@ function membershipChangeCall(
 export const moveLeader = clusterOperation("moveLeader", {
   fields: {
     timeout,
-    member: member.optional().meta({
+    member: memberIdSchema.optional().meta({
       description: "The new leader; by default the nearest voter whose log is up to date.",
     }),
   },

@@ -7,7 +7,7 @@ import { itemJsonParts } from "../json/kv_json.ts";
 import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /** A range at a revision, to be read in slices. */
-export interface RangeView {
+export interface RangeInImmutableView {
   /** The view, which does not change. */
   readonly view: KvReader;
   readonly range: RangeRequest & { readonly revision: number };
@@ -17,7 +17,7 @@ export interface RangeView {
  * Yields a JSON line for each record, and then one with the count and the revision. An empty string
  * follows each batch of records, so that the sender can pause there.
  */
-export function* rangeToNdjson({ view, range }: RangeView): Generator<string> {
+export function* rangeToNdjson({ view, range }: RangeInImmutableView): Generator<string> {
   let count = 0;
   let more = false;
   for (const { records, next } of readRangePages({ view, range })) {
@@ -37,11 +37,11 @@ export function* rangeToNdjson({ view, range }: RangeView): Generator<string> {
 }
 
 /** Reads the records of a range in batches of limited size. A batch may be empty. */
-export function* readRecordBatches(range: RangeView): Generator<readonly KvRecord[]> {
+export function* readRecordBatches(range: RangeInImmutableView): Generator<readonly KvRecord[]> {
   for (const { records } of readRangePages(range)) yield records;
 }
 
-function* readRangePages({ view, range }: RangeView): Generator<RangePage> {
+function* readRangePages({ view, range }: RangeInImmutableView): Generator<RangePage> {
   let after: Key | null | undefined = range.after;
   let count = 0;
   while (after !== null && count < range.limit) {
@@ -49,8 +49,8 @@ function* readRangePages({ view, range }: RangeView): Generator<RangePage> {
       ...range,
       ...(after === undefined ? {} : { after }),
       asViews: true,
-      limit: Math.min(SLICE_ITEMS, range.limit - count),
-      bytesMax: SLICE_BYTES,
+      limit: Math.min(RECORDS_PER_PAGE, range.limit - count),
+      bytesMax: PAGE_BYTES,
     });
     count += page.records.length;
     after = page.next;
@@ -59,7 +59,7 @@ function* readRangePages({ view, range }: RangeView): Generator<RangePage> {
 }
 
 /** Counts the keys of a range at a past revision, in steps. */
-export function* countAtRevision({ view, range }: RangeView): Steps<number> {
+export function* countAtRevision({ view, range }: RangeInImmutableView): Steps<number> {
   let count = 0;
   const keys = { ...range, keysOnly: true, limit: Infinity };
   for (const records of readRecordBatches({ view, range: keys })) {
@@ -69,5 +69,5 @@ export function* countAtRevision({ view, range }: RangeView): Steps<number> {
   return count;
 }
 
-const SLICE_ITEMS = 256;
-const SLICE_BYTES = 131_072;
+const RECORDS_PER_PAGE = 256;
+const PAGE_BYTES = 131_072;

@@ -11,21 +11,21 @@ import {
   type RequestOf,
 } from "@raftkv/core/api";
 import * as z from "zod";
-import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
+import type { AnyMachineCall, ServiceCall } from "../service/calls/service_call.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 
 /** The zod schemas of a request's fields, by name. */
 export type FieldSchemas = Readonly<Record<string, z.ZodType>>;
 
 /** The fields of a request, by their location over HTTP. */
-export type FieldGroups = Readonly<Record<FieldLocation, FieldSchemas>>;
+export type FieldSchemasByLocation = Readonly<Record<FieldLocation, FieldSchemas>>;
 
 /** The fields of a request, and the rules to read them. */
 export interface RequestSchema<Request = unknown> {
   /** The name of the operation, which is also the `op` of its WebSocket message. */
   readonly name: string;
   /** The schemas of the fields, grouped by their location in an HTTP request. */
-  readonly groups: FieldGroups;
+  readonly groups: FieldSchemasByLocation;
   /** The location of each field over HTTP. */
   readonly locations: ReadonlyMap<string, FieldLocation>;
   /** The fields that are sent as HTTP headers, each with the name of its header. */
@@ -90,7 +90,7 @@ type FieldSchemasOfOperation<Name extends OperationName> =
   & Record<keyof RequestOf<Name>, z.ZodType>;
 
 /** How the node validates the fields of an operation, which the table of operations only declares. */
-interface RequestRules<Own extends FieldSchemas>
+interface RequestSchemaDefinition<Own extends FieldSchemas>
   extends Partial<Pick<RequestSchema, "takesBytes" | "condition" | "failures">> {
   /** The schemas of the fields. A client's error names only the first field that is invalid. */
   readonly fields: Own;
@@ -106,7 +106,7 @@ export function requestSchema<
   Own extends FieldSchemasOfOperation<Name>,
 >(
   name: Name,
-  rules: RequestRules<Own>,
+  rules: RequestSchemaDefinition<Own>,
 ): RequestSchema<ParsedFields<Own>> {
   const declared = requestFieldsOf(name);
   const groups = { path: {}, query: {}, header: {}, body: {} };
@@ -118,7 +118,7 @@ export function requestSchema<
     Object.assign(groups[location], { [field]: schema });
   }
   const implied = declared.flatMap(({ name, location }) => [
-    ...FIELD_FAILURES[name] ?? [],
+    ...FAILURES_BY_FIELD_NAME[name] ?? [],
     ...location === "body" ? BODY_FAILURES : [],
   ]);
   const failures = [...new Set([...implied, ...rules.failures ?? []])];
@@ -126,7 +126,7 @@ export function requestSchema<
 }
 
 /** The failures of every operation that has a field of this name. */
-const FIELD_FAILURES: Readonly<Record<string, readonly FailureCode[]>> = {
+const FAILURES_BY_FIELD_NAME: Readonly<Record<string, readonly FailureCode[]>> = {
   key: ["invalid_key"],
   idempotencyKey: ["invalid_session", "session_expired", "idempotency_key_reused"],
   maxStaleness: ["too_stale"],
@@ -136,7 +136,7 @@ const FIELD_FAILURES: Readonly<Record<string, readonly FailureCode[]>> = {
 const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "body_too_large"];
 
 /** The rules of an operation, and the call that its request becomes. */
-interface OperationRules<Own extends FieldSchemas, Call> extends RequestRules<Own> {
+interface OperationDefinition<Own extends FieldSchemas, Call> extends RequestSchemaDefinition<Own> {
   readonly call: (request: ParsedFields<Own>, services: Services<ServingNode>) => Call;
 }
 
@@ -146,7 +146,7 @@ export function storeOperation<
   Own extends FieldSchemasOfOperation<Name>,
 >(
   name: Name,
-  rules: OperationRules<Own, ServiceCall>,
+  rules: OperationDefinition<Own, ServiceCall>,
 ): OperationImplementation<ParsedFields<Own>> {
   return toImplementation(requestSchema(name, rules), rules.call);
 }
@@ -157,8 +157,8 @@ export function clusterOperation<
   Own extends FieldSchemasOfOperation<Name>,
 >(
   name: Name,
-  rules: OperationRules<Own, ClusterCall>,
-): OperationImplementation<ParsedFields<Own>, ClusterCall> {
+  rules: OperationDefinition<Own, AnyMachineCall>,
+): OperationImplementation<ParsedFields<Own>, AnyMachineCall> {
   return toImplementation(requestSchema(name, rules), rules.call);
 }
 
@@ -185,8 +185,8 @@ export const EMPTY_REQUEST_SCHEMA: RequestSchema = messageSchema("none", {});
 
 function buildRequestSchema<Own extends FieldSchemas>(
   name: string,
-  groups: FieldGroups,
-  rules: RequestRules<Own>,
+  groups: FieldSchemasByLocation,
+  rules: RequestSchemaDefinition<Own>,
 ): RequestSchema<ParsedFields<Own>> {
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
@@ -216,10 +216,10 @@ export function withPathFieldsInQuery<Schema extends RequestSchema>(whole: Schem
 }
 
 /** Precomputes the lookup tables for a schema's fields, so that requests need not. */
-function fieldLookupsOf(groups: FieldGroups) {
+function fieldLookupsOf(groups: FieldSchemasByLocation) {
   return {
     groups,
-    locations: locationsOf(groups),
+    locations: locationsByFieldName(groups),
     headers: Object.keys(groups.header).map((name) =>
       [name, headerName(name).toLowerCase()] as const
     ),
@@ -232,7 +232,7 @@ function isBooleanSchema(schema: z.ZodType | undefined): boolean {
   return schema?.safeParse(true).success === true && !schema.safeParse("true").success;
 }
 
-function locationsOf(groups: FieldGroups): ReadonlyMap<string, FieldLocation> {
+function locationsByFieldName(groups: FieldSchemasByLocation): ReadonlyMap<string, FieldLocation> {
   const locations = new Map<string, FieldLocation>();
   for (const location of ["path", "query", "header", "body"] as const) {
     for (const name of Object.keys(groups[location])) locations.set(name, location);

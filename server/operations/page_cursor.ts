@@ -35,7 +35,7 @@ export interface PagePosition extends KeyRange {
 export function encodePageCursor(position: PagePosition & { readonly revision: number }): string {
   const { descending, revision, start, end, last } = position;
   const writer = new ByteWriter();
-  writer.u8(VERSION);
+  writer.u8(CURSOR_FORMAT_VERSION);
   writer.flag(descending);
   writer.varint(revision);
   writer.byteString(start);
@@ -75,7 +75,7 @@ function parsePageCursor(text: string): PagePosition | null {
     if (toBase64Url(bytes) !== text) return null;
     const reader = new ByteReader(bytes);
     const version = reader.u8();
-    return version === VERSION
+    return version === CURSOR_FORMAT_VERSION
       ? readPosition(reader)
       : version === 1
       ? readVersion1Position(bytes)
@@ -89,9 +89,9 @@ function parsePageCursor(text: string): PagePosition | null {
 function readPosition(reader: ByteReader): PagePosition {
   const descending = reader.flag();
   const revision = reader.varint();
-  const start = readBound(reader);
-  const end = reader.flag() ? readBound(reader) : null;
-  const last = readBound(reader);
+  const start = readKey(reader);
+  const end = reader.flag() ? readKey(reader) : null;
+  const last = readKey(reader);
   reader.end();
   return { descending, revision, start, end, last };
 }
@@ -109,8 +109,8 @@ function toBase64Url(bytes: Uint8Array): string {
   return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
-function readBound(reader: ByteReader): Key {
+function readKey(reader: ByteReader): Key {
   return reader.byteString(STORED_KEY_BYTES_MAX) as Key;
 }
 
-const VERSION = 2;
+const CURSOR_FORMAT_VERSION = 2;

@@ -14,9 +14,9 @@ import {
 } from "@raftkv/core/kv";
 import { keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/services.ts";
-import { countAtRevision, type RangeView, readRecordBatches } from "./ndjson.ts";
+import { countAtRevision, type RangeInImmutableView, readRecordBatches } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
-import { runFirstTextStep } from "../json/chunked_text.ts";
+import { finishTextIfOneStep } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "../service/calls/service_call.ts";
 import {
   booleanSchema,
@@ -181,7 +181,7 @@ export const range = storeOperation("range", {
 });
 
 /** Reads a range of any size, for responses that are streamed. */
-export const wholeRange = storeOperation("range", {
+export const unlimitedRangeOperation = storeOperation("range", {
   fields: { ...LIST_FIELDS, limit: integerSchema(1).optional() },
   call: (request, services) => range.call(request, services),
 });
@@ -189,7 +189,7 @@ export const wholeRange = storeOperation("range", {
 /**
  * Creates the call that captures an immutable view of a range of any size, to be streamed afterwards.
  */
-export function rangeViewCall(request: ListRequest): ReadCall<RangeView> {
+export function rangeViewCall(request: ListRequest): ReadCall<RangeInImmutableView> {
   const { requested, range } = parseList(request, Number.MAX_SAFE_INTEGER);
   return readCall(request, rangeReadPermission(range), (reader) => {
     const revision = readableRevision(reader, requested);
@@ -246,7 +246,7 @@ function listPageResponse(
   const { records, next } = reader.range(request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
   const page = { cursor, revision, keysOnly: range.keysOnly };
-  const json = runFirstTextStep(listJson(records, page));
+  const json = finishTextIfOneStep(listJson(records, page));
   if (typeof json === "string") return { json, revision };
   const slices = readRecordBatches({
     view: reader.view(),

@@ -22,7 +22,7 @@ import {
   withPathFieldsInQuery,
 } from "./operation.ts";
 import * as read from "./read.ts";
-import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
+import type { AnyMachineCall, ServiceCall } from "../service/calls/service_call.ts";
 import * as store from "./store.ts";
 import * as watch from "./watch.ts";
 import * as write from "./write.ts";
@@ -62,7 +62,7 @@ const IMPLEMENTATIONS: Readonly<Record<NativeOperationName, Route["schema"]>> = 
   delete: write.remove,
 };
 
-const TABLE_ROUTES = OPERATION_NAMES.filter((name): name is NativeOperationName =>
+const ROUTES_WITHOUT_ALIASES = OPERATION_NAMES.filter((name): name is NativeOperationName =>
   !(name in PROTOCOL_OPERATIONS)
 )
   .map((name): Route => {
@@ -74,11 +74,11 @@ const TABLE_ROUTES = OPERATION_NAMES.filter((name): name is NativeOperationName 
 
 /** The routes in the table of operations and their aliases, except those of WebSocket and Deno KV. */
 export const ROUTES: readonly Route[] = [
-  ...TABLE_ROUTES,
-  ...TABLE_ROUTES.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (
+  ...ROUTES_WITHOUT_ALIASES,
+  ...ROUTES_WITHOUT_ALIASES.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (
     { ...route, path: KEY_IN_QUERY_PATH, schema: withPathFieldsInQuery(route.schema) }
   )),
-  ...TABLE_ROUTES.filter(({ path }) => path.startsWith("/v1/kv")).map((route) => ({
+  ...ROUTES_WITHOUT_ALIASES.filter(({ path }) => path.startsWith("/v1/kv")).map((route) => ({
     ...route,
     path: route.path.slice("/v1".length),
     isShort: true,
@@ -89,20 +89,22 @@ export const ROUTES: readonly Route[] = [
 ];
 
 /** The operations that work with any state machine, not only with the key-value store. */
-const CLUSTER_IMPLEMENTATIONS: Partial<Record<OperationName, Route<ClusterCall>["schema"]>> = {
+const CLUSTER_IMPLEMENTATIONS: Partial<Record<OperationName, Route<AnyMachineCall>["schema"]>> = {
   ...cluster,
   ...members,
 };
 
 /** The routes of the operations that work with any state machine. */
-export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = TABLE_ROUTES.flatMap((route) => {
-  const schema = CLUSTER_IMPLEMENTATIONS[route.name];
-  return schema === undefined ? [] : [{ ...route, schema }];
-});
+export const CLUSTER_ROUTES: readonly Route<AnyMachineCall>[] = ROUTES_WITHOUT_ALIASES.flatMap(
+  (route) => {
+    const schema = CLUSTER_IMPLEMENTATIONS[route.name];
+    return schema === undefined ? [] : [{ ...route, schema }];
+  },
+);
 
 /** The operations of a WebSocket by the `op` of a message. */
 export const SOCKET_OPERATIONS: ReadonlyMap<string, OperationImplementation> = new Map(
-  TABLE_ROUTES.flatMap(({ name, schema }) =>
+  ROUTES_WITHOUT_ALIASES.flatMap(({ name, schema }) =>
     isSocketOperation(name) && "parseCall" in schema ? [[name, schema]] : []
   ),
 );

@@ -4,7 +4,7 @@ import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
 import { type AcceptedResult, throwUnexpectedResult } from "../service/calls/service_call.ts";
 import { CALL_FIELDS, callOptionsOf, integerSchema, timeout } from "./fields.ts";
-import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, responseToWrite } from "./idempotency_key.ts";
 import { storeOperation } from "./operation.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 
@@ -20,7 +20,7 @@ export const compact = storeOperation("compact", {
     kind: "propose",
     command: { kind: "compact", ...requestKeyOf(request), revision: request.revision },
     ...callOptionsOf(request),
-    respond: compactedResponse,
+    respond: compactOrRaiseRevisionResponse,
   }),
 });
 
@@ -40,14 +40,14 @@ export const raiseRevision = storeOperation("raiseRevision", {
     kind: "propose",
     command: { kind: "raise_revision", revision: request.revision },
     ...callOptionsOf(request),
-    respond: compactedResponse,
+    respond: compactOrRaiseRevisionResponse,
   }),
 });
 
-function compactedResponse(accepted: AcceptedResult) {
+function compactOrRaiseRevisionResponse(accepted: AcceptedResult) {
   if (accepted.kind !== "compacted") return throwUnexpectedResult(accepted);
   const { compactRevision, revision } = accepted;
-  return writeResponse(accepted, JSON.stringify({ compactRevision, revision }));
+  return responseToWrite(accepted, JSON.stringify({ compactRevision, revision }));
 }
 
 /** Opens a session, within which a repeated write takes effect once. */

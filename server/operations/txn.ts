@@ -13,22 +13,22 @@ import {
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
-import { storedValueOf } from "../json/stored_value.ts";
+import { toStoredValueOrRejection } from "../json/stored_value.ts";
 import {
   addZodIssue,
   booleanSchema,
   enumSchema,
-  int64,
+  int64Schema,
   integerSchema,
   key,
-  leaseId,
-  ttlSeconds,
+  leaseIdSchema,
+  ttlSecondsSchema,
   zodErrorOption,
 } from "./fields.ts";
 import { RANGE_FIELDS as PREFIX_OR_BOUNDS } from "./keys.ts";
 import type { ParsedFields } from "./operation.ts";
 
-const MUST_BE_OBJECT = zodErrorOption("must be an object");
+const MUST_BE_OBJECT_ERROR = zodErrorOption("must be an object");
 
 /** The descriptions of the three parts of a transaction, which a nested transaction has too. */
 const TXN_PART_DESCRIPTIONS = {
@@ -76,14 +76,16 @@ function storedValueOrRefuse(
   fields: { readonly value?: unknown; readonly encoding?: "base64" | undefined },
   context: z.core.$RefinementCtx,
 ) {
-  const stored = storedValueOf(fields.value, { isBase64: fields.encoding !== undefined });
+  const stored = toStoredValueOrRejection(fields.value, {
+    isBase64: fields.encoding !== undefined,
+  });
   if (!("rule" in stored)) return stored;
   const code = stored.code === undefined ? {} : { code: stored.code };
   return addZodIssue(context, stored.rule, { path: ["value"], ...code });
 }
 
 /** How a put makes its key expire: with a lease, or after a time to live. */
-interface LeaseOption {
+interface LeaseOrTtlOption {
   /** The lease with which the key expires. */
   readonly lease?: number;
   /** The time after which the key expires, in milliseconds. */
@@ -91,9 +93,9 @@ interface LeaseOption {
 }
 
 /** Returns the lease or the time to live of a put; null if it has both. */
-export function leaseOptionOf(
+export function leaseOrTtlOptionOf(
   { lease, ttl }: { readonly lease?: number | undefined; readonly ttl?: number | undefined },
-): LeaseOption | null {
+): LeaseOrTtlOption | null {
   if (lease !== undefined) return ttl === undefined ? { lease } : null;
   return ttl === undefined ? {} : { ttlMs: ttl * 1_000 };
 }
@@ -102,14 +104,14 @@ const compareRelationSchema = enumSchema(["=", "!=", "<", ">"]).optional().meta(
   description: "How the target must relate to `value`; by default `=`.",
 });
 
-const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
+const compareSchema: z.ZodType<Compare> = z.discriminatedUnion("target", [
   z.strictObject({
     ...KEY_OR_RANGE_FIELDS,
     target: z.literal("value").meta({ description: "Compares the stored value." }),
     result: compareRelationSchema,
     value: z.unknown().meta({ description: "The value to compare with, byte by byte." }),
     encoding: base64EncodingSchema,
-  }, MUST_BE_OBJECT),
+  }, MUST_BE_OBJECT_ERROR),
   z.strictObject({
     ...KEY_OR_RANGE_FIELDS,
     target: z.enum(["version", "create", "mod", "lease", "count"]).meta({
@@ -123,7 +125,7 @@ const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
       (given) => given instanceof ExactNumber ? Number(given.source) : given,
       integerSchema(0),
     ).meta({ description: "The number to compare with. For a missing key, every target is 0." }),
-  }, MUST_BE_OBJECT),
+  }, MUST_BE_OBJECT_ERROR),
 ], { error: (issue) => compareErrorMessage(issue.input) }).transform((fields, context): Compare => {
   const range = parseKeyOrRange(fields, context);
   const { result = "=" } = fields;
@@ -146,9 +148,9 @@ function compareErrorMessage(input: unknown): string {
 /** The fields of an increment, in a transaction or alone. */
 export const INCREMENT_FIELDS = {
   key,
-  delta: int64.optional().meta({ description: "The number to add; by default 1." }),
-  min: int64.optional().meta({ description: "The minimum allowed result." }),
-  max: int64.optional().meta({ description: "The maximum allowed result." }),
+  delta: int64Schema.optional().meta({ description: "The number to add; by default 1." }),
+  min: int64Schema.optional().meta({ description: "The minimum allowed result." }),
+  max: int64Schema.optional().meta({ description: "The maximum allowed result." }),
 };
 
 /** Creates an increment; null if `min` is greater than `max`. */
@@ -165,7 +167,7 @@ const prevKv = booleanSchema.optional().meta({
   description: "Whether to return the previous value.",
 });
 
-const get = z.strictObject({ key }, MUST_BE_OBJECT).transform(
+const get = z.strictObject({ key }, MUST_BE_OBJECT_ERROR).transform(
   (fields): Operation => ({ kind: "get", key: fields.key }),
 );
 
@@ -174,16 +176,18 @@ const put = z.strictObject({
   value: z.unknown().meta({ description: "Any JSON; bytes as base64, with `encoding`." }),
   encoding: base64EncodingSchema,
   prevKv,
-  lease: leaseId.optional().meta({ description: "The lease with which the key expires." }),
-  ttl: ttlSeconds.optional().meta({ description: "The time to live of the key, in seconds." }),
-}, MUST_BE_OBJECT).transform((fields, context): Operation => {
+  lease: leaseIdSchema.optional().meta({ description: "The lease with which the key expires." }),
+  ttl: ttlSecondsSchema.optional().meta({
+    description: "The time to live of the key, in seconds.",
+  }),
+}, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => {
   const { value, encoding } = storedValueOrRefuse(fields, context);
-  const lease = leaseOptionOf(fields) ??
+  const lease = leaseOrTtlOptionOf(fields) ??
     addZodIssue(context, "cannot be combined with lease", { path: ["ttl"] });
   return { kind: "put", key: fields.key, value, encoding, ...prevKvOption(fields), ...lease };
 });
 
-const remove = z.strictObject({ ...KEY_OR_RANGE_FIELDS, prevKv }, MUST_BE_OBJECT).transform(
+const remove = z.strictObject({ ...KEY_OR_RANGE_FIELDS, prevKv }, MUST_BE_OBJECT_ERROR).transform(
   (fields, context): Operation => {
     const range = parseKeyOrRange(fields, context);
     return fields.key === undefined
@@ -204,7 +208,7 @@ const range = z.strictObject({
   countOnly: booleanSchema.optional().meta({
     description: "Whether to return only the number of keys.",
   }),
-}, MUST_BE_OBJECT).transform((fields, context): Operation => ({
+}, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => ({
   kind: "range",
   ...parseKeyOrRange(fields, context),
   limit: fields.limit ?? LIMITS.listItemsDefault,
@@ -213,7 +217,7 @@ const range = z.strictObject({
   countOnly: fields.countOnly === true,
 }));
 
-const increment = z.strictObject(INCREMENT_FIELDS, MUST_BE_OBJECT).transform((
+const increment = z.strictObject(INCREMENT_FIELDS, MUST_BE_OBJECT_ERROR).transform((
   fields,
   context,
 ): Operation =>
@@ -262,7 +266,7 @@ const txnOperationSchema: z.ZodType<Operation> = z.strictObject({
   range: range.optional().meta({ description: "Reads the keys of a range." }),
   increment: increment.optional().meta({ description: "Adds to a 64-bit integer." }),
   txn: nestedTxnSchema.optional().meta({ description: "Runs a nested transaction." }),
-}, MUST_BE_OBJECT).transform((fields, context): Operation => {
+}, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
   const nested: Operation | undefined = txn && { kind: "commit", ...txn };
   const given = [get, put, removed, range, increment, nested].filter((each) => each !== undefined);
@@ -313,12 +317,12 @@ export const TXN_FIELDS: {
   readonly success: z.ZodType<Operation[] | undefined>;
   readonly failure: z.ZodType<Operation[] | undefined>;
 } = {
-  compare: boundedListSchema(compare).optional().meta(TXN_PART_DESCRIPTIONS.compare),
+  compare: boundedListSchema(compareSchema).optional().meta(TXN_PART_DESCRIPTIONS.compare),
   success: txnOperationsSchema.optional().meta(TXN_PART_DESCRIPTIONS.success),
   failure: txnOperationsSchema.optional().meta(TXN_PART_DESCRIPTIONS.failure),
 };
 
-const txnSchema = z.strictObject(TXN_FIELDS, MUST_BE_OBJECT);
+const txnSchema = z.strictObject(TXN_FIELDS, MUST_BE_OBJECT_ERROR);
 
 /**
  * Returns `{ prevKv: true }` to spread into an operation if the client asks for the previous value,

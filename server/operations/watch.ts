@@ -4,7 +4,14 @@ import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { keyAfter, type KeyRange } from "@raftkv/core/kv";
 import { type StoreService, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Watch } from "./watch_message.ts";
-import { booleanSchema, duration, enumSchema, integerSchema, key, timeout } from "./fields.ts";
+import {
+  booleanSchema,
+  durationSchema,
+  enumSchema,
+  integerSchema,
+  key,
+  timeout,
+} from "./fields.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
 import { parseKeyRange, RANGE_FIELDS } from "./keys.ts";
 import { messageSchema, requestSchema } from "./operation.ts";
@@ -24,7 +31,7 @@ export const watch = requestSchema("watch", {
     only: enumSchema(["put", "delete"]).optional().meta({
       description: "Send only events of this kind.",
     }),
-    bookmark: duration.optional().meta({
+    bookmark: durationSchema.optional().meta({
       description: "The idle time after which to send a bookmark; by default 10 s.",
     }),
     timeout,

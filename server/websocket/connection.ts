@@ -163,7 +163,7 @@ export class Connection {
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (
       this.#incoming.waitingUnits >
-        FRAME_BACKLOG_LIMIT_FACTOR * this.#options.limits.requestBytesMax
+        BACKLOG_TO_REQUEST_LIMIT_RATIO * this.#options.limits.requestBytesMax
     ) {
       this.close(1008, "The client sends frames faster than the node can process them");
     }
@@ -419,7 +419,7 @@ export class Connection {
 const READ_AHEAD_CHARACTERS = 65_536;
 
 /** The socket is closed if its unprocessed frames exceed this multiple of `requestBytesMax`. */
-const FRAME_BACKLOG_LIMIT_FACTOR = 4;
+const BACKLOG_TO_REQUEST_LIMIT_RATIO = 4;
 
 /**
  * The maximum number of large responses per connection whose JSON is written incrementally at the

@@ -200,7 +200,7 @@ export class ConnectionWatches {
   #planBookmarks(dueMs: number): void {
     const { clock, scheduler } = this.#service.host;
     const nowMs = clock.nowMs();
-    const atMs = Math.max(dueMs, nowMs + BOOKMARK_EVERY_MS);
+    const atMs = Math.max(dueMs, nowMs + BOOKMARK_ROUND_INTERVAL_MS_MIN);
     if (atMs >= (this.#bookmarks?.atMs ?? Infinity)) return;
     this.#bookmarks?.timer.cancel();
     const timer = clock.setTimer(atMs - nowMs, () => scheduler.defer(() => this.#sendBookmarks()));
@@ -248,4 +248,4 @@ const JSON_WATCH_FORMAT: WatchFormat<string> = {
 const MESSAGE_WORK_UNITS = 2;
 
 /** The shortest time between two rounds of bookmarks. */
-const BOOKMARK_EVERY_MS = 100;
+const BOOKMARK_ROUND_INTERVAL_MS_MIN = 100;

@@ -45,7 +45,7 @@ export class DelayedReads {
       }
       return (await repeatRead(service, { ...call, freshness }, caller)).result;
     });
-    this.#last = response.then(IGNORE, IGNORE);
+    this.#last = response.then(NO_OP, NO_OP);
     return response;
   }
 }
@@ -55,4 +55,4 @@ export function slowReaderFailure(): ApiError {
   return new ApiError("overloaded", "The client has not read enough of its responses.");
 }
 
-const IGNORE = () => {};
+const NO_OP = () => {};

@@ -36,7 +36,7 @@ const MESSAGES_STARTED_PER_STEP = 32;
  * A client's frames may be processed immediately, outside the scheduler, for this long in each
  * `IMMEDIATE_WORK_PERIOD_MS`.
  */
-const IMMEDIATE_WORK_MS = 2;
+const IMMEDIATE_WORK_MS_PER_PERIOD = 2;
 const IMMEDIATE_WORK_PERIOD_MS = 4;
 
 /** Queues and parses the WebSocket frames of one client, and starts their messages in order. */
@@ -112,7 +112,7 @@ export class IncomingFrames {
       this.#periodStartMs = nowMs;
       this.#spentMs = 0;
     }
-    while (this.#steps !== null && this.#spentMs < IMMEDIATE_WORK_MS) {
+    while (this.#steps !== null && this.#spentMs < IMMEDIATE_WORK_MS_PER_PERIOD) {
       const startMs = nowMs;
       this.#step();
       nowMs = clock.nowMs();

@@ -8,7 +8,7 @@ import type { Random } from "@raftkv/core";
 
 /** Returns an exponentially distributed time with this mean. */
 export function randomExponentialMs(random: Random, meanMs: number): number {
-  return -meanMs * logarithmOf(1 - random());
+  return -meanMs * portableNaturalLog(1 - random());
 }
 
 /** Returns a number between two bounds. Each order of magnitude is equally likely. */
@@ -16,11 +16,11 @@ export function randomLogUniform(
   random: Random,
   { least, most }: { readonly least: number; readonly most: number },
 ): number {
-  return least * exponentialOf(random() * logarithmOf(most / least));
+  return least * portableExp(random() * portableNaturalLog(most / least));
 }
 
 /** The natural logarithm of a positive number, to about 15 digits. */
-export function logarithmOf(value: number): number {
+export function portableNaturalLog(value: number): number {
   let mantissa = value;
   let doublings = 0;
   for (; mantissa > 1.5; doublings++) mantissa /= 2;
@@ -33,7 +33,7 @@ export function logarithmOf(value: number): number {
 }
 
 /** The exponential function of a small number, to about 14 digits. */
-export function exponentialOf(value: number): number {
+export function portableExp(value: number): number {
   const part = value / 256;
   let sum = 1;
   for (let factor = 9; factor > 0; factor--) sum = 1 + sum * part / factor;

@@ -7,7 +7,7 @@ import { invariant } from "@raftkv/core";
 /** The queue reports an endless loop once this many events have run without time advancing. */
 const EVENTS_PER_INSTANT_MAX = 1_000_000;
 
-interface Event {
+interface ScheduledEvent {
   readonly atMs: number;
   readonly sequence: number;
   readonly run: () => void;
@@ -15,7 +15,7 @@ interface Event {
 
 /** The pending events of a simulation, in a binary heap. Running an event advances virtual time. */
 export class EventQueue {
-  #heap: Event[] = [];
+  #heap: ScheduledEvent[] = [];
   #sequence = 0;
   #nowMs = 0;
   #eventsAtThisInstant = 0;
@@ -70,19 +70,19 @@ export class EventQueue {
     this.#nowMs = Math.max(this.#nowMs, Math.min(atMs, this.nextMs));
   }
 
-  #push(event: Event): void {
+  #push(event: ScheduledEvent): void {
     const heap = this.#heap;
     let at = heap.push(event) - 1;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      if (!isBefore(event, heap[parent] as Event)) break;
-      heap[at] = heap[parent] as Event;
+      if (!isBefore(event, heap[parent] as ScheduledEvent)) break;
+      heap[at] = heap[parent] as ScheduledEvent;
       at = parent;
     }
     heap[at] = event;
   }
 
-  #pop(): Event | undefined {
+  #pop(): ScheduledEvent | undefined {
     const heap = this.#heap;
     const first = heap[0];
     const last = heap.pop();
@@ -95,12 +95,12 @@ export class EventQueue {
       if (child >= heap.length) break;
       if (
         child + 1 < heap.length &&
-        isBefore(heap[child + 1] as Event, heap[child] as Event)
+        isBefore(heap[child + 1] as ScheduledEvent, heap[child] as ScheduledEvent)
       ) {
         child++;
       }
-      if (!isBefore(heap[child] as Event, last)) break;
-      heap[at] = heap[child] as Event;
+      if (!isBefore(heap[child] as ScheduledEvent, last)) break;
+      heap[at] = heap[child] as ScheduledEvent;
       at = child;
     }
     heap[at] = last;
@@ -108,6 +108,6 @@ export class EventQueue {
   }
 }
 
-function isBefore(a: Event, b: Event): boolean {
+function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
   return a.atMs !== b.atMs ? a.atMs < b.atMs : a.sequence < b.sequence;
 }

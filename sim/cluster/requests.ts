@@ -53,7 +53,7 @@ export interface OpenRequest {
 }
 
 /** A request that has not ended. */
-interface Pending<Result> extends OpenRequest {
+interface TrackedOpenRequest<Result> extends OpenRequest {
   readonly onEnd: RequestOptions<Result>["onEnd"];
   /**
    * When the node first ran after the request's deadline, on its monotonic clock minus all pauses.
@@ -74,7 +74,7 @@ export class Requests<Result> {
   readonly replies: Map<RequestId, Reply<Result>> = new Map();
   readonly #queue: EventQueue;
   readonly #trace: Trace;
-  readonly #open = new Map<RequestId, Pending<Result>>();
+  readonly #open = new Map<RequestId, TrackedOpenRequest<Result>>();
   #last = 0;
 
   /** Creates a tracker without requests. */

@@ -92,7 +92,7 @@ function serializeValue(value: unknown, key: string, writing: CanonicalOptions):
       return `"${writing.rename.get(value) ?? value}"`;
     case "number":
       return TIME_FIELD_NAME.test(key)
-        ? String(roundToTimeouts(value - writing.nowMs))
+        ? String(toClampedTimeoutCount(value - writing.nowMs))
         : String(value);
     case "object":
       return value === null ? "null" : serializeObject(value, key, writing);
@@ -101,7 +101,7 @@ function serializeValue(value: unknown, key: string, writing: CanonicalOptions):
   }
 }
 
-function roundToTimeouts(ms: number): number {
+function toClampedTimeoutCount(ms: number): number {
   return Math.max(
     -TIME_DISTANCE_TIMEOUTS_MAX,
     Math.min(TIME_DISTANCE_TIMEOUTS_MAX, Math.round(ms / ELECTION_TIMEOUT_MS)),

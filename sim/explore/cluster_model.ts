@@ -4,8 +4,14 @@
 
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";
-import { FINGERPRINT_WORDS, Interner, NODES } from "./fingerprint.ts";
-import { NO_HISTORY, type SafetyHistory, withCommit, withLeader, withVote } from "./history.ts";
+import { EXPLORED_NODE_IDS, FINGERPRINT_WORDS, Interner } from "./fingerprint.ts";
+import {
+  checkAndRecordCommit,
+  checkAndRecordLeader,
+  checkAndRecordVote,
+  NO_HISTORY,
+  type SafetyHistory,
+} from "./history.ts";
 import { type Mark, type NodeState, NodeStateCache, type NodeTransition } from "./node_states.ts";
 import { MessageInterner } from "./messages.ts";
 import { attributeViolationToEvent } from "./rule_broken.ts";
@@ -37,7 +43,7 @@ const COUNTER_OF_EVENT: Readonly<Partial<Record<EventKind, keyof EventCounts>>> 
  * A state of the explored cluster. It consists of ids, which refer to values that `ClusterModel`
  * interns.
  */
-export interface State {
+export interface ExploredClusterState {
   /** The ids of the three nodes' states. */
   readonly locals: readonly number[];
   /** The id of the `SafetyHistory`: the leaders, votes and committed entries so far. */
@@ -49,7 +55,7 @@ export interface State {
 }
 
 /** The difference that one event makes to a state. */
-export interface StateTransition extends Omit<State, "locals" | "messages"> {
+export interface StateTransition extends Omit<ExploredClusterState, "locals" | "messages"> {
   /** The event, packed into a number by `packEvent`. */
   readonly event: number;
   /** The node at which the event happens: 0, 1 or 2. */
@@ -83,7 +89,7 @@ export class ClusterModel {
    * Makes `state` the start of the search, from which the bound on terms counts. Returns the state
    * with its counts of proposals, crashes and reads reset to 0.
    */
-  bound(state: State): State {
+  bound(state: ExploredClusterState): ExploredClusterState {
     const terms = state.locals.map((local) => this.locals.at(local).view.term);
     this.#termMax = Math.max(...terms) + this.bounds.terms as Term;
     this.locals.forgetOutcomes();
@@ -91,9 +97,9 @@ export class ClusterModel {
   }
 
   /** Returns the state of three new nodes. */
-  fresh(): State {
+  fresh(): ExploredClusterState {
     return {
-      locals: NODES.map((_, node) => this.locals.fresh(node)),
+      locals: EXPLORED_NODE_IDS.map((_, node) => this.locals.fresh(node)),
       history: this.#histories.idOf({ value: NO_HISTORY, nowMs: 0 }, () => NO_HISTORY),
       used: this.#usedOf({ entries: 0, crashes: 0, reads: 0 }),
       messages: [],
@@ -106,7 +112,7 @@ export class ClusterModel {
    * @param visit Called with each change, which is valid only during the call.
    * @throws {RuleBroken} if an event violates an invariant
    */
-  changes(state: State, visit: (change: StateTransition) => void): void {
+  changes(state: ExploredClusterState, visit: (change: StateTransition) => void): void {
     const used = this.#used.kept[state.used] as EventCounts;
     for (const [node, id] of state.locals.entries()) {
       const local = this.locals.at(id);
@@ -129,7 +135,10 @@ export class ClusterModel {
     }
   }
   /** Returns the state after a change. */
-  apply(state: State, { added, history, local, node, used }: StateTransition): State {
+  apply(
+    state: ExploredClusterState,
+    { added, history, local, node, used }: StateTransition,
+  ): ExploredClusterState {
     return {
       locals: state.locals.with(node, local),
       history,
@@ -141,17 +150,17 @@ export class ClusterModel {
   }
 
   /** Returns the leaders, votes and committed entries on the path that led to `state`. */
-  historyOf(state: State): SafetyHistory {
+  historyOf(state: ExploredClusterState): SafetyHistory {
     return this.#histories.kept[state.history] as SafetyHistory;
   }
 
   /** Returns the state of one node. */
-  localOf(state: State, node: number): NodeState {
+  localOf(state: ExploredClusterState, node: number): NodeState {
     return this.locals.at(state.locals[node] as number);
   }
 
   /** Returns the sum of the fingerprints of all parts of a state. */
-  sumOf(state: State): Uint32Array {
+  sumOf(state: ExploredClusterState): Uint32Array {
     const sum = new Uint32Array(FINGERPRINT_WORDS);
     for (const id of state.locals) addFingerprint(sum, this.locals.lanes, id);
     for (const id of state.messages) addFingerprint(sum, this.messages.lanes, id);
@@ -164,7 +173,7 @@ export class ClusterModel {
    * Updates `sum` in place, from the fingerprint sum of `state` to that of the state after
    * `change`.
    */
-  move(sum: Uint32Array, state: State, change: StateTransition): void {
+  move(sum: Uint32Array, state: ExploredClusterState, change: StateTransition): void {
     subtractFingerprint(sum, this.locals.lanes, state.locals[change.node] as number);
     addFingerprint(sum, this.locals.lanes, change.local);
     for (const id of change.added) addFingerprint(sum, this.messages.lanes, id);
@@ -183,12 +192,12 @@ export class ClusterModel {
    *
    * @throws {RuleBroken} if the event violates an invariant
    */
-  changeBy(state: State, event: Event): StateTransition | null {
+  changeBy(state: ExploredClusterState, event: Event): StateTransition | null {
     const packed = packEvent(event);
     return this.#outcomes(state, event).find((change) => change.event === packed) ?? null;
   }
 
-  #outcomes(state: State, event: Omit<Event, "keepsUp">): StateTransition[] {
+  #outcomes(state: ExploredClusterState, event: Omit<Event, "keepsUp">): StateTransition[] {
     const { node } = event;
     const steps = this.locals.outcomes(state.locals[node] as number, event);
     const changes: StateTransition[] = [];
@@ -203,7 +212,10 @@ export class ClusterModel {
     return changes;
   }
 
-  #historyAfter(state: State, { node, step }: { node: number; step: NodeTransition }): number {
+  #historyAfter(
+    state: ExploredClusterState,
+    { node, step }: { node: number; step: NodeTransition },
+  ): number {
     if (step.votes.length === 0 && !step.isElected && !step.changesReplication) {
       return state.history;
     }
@@ -212,10 +224,10 @@ export class ClusterModel {
     const all = state.locals.map((id, at) => at === node ? own : this.locals.at(id).view);
     let history = before;
     attributeViolationToEvent(step.event, () => {
-      for (const vote of step.votes) history = withVote(history, vote);
-      if (step.isElected) history = withLeader(history, own);
+      for (const vote of step.votes) history = checkAndRecordVote(history, vote);
+      if (step.isElected) history = checkAndRecordLeader(history, own);
       if (!step.changesReplication) return;
-      history = withCommit(history, own, all);
+      history = checkAndRecordCommit(history, own, all);
       for (const other of all) if (other !== own) checkNodePair(own, other);
     });
     if (history === before) return state.history;

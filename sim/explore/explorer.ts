@@ -6,7 +6,12 @@ import { FINGERPRINT_WORDS } from "./fingerprint.ts";
 import type { Mark } from "./node_states.ts";
 import { formatTrace } from "./format_trace.ts";
 import { buildInitialState, type StartName } from "./initial_states.ts";
-import { type Bounds, ClusterModel, type State, type StateTransition } from "./cluster_model.ts";
+import {
+  type Bounds,
+  ClusterModel,
+  type ExploredClusterState,
+  type StateTransition,
+} from "./cluster_model.ts";
 
 /** Options of a search. */
 export interface ExploreOptions extends Bounds {
@@ -69,7 +74,7 @@ export interface Violation {
  */
 export class Explorer {
   readonly #world: ClusterModel;
-  readonly #start: State;
+  readonly #start: ExploredClusterState;
   readonly #options: ExploreOptions;
   readonly #visited = new VisitedStateSet();
   /**
@@ -145,7 +150,7 @@ export class Explorer {
     return null;
   }
 
-  #isNewAfter(before: Uint32Array, state: State, change: StateTransition): boolean {
+  #isNewAfter(before: Uint32Array, state: ExploredClusterState, change: StateTransition): boolean {
     this.#sum.set(before);
     this.#world.move(this.#sum, state, change);
     return this.#isNew(this.#sum);
@@ -199,7 +204,7 @@ export class Explorer {
   }
 }
 
-type SearchFrontier = { readonly state: State; readonly number: number }[];
+type SearchFrontier = { readonly state: ExploredClusterState; readonly number: number }[];
 
 /** The states that were reached: a set of 64-bit fingerprints in 8 bytes each. */
 class VisitedStateSet {

@@ -11,7 +11,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { toCanonicalText } from "./canonical.ts";
 
 /** The ids of the three nodes of the explored cluster. */
-export const NODES: readonly NodeId[] = ["n1", "n2", "n3"] as NodeId[];
+export const EXPLORED_NODE_IDS: readonly NodeId[] = ["n1", "n2", "n3"] as NodeId[];
 
 /** The six permutations of the three node ids, each as a map from old to new id. */
 const NODE_ID_PERMUTATIONS: readonly ReadonlyMap<string, NodeId>[] = [
@@ -22,7 +22,12 @@ const NODE_ID_PERMUTATIONS: readonly ReadonlyMap<string, NodeId>[] = [
   [2, 0, 1],
   [2, 1, 0],
 ].map((order) =>
-  new Map(NODES.map((id, at) => [id as string, NODES[order[at] as number] as NodeId]))
+  new Map(
+    EXPLORED_NODE_IDS.map((
+      id,
+      at,
+    ) => [id as string, EXPLORED_NODE_IDS[order[at] as number] as NodeId]),
+  )
 );
 
 /** The renaming that changes nothing. */

@@ -2,15 +2,15 @@
 
 import { describeMessage } from "../observe/describe_message.ts";
 import { type Event, unpackEvent } from "./event.ts";
-import { NODES } from "./fingerprint.ts";
+import { EXPLORED_NODE_IDS } from "./fingerprint.ts";
 import { RuleBroken } from "./rule_broken.ts";
-import type { View } from "./view.ts";
-import type { ClusterModel, State } from "./cluster_model.ts";
+import type { ExploredNodeView } from "./view.ts";
+import type { ClusterModel, ExploredClusterState } from "./cluster_model.ts";
 
 /** Describes the events of a path, and the nodes at its end. */
 export function formatTrace(
   world: ClusterModel,
-  start: State,
+  start: ExploredClusterState,
   path: readonly number[],
 ): string[] {
   const lines = ["at the start:", ...describeNodes(world, start)];
@@ -18,7 +18,7 @@ export function formatTrace(
   for (const [at, packed] of path.entries()) {
     const event = unpackEvent(packed);
     lines.push(
-      `${String(at + 1).padStart(3)}  ${NODES[event.node]}: ${
+      `${String(at + 1).padStart(3)}  ${EXPLORED_NODE_IDS[event.node]}: ${
         describeEventWithDiskLag(world, event)
       }`,
     );
@@ -26,7 +26,9 @@ export function formatTrace(
       const change = world.changeBy(state, event);
       if (change === null) continue;
       state = world.apply(state, change);
-      for (const id of change.added) lines.push(`       sends ${messageLine(world, id, "to")}`);
+      for (const id of change.added) {
+        lines.push(`       sends ${describeMessageWithPeer(world, id, "to")}`);
+      }
     } catch (error) {
       if (!(error instanceof RuleBroken)) throw error;
       lines.push(`     breaks a rule: ${error.message}`);
@@ -43,7 +45,7 @@ function describeEventWithDiskLag(world: ClusterModel, event: Event): string {
 function describeEvent(world: ClusterModel, { argument, kind }: Event): string {
   switch (kind) {
     case "message":
-      return `receives ${messageLine(world, argument, "from")}`;
+      return `receives ${describeMessageWithPeer(world, argument, "from")}`;
     case "timer":
       return "its timer runs out";
     case "silence":
@@ -59,17 +61,21 @@ function describeEvent(world: ClusterModel, { argument, kind }: Event): string {
   }
 }
 
-function messageLine(world: ClusterModel, id: number, end: "from" | "to"): string {
+function describeMessageWithPeer(world: ClusterModel, id: number, end: "from" | "to"): string {
   const { from, message, to } = world.messages.at(id);
-  return `${describeMessage(message)} ${end} ${end === "from" ? from : NODES[to]}`;
+  return `${describeMessage(message)} ${end} ${end === "from" ? from : EXPLORED_NODE_IDS[to]}`;
 }
 
-function describeNodes(world: ClusterModel, state: State): string[] {
-  return NODES.map((_, node) => `     ${describeNodeView(world.localOf(state, node).view)}`);
+function describeNodes(world: ClusterModel, state: ExploredClusterState): string[] {
+  return EXPLORED_NODE_IDS.map((_, node) =>
+    `     ${describeNodeView(world.localOf(state, node).view)}`
+  );
 }
 
-function describeNodeView({ commitIndex, durable, hardState, id, log, role, term }: View): string {
-  const terms = (entries: View["log"]) => entries.map((entry) => entry.term).join(",");
+function describeNodeView(
+  { commitIndex, durable, hardState, id, log, role, term }: ExploredNodeView,
+): string {
+  const terms = (entries: ExploredNodeView["log"]) => entries.map((entry) => entry.term).join(",");
   const disk = `term ${hardState.term} vote ${hardState.votedFor ?? "none"} [${terms(durable)}]`;
   return `${id} ${role} term ${term} [${terms(log)}] commit ${commitIndex}; disk: ${disk}`;
 }

@@ -2,8 +2,8 @@
 // for a search to reach.
 
 import type { EventKind } from "./event.ts";
-import { NODES } from "./fingerprint.ts";
-import type { ClusterModel, State } from "./cluster_model.ts";
+import { EXPLORED_NODE_IDS } from "./fingerprint.ts";
+import type { ClusterModel, ExploredClusterState } from "./cluster_model.ts";
 
 /**
  * The names of the states from which a search can begin. {@linkcode INITIAL_STATES} describes them.
@@ -22,7 +22,7 @@ export const INITIAL_STATES: Readonly<Record<StartName, string>> = {
 /**
  * Builds the initial state called `name`, by applying a fixed sequence of events to a new cluster.
  */
-export function buildInitialState(world: ClusterModel, name: StartName): State {
+export function buildInitialState(world: ClusterModel, name: StartName): ExploredClusterState {
   const stage = new EventScript(world);
   if (name !== "new") electFirstLeader(stage);
   if (name === "torn" || name === "back") divergeLogs(stage);
@@ -59,7 +59,7 @@ function reelectFirstLeader(stage: EventScript): void {
  * once.
  */
 class EventScript {
-  state: State;
+  state: ExploredClusterState;
   readonly #world: ClusterModel;
 
   constructor(world: ClusterModel) {
@@ -93,7 +93,7 @@ class EventScript {
     const isBetween = (from: number, to: number) => from === node && others.includes(to);
     const arrives = (id: number) => {
       const { from, message, to } = this.#world.messages.at(id);
-      const sender = NODES.indexOf(from);
+      const sender = EXPLORED_NODE_IDS.indexOf(from);
       const isMeant = isBetween(sender, to) ||
         (isBetween(to, sender) && !message.type.endsWith("_request"));
       return isMeant && this.do(to, "message", id);

@@ -2,12 +2,12 @@
 
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import type { SentMessageWithDisk } from "./model_node.ts";
-import { Interner, NODES } from "./fingerprint.ts";
+import { EXPLORED_NODE_IDS, Interner } from "./fingerprint.ts";
 
 /** A message with its sender and its receiver. */
 export interface Message {
   readonly from: NodeId;
-  /** The position of the receiving node in `NODES`: 0, 1 or 2. */
+  /** The position of the receiving node in `EXPLORED_NODE_IDS`: 0, 1 or 2. */
   readonly to: number;
   readonly message: RaftMessage;
 }
@@ -41,7 +41,7 @@ export class MessageInterner {
     const ids = sent.filter(({ message }) => message.term <= termMax).map(({ message, to }) =>
       this.#known.idOf(
         { value: { from, message, to }, nowMs: 0 },
-        () => ({ from, to: NODES.indexOf(to), message }),
+        () => ({ from, to: EXPLORED_NODE_IDS.indexOf(to), message }),
       )
     );
     return [...new Set(ids)].sort((a, b) => a - b);

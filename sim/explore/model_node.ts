@@ -18,10 +18,10 @@ import {
   TERM_ZERO,
 } from "@raftkv/core/raft";
 import { ELECTION_TIMEOUT_MS } from "./canonical.ts";
-import { NODES } from "./fingerprint.ts";
+import { EXPLORED_NODE_IDS } from "./fingerprint.ts";
 
 /** The durable state of an explored node, which survives a crash. */
-export interface Disk {
+export interface DurableNodeState {
   /** The durable term and vote. */
   readonly hardState: HardState;
   /** The durable log, from index 1. */
@@ -29,7 +29,7 @@ export interface Disk {
 }
 
 /** The disk of a node that was never started. */
-export const EMPTY_DISK: Disk = {
+export const EMPTY_DISK: DurableNodeState = {
   hardState: { term: TERM_ZERO, votedFor: null },
   entries: [],
 };
@@ -55,7 +55,7 @@ export type Input =
  * message.
  */
 export interface SentMessageWithDisk extends Envelope<RaftMessage> {
-  readonly disk: Disk;
+  readonly disk: DurableNodeState;
 }
 
 /**
@@ -69,15 +69,15 @@ const TIMING: RaftTiming = {
   electionTimeoutMsMax: 2 * ELECTION_TIMEOUT_MS,
 };
 
-const CONFIGURATION: Configuration = configurationOf(
-  NODES.map((id) => ({ id, url: `sim://${id}` })),
+const INITIAL_RAFT_CONFIGURATION: Configuration = configurationOf(
+  EXPLORED_NODE_IDS.map((id) => ({ id, url: `sim://${id}` })),
 );
 
 /** One running node, with its disk and its clock. */
 export class ModelNode {
   readonly id: NodeId;
   readonly node: RaftNode<number>;
-  #disk: Disk;
+  #disk: DurableNodeState;
   #batch: PersistBatch | null = null;
   #after: readonly Envelope<RaftMessage>[] = [];
   #nowMs = 0;
@@ -85,12 +85,12 @@ export class ModelNode {
   #grants: ReadState<number>[] = [];
 
   /** Starts a node from the durable state in `disk`. */
-  constructor(id: NodeId, disk: Disk) {
+  constructor(id: NodeId, disk: DurableNodeState) {
     this.id = id;
     this.#disk = disk;
     this.node = new RaftNode({
       id,
-      initialConfiguration: CONFIGURATION,
+      initialConfiguration: INITIAL_RAFT_CONFIGURATION,
       recovered: { ...disk, snapshot: null, base: POSITION_ZERO, entries: [...disk.entries] },
       timing: TIMING,
       // Each append carries one entry, so that logs are compared and repaired entry by entry.
@@ -103,7 +103,7 @@ export class ModelNode {
   }
 
   /** The node's durable state, which would survive a crash now. */
-  get disk(): Disk {
+  get disk(): DurableNodeState {
     return this.#disk;
   }
 
@@ -202,7 +202,7 @@ export class ModelNode {
 }
 
 /** Returns the disk as it is after a batch. */
-export function diskAfter(disk: Disk, batch: PersistBatch): Disk {
+export function diskAfter(disk: DurableNodeState, batch: PersistBatch): DurableNodeState {
   const first = batch.entries[0];
   return {
     hardState: batch.hardState ?? disk.hardState,

@@ -3,26 +3,37 @@
 // however many states of the cluster contain that pair.
 
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
+import {
+  diskAfter,
+  type DurableNodeState,
+  EMPTY_DISK,
+  type Input,
+  ModelNode,
+} from "./model_node.ts";
 import { type Event, EVENT_KINDS, packEvent, unpackEvent } from "./event.ts";
-import { Interner, NODES } from "./fingerprint.ts";
+import { EXPLORED_NODE_IDS, Interner } from "./fingerprint.ts";
 import type { MessageInterner } from "./messages.ts";
 import { attributeViolationToEvent } from "./rule_broken.ts";
-import { candidateVotedFor, checkDurableBeforeSent, checkReadIndex, checkStep } from "./rules.ts";
-import { type View, viewOf } from "./view.ts";
+import {
+  candidateVotedFor,
+  checkDurableBeforeSent,
+  checkReadIndex,
+  checkStepNeverGoesBack,
+} from "./rules.ts";
+import { type ExploredNodeView, viewOf } from "./view.ts";
 
 /**
  * How the search first reached a node's state: by an event in another state, or by a start from a
  * disk.
  */
 type NodeStateOrigin =
-  | { readonly kind: "started"; readonly disk: Disk }
+  | { readonly kind: "started"; readonly disk: DurableNodeState }
   | { readonly kind: "stepped"; readonly from: number; readonly event: number };
 
 /** A state of one node. */
 export interface NodeState {
   /** The part of the state that the rules read. */
-  readonly view: View;
+  readonly view: ExploredNodeView;
   /** Whether a batch is being written. */
   readonly isWriting: boolean;
   readonly origin: NodeStateOrigin;
@@ -106,7 +117,7 @@ export class NodeStateCache {
 
   /** Returns the id of the state of a new node. */
   fresh(node: number): number {
-    return this.#started(NODES[node] as NodeId, EMPTY_DISK);
+    return this.#started(EXPLORED_NODE_IDS[node] as NodeId, EMPTY_DISK);
   }
 
   /**
@@ -144,7 +155,7 @@ export class NodeStateCache {
     const after = this.at(to).view;
     for (const each of sent) checkDurableBeforeSent(after, each);
     for (const grant of grants) checkReadIndex(grant);
-    checkStep(before, after);
+    checkStepNeverGoesBack(before, after);
     const votes = sent.flatMap((each) => {
       const candidate = candidateVotedFor(after, each);
       return candidate === null ? [] : [{ voter: after.id, term: each.message.term, candidate }];
@@ -197,7 +208,7 @@ export class NodeStateCache {
     }
   }
 
-  #started(id: NodeId, disk: Disk): number {
+  #started(id: NodeId, disk: DurableNodeState): number {
     return this.#add(new ModelNode(id, disk), { kind: "started", disk });
   }
 
@@ -227,11 +238,11 @@ export class NodeStateCache {
   }
 }
 
-function isLogTruncated(before: View, after: View): boolean {
+function isLogTruncated(before: ExploredNodeView, after: ExploredNodeView): boolean {
   return before.log.some((entry, at) => after.log[at] !== entry);
 }
 
-function hasReplicationChanged(before: View, after: View): boolean {
+function hasReplicationChanged(before: ExploredNodeView, after: ExploredNodeView): boolean {
   if (before.commitIndex !== after.commitIndex || before.hardState !== after.hardState) return true;
   if (before.log.length !== after.log.length || before.durable !== after.durable) return true;
   if (before.log.some((entry, at) => entry !== after.log[at])) return true;

@@ -22,12 +22,12 @@
 import { invariant } from "@raftkv/core";
 import type { Entry, RaftMessage, ReadState } from "@raftkv/core/raft";
 import type { SentMessageWithDisk } from "./model_node.ts";
-import { isSameEntry, type View } from "./view.ts";
+import { type ExploredNodeView, isSameEntry } from "./view.ts";
 
 /**
  * Checks that the term, vote or entries that a message announces are durable on its sender's disk.
  */
-export function checkDurableBeforeSent(from: View, sent: SentMessageWithDisk): void {
+export function checkDurableBeforeSent(from: ExploredNodeView, sent: SentMessageWithDisk): void {
   const { disk: { hardState, entries }, message, to } = sent;
   const detail = () => ({ from: from.id, to, message, hardState, durable: entries.length });
   invariant(
@@ -50,7 +50,7 @@ export function checkDurableBeforeSent(from: View, sent: SentMessageWithDisk): v
 
 /** Returns the candidate that the message votes for; null if it is no vote. */
 export function candidateVotedFor(
-  from: View,
+  from: ExploredNodeView,
   { message, to }: SentMessageWithDisk,
 ): SentMessageWithDisk["to"] | null {
   if (message.type === "vote_request") return from.id;
@@ -67,7 +67,7 @@ function onlyProposesTerm(message: RaftMessage): boolean {
  * Checks a node's state before and after one step: its term, vote and commit index must not go
  * back, and a leader must not change existing entries of its log.
  */
-export function checkStep(before: View, after: View): void {
+export function checkStepNeverGoesBack(before: ExploredNodeView, after: ExploredNodeView): void {
   const detail = () => ({ before, after });
   invariant(after.term >= before.term, "I3 terms never go back", detail);
   invariant(
@@ -101,13 +101,13 @@ export function checkReadIndex({ token, index }: Pick<ReadState<number>, "token"
 }
 
 /** Checks the logs and the match indexes of two nodes in one state. */
-export function checkNodePair(a: View, b: View): void {
+export function checkNodePair(a: ExploredNodeView, b: ExploredNodeView): void {
   checkLogsMatch(a, b);
   checkMatchIndex(a, b);
   checkMatchIndex(b, a);
 }
 
-function checkLogsMatch(a: View, b: View): void {
+function checkLogsMatch(a: ExploredNodeView, b: ExploredNodeView): void {
   let agree = true;
   for (const [at, entry] of a.log.entries()) {
     const other = b.log[at];
@@ -123,7 +123,7 @@ function checkLogsMatch(a: View, b: View): void {
 }
 
 /** Checks that a follower's disk holds the entries up to the leader's match index. */
-function checkMatchIndex(leader: View, follower: View): void {
+function checkMatchIndex(leader: ExploredNodeView, follower: ExploredNodeView): void {
   const match = leader.matches.get(follower.id) ?? 0;
   if (match === 0 || follower.hardState.term > leader.term) return;
   for (let at = 0; at < match; at++) {

@@ -5,7 +5,7 @@ import type { Entry, HardState, LogIndex, NodeId, Role, Term } from "@raftkv/cor
 import type { ModelNode } from "./model_node.ts";
 
 /** The part of a node's state that the rules read. */
-export interface View {
+export interface ExploredNodeView {
   readonly id: NodeId;
   readonly role: Role;
   /** The node's current term, which may not be durable yet. */
@@ -30,7 +30,7 @@ interface RaftInternals {
 }
 
 /** Returns the view of a node. */
-export function viewOf({ disk, id, node }: ModelNode): View {
+export function viewOf({ disk, id, node }: ModelNode): ExploredNodeView {
   const { log, role } = node.toJSON() as unknown as RaftInternals;
   return {
     id,

@@ -80,7 +80,7 @@ function forceSnapshot(phase: FaultPhase, node: SimulatedNode<unknown>): void {
 }
 
 /** The fault classes of this file, for `FAULT_CLASSES`. */
-export const CLUSTER_FAULTS: readonly FaultClass[] = [
+export const OPERATOR_ACTION_FAULTS: readonly FaultClass[] = [
   {
     name: "membership",
     what: "nodes join, replace others, begin to vote and leave",

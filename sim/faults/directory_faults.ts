@@ -81,7 +81,7 @@ function replaceOnceHalted(phase: FaultPhase, node: SimulatedNode<unknown>): voi
 }
 
 /** Picks a member and a peer, and lets two processes of the member connect to that peer. */
-function startDuplicateProcess(phase: FaultPhase): void {
+function runDuplicateProcessCheck(phase: FaultPhase): void {
   const nodes = phase.world.nodes.filter(({ id }) => phase.world.hasStarted(id));
   if (nodes.length < 2) return;
   const one = phase.oneOf(nodes);
@@ -111,6 +111,6 @@ export const DUPLICATE_PROCESS_FAULT: FaultClass = {
   name: "run_twice",
   what: "a copy of a member is started beside it: the copy ends",
   begin(phase) {
-    phase.every(phase.between(2_000, 30_000), () => startDuplicateProcess(phase));
+    phase.every(phase.between(2_000, 30_000), () => runDuplicateProcessCheck(phase));
   },
 };

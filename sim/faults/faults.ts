@@ -2,7 +2,7 @@
 // swarm testing: if every run enabled every class, some faults would hide the bugs that others
 // expose.
 
-import { CLUSTER_FAULTS } from "./cluster_faults.ts";
+import { OPERATOR_ACTION_FAULTS } from "./cluster_faults.ts";
 import { DEPOSE_LEADER_FAULT } from "./depose_leader.ts";
 import type { FaultClass } from "./fault.ts";
 import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "./directory_faults.ts";
@@ -31,7 +31,7 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   ...NETWORK_FAULTS,
   ...NODE_FAULTS,
   ...DISK_FAULTS,
-  ...CLUSTER_FAULTS,
+  ...OPERATOR_ACTION_FAULTS,
   ...IMPOSTOR_FAULTS,
   DEPOSE_LEADER_FAULT,
   ...SEPARATELY_CHOSEN_FAULTS,

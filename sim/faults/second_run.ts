@@ -44,8 +44,8 @@ export function checkDuplicateProcessExits(
 ): void {
   const { marks, random, world: { queue } } = phase;
   const link: LinkTiming = { queue, frameMs: () => random() * FRAME_DELAY_MS_MAX };
-  const host = openProcess(peer, { link, random });
-  const start = () => openProcess(member, { link, random, host: host.mesh });
+  const host = startTransportOnlyProcess(peer, { link, random });
+  const start = () => startTransportOnlyProcess(member, { link, random, host: host.mesh });
   host.mesh.setPeers([{ id: member.id, url: urlOf(member) }]);
   const peers = [{ id: peer.id, url: urlOf(peer) }];
   const original = start();
@@ -79,7 +79,7 @@ interface TransportOnlyProcess {
   readonly hasEnded: boolean;
 }
 
-function openProcess(
+function startTransportOnlyProcess(
   { id, incarnation }: NodeIdentity,
   { host, link, random }: {
     readonly link: LinkTiming;

@@ -33,7 +33,7 @@ export function checkBalance(
     if (outcome.kind !== "answered" || outcome.answer.kind !== "read") continue;
     const { records } = outcome.answer;
     if (records.length >= request.limit) continue;
-    const sum = sumOf(records);
+    const sum = sumOfBalances(records);
     if (sum === total) continue;
     findings.push({
       rule: HISTORY_RULES.atomic,
@@ -45,6 +45,6 @@ export function checkBalance(
   return findings;
 }
 
-function sumOf(records: readonly KvRecord[]): bigint {
+function sumOfBalances(records: readonly KvRecord[]): bigint {
   return records.reduce((sum, { value }) => sum + BigInt(keyFromBytes(value)), 0n);
 }

@@ -76,7 +76,7 @@ function checkWatchCausality(
   bounds: readonly CausalBound[],
 ): Finding[] {
   return messages.flatMap((message) => {
-    const seen = entryRevealedBy(message, bounds);
+    const seen = entryRevealedByWatchMessage(message, bounds);
     if (!isSeenBeforeRequest(message.at, seen)) return [];
     return [{
       rule: HISTORY_RULES.watch,
@@ -86,7 +86,10 @@ function checkWatchCausality(
   });
 }
 
-function entryRevealedBy({ kind, revision }: WatchedMessage, bounds: readonly CausalBound[]) {
+function entryRevealedByWatchMessage(
+  { kind, revision }: WatchedMessage,
+  bounds: readonly CausalBound[],
+) {
   return firstEntryReachingRevision(
     bounds,
     kind === "compacted" ? "compactRevision" : "revision",

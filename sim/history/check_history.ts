@@ -37,11 +37,11 @@ import {
   linearize,
   type SearchLimits,
 } from "./linearizability.ts";
-import { checkLocks, type FencedWrite, type LockHolding } from "./locks.ts";
+import { checkFencingTokens, type FencedWrite, type LockHolding } from "./locks.ts";
 import { checkRealTime } from "./real_time.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
-import { checkReads, replay } from "./replay.ts";
+import { checkReads, replayAndCompareWithModel } from "./replay.ts";
 import { checkBalance, type ConservedTotal } from "./bank.ts";
 import { checkWatch, observedRevisions, type WatchRecord } from "./watch.ts";
 import { describeOperation } from "./describe.ts";
@@ -137,7 +137,7 @@ export function checkHistory(
     ...checkRealTime(history, watches.flatMap(observedRevisions)),
     ...log.findings,
     ...parts.findings,
-    ...checkLocks(holdings, fencedWrites),
+    ...checkFencingTokens(holdings, fencedWrites),
     ...totals.flatMap((total) => checkBalance(history, total)),
   ];
   const undecided = [...log.undecided, ...parts.undecided];
@@ -147,7 +147,7 @@ export function checkHistory(
 }
 
 /** The findings of some of the checks, and the reasons why any of them could not reach a result. */
-interface PartialReport {
+interface FindingsAndUndecided {
   readonly findings: readonly Finding[];
   readonly undecided: readonly string[];
 }
@@ -155,10 +155,12 @@ interface PartialReport {
 /** Replays the log on the model store, and runs the checks that need the log or that store. */
 function replayAndCheckLog(
   account: HistoryAccount,
-): PartialReport & { readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed"> } {
+): FindingsAndUndecided & {
+  readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed">;
+} {
   const { history, watches = [], trueTime, systemClocks: clocks } = account;
   const journal = account.journal ?? journalOf(history);
-  const { store, places, findings: differences } = replay(journal);
+  const { store, places, findings: differences } = replayAndCompareWithModel(journal);
   const attribution = account.journal === undefined
     ? []
     : checkResponsesAgainstLog(history, journal);
@@ -194,7 +196,7 @@ function replayAndCheckLog(
 function checkEachKeyLinearizable(
   history: readonly KvOperation[],
   limits: SearchLimits,
-): PartialReport & { readonly keysSearched: number } {
+): FindingsAndUndecided & { readonly keysSearched: number } {
   const findings: Finding[] = [];
   const undecided: string[] = [];
   const parts = partitionByKey(history);
@@ -276,7 +278,7 @@ function describeKeyCounterexample(
       `No order of the operations on ${JSON.stringify(key)} explains every answer.`,
       `  One that comes farthest, its last ${shown.length} of ${order.length}:`,
       ...shown.map(show),
-      `  The key then holds ${describeState(state)}.`,
+      `  The key then holds ${describeKeyState(state)}.`,
       "  Next must come this, or one that was under way with it; none can:",
       show(due),
       ...others.map(show),
@@ -285,7 +287,7 @@ function describeKeyCounterexample(
   };
 }
 
-function describeState(state: KeyState): string {
+function describeKeyState(state: KeyState): string {
   if (state === null) return "nothing";
   const { value, version } = state;
   const shown = value.length > SHOWN_CHARACTERS ? `${value.slice(0, SHOWN_CHARACTERS)}…` : value;

@@ -37,7 +37,7 @@ export function checkResponsesAgainstLog(
       if (commandOf(operation) === null) return [];
       const entries = byOperation.get(operation.id) ?? [];
       return [
-        ...checkAcknowledged(operation, byIndex),
+        ...checkAcknowledgedIsInLog(operation, byIndex),
         ...checkFailedHadNoEffect(operation, entries),
         ...checkAppliedAtMostOnce(operation, entries),
       ];
@@ -54,7 +54,7 @@ function unrequestedEntryFinding({ index, command, result }: JournalEntry): Find
   };
 }
 
-function checkAcknowledged(
+function checkAcknowledgedIsInLog(
   operation: KvOperation,
   byIndex: ReadonlyMap<number, JournalEntry>,
 ): Finding[] {

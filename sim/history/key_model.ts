@@ -75,11 +75,11 @@ export const KEY_MODEL: Model<KeyState, KeyRequest, KeyResponse> = {
   initial: null,
   fingerprint: (state) => state === null ? "" : `${state.version}:${state.value}`,
   step: (state, { request, outcome }) =>
-    statesAfter(state, request, outcome.kind === "answered" ? outcome.answer : null),
+    possibleStatesAfterRequest(state, request, outcome.kind === "answered" ? outcome.answer : null),
 };
 
 /** Converts a value to a string with one character for each byte, as `KeyState` stores it. */
-export function textOf(value: Uint8Array): string {
+export function toByteString(value: Uint8Array): string {
   if (value.length < 256) return keyFromBytes(value);
   const text = VALUE_TEXT_CACHE.get(value) ?? keyFromBytes(value);
   VALUE_TEXT_CACHE.set(value, text);
@@ -89,7 +89,7 @@ export function textOf(value: Uint8Array): string {
 /** Caches the strings of long values, because a search converts each of them many times. */
 const VALUE_TEXT_CACHE = new WeakMap<Uint8Array, string>();
 
-function statesAfter(
+function possibleStatesAfterRequest(
   state: KeyState,
   request: KeyRequest,
   answer: KeyResponse | null,
@@ -108,8 +108,8 @@ function statesAfterSteps(state: KeyState, steps: readonly KeyStep[]): readonly 
   for (const step of steps) {
     states = states.flatMap((before) =>
       step.kind === "nested"
-        ? statesAfter(before, step.request, step.answer)
-        : stateAfter(before, step) ?? []
+        ? possibleStatesAfterRequest(before, step.request, step.answer)
+        : stateAfterStepIfConsistent(before, step) ?? []
     );
   }
   return states;
@@ -119,7 +119,7 @@ function statesAfterSteps(state: KeyState, steps: readonly KeyStep[]): readonly 
  * Returns the state after one step, or null if the step cannot have produced its result in `state`.
  * The state is wrapped in an array, because null is a valid state too.
  */
-function stateAfter(
+function stateAfterStepIfConsistent(
   state: KeyState,
   { step, result }: Extract<KeyStep, { kind: "step" }>,
 ): readonly [KeyState] | null {
@@ -137,7 +137,7 @@ function stateAfter(
       const version = (state?.version ?? 0) + 1;
       const isWrong = result?.kind === "put" && (result.version !== version ||
         (result.prevKv !== undefined && !isRecordEqualToState(state, result.prevKv)));
-      return isWrong ? null : [{ value: textOf(step.value), version }];
+      return isWrong ? null : [{ value: toByteString(step.value), version }];
     }
     case "increment": {
       const before = state === null ? 0n : parseInteger(state.value);
@@ -155,7 +155,7 @@ function stateAfter(
 /** Whether a record in a response has the value and version of `state`, or both are null. */
 function isRecordEqualToState(state: KeyState, record: KvRecord | null): boolean {
   if (state === null || record === null) return state === record;
-  return state.version === record.version && state.value === textOf(record.value);
+  return state.version === record.version && state.value === toByteString(record.value);
 }
 
 function parseInteger(value: string): bigint | null {
@@ -166,7 +166,7 @@ function isCompareTrue(state: KeyState, compare: Compare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value":
-      return state !== null && isRelationTrue(state.value, relation, textOf(compare.operand));
+      return state !== null && isRelationTrue(state.value, relation, toByteString(compare.operand));
     case "version":
       return isRelationTrue(state?.version ?? 0, relation, compare.operand);
     case "count":

@@ -113,7 +113,7 @@ export function linearize<State, Request, Answer>(
   const operations = history
     .filter(({ outcome }) => outcome.kind !== "failed")
     .sort((a, b) => a.invoked.order - b.invoked.order);
-  return new Search(operations, { model, likelyPlaceOf }).run(situationsMax);
+  return new LinearizationSearch(operations, { model, likelyPlaceOf }).run(situationsMax);
 }
 
 function callOrderOf({ invoked }: Operation<unknown, unknown>): number {
@@ -135,7 +135,7 @@ interface SearchFrame<State> {
   next: number;
 }
 
-class Search<State, Request, Answer> {
+class LinearizationSearch<State, Request, Answer> {
   readonly #operations: readonly Operation<Request, Answer>[];
   readonly #model: Model<State, Request, Answer>;
   readonly #calls: CallList;

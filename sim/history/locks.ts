@@ -46,7 +46,7 @@ export interface FencedWrite {
 }
 
 /** Finds tokens that do not increase, and writes that succeeded with an outdated token. */
-export function checkLocks(
+export function checkFencingTokens(
   holdings: readonly LockHolding[],
   writes: readonly FencedWrite[],
 ): Finding[] {

@@ -73,7 +73,7 @@ export function computeMutationEffects(
   return effect;
 }
 
-const U64_END = 1n << 64n;
+const U64_MODULUS = 1n << 64n;
 
 /**
  * Returns the result of `sum`, `min` or `max` on a stored value, or the reason for refusal.
@@ -98,10 +98,10 @@ function computeArithmeticMutation(
   const before = decodeNumeric(stored);
   if (before?.type === "KvU64" && operand.type !== "Number") {
     const [a, b] = [before.value, operand.value];
-    const isPlain = bounds.length === 0 && !clamps && b >= 0n && b < U64_END;
+    const isPlain = bounds.length === 0 && !clamps && b >= 0n && b < U64_MODULUS;
     if (operand.type === "BigInt" && !isPlain) return "not_an_integer";
     const [min, max] = a < b ? [a, b] : [b, a];
-    return { type: "KvU64", value: { sum: (a + b) % U64_END, min, max }[kind] };
+    return { type: "KvU64", value: { sum: (a + b) % U64_MODULUS, min, max }[kind] };
   }
   if (before?.type === "Number" && operand.type === "Number") {
     return clampOrRefuseSum({ type: "Number", value: before.value + operand.value }, mutation);

@@ -28,7 +28,7 @@ import {
   type TxnRequest,
   type ValueEncoding,
 } from "@raftkv/core/kv";
-import { isRelationTrue, textOf } from "./key_model.ts";
+import { isRelationTrue, toByteString } from "./key_model.ts";
 import { isOneKey, isWithin } from "./kv_operation.ts";
 
 /** A lease that has not ended. The model store represents a key's deadline as a lease too. */
@@ -303,7 +303,7 @@ function isCompareTrue(record: KvRecord | null, compare: Compare): boolean {
   switch (compare.target) {
     case "value": {
       if (record === null) return false;
-      return isRelationTrue(textOf(record.value), relation, textOf(compare.operand));
+      return isRelationTrue(toByteString(record.value), relation, toByteString(compare.operand));
     }
     case "version":
       return isRelationTrue(record?.version ?? 0, relation, compare.operand);

@@ -22,7 +22,7 @@ import {
   type OperationResult,
   type RefusalReason,
 } from "@raftkv/core/kv";
-import { isRelationTrue, textOf } from "./key_model.ts";
+import { isRelationTrue, toByteString } from "./key_model.ts";
 import { isWithin } from "./kv_operation.ts";
 import { leaseFieldsOf, type StateBeforeTransaction } from "./model_draft.ts";
 
@@ -138,7 +138,10 @@ export class EtcdDraft {
         create <= filter.createMax
       );
     const records = passed.toSorted((a, b) => {
-      const [left, right] = [sortOrCompareField(a, sortTarget), sortOrCompareField(b, sortTarget)];
+      const [left, right] = [
+        recordFieldForTarget(a, sortTarget),
+        recordFieldForTarget(b, sortTarget),
+      ];
       return (left < right ? -1 : left > right ? 1 : 0) * (sortOrder === "descend" ? -1 : 1);
     }).slice(0, limit).map((each) => keysOnly ? { ...each, value: new Uint8Array(0) } : each);
     return { ...result, records: this.#countInResponse(records), more: passed.length > limit };
@@ -161,12 +164,12 @@ export class EtcdDraft {
   }
 }
 
-function sortOrCompareField(
+function recordFieldForTarget(
   record: KvRecord,
   target: EtcdRange["sortTarget"] | EtcdCompare["target"],
 ): string | bigint {
   if (target === "key") return record.key;
-  if (target === "value") return textOf(record.value);
+  if (target === "value") return toByteString(record.value);
   const { version, createRevision: create, modRevision: mod, leaseAlias, lease = 0 } = record;
   return BigInt({ version, create, mod, lease: leaseAlias ?? lease }[target]);
 }
@@ -174,10 +177,10 @@ function sortOrCompareField(
 function isEtcdCompareTrue(record: KvRecord | null, compare: EtcdCompare): boolean {
   const { target, relation, operand } = compare;
   if (record === null && target === "value") return false;
-  const property = record === null ? 0n : sortOrCompareField(record, target);
+  const property = record === null ? 0n : recordFieldForTarget(record, target);
   return isRelationTrue(
     property,
     relation,
-    typeof operand === "object" ? textOf(operand) : BigInt(operand),
+    typeof operand === "object" ? toByteString(operand) : BigInt(operand),
   );
 }

@@ -130,7 +130,7 @@ function projectReadOnKey(
     step: { kind: "get", key },
     result: { kind: "get", record },
   };
-  return { ...operation, request: unconditionalRequest([step]), outcome: SUCCEEDED };
+  return { ...operation, request: unconditionalRequest([step]), outcome: SUCCEEDED_KEY_OUTCOME };
 }
 
 /** Returns the part of a transaction, or of a nested transaction, that concerns `key`. */
@@ -188,4 +188,7 @@ function unconditionalRequest(operations: readonly KeyStep[]): KeyRequest {
   return { compares: [], dependsOnOthers: false, operations, otherwise: [] };
 }
 
-const SUCCEEDED: Outcome<KeyResponse> = { kind: "answered", answer: { succeeded: true } };
+const SUCCEEDED_KEY_OUTCOME: Outcome<KeyResponse> = {
+  kind: "answered",
+  answer: { succeeded: true },
+};

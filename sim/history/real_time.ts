@@ -58,8 +58,8 @@ export function checkRealTime(
     } else if (operation.outcome.kind === "answered") {
       const floor = floors.get(operation.id)!;
       findings.push(
-        ...checkIndex(operation, floor.index),
-        ...checkRevision(operation, floor.revision),
+        ...checkIndexFollowsRealTime(operation, floor.index),
+        ...checkRevisionFollowsRealTime(operation, floor.revision),
       );
       const { answer } = operation.outcome;
       if (answer.kind === "applied" && answer.index > index.value) {
@@ -72,7 +72,10 @@ export function checkRealTime(
   return findings;
 }
 
-function checkIndex(operation: KvOperation, floor: HighestSeenIndexOrRevision): Finding[] {
+function checkIndexFollowsRealTime(
+  operation: KvOperation,
+  floor: HighestSeenIndexOrRevision,
+): Finding[] {
   const { outcome } = operation;
   if (outcome.kind !== "answered" || outcome.answer.kind !== "applied") return [];
   if (outcome.answer.index > floor.value) return [];
@@ -82,7 +85,10 @@ function checkIndex(operation: KvOperation, floor: HighestSeenIndexOrRevision): 
   })];
 }
 
-function checkRevision(operation: KvOperation, floor: HighestSeenIndexOrRevision): Finding[] {
+function checkRevisionFollowsRealTime(
+  operation: KvOperation,
+  floor: HighestSeenIndexOrRevision,
+): Finding[] {
   const { outcome, request } = operation;
   if (outcome.kind !== "answered") return [];
   const { answer } = outcome;

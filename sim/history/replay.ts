@@ -33,7 +33,7 @@ export interface ReplayResult {
 }
 
 /** Applies the journal to a new model store, until a result or an audit record differs. */
-export function replay(journal: readonly JournalEntry[]): ReplayResult {
+export function replayAndCompareWithModel(journal: readonly JournalEntry[]): ReplayResult {
   const store = new ModelStore();
   const places: EntryRevisions[] = [];
   let index = 0;
@@ -86,13 +86,13 @@ export function checkReads(history: readonly KvOperation[], store: ModelStore): 
 }
 
 /** The result that the model gives for an entry. */
-interface Expectation {
+interface ExpectedEntryResult {
   readonly expected: CommandResult;
   /** Whether a lease expired in the model store at this entry, before the command ran. */
   readonly expired: boolean;
 }
 
-function resultMismatchFinding(entry: JournalEntry, expectation: Expectation): Finding {
+function resultMismatchFinding(entry: JournalEntry, expectation: ExpectedEntryResult): Finding {
   const { expected } = expectation;
   const { index, command, result, operation } = entry;
   return {
@@ -109,7 +109,7 @@ function resultMismatchFinding(entry: JournalEntry, expectation: Expectation): F
 
 function ruleBrokenByMismatch(
   { command, result }: JournalEntry,
-  { expected, expired }: Expectation,
+  { expected, expired }: ExpectedEntryResult,
 ): string {
   if (command.kind === "auth" && result.kind !== expected.kind) return HISTORY_RULES.access;
   if ([result, expected].some(isDenied)) return HISTORY_RULES.access;

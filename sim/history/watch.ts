@@ -87,7 +87,7 @@ export function observedRevisions({ messages }: WatchRecord): { at: Moment; revi
     .map(({ at, revision }) => ({ at, revision }));
 }
 
-interface ExpectedPosition {
+interface WatchCheckContext {
   readonly watch: WatchRecord;
   readonly store: ModelStore;
   /** The first revision that the watch's messages have not covered yet. */
@@ -96,7 +96,7 @@ interface ExpectedPosition {
 
 function describeViolation(
   message: WatchedMessage,
-  { watch, store, next }: ExpectedPosition,
+  { watch, store, next }: WatchCheckContext,
 ): string | null {
   const { kind, revision } = message;
   if (revision > store.revision) return `it speaks of revision ${revision}, which never was`;

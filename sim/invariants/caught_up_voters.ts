@@ -12,7 +12,7 @@ import type { Message, NodeId } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { FollowerResponseTracker } from "./follower_responses.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 const LAG_ENTRIES_MAX = 1_000;
 
@@ -40,7 +40,7 @@ export class CaughtUpBeforePromotionRule implements Rule {
     this.#nowMs.set(id, clock.monotonicMs);
   }
 
-  onCommitted({ now, before }: Step): void {
+  onCommitted({ now, before }: NodeStatusChange): void {
     if (before === null || now.configurationIndex === before.configurationIndex) return;
     const { id, role, term } = now.status;
     if (role !== "leader" || before.status.role !== "leader" || before.status.term !== term) return;

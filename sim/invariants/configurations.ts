@@ -21,7 +21,7 @@ import { decodeConfiguration, encodeConfiguration } from "@raftkv/core/codec";
 import type { Configuration, NodeId, PersistBatch } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks the configuration that each node uses, and each change of it (I16). */
 export class SafeMembershipChangeRule implements Rule {
@@ -50,7 +50,7 @@ export class SafeMembershipChangeRule implements Rule {
     );
   }
 
-  onCommitted({ now, before }: Step): void {
+  onCommitted({ now, before }: NodeStatusChange): void {
     const { status, configuration: { index }, configurationIndex } = now;
     invariant(
       index === undefined || index === configurationIndex,

@@ -10,7 +10,7 @@ import { invariant } from "@raftkv/core";
 import type { Envelope, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import { isQuorum } from "./configurations.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that a quorum of the voters has elected each leader (I17). */
 export class ElectedByQuorumRule implements Rule {
@@ -25,7 +25,7 @@ export class ElectedByQuorumRule implements Rule {
     candidates.set(to, voters.add(id));
   }
 
-  onElected({ now, before }: Step): void {
+  onElected({ now, before }: NodeStatusChange): void {
     const { id, term } = now.status;
     const given = this.#given.get(term)?.get(id) ?? [];
     const { configuration } = before ?? now;

@@ -47,7 +47,7 @@ interface NodeProposalState {
   appliedTermAtTick: number;
 }
 
-const INVARIANT_NAME = "I58 a change of leader fails no write";
+const LEADER_CHANGE_INVARIANT_NAME = "I58 a change of leader fails no write";
 
 /** Checks the reason of each failed write (I58). */
 export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver> {
@@ -109,23 +109,27 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
     const mayBeHidden = write.isSkipped || (write.isForwarded && write.hasMetNoId);
     const detail = () => ({ id, reply, term, appliedTerm: run.appliedTermAtTick });
     if (reason === "stopping") {
-      invariant(run.isStopping, `${INVARIANT_NAME}: only a node that stops says so`, detail);
+      invariant(
+        run.isStopping,
+        `${LEADER_CHANGE_INVARIANT_NAME}: only a node that stops says so`,
+        detail,
+      );
     } else if (reason === "unknown" || reason === "lost") {
       invariant(
         mayBeHidden || run.isStopping,
-        `${INVARIANT_NAME}: the log tells its outcome`,
+        `${LEADER_CHANGE_INVARIANT_NAME}: the log tells its outcome`,
         detail,
       );
     } else if (reason === "no_leader" || reason === "timeout") {
       invariant(
         clock.monotonicMs >= deadlineMs,
-        `${INVARIANT_NAME}: it waits until its deadline`,
+        `${LEADER_CHANGE_INVARIANT_NAME}: it waits until its deadline`,
         detail,
       );
       const isPassed = reason === "timeout" && term < run.appliedTermAtTick;
       invariant(
         !isPassed || mayBeHidden,
-        `${INVARIANT_NAME}: it is proposed again in a later term`,
+        `${LEADER_CHANGE_INVARIANT_NAME}: it is proposed again in a later term`,
         detail,
       );
     }

@@ -7,7 +7,7 @@
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that each term has at most one leader (I1). */
 export class ElectionSafetyRule implements Rule {
@@ -17,7 +17,7 @@ export class ElectionSafetyRule implements Rule {
     this.#globalLog = globalLog;
   }
 
-  onStepped({ now: { status } }: Step): void {
+  onStepped({ now: { status } }: NodeStatusChange): void {
     if (status.role !== "leader") return;
     const known = this.#globalLog.leaders.get(status.term) ?? status.id;
     invariant(

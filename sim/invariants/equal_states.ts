@@ -18,7 +18,7 @@
 import { invariant } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /**
  * State hashes are compared at every index that is a multiple of this. That is enough, because a
@@ -86,7 +86,7 @@ export class EqualStatesRule implements Rule {
     this.#ahead.delete(id);
   }
 
-  onStepped({ now: { status }, before }: Step): void {
+  onStepped({ now: { status }, before }: NodeStatusChange): void {
     const { appliedIndex, revision, id } = status;
     if (appliedIndex < (this.#ahead.get(id) ?? 0) || this.#mayStatesDiffer()) return;
     this.#ahead.delete(id);

@@ -56,7 +56,7 @@ import { LogIndexOrderRule } from "./progress_order.ts";
 import { JustifiedVoteRefusalRule } from "./refused_votes.ts";
 import { RemovedLeaderStepsDownRule } from "./removed_leaders.ts";
 import { NoNeedlessResendRule } from "./resent_entries.ts";
-import type { NodeView, Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, NodeView, Rule } from "./rule.ts";
 import { SnapshotMetadataRule } from "./snapshots.ts";
 import { NoNeedlessSplitVoteRule } from "./split_votes.ts";
 import { PeerAuthenticationRule } from "./peer_authentication.ts";
@@ -273,7 +273,7 @@ export class InvariantChecker implements NodeObserver {
     for (const rule of this.#hooks.onStarted) rule.onStarted!(node);
   }
 
-  #onLeads(step: Step): void {
+  #onLeads(step: NodeStatusChange): void {
     const { id, term } = step.now.status;
     if (this.#globalLog.leaders.has(term)) return;
     this.#globalLog.leaders.set(term, id);
@@ -282,7 +282,7 @@ export class InvariantChecker implements NodeObserver {
     for (const rule of this.#hooks.onElected) rule.onElected!(step);
   }
 
-  #onCommitting(step: Step): void {
+  #onCommitting(step: NodeStatusChange): void {
     const first = (this.#globalLog.committedIndex + 1) as LogIndex;
     const commit = { ...step, first, last: step.now.status.commitIndex };
     for (const rule of this.#hooks.onCommitting) rule.onCommitting!(commit);

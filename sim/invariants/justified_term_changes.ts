@@ -23,7 +23,7 @@ import {
 import type { ObservableNode } from "../observe/observable_node.ts";
 import { isQuorum } from "./configurations.ts";
 import type { LeaderContactTracker } from "./leader_contact.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** What a node has received since its start that allows it to raise its term. */
 interface TermChangeCauses {
@@ -77,7 +77,7 @@ export class JustifiedTermChangeRule implements Rule {
     return this.#contact.leaderOf(node) === null;
   }
 
-  onStepped({ node, now, before }: Step): void {
+  onStepped({ node, now, before }: NodeStatusChange): void {
     const { term } = now.status;
     const received = this.#received.get(node.id);
     if (received === undefined || term <= received.term) return;

@@ -8,11 +8,11 @@
 // 3. It still leads term 3.
 
 import { invariant } from "@raftkv/core";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that a leader's log never gets shorter (I4). */
 export class LeaderAppendOnlyRule implements Rule {
-  onStepped({ now, before }: Step): void {
+  onStepped({ now, before }: NodeStatusChange): void {
     if (before === null || now.status.role !== "leader" || before.status.role !== "leader") return;
     if (now.status.term !== before.status.term) return;
     invariant(

@@ -12,7 +12,7 @@
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that each new leader holds the committed entries (I6). */
 export class LeaderCompletenessRule implements Rule {
@@ -22,7 +22,7 @@ export class LeaderCompletenessRule implements Rule {
     this.#globalLog = globalLog;
   }
 
-  onElected({ node: { id, disk }, now }: Step): void {
+  onElected({ node: { id, disk }, now }: NodeStatusChange): void {
     for (let index = this.#globalLog.committedIndex; index > 0; index--) {
       // A snapshot covers only committed entries.
       if (disk.isCompacted(index)) return;

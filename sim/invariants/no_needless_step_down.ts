@@ -18,7 +18,7 @@ import type { Message, NodeId, PersistBatch, RaftTiming } from "@raftkv/core/raf
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** The start and end of a node's latest disk write, by the node's clock. */
 interface DiskWriteSpan {
@@ -68,7 +68,7 @@ export class NoNeedlessStepDownRule implements Rule {
     this.#writing.delete(id);
   }
 
-  onStepped({ node, now, before }: Step): void {
+  onStepped({ node, now, before }: NodeStatusChange): void {
     if (before?.status.term !== now.status.term) this.#heardMs.delete(node.id);
     else if (before.status.role === "leader" && now.status.role !== "leader") {
       const { id } = node;

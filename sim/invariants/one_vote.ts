@@ -13,7 +13,7 @@
 import { invariant } from "@raftkv/core";
 import type { Envelope, HardState, NodeId, PersistBatch, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that each node casts one durable vote in a term (I2). */
 export class OneVotePerTermRule implements Rule {
@@ -40,7 +40,7 @@ export class OneVotePerTermRule implements Rule {
     if (message.type === "vote_response" && message.granted) this.#onVote(node, message.term, to);
   }
 
-  onElected({ node, now: { status } }: Step): void {
+  onElected({ node, now: { status } }: NodeStatusChange): void {
     this.#onVote(node, status.term, node.id);
   }
 

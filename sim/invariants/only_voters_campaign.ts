@@ -27,7 +27,7 @@ import type {
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import { hasVote } from "./configurations.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** A configuration and its index in the log. */
 interface IndexedConfiguration {
@@ -36,7 +36,7 @@ interface IndexedConfiguration {
 }
 
 /** What the checker remembers about a running node from its last two steps. */
-interface RecentStatus {
+interface LastStatusAndPriorCommit {
   /**
    * The node's commit index before its last step. If the node began a campaign in that step, it
    * knew at least this index to be committed.
@@ -52,7 +52,7 @@ export class OnlyVotersCampaignRule implements Rule {
   #first: Configuration | null = null;
   /** The configurations that each running node has held or received, including truncated ones. */
   readonly #held = new Map<NodeId, IndexedConfiguration[]>();
-  readonly #known = new Map<NodeId, RecentStatus>();
+  readonly #known = new Map<NodeId, LastStatusAndPriorCommit>();
 
   constructor(globalLog: GlobalLog) {
     this.#globalLog = globalLog;
@@ -74,7 +74,9 @@ export class OnlyVotersCampaignRule implements Rule {
     if (message.type === "append_request") this.#note(id, message.entries);
   }
 
-  onStepped({ node: { id }, now: { configuration, configurationIndex }, before }: Step): void {
+  onStepped(
+    { node: { id }, now: { configuration, configurationIndex }, before }: NodeStatusChange,
+  ): void {
     if (before?.configurationIndex === configurationIndex) return;
     this.#held.get(id)?.push({ index: configurationIndex, configuration });
   }

@@ -17,11 +17,11 @@
 
 import { invariant } from "@raftkv/core";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks the order of each node's own indexes (I11, I12). */
 export class LogIndexOrderRule implements Rule {
-  onStepped({ node, now: { status }, before }: Step): void {
+  onStepped({ node, now: { status }, before }: NodeStatusChange): void {
     const detail = () => ({ before: before?.status ?? null, status });
     invariant(
       before === null || status.commitIndex >= before.status.commitIndex,

@@ -14,7 +14,7 @@
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
 import { hasVote } from "./configurations.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** Checks that a removed leader steps down (I17). */
 export class RemovedLeaderStepsDownRule implements Rule {
@@ -24,7 +24,7 @@ export class RemovedLeaderStepsDownRule implements Rule {
     this.#globalLog = globalLog;
   }
 
-  onCommitted({ now: { configuration, configurationIndex, status } }: Step): void {
+  onCommitted({ now: { configuration, configurationIndex, status } }: NodeStatusChange): void {
     const { commitIndex, id, role, term } = status;
     if (role !== "leader" || hasVote(configuration, id)) return;
     if (configuration.votersOutgoing.length > 0) return;

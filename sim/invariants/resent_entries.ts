@@ -36,7 +36,7 @@ import {
 } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
-import type { Rule, Step } from "./rule.ts";
+import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** The state of replication to one follower in one term. */
 interface FollowerReplication {
@@ -76,7 +76,7 @@ export class NoNeedlessResendRule implements Rule {
     const led = this.#led.get(id);
     if (led === undefined || isReplicaMessage(message) || message.term !== led.term) return;
     const feed = led.feeds.get(from);
-    if (feed !== undefined) onResponse(feed, message);
+    if (feed !== undefined) recordFollowerResponse(feed, message);
   }
 
   onTold({ id }: ObservableNode, input: NodeInput): void {
@@ -92,7 +92,7 @@ export class NoNeedlessResendRule implements Rule {
   }
 
   /** Forgets what was sent to a member that joins again. */
-  onStepped({ node, now, before }: Step): void {
+  onStepped({ node, now, before }: NodeStatusChange): void {
     if (before === null || now.configurationIndex === before.configurationIndex) return;
     const known = new Set(before.configuration.members.map(({ id }) => id));
     for (const { id } of now.configuration.members) {
@@ -120,7 +120,7 @@ export class NoNeedlessResendRule implements Rule {
     const feed = led.feeds.get(to) ?? newFollowerReplication();
     led.feeds.set(to, feed);
     if (message.type === "snapshot_request") feed.isSnapshot = true;
-    else onAppend(message, { feed, id, to });
+    else checkAndRecordSentAppend(message, { feed, id, to });
   }
 
   #ledBy(id: NodeId, term: Term): TermReplicationState {
@@ -132,7 +132,7 @@ export class NoNeedlessResendRule implements Rule {
   }
 }
 
-function onAppend(
+function checkAndRecordSentAppend(
   { entries, leaderCommit, previous, term }: AppendRequest,
   { feed, ...between }: {
     readonly feed: FollowerReplication;
@@ -187,7 +187,7 @@ function onSnapshotEnded(feed: FollowerReplication): void {
   feed.cause = "other";
 }
 
-function onResponse(feed: FollowerReplication, message: RaftMessage): void {
+function recordFollowerResponse(feed: FollowerReplication, message: RaftMessage): void {
   switch (message.type) {
     case "append_accepted":
       if (message.matchIndex > feed.acknowledged) feed.acknowledged = message.matchIndex;

@@ -18,7 +18,7 @@ export interface NodeView {
 }
 
 /** A step of a node that has changed its status or its configuration. */
-export interface Step {
+export interface NodeStatusChange {
   readonly node: ObservableNode;
   /** The node's status and configuration after this step. */
   readonly now: NodeView;
@@ -30,7 +30,7 @@ export interface Step {
 }
 
 /** A step in which a node commits entries that no node was known to have committed before. */
-export interface Commit extends Step {
+export interface Commit extends NodeStatusChange {
   /** The index of the first newly committed entry. */
   readonly first: LogIndex;
   /** The index of the last newly committed entry. */
@@ -47,11 +47,11 @@ export interface Rule extends Omit<Partial<NodeObserver>, "onStepped"> {
   /**
    * Called after a step that has changed the node's term, role, indexes, revision or configuration.
    */
-  onStepped?(step: Step): void;
+  onStepped?(step: NodeStatusChange): void;
   /** Called when a term gets its first leader. */
-  onElected?(step: Step): void;
+  onElected?(step: NodeStatusChange): void;
   /** Called when a node's commit index exceeds the highest one that any node has had so far. */
   onCommitting?(commit: Commit): void;
   /** Called after `onStepped`, once the global log has recorded the commits of that step. */
-  onCommitted?(step: Step): void;
+  onCommitted?(step: NodeStatusChange): void;
 }

@@ -27,7 +27,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** A vote request, and the voter's log when it arrived. */
-interface ReceivedRequest {
+interface ReceivedVoteRequest {
   readonly request: VoteRequest;
   /** The last entry of the voter's durable log when the request arrived; null if it is not known. */
   readonly own: LogPosition | null;
@@ -41,7 +41,7 @@ interface ReceivedRequest {
 /** Checks that no vote goes to a candidate whose log is behind (I14). */
 export class UpToDateVoteRule implements Rule {
   /** The last request of each candidate to each voter, by voter. */
-  readonly #requests = new Map<NodeId, Map<NodeId, ReceivedRequest>>();
+  readonly #requests = new Map<NodeId, Map<NodeId, ReceivedVoteRequest>>();
   /** The nodes that have not learned yet that a snapshot has replaced the log on their disk. */
   readonly #unaware = new Set<NodeId>();
 
@@ -49,7 +49,7 @@ export class UpToDateVoteRule implements Rule {
     if (message.type !== "vote_request") return;
     const isReplaced = this.#unaware.has(node.id);
     const own = isReplaced ? null : lastDurablePosition(node);
-    const requests = this.#requests.get(node.id) ?? new Map<NodeId, ReceivedRequest>();
+    const requests = this.#requests.get(node.id) ?? new Map<NodeId, ReceivedVoteRequest>();
     this.#requests.set(node.id, requests.set(from, { request: message, own, isReplaced }));
   }
 

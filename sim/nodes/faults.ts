@@ -4,7 +4,7 @@
 
 import { plainClientOf } from "./clients/plain_client.ts";
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
-import { orFailure } from "./operator/operator.ts";
+import { resultOrFailure } from "./operator/operator.ts";
 import type { OptionalRunFeature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
@@ -312,7 +312,7 @@ export const FAULTS: readonly Fault[] = [
 ];
 
 /** Picks one of `faults` and a machine, and injects the fault. It favours the leader's machine. */
-export async function causeFault(
+export async function injectRandomFault(
   site: VirtualCluster,
   { faults, prng }: { readonly faults: readonly Fault[]; readonly prng: Prng },
 ): Promise<void> {
@@ -374,7 +374,7 @@ async function triggerAndAwaitSnapshot(
     timeoutMs: SNAPSHOT_WAIT_MS_MAX,
   };
   world.spawn(async () => {
-    await orFailure(plainClientOf(program).request("POST", "/v1/snapshot"));
+    await resultOrFailure(plainClientOf(program).request("POST", "/v1/snapshot"));
     process.kill({ isPowerCut: false });
     resolve();
   });

@@ -6,7 +6,11 @@
  * @module
  */
 
-export { LIVENESS_MARKS, MACHINE_MARKS, MARKS } from "./rules.ts";
+export {
+  CUSTOM_MACHINE_COVERAGE_MARKS,
+  KV_NODE_COVERAGE_MARKS,
+  LIVENESS_COVERAGE_MARKS,
+} from "./rules.ts";
 export { FEATURES, planOf, runSeed } from "./run.ts";
 export type { RunOptions } from "./storm.ts";
 export {
@@ -15,5 +19,5 @@ export {
   runSeed as runMachineSeed,
 } from "./program/run.ts";
 export { planOf as livenessPlanOf, runSeed as runLivenessSeed } from "./liveness/run.ts";
-export { FEATURES as LIVENESS_FEATURES } from "./liveness/slowness.ts";
+export { SLOWNESS_FEATURES as LIVENESS_FEATURES } from "./liveness/slowness.ts";
 export { describePlan, type OptionalRunFeature, type Plan } from "./plan.ts";

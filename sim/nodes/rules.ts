@@ -69,7 +69,7 @@ export const INVARIANT_NAMES = {
 export type InvariantKey = keyof typeof INVARIANT_NAMES;
 
 /** The situations that a large batch of `deno task sim --nodes` must reach. */
-export const MARKS = [
+export const KV_NODE_COVERAGE_MARKS = [
   "a bare majority serves",
   "a majority serves although a voter's log lacks another",
   "a node reports that its majority is back",
@@ -150,7 +150,7 @@ export const MARKS = [
 ] as const;
 
 /** The situations that a large batch with a custom state machine (`--machine`) must reach. */
-export const MACHINE_MARKS = [
+export const CUSTOM_MACHINE_COVERAGE_MARKS = [
   "a bare majority serves",
   "a rolling restart ends",
   "the cluster version is raised",
@@ -168,7 +168,7 @@ export const MACHINE_MARKS = [
 ] as const;
 
 /** The situations that a large batch under lasting slowness (`--liveness`) must reach. */
-export const LIVENESS_MARKS = [
+export const LIVENESS_COVERAGE_MARKS = [
   "a leader keeps its term through syncs of over a second",
   "a leader gives way to faster disks",
   "a slow majority elects a leader",
@@ -180,4 +180,8 @@ export const LIVENESS_MARKS = [
 ] as const;
 
 /** A coverage mark: a situation that a large batch of one of the three simulations must reach. */
-export type Mark = (typeof MARKS | typeof MACHINE_MARKS | typeof LIVENESS_MARKS)[number];
+export type Mark = (
+  | typeof KV_NODE_COVERAGE_MARKS
+  | typeof CUSTOM_MACHINE_COVERAGE_MARKS
+  | typeof LIVENESS_COVERAGE_MARKS
+)[number];

@@ -10,7 +10,11 @@
 // assumptions, such as starting a node on an old copy of its disk, so the run ends after it.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkAgreement, checkRestored, listWriteOnceEntries } from "./checks/agreement.ts";
+import {
+  checkRestored,
+  checkRevisionAndVotersAgree,
+  listWriteOnceEntries,
+} from "./checks/agreement.ts";
 import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
 import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
 import { FAILOVER_FEATURES, startSingleCallClients } from "./clients/failover.ts";
@@ -29,7 +33,7 @@ import { REPLACE_LEARNER_PROCEDURE } from "./operator/learner.ts";
 import { deleteFillerKeys, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { SINGLE_MEMBER_MISTAKES } from "./operator/mistakes.ts";
-import { CATCH_UP_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_catch_up.ts";
+import { CATCH_UP_EXTRA_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_catch_up.ts";
 import { SLOW_READERS_PROCEDURE } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS_PROCEDURE } from "./operator/smaller_hosts.ts";
 import { drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
@@ -129,7 +133,7 @@ class Run {
     if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
     this.#longLived.end();
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP_PROCEDURE])) {
-      await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
+      await this.#storm.finish(name, run, { afterMs: CATCH_UP_EXTRA_MS_MAX });
     }
     for (const { name, run, pausesMs = 0 } of this.#storm.planned(AFTER_FAULTS_PROCEDURES)) {
       await this.#storm.finish(name, run, { afterMs: pausesMs });
@@ -172,7 +176,7 @@ class Run {
     load.end();
     await checkFailover?.();
     if (this.#fleet !== null) await storm.finish("fleet", () => this.#fleet!.check());
-    await checkAgreement(site);
+    await checkRevisionAndVotersAgree(site);
     await storm.finish("judgement", (job) => load.checkFinalState(job));
     this.answered += load.answered;
     return await storm.finish("inspection", listWriteOnceEntries);

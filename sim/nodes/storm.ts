@@ -14,7 +14,7 @@
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkBareMajorityServes } from "./checks/majority.ts";
-import { causeFault, FAULTS } from "./faults.ts";
+import { FAULTS, injectRandomFault } from "./faults.ts";
 import { joinPlannedMembers } from "./operator/members.ts";
 import { Operator, type Procedure, type ProcedureRun } from "./operator/operator.ts";
 import { describePlan, type OptionalRunFeature, type Plan } from "./plan.ts";
@@ -118,7 +118,7 @@ export class Storm {
     const procedures = this.planned(this.#procedures);
     repeat("requests", plan.requestMs, () => load.act());
     repeat("faults", plan.faultMs, async (prng) => {
-      if (isStormy()) await causeFault(site, { faults, prng });
+      if (isStormy()) await injectRandomFault(site, { faults, prng });
     });
     repeat("checks", MAJORITY_CHECK_INTERVAL_MS, async (prng) => {
       if (isStormy() && site.isSetUp) await checkBareMajorityServes(operator, prng);
@@ -193,7 +193,7 @@ export class Storm {
     const injectFaults = async () => {
       while (!await world.until(() => isOver, Math.min(prng.waitMs(plan.faultMs), stormMs))) {
         if (site.isHeld) continue;
-        if (world.nowMs < endMs) world.spawn(() => causeFault(site, { faults, prng }));
+        if (world.nowMs < endMs) world.spawn(() => injectRandomFault(site, { faults, prng }));
         else site.calm();
       }
     };

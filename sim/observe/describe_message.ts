@@ -44,11 +44,11 @@ export function describeMessage(message: Message): string {
       }`;
     }
     default:
-      return describeOther(message);
+      return describeMessageGenerically(message);
   }
 }
 
-function describeOther(message: Message): string {
+function describeMessageGenerically(message: Message): string {
   const text = JSON.stringify(message, (key, value) => {
     if (key === "type") return undefined;
     return value instanceof Uint8Array ? `${value.length} bytes` : value;

@@ -59,7 +59,7 @@ function newestConfigurations(world: World): readonly Configuration[] {
  * are down or stopping, unless their disk is lost. Corrupt data and the rates of monotonic clocks
  * stay as they are.
  */
-export function heal(world: World): void {
+export function endFaultsAndRestartNodes(world: World): void {
   world.trace.note("* all faults end");
   world.network.heal();
   world.network.options = CALM_NETWORK;

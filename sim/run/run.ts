@@ -28,7 +28,7 @@ import { SNAPSHOT_RETRY_MS, StateDivergedError, type StateMachine } from "@raftk
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { randomExponentialMs } from "../clock/chance.ts";
 import { Cluster } from "../cluster/cluster.ts";
-import { drawSurvivingMajority, heal } from "./healed_nodes.ts";
+import { drawSurvivingMajority, endFaultsAndRestartNodes } from "./healed_nodes.ts";
 import { FaultPhase, type FaultState, type World } from "../faults/fault.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
 import { WritesSurviveLeaderChangeRule } from "../invariants/decided_proposals.ts";
@@ -195,7 +195,7 @@ class Run<Result> {
    */
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
-    heal(world);
+    endFaultsAndRestartNodes(world);
     const failed = nodeIdsWithIoError(world);
     // Even an empty wait would let pending disk operations go first, and change the seed's run.
     if (failed.length > 0) await this.#restartFailed(failed);

@@ -32,7 +32,10 @@ import type { SimulatedDisk } from "./disk.ts";
  * the store found corrupt at a start. It also restores entries that `ledger` lists as lost but the
  * store found intact, since a batch of repairs may have reached the disk before the crash.
  */
-export function recordCorruption(ledger: SimulatedDisk, recovered: DurableState): void {
+export function syncLedgerWithFoundCorruption(
+  ledger: SimulatedDisk,
+  recovered: DurableState,
+): void {
   const { entries } = recovered;
   ledger.isStateLost = isStateLost(recovered);
   for (const entry of entries) {
@@ -48,7 +51,7 @@ export function recordCorruption(ledger: SimulatedDisk, recovered: DurableState)
  *
  * @throws {InvariantViolation} if it is older than a position that was reported as durable
  */
-export function checkLastApplied(ledger: SimulatedDisk, found: LogPosition | null): void {
+export function checkAndRecordLastApplied(ledger: SimulatedDisk, found: LogPosition | null): void {
   const durable = ledger.durableApplied;
   invariant(
     found === null || found.index >= (durable?.index ?? 0),
@@ -78,7 +81,7 @@ export interface InFlightWrites {
  * @throws {InvariantViolation} if durable state is missing, or state is there that was never
  * written
  */
-export function checkRecovered(
+export function checkRecoveredAndAdoptSnapshot(
   ledger: SimulatedDisk,
   recovered: DurableState,
   { writing, installing, isDamaged }: InFlightWrites,

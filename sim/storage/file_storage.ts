@@ -26,7 +26,11 @@ import type {
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import { openStore } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
-import { checkLastApplied, checkRecovered, recordCorruption } from "./check_recovered.ts";
+import {
+  checkAndRecordLastApplied,
+  checkRecoveredAndAdoptSnapshot,
+  syncLedgerWithFoundCorruption,
+} from "./check_recovered.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
@@ -146,16 +150,16 @@ export class FileStorage implements NodeStorage {
         installing: this.#installing,
         isDamaged: this.#hasFlippedBits,
       };
-      const found = checkRecovered(ledger, recovered, underWay);
+      const found = checkRecoveredAndAdoptSnapshot(ledger, recovered, underWay);
       this.#writing = null;
       this.#installing = null;
       this.#hasFlippedBits = false;
       if (found.batch !== null) events.onPersisted(found.batch);
       ledger.regain(recovered);
-      checkLastApplied(ledger, store.lastApplied ?? null);
+      checkAndRecordLastApplied(ledger, store.lastApplied ?? null);
       // A store that is short of disk space may have compacted its log without being asked.
       ledger.compact(recovered.base.index);
-      recordCorruption(ledger, recovered);
+      syncLedgerWithFoundCorruption(ledger, recovered);
       this.#isLowOnSpace = false;
       done(recovered);
       this.#maybeReportLowSpace();

@@ -16,7 +16,7 @@ export interface BitFlip {
   readonly offsetBytes: number;
 }
 
-const SUFFIXES = { log: ".log", snapshot: ".bin" } as const;
+const FILE_SUFFIXES_BY_KIND = { log: ".log", snapshot: ".bin" } as const;
 
 /**
  * An upper bound on the size of a commit record. A commit record may end in zeros, so this many
@@ -66,7 +66,7 @@ export class StoredFiles {
   /** The index at which the newest segment begins, from its file name; 0 if there is no segment. */
   get newestSegmentBegan(): number {
     const newest = this.#named("log").at(-1);
-    return Number(newest?.slice(0, -SUFFIXES.log.length).split("-").at(-1) ?? 0);
+    return Number(newest?.slice(0, -FILE_SUFFIXES_BY_KIND.log.length).split("-").at(-1) ?? 0);
   }
 
   /** Returns the names of the segments, snapshots, or both, with changes that are not synced. */
@@ -156,9 +156,9 @@ export class StoredFiles {
     return { name, offsetBytes };
   }
 
-  #named(kind: keyof typeof SUFFIXES): string[] {
+  #named(kind: keyof typeof FILE_SUFFIXES_BY_KIND): string[] {
     return this.#vfs.fileNames(this.#path).filter((name) =>
-      name.endsWith(SUFFIXES[kind]) && !name.startsWith("audit")
+      name.endsWith(FILE_SUFFIXES_BY_KIND[kind]) && !name.startsWith("audit")
     );
   }
 

@@ -1,5 +1,5 @@
 // Generates random atomic writes of Deno KV for the simulated clients: checks, sets, deletions and
-// arithmetic, in sizes up to the limits. `generator.ts` lists `atomicWrite` and `expiringWrite`
+// arithmetic, in sizes up to the limits. `generator.ts` lists `sendRandomAtomicWrite` and `sendExpiringWrite`
 // among the actions of a client.
 
 import { LIMITS } from "@raftkv/core";
@@ -16,9 +16,9 @@ import {
   STORED_KEY_BYTES_MAX,
 } from "@raftkv/core/kv";
 import { RELATIONS, REQUEST_MAX } from "@raftkv/core/kv-connect";
-import { denoKey, keyOf, leasedKey } from "./keyspace.ts";
+import { keyOf, randomDenoKey, randomLeasedKey } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
-import { KEY_COST_BYTES } from "./sizes.ts";
+import { BUDGET_COST_PER_KEY_BYTES } from "./sizes.ts";
 
 /**
  * The longest key of a mutation. It leaves space for the versionstamp that may be appended to the
@@ -57,7 +57,7 @@ const WEIGHTED_MUTATION_GENERATORS = [
 ];
 
 /** Sends an atomic write with random checks and mutations. */
-export function atomicWrite(client: KvClient): void {
+export function sendRandomAtomicWrite(client: KvClient): void {
   const { random, sizes } = client;
   const checkCount = random() < 0.7 ? 0 : sizes.upTo(REQUEST_MAX.checks, 3);
   const checks = Array.from({ length: checkCount }, () => randomRevisionCheck(client));
@@ -77,7 +77,7 @@ export function atomicWrite(client: KvClient): void {
  * Writes new keys that share one deadline. Some deadlines lie after the end of the run, so only a
  * clock that is ahead can make those keys expire.
  */
-export function expiringWrite(client: KvClient): void {
+export function sendExpiringWrite(client: KvClient): void {
   const expireAtMs = client.deadlineMs() + client.oneOf([0, 0, 60_000, 600_000]);
   const mutations = Array.from({ length: client.sizes.upTo(3) }, (): KeyMutation => {
     const value = { encoding: "bytes", value: client.filledValue(8) } as const;
@@ -91,7 +91,7 @@ function randomSetMutations(
   { count, expireAtMs }: { readonly count: number; readonly expireAtMs: number },
 ): KeyMutation[] {
   const bytes = Math.ceil(client.sizes.upTo(LIMITS.requestBytesMax) / count);
-  client.sizes.spend(count * KEY_COST_BYTES);
+  client.sizes.spend(count * BUDGET_COST_PER_KEY_BYTES);
   return Array.from({ length: count }, (_, at) => {
     const value = { encoding: "bytes", value: client.filledValue(bytes) } as const;
     return { kind: "set", key: keyOf(`deno/key/${at}`), value, expireAtMs };
@@ -100,7 +100,7 @@ function randomSetMutations(
 
 /** Returns a key of Deno KV, or at times a leased key, which native transactions write too. */
 function anyKey({ random }: KvClient): Key {
-  return random() < 0.9 ? denoKey(random) : leasedKey(random);
+  return random() < 0.9 ? randomDenoKey(random) : randomLeasedKey(random);
 }
 
 function randomRevisionCheck(client: KvClient): RevisionCheck {
@@ -126,7 +126,8 @@ function randomArithmeticMutation(
 ): ArithmeticMutation {
   const { random } = client;
   const type = kind === "sum" ? client.oneOf(NUMERIC_TYPES) : "KvU64";
-  const number = () => anyNumber(client, random() < 0.93 ? type : client.oneOf(NUMERIC_TYPES));
+  const number = () =>
+    randomEncodedNumeric(client, random() < 0.93 ? type : client.oneOf(NUMERIC_TYPES));
   const bound = () => type !== "KvU64" && random() < 0.3 ? number() : null;
   const key = random() < 0.95 ? keyOf(`deno/${type}`) : anyKey(client);
   return { kind, key, operand: number(), min: bound(), max: bound(), clamps: random() < 0.4 };
@@ -135,7 +136,7 @@ function randomArithmeticMutation(
 /** The number of bits of the largest bigint that a sum accepts. */
 const BIGINT_BITS_MAX = 8_192;
 
-function anyNumber({ random, sizes }: KvClient, type: Numeric["type"]): EncodedValue {
+function randomEncodedNumeric({ random, sizes }: KvClient, type: Numeric["type"]): EncodedValue {
   const small = Math.floor(random() * 41) - 20;
   switch (type) {
     case "Number":

@@ -17,11 +17,21 @@ const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_LIMITS.
  * The credential of a client certificate, which all tokens in `CERTIFICATE_TOKEN_NAMES` use. Unlike a generated
  * secret, it can already be in use by another token, and can become valid again after a revocation.
  */
-const CERTIFICATE = certificateCredential("system:Zoë".padEnd(247, "."))!;
+const SHARED_CERTIFICATE_CREDENTIAL = certificateCredential("system:Zoë".padEnd(247, "."))!;
 const CERTIFICATE_TOKEN_NAMES = TOKEN_NAMES.slice(-2);
 
 /** The prefixes for roles. Some cover several of the clients' key ranges, some only part of one. */
-const PREFIXES = ["hot/", "hot/1", "c", "cold/1", "bank/", "l", "leased/1", "deno/", "range/"];
+const ROLE_KEY_PREFIXES = [
+  "hot/",
+  "hot/1",
+  "c",
+  "cold/1",
+  "bank/",
+  "l",
+  "leased/1",
+  "deno/",
+  "range/",
+];
 
 /** The generator for each kind of change. */
 export const AUTH_CHANGE_GENERATORS: Readonly<
@@ -35,8 +45,8 @@ export const AUTH_CHANGE_GENERATORS: Readonly<
     kind: "put_role",
     role: {
       name: client.oneOf(ROLE_NAMES),
-      read: anyPrefixes(client),
-      write: anyPrefixes(client),
+      read: randomRolePrefixes(client),
+      write: randomRolePrefixes(client),
       rights: ROOT_ROLE.rights.filter(() => client.random() < 0.5),
     },
   }),
@@ -48,7 +58,7 @@ export const AUTH_CHANGE_GENERATORS: Readonly<
     const secret = client.uniqueName().padEnd(43, "_");
     const token = {
       name,
-      hash: CERTIFICATE_TOKEN_NAMES.includes(name) ? CERTIFICATE : secret,
+      hash: CERTIFICATE_TOKEN_NAMES.includes(name) ? SHARED_CERTIFICATE_CREDENTIAL : secret,
       roles: Array.from({ length: sizes.upTo(AUTH_LIMITS.roles, 2) }, role),
       expiresMs: random() < 0.6 ? 0 : client.deadlineMs(),
     };
@@ -79,8 +89,8 @@ export function changeAuth(client: KvClient): void {
   });
 }
 
-function anyPrefixes({ random, sizes }: KvClient): Key[] {
-  const prefixes = random() < 0.2 ? [""] : PREFIXES.filter(() => random() < 0.5);
+function randomRolePrefixes({ random, sizes }: KvClient): Key[] {
+  const prefixes = random() < 0.2 ? [""] : ROLE_KEY_PREFIXES.filter(() => random() < 0.5);
   const count = sizes.upTo(AUTH_LIMITS.prefixes, 4);
   const bytes = sizes.upTo(LIMITS.keyBytesMax, 8);
   while (prefixes.length < count) prefixes.push(`${prefixes.length}`.padEnd(bytes, "\xff"));

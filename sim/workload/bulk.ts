@@ -5,15 +5,15 @@
 
 import { LIMITS } from "@raftkv/core";
 import type { Compare, KeyRange, Operation, TxnRequest } from "@raftkv/core/kv";
-import { anyKey, keyOf, singleKeyRange, under } from "./keyspace.ts";
+import { keyOf, randomHotOrColdKey, singleKeyRange, under } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
-import { KEY_COST_BYTES } from "./sizes.ts";
+import { BUDGET_COST_PER_KEY_BYTES } from "./sizes.ts";
 
 /**
  * Sends a transaction with a random nesting depth, and random numbers of operations and
  * comparisons.
  */
-export function wideTransaction(client: KvClient): void {
+export function sendWideNestedTransaction(client: KvClient): void {
   const { random, sizes } = client;
   const depth = sizes.upTo(LIMITS.commitDepthMax);
   const length = sizes.upTo(LIMITS.commitOperationsMax - (depth - 1), 6);
@@ -22,7 +22,7 @@ export function wideTransaction(client: KvClient): void {
   const valueBytes = Math.min(Math.max(1, bytesEach), LIMITS.valueBytesMax);
   const readShare = client.oneOf([0, 0.5, 1]);
   const operations = Array.from({ length }, (_, at): Operation => {
-    if (random() < readShare) return { kind: "get", key: anyKey(random) };
+    if (random() < readShare) return { kind: "get", key: randomHotOrColdKey(random) };
     const key = keyOf(at.toString(36).padEnd(keyBytes, "\xff"));
     return {
       kind: "put",
@@ -33,7 +33,12 @@ export function wideTransaction(client: KvClient): void {
     };
   });
   const compares = Array.from({ length: sizes.upTo(LIMITS.commitComparesMax, 4) }, (): Compare => {
-    return { ...singleKeyRange(anyKey(random)), target: "lease", relation: "=", operand: 0 };
+    return {
+      ...singleKeyRange(randomHotOrColdKey(random)),
+      target: "lease",
+      relation: "=",
+      operand: 0,
+    };
   });
   let txn: TxnRequest = { compares, operations };
   for (let level = 1; level < depth; level++) txn = { operations: [{ kind: "commit", ...txn }] };
@@ -42,7 +47,7 @@ export function wideTransaction(client: KvClient): void {
 
 /** Sends a transaction that writes a key and reads it many times, to produce a large response. */
 export function provokeLargeResponse(client: KvClient): void {
-  const key = anyKey(client.random);
+  const key = randomHotOrColdKey(client.random);
   const length = client.oneOf([2, 8, 64]);
   const recordBytes = Math.ceil(client.sizes.around(LIMITS.commitAnswerBytesMax, 500) / length);
   const value = client.filledValue(Math.max(0, recordBytes - key.length));
@@ -54,7 +59,7 @@ export function provokeLargeResponse(client: KvClient): void {
  * Fills a new range with keys, often about as many as a limit allows. Half of the time, the keys
  * share one lease. The client then compares, reads and deletes the whole range.
  */
-export function fillRange(client: KvClient): void {
+export function exerciseRangeWithOptionalLease(client: KvClient): void {
   if (client.random() < 0.5) return fillReadAndDeleteRange(client, null);
   client.lease(
     { kind: "lease_grant", lease: 0, ttlMs: 5_000 },
@@ -71,7 +76,7 @@ function fillReadAndDeleteRange(client: KvClient, lease: number | null): void {
     : Math.min(LIMITS.leaseKeysMax, LIMITS.leaseKeyBytesMax / keyBytes);
   const limit = client.random() < 0.8 ? fitting : Math.min(fitting, LIMITS.commitAnswerRecordsMax);
   const length = sizes.around(Math.floor(limit), 8);
-  sizes.spend(length * KEY_COST_BYTES);
+  sizes.spend(length * BUDGET_COST_PER_KEY_BYTES);
   const left = Array.from({ length }, (_, at): Operation => ({
     kind: "put",
     key: keyOf(`${prefix}${at}`.padEnd(keyBytes, ".")),

@@ -16,7 +16,14 @@ import {
   STORED_KEY_BYTES_MAX,
   validateEtcdTxn,
 } from "@raftkv/core/kv";
-import { anyRange, denoKey, keyOf, leasedKey, singleKeyRange, under } from "./keyspace.ts";
+import {
+  anyRange,
+  keyOf,
+  randomDenoKey,
+  randomLeasedKey,
+  singleKeyRange,
+  under,
+} from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
 /**
@@ -30,7 +37,7 @@ export const ETCD_OPERATION_GENERATORS: Readonly<
   delete_range: (client) => {
     const keys = client.random() < 0.7
       ? singleKeyRange(anyKey(client))
-      : under(client.oneOf(PREFIXES));
+      : under(client.oneOf(RANGE_KEY_PREFIXES));
     return { kind: "delete_range", ...keys, ...client.random() < 0.5 ? { prevKv: true } : {} };
   },
   // A nested transaction.
@@ -42,10 +49,10 @@ const WEIGHTED_OPERATION_GENERATORS = [
   ETCD_OPERATION_GENERATORS.put,
   ETCD_OPERATION_GENERATORS.put,
 ];
-const PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
+const RANGE_KEY_PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
 
 /** Sends a random transaction. It drops an invalid one, such as one that writes a key twice. */
-export function etcdTransaction(client: KvClient): void {
+export function sendRandomEtcdTxn(client: KvClient): void {
   const txn = randomEtcdTxn(client, 3);
   if (validateEtcdTxn(txn) === null) client.ask({ kind: "etcd_txn", ...txn });
 }
@@ -54,7 +61,7 @@ export function etcdTransaction(client: KvClient): void {
  * Writes a key and a value of random sizes. It may read them back many times in the same
  * transaction, so that the response comes close to its size limit. The transaction may be nested.
  */
-export function etcdLargePut(client: KvClient): void {
+export function sendLargeEtcdPut(client: KvClient): void {
   const { sizes } = client;
   const key = keyOf(sizes.padded("etcd/1", STORED_KEY_BYTES_MAX, 3_000));
   const reads = client.oneOf([0, 4, 64]);
@@ -78,7 +85,7 @@ export function etcdLargePut(client: KvClient): void {
 }
 
 /** Grants a lease with an id that the client chooses: a small, a negative or a very large one. */
-export function etcdGrant(client: KvClient): void {
+export function grantEtcdLease(client: KvClient): void {
   const id = anyLeaseId(client);
   // For a negative or very large id, the store derives another, and keeps etcd's as an alias.
   const alias = leaseAliasOf(id);
@@ -121,13 +128,13 @@ function randomEtcdTxn(client: KvClient, depth: number): EtcdTxn {
 function anyKey({ random }: KvClient): Key {
   const dice = random();
   if (dice < 0.8) return keyOf(`etcd/${Math.floor(random() * random() * 30)}`);
-  return dice < 0.95 ? leasedKey(random) : denoKey(random);
+  return dice < 0.95 ? randomLeasedKey(random) : randomDenoKey(random);
 }
 
 function randomKeyRange(client: KvClient): KeyRange {
   const dice = client.random();
   if (dice < 0.4) return singleKeyRange(anyKey(client));
-  return dice < 0.85 ? under(client.oneOf(PREFIXES)) : anyRange(client.random);
+  return dice < 0.85 ? under(client.oneOf(RANGE_KEY_PREFIXES)) : anyRange(client.random);
 }
 
 function anyLeaseId(client: KvClient): number | bigint {

@@ -5,19 +5,29 @@
 import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";
 import type { KvRequest } from "../history/mod.ts";
-import { atomicWrite, expiringWrite } from "./atomic_writes.ts";
+import { sendExpiringWrite, sendRandomAtomicWrite } from "./atomic_writes.ts";
 import { changeAuth } from "./auth_changes.ts";
-import { fillRange, provokeLargeResponse, wideTransaction } from "./bulk.ts";
-import { etcdCompact, etcdGrant, etcdLargePut, etcdTransaction, raiseRevision } from "./etcd.ts";
 import {
-  accountKey,
+  exerciseRangeWithOptionalLease,
+  provokeLargeResponse,
+  sendWideNestedTransaction,
+} from "./bulk.ts";
+import {
+  etcdCompact,
+  grantEtcdLease,
+  raiseRevision,
+  sendLargeEtcdPut,
+  sendRandomEtcdTxn,
+} from "./etcd.ts";
+import {
   ALL_KEYS_RANGE,
-  anyKey,
   anyRange,
-  counterKey,
-  denoKey,
   keyOf,
-  leasedKey,
+  randomAccountKey,
+  randomCounterKey,
+  randomDenoKey,
+  randomHotOrColdKey,
+  randomLeasedKey,
   singleKeyRange,
   under,
 } from "./keyspace.ts";
@@ -49,25 +59,28 @@ export const ACTIONS: Readonly<
     { weight: 5, happen: deleteOne },
     { weight: 1, happen: deleteMany },
     { weight: 8, happen: compareAndSet },
-    { weight: 8, happen: transaction },
+    { weight: 8, happen: sendMultiKeyTransaction },
     { weight: 8, happen: incrementCounter },
     { weight: 7, happen: transferBetweenAccounts },
     { weight: 5.5, happen: putLeased },
     { weight: 9, happen: (client) => client.locks.act() },
-    { weight: 3, happen: wideTransaction },
+    { weight: 3, happen: sendWideNestedTransaction },
     { weight: 1.5, happen: provokeLargeResponse },
-    { weight: 1.5, happen: fillRange },
+    { weight: 1.5, happen: exerciseRangeWithOptionalLease },
     { weight: 1.5, happen: (client) => client.sendCopy() },
   ],
-  lease_grant: [{ weight: 2.5, happen: grant }],
-  lease_keep_alive: [{ weight: 1.5, happen: renew }],
-  lease_revoke: [{ weight: 1, happen: revoke }],
+  lease_grant: [{ weight: 2.5, happen: grantLease }],
+  lease_keep_alive: [{ weight: 1.5, happen: renewLease }],
+  lease_revoke: [{ weight: 1, happen: revokeLease }],
   compact: [{ weight: 1.5, happen: compact }],
   open_session: [{ weight: 1, happen: (client) => client.openSession() }],
-  atomic_write: [{ weight: 30, happen: atomicWrite }, { weight: 10, happen: expiringWrite }],
+  atomic_write: [{ weight: 30, happen: sendRandomAtomicWrite }, {
+    weight: 10,
+    happen: sendExpiringWrite,
+  }],
   auth: [{ weight: 20, happen: changeAuth }],
-  etcd_txn: [{ weight: 40, happen: etcdTransaction }, { weight: 4, happen: etcdLargePut }],
-  etcd_lease_grant: [{ weight: 3, happen: etcdGrant }],
+  etcd_txn: [{ weight: 40, happen: sendRandomEtcdTxn }, { weight: 4, happen: sendLargeEtcdPut }],
+  etcd_lease_grant: [{ weight: 3, happen: grantEtcdLease }],
   etcd_compact: [{ weight: 1, happen: etcdCompact }],
   raise_revision: [{ weight: 0.3, happen: raiseRevision }],
   maintain: "leader",
@@ -121,7 +134,14 @@ export function performRandomAction(client: KvClient, actions: readonly Action[]
 
 function readOne(client: KvClient): void {
   const { random } = client;
-  const key = client.oneOf([anyKey, anyKey, anyKey, leasedKey, counterKey, denoKey])(random);
+  const key = client.oneOf([
+    randomHotOrColdKey,
+    randomHotOrColdKey,
+    randomHotOrColdKey,
+    randomLeasedKey,
+    randomCounterKey,
+    randomDenoKey,
+  ])(random);
   readWithRandomConsistency(client, { ...singleKeyRange(key), limit: 1 });
 }
 
@@ -150,7 +170,7 @@ function readPast(client: KvClient): void {
   });
 }
 
-function put(client: KvClient, key: Key = anyKey(client.random)): Operation {
+function put(client: KvClient, key: Key = randomHotOrColdKey(client.random)): Operation {
   const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
   return client.random() < 0.5 ? put : { ...put, prevKv: true };
 }
@@ -161,7 +181,7 @@ function putLongKey(client: KvClient): void {
 }
 
 function deleteOne(client: KvClient): void {
-  const key = client.oneOf([anyKey, leasedKey])(client.random);
+  const key = client.oneOf([randomHotOrColdKey, randomLeasedKey])(client.random);
   client.txn({ operations: [{ kind: "delete", key, prevKv: true }] });
 }
 
@@ -172,7 +192,7 @@ function deleteMany(client: KvClient): void {
 
 /** Writes a key on the condition that it has not changed since the client last saw it. */
 function compareAndSet(client: KvClient): void {
-  const key = anyKey(client.random);
+  const key = randomHotOrColdKey(client.random);
   const operand = client.seen.get(key) ?? 0;
   const isUnchanged: Compare = { ...singleKeyRange(key), target: "mod", relation: "=", operand };
   client.txn({
@@ -189,9 +209,14 @@ function compareAndSet(client: KvClient): void {
 /**
  * Sends a transaction with comparisons and operations on several keys, and a nested transaction.
  */
-function transaction(client: KvClient): void {
+function sendMultiKeyTransaction(client: KvClient): void {
   const { random } = client;
-  const keys = new Set([anyKey(random), anyKey(random), anyKey(random), anyKey(random)]);
+  const keys = new Set([
+    randomHotOrColdKey(random),
+    randomHotOrColdKey(random),
+    randomHotOrColdKey(random),
+    randomHotOrColdKey(random),
+  ]);
   const [first, second, ...rest] = keys;
   if (first === undefined || second === undefined) return;
   const exists: Compare = { ...singleKeyRange(second), target: "count", relation: "=", operand: 1 };
@@ -216,15 +241,15 @@ function transaction(client: KvClient): void {
 }
 
 function incrementCounter(client: KvClient): void {
-  const key = counterKey(client.random);
+  const key = randomCounterKey(client.random);
   client.txn({ operations: [{ kind: "increment", key, delta: 1n }] });
 }
 
 /** Moves an amount between two accounts. If either would leave its bounds, neither changes. */
 function transferBetweenAccounts(client: KvClient): void {
   const { random } = client;
-  const from = accountKey(random);
-  const to = accountKey(random);
+  const from = randomAccountKey(random);
+  const to = randomAccountKey(random);
   if (from === to) return;
   const delta = BigInt(1 + Math.floor(random() * 9));
   const min = -20n;
@@ -237,23 +262,23 @@ function transferBetweenAccounts(client: KvClient): void {
   });
 }
 
-function grant(client: KvClient): void {
+function grantLease(client: KvClient): void {
   const lease = client.random() < 0.7 ? 0 : anyLease(client);
   client.lease({ kind: "lease_grant", lease, ttlMs: client.ttlMs() });
 }
 
-function renew(client: KvClient): void {
+function renewLease(client: KvClient): void {
   client.lease({ kind: "lease_keep_alive", lease: anyLease(client) }, (alive) => {
     client.marks.hit(alive === null ? "a renewal was refused" : "a lease was renewed");
   });
 }
 
-function revoke(client: KvClient): void {
+function revokeLease(client: KvClient): void {
   client.lease({ kind: "lease_revoke", lease: anyLease(client) });
 }
 
 function putLeased(client: KvClient): void {
-  const key = leasedKey(client.random);
+  const key = randomLeasedKey(client.random);
   const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
   const life = client.random() < 0.4 ? { ttlMs: client.ttlMs() } : { lease: anyLease(client) };
   client.txn({ operations: [{ ...put, ...life }] });
@@ -291,7 +316,7 @@ export function randomWatchScope(client: KvClient): {
   const range = random() < 0.3
     ? ALL_KEYS_RANGE
     : random() < 0.5
-    ? singleKeyRange(anyKey(random))
+    ? singleKeyRange(randomHotOrColdKey(random))
     : anyRange(random);
   const ahead = Math.floor(client.oneOf([-100, 0, 0, 20]) * random());
   const revision = Math.max(2, sharedState.revision + 1 + ahead);

@@ -32,33 +32,33 @@ export const ALL_KEYS_RANGE: KeyRange = { start: keyOf(""), end: null };
 export const ACCOUNTS_RANGE: KeyRange = under("bank/");
 
 /** Returns a general-purpose key: one of 3 hot keys, or less often one of 30 cold keys. */
-export function anyKey(random: Random): Key {
+export function randomHotOrColdKey(random: Random): Key {
   const isHot = random() < 0.6;
   return keyOf(isHot ? `hot/${Math.floor(random() * 3)}` : `cold/${Math.floor(random() * 30)}`);
 }
 
 /** Returns a key that clients write with a lease or a time to live. */
-export function leasedKey(random: Random): Key {
+export function randomLeasedKey(random: Random): Key {
   return keyOf(`leased/${Math.floor(random() * 5)}`);
 }
 
 /** Returns a key for the atomic writes of Deno KV. */
-export function denoKey(random: Random): Key {
+export function randomDenoKey(random: Random): Key {
   return keyOf(`deno/key/${Math.floor(random() * 8)}`);
 }
 
 /** Returns the key of a counter. */
-export function counterKey(random: Random): Key {
+export function randomCounterKey(random: Random): Key {
   return keyOf(`count/${Math.floor(random() * 2)}`);
 }
 
 /** Returns the key of an account. */
-export function accountKey(random: Random): Key {
+export function randomAccountKey(random: Random): Key {
   return keyOf(`bank/${Math.floor(random() * 4)}`);
 }
 
 /** Returns the key of a lock. */
-export function lockKey(random: Random): Key {
+export function randomLockKey(random: Random): Key {
   return keyOf(`lock/${Math.floor(random() * 2)}`);
 }
 

@@ -60,7 +60,7 @@ import { KvClient, type SharedClientKnowledge } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
 import { UPGRADE_COVERAGE_MARK, VersionAndQuotaChecker } from "./report_rules.ts";
 import { LARGE_REQUEST_BUDGET_BYTES, RandomSizeSource } from "./sizes.ts";
-import { STALE_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
+import { DEPOSED_LEADER_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
 
 /** The key-value workload. `marks` lists the situations that a batch of runs must reach. */
@@ -73,7 +73,7 @@ export const KV: WorkloadKind<CommandResult> = {
     "a session was forgotten",
     "a session that never was is refused",
     "a read was asked for under one leader and answered under another",
-    STALE_READ_MARK,
+    DEPOSED_LEADER_READ_MARK,
     LEASE_READ_MARKS.lease,
     LEASE_READ_MARKS.quorum,
     "the past was compacted by hand",

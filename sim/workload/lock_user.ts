@@ -9,7 +9,7 @@ import type { Random } from "@raftkv/core";
 import type { Compare, Key, LeaseCommand, TxnRequest, TxnResponse } from "@raftkv/core/kv";
 import type { FencedWrite, LockHolding } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
-import { keyGuardedByLock, lockKey, singleKeyRange } from "./keyspace.ts";
+import { keyGuardedByLock, randomLockKey, singleKeyRange } from "./keyspace.ts";
 
 /** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
 export type Acquisition = Omit<LockHolding, "invoked" | "ended">;
@@ -57,7 +57,7 @@ export class LockUser {
   act(): void {
     const { random } = this.#client;
     if (this.#isTaking) return;
-    if (this.#held === null) return this.#take(lockKey(random));
+    if (this.#held === null) return this.#take(randomLockKey(random));
     const dice = random();
     if (dice < 0.6) this.#write();
     else if (dice < 0.8) this.#client.lease({ kind: "lease_keep_alive", lease: this.#held.lease });

@@ -19,7 +19,7 @@ export const LARGE_REQUEST_BUDGET_BYTES = 10 << 20;
  * The extra bytes that each key of a request with many keys takes from the budget for large
  * requests.
  */
-export const KEY_COST_BYTES = 1_500;
+export const BUDGET_COST_PER_KEY_BYTES = 1_500;
 
 /** Draws random sizes for keys, values and requests, and tracks the run's budget for large ones. */
 export class RandomSizeSource {

@@ -32,7 +32,7 @@ export interface StaleReadProberOptions {
 /**
  * The coverage mark for a read at a deposed leader right after its successor acknowledged a write.
  */
-export const STALE_READ_MARK = "a deposed leader was asked right after another's write";
+export const DEPOSED_LEADER_READ_MARK = "a deposed leader was asked right after another's write";
 
 /** A client that reads from deposed leaders. */
 export class StaleReadProber {
@@ -91,7 +91,7 @@ export class StaleReadProber {
       if (node === writer || !node.isUp || this.#isOver) continue;
       this.#read(node);
       if (!node.isLeader) continue;
-      if (node.status()!.term < term) marks.hit(STALE_READ_MARK);
+      if (node.status()!.term < term) marks.hit(DEPOSED_LEADER_READ_MARK);
       this.#read(node, "lease");
     }
   }

@@ -26,7 +26,7 @@ import { encodeFileHeader, parseFileHeader } from "../wal/file_header.ts";
  * when they start. Under any other name the record would survive a downgrade, and become outdated
  * without anybody noticing.
  */
-export const APPLIED_RECORD_NAME = "reserve.new";
+export const APPLIED_RECORD_FILE_NAME = "reserve.new";
 
 /** Temporary file name of the record of the last applied entry, until it is completely written. */
 export const UNFINISHED_APPLIED_RECORD_NAME = "applied.new";
@@ -92,7 +92,7 @@ export class AppliedRecordWriter {
     this.#file = await this.#directory.create(UNFINISHED_APPLIED_RECORD_NAME);
     this.#file.writeAt(0, concatBytes([copy, copy]));
     await this.#file.syncData();
-    await this.#directory.rename(UNFINISHED_APPLIED_RECORD_NAME, APPLIED_RECORD_NAME);
+    await this.#directory.rename(UNFINISHED_APPLIED_RECORD_NAME, APPLIED_RECORD_FILE_NAME);
     await this.#directory.sync();
   }
 
@@ -111,9 +111,9 @@ export async function readAppliedRecord(
   directory: Directory,
   identity: NodeIdentity,
 ): Promise<LogPosition | null> {
-  if (!(await directory.list()).includes(APPLIED_RECORD_NAME)) return null;
+  if (!(await directory.list()).includes(APPLIED_RECORD_FILE_NAME)) return null;
   const copyBytes = encodeAppliedRecordCopy(identity, POSITION_ZERO).length;
-  const file = await directory.open(APPLIED_RECORD_NAME, "read");
+  const file = await directory.open(APPLIED_RECORD_FILE_NAME, "read");
   try {
     const bytes = await readFirstBytes(file, 2 * copyBytes);
     const copies = [bytes.subarray(0, copyBytes), bytes.subarray(copyBytes)]
@@ -127,7 +127,7 @@ export async function readAppliedRecord(
 /** Durably removes the record of the last applied entry and its temporary file, if they exist. */
 export async function removeAppliedRecord(directory: Directory): Promise<void> {
   const names = await directory.list();
-  const found = [UNFINISHED_APPLIED_RECORD_NAME, APPLIED_RECORD_NAME]
+  const found = [UNFINISHED_APPLIED_RECORD_NAME, APPLIED_RECORD_FILE_NAME]
     .filter((name) => names.includes(name));
   for (const name of found) await directory.remove(name);
   if (found.length > 0) await directory.sync();

@@ -6,7 +6,7 @@ import { LostLogError } from "../errors.ts";
 import { isOutOfFiles } from "../vfs/deno_vfs.ts";
 import type { Directory } from "../vfs/vfs.ts";
 import type { Wal } from "../wal/wal.ts";
-import { INCARNATION_NAME } from "./incarnation.ts";
+import { INCARNATION_FILE_NAME } from "./incarnation.ts";
 
 type WalView = Pick<Wal, "segmentNames" | "durableEnd">;
 
@@ -44,11 +44,11 @@ export class DeletedLogDetector {
     const directory = this.#directory;
     if (directory.fileId === undefined) return;
     const ids = new Map<string, string>();
-    for (const name of [INCARNATION_NAME, ...this.#wal.segmentNames]) {
+    for (const name of [INCARNATION_FILE_NAME, ...this.#wal.segmentNames]) {
       const id = await directory.fileId(name);
       const known = this.#ids.get(name);
       // The log may have removed a segment meanwhile.
-      const isNeeded = name === INCARNATION_NAME
+      const isNeeded = name === INCARNATION_FILE_NAME
         ? known !== undefined
         : this.#wal.segmentNames.includes(name);
       if (isNeeded && (id === null || id !== (known ?? id))) throw this.#lost(name);

@@ -5,7 +5,7 @@
 // operator. It has no effect once the directory belongs to another cluster.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
-import { openExisting, readFirstBytes, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
+import { openExistingDirectory, readFirstBytes, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
  * Durably writes the `fenced` marker file, which forbids a node to serve in the cluster `clusterId`
@@ -18,8 +18,11 @@ export async function writeFence(
   { clusterId, reason }: { readonly clusterId: string; readonly reason: string },
   { vfs = denoVfs }: { readonly vfs?: Vfs } = {},
 ): Promise<void> {
-  const directory = await openExisting(vfs, path);
-  await writeFileAtomic(directory, { name: FENCE_NAME, text: `${clusterId}\n${reason}\n` });
+  const directory = await openExistingDirectory(vfs, path);
+  await writeFileAtomic(directory, {
+    name: FENCE_MARKER_FILE_NAME,
+    text: `${clusterId}\n${reason}\n`,
+  });
 }
 
 /**
@@ -32,8 +35,8 @@ export async function readFence(
   { vfs = denoVfs }: { readonly vfs?: Vfs } = {},
 ): Promise<string | null> {
   const directory = await vfs.openDirectory(path);
-  if (directory === null || !(await directory.list()).includes(FENCE_NAME)) return null;
-  const file = await directory.open(FENCE_NAME, "read");
+  if (directory === null || !(await directory.list()).includes(FENCE_MARKER_FILE_NAME)) return null;
+  const file = await directory.open(FENCE_MARKER_FILE_NAME, "read");
   try {
     const text = new TextDecoder().decode(await readFirstBytes(file, MARKER_FILE_BYTES_MAX));
     return text.startsWith(`${clusterId}\n`) ? text.slice(clusterId.length).trim() : null;
@@ -42,5 +45,5 @@ export async function readFence(
   }
 }
 
-const FENCE_NAME = "fenced";
+const FENCE_MARKER_FILE_NAME = "fenced";
 const MARKER_FILE_BYTES_MAX = 65_536;

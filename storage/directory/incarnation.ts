@@ -8,7 +8,7 @@ import { denoVfs, systemRandomBytes } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";
 import {
   type Directory,
-  openExisting,
+  openExistingDirectory,
   readFirstBytes,
   type Vfs,
   writeFileAtomic,
@@ -20,7 +20,7 @@ import {
  */
 export const MISSING_LOG_REASON = 'It holds the file "incarnation" of an earlier run, but no log';
 
-export const INCARNATION_NAME = "incarnation";
+export const INCARNATION_FILE_NAME = "incarnation";
 
 /**
  * Returns the incarnation (the random id) of a data directory whose store is open. If the directory
@@ -35,22 +35,22 @@ export async function openIncarnation(
   options: { readonly vfs?: Vfs; readonly randomBytes?: (count: number) => Uint8Array } = {},
 ): Promise<string> {
   const { vfs = denoVfs, randomBytes = systemRandomBytes } = options;
-  const directory = await openExisting(vfs, path);
+  const directory = await openExistingDirectory(vfs, path);
   const names = await directory.list();
-  if (names.includes(INCARNATION_NAME)) return await read(directory);
+  if (names.includes(INCARNATION_FILE_NAME)) return await readIncarnationFile(directory);
   const incarnation = randomBytes(INCARNATION_BYTES).toHex();
-  await writeFileAtomic(directory, { name: INCARNATION_NAME, text: `${incarnation}\n` });
+  await writeFileAtomic(directory, { name: INCARNATION_FILE_NAME, text: `${incarnation}\n` });
   return incarnation;
 }
 
-async function read(directory: Directory): Promise<string> {
-  const file = await directory.open(INCARNATION_NAME, "read");
+async function readIncarnationFile(directory: Directory): Promise<string> {
+  const file = await directory.open(INCARNATION_FILE_NAME, "read");
   try {
     const text = new TextDecoder().decode(await readFirstBytes(file, INCARNATION_FILE_BYTES + 1));
     const [, incarnation] = /^([\da-f]{32})\n$/.exec(text) ?? [];
     if (incarnation !== undefined) return incarnation;
     const reason = "It does not hold 32 hex digits and a line feed";
-    throw new CorruptLogError({ file: INCARNATION_NAME, offsetBytes: null, reason });
+    throw new CorruptLogError({ file: INCARNATION_FILE_NAME, offsetBytes: null, reason });
   } finally {
     file.close();
   }

@@ -4,13 +4,13 @@
 // The file holds random bytes, because some file systems allocate no space for zeros. Its content
 // and its presence after a crash do not matter.
 
-import { type Directory, type File, NoSpaceError, sizeOf } from "../vfs/vfs.ts";
+import { type Directory, type File, fileSizeBytesOf, NoSpaceError } from "../vfs/vfs.ts";
 
 /** Name of the file that reserves disk space. */
-export const RESERVE_NAME = "reserve";
+export const RESERVE_FILE_NAME = "reserve";
 
 /** Temporary name of the file that reserves disk space, until it is completely written. */
-export const UNFINISHED_RESERVE_NAME = "reserve.part";
+export const UNFINISHED_RESERVE_FILE_NAME = "reserve.part";
 
 export interface ReserveOptions {
   /** Size of the reserve; 0 for none. */
@@ -51,7 +51,9 @@ export class ReservedSpace {
    */
   static async releaseIn(directory: Directory): Promise<boolean> {
     const names = await directory.list();
-    const held = [RESERVE_NAME, UNFINISHED_RESERVE_NAME].filter((name) => names.includes(name));
+    const held = [RESERVE_FILE_NAME, UNFINISHED_RESERVE_FILE_NAME].filter((name) =>
+      names.includes(name)
+    );
     for (const name of held) await directory.remove(name);
     return held.length > 0;
   }
@@ -65,7 +67,7 @@ export class ReservedSpace {
   async release(): Promise<boolean> {
     if (!this.#isAllocated || this.#sizeBytes === 0) return false;
     this.#isAllocated = false;
-    await this.#directory.remove(RESERVE_NAME);
+    await this.#directory.remove(RESERVE_FILE_NAME);
     return true;
   }
 
@@ -77,12 +79,12 @@ export class ReservedSpace {
     if (this.#isAllocated) return true;
     let file: File | null = null;
     try {
-      file = await this.#directory.create(UNFINISHED_RESERVE_NAME);
+      file = await this.#directory.create(UNFINISHED_RESERVE_FILE_NAME);
       await this.#fill(file);
-      await this.#directory.rename(UNFINISHED_RESERVE_NAME, RESERVE_NAME);
+      await this.#directory.rename(UNFINISHED_RESERVE_FILE_NAME, RESERVE_FILE_NAME);
       this.#isAllocated = true;
     } catch (error) {
-      if (file !== null) await this.#directory.remove(UNFINISHED_RESERVE_NAME);
+      if (file !== null) await this.#directory.remove(UNFINISHED_RESERVE_FILE_NAME);
       if (!(error instanceof NoSpaceError)) throw error;
     } finally {
       file?.close();
@@ -92,12 +94,12 @@ export class ReservedSpace {
 
   async #reuseOrAllocate(): Promise<void> {
     const names = await this.#directory.list();
-    if (names.includes(UNFINISHED_RESERVE_NAME)) {
-      await this.#directory.remove(UNFINISHED_RESERVE_NAME);
+    if (names.includes(UNFINISHED_RESERVE_FILE_NAME)) {
+      await this.#directory.remove(UNFINISHED_RESERVE_FILE_NAME);
     }
-    if (names.includes(RESERVE_NAME)) {
-      const isWhole = await sizeOf(this.#directory, RESERVE_NAME) === this.#sizeBytes;
-      if (!isWhole || this.#sizeBytes === 0) await this.#directory.remove(RESERVE_NAME);
+    if (names.includes(RESERVE_FILE_NAME)) {
+      const isWhole = await fileSizeBytesOf(this.#directory, RESERVE_FILE_NAME) === this.#sizeBytes;
+      if (!isWhole || this.#sizeBytes === 0) await this.#directory.remove(RESERVE_FILE_NAME);
       else this.#isAllocated = true;
     }
     if (this.#sizeBytes === 0) this.#isAllocated = true;

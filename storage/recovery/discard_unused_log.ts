@@ -8,10 +8,10 @@ import { decodeCommand, isLeaderCommand } from "@raftkv/core/kv";
 import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import type { NodeIdentity } from "../identity.ts";
-import { INCARNATION_NAME } from "../directory/incarnation.ts";
+import { INCARNATION_FILE_NAME } from "../directory/incarnation.ts";
 import { openStoreInLockedDirectory } from "../open_store.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
-import { lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
+import { lockDirectory, openExistingDirectory, type Vfs } from "../vfs/vfs.ts";
 
 /**
  * Removes the log if it shows no trace of another node or of a client's write. Returns whether it
@@ -25,7 +25,7 @@ export async function clearUnusedLog(
   path: string,
   { vfs = denoVfs, ...identity }: NodeIdentity & { readonly vfs?: Vfs },
 ): Promise<boolean> {
-  const directory = await openExisting(vfs, path);
+  const directory = await openExistingDirectory(vfs, path);
   const lock = await lockDirectory(directory);
   try {
     const store = await openStoreInLockedDirectory(directory, { release: () => {} }, identity);
@@ -35,8 +35,8 @@ export async function clearUnusedLog(
     if (!isUnused) return false;
     // Remove the incarnation first, in case of a crash in between: a directory with an incarnation
     // but no log is refused, while one with a log but no incarnation opens.
-    if (names.includes(INCARNATION_NAME)) {
-      await directory.remove(INCARNATION_NAME);
+    if (names.includes(INCARNATION_FILE_NAME)) {
+      await directory.remove(INCARNATION_FILE_NAME);
       await directory.sync();
     }
     for (const { name } of segmentFilesIn(names)) await directory.remove(name);

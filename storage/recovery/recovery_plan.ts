@@ -15,7 +15,7 @@ import { parseSegmentSequence, SEGMENT_VERSION_MAX } from "../wal/segment.ts";
 import { isSameNode, type NodeIdentity } from "../identity.ts";
 import { RecoveredLog } from "./recovered_log.ts";
 import {
-  decide,
+  lookUpDecision,
   type Refusal,
   SEGMENT_DECISION_TABLE,
   SNAPSHOT_DECISION_TABLE,
@@ -29,7 +29,7 @@ import type { SnapshotHeader } from "../snapshot/snapshot_header.ts";
 import type { FoundSnapshot } from "../snapshot/find_snapshots.ts";
 
 /** The segments and snapshots that were found in a data directory. */
-export interface FoundFiles {
+export interface FoundSegmentsAndSnapshots {
   /** Ordered by sequence number. */
   readonly segments: readonly FoundSegment[];
   /** Newest first. */
@@ -76,7 +76,7 @@ export interface RecoveryPlan {
  * @throws {UnsupportedFormatError} if a later release wrote it
  */
 export function planRecovery(
-  found: FoundFiles,
+  found: FoundSegmentsAndSnapshots,
   { path, identity }: { readonly path: string; readonly identity: NodeIdentity },
 ): RecoveryPlan | null {
   if (found.segments.length === 0) {
@@ -84,7 +84,7 @@ export function planRecovery(
     const reason = "It holds snapshots but no log";
     throw new LostLogError({ file: path, offsetBytes: null, reason });
   }
-  checkHeaders(found, identity);
+  checkHeaderVersionsAndOwner(found, identity);
   checkStateFormats(found, path);
   const start = found.segments.findLastIndex(({ reading }) =>
     reading.kind === "scanned" && reading.header.startsAnew
@@ -105,7 +105,10 @@ export function planRecovery(
  * Checks the format version and the owner in each file header. This comes first, so that files of a
  * later release or of another node are not reported as corrupt.
  */
-function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
+function checkHeaderVersionsAndOwner(
+  found: FoundSegmentsAndSnapshots,
+  identity: NodeIdentity,
+): void {
   const headers = [
     ...found.segments.map(({ name, reading }) => ({ name, header: reading })),
     ...found.snapshots.map(({ name, header }) => ({ name, header })),
@@ -131,7 +134,7 @@ function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
  * Throws if a snapshot holds the state of a later release or of a different state machine, because
  * this program would misread the log, too.
  */
-function checkStateFormats({ snapshots }: FoundFiles, path: string): void {
+function checkStateFormats({ snapshots }: FoundSegmentsAndSnapshots, path: string): void {
   for (const { name, refusal } of snapshots) {
     if (!(refusal instanceof UnknownFormatError)) continue;
     throw refusal.newer === null
@@ -145,7 +148,7 @@ function planSegment(segments: readonly FoundSegment[], place: number): PlannedS
   const { name } = segment;
   const scan = requireReadableSegment(segment);
   const next = segments[place + 1];
-  const decision = decide(SEGMENT_DECISION_TABLE, {
+  const decision = lookUpDecision(SEGMENT_DECISION_TABLE, {
     tail: scan.damage === null ? "clean" : scan.damage.couldBeTorn ? "torn" : "corrupt",
     isSealed: scan.isSealed,
     next: next === undefined ? "none" : relationToNextSegment(next, scan),
@@ -229,7 +232,7 @@ interface SnapshotPlan {
 function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): SnapshotPlan {
   const quarantined: string[] = [];
   for (const [place, snapshot] of found.entries()) {
-    const decision = decide(SNAPSHOT_DECISION_TABLE, classifySnapshot(snapshot, log));
+    const decision = lookUpDecision(SNAPSHOT_DECISION_TABLE, classifySnapshot(snapshot, log));
     if (decision.action === "refuse") {
       throw errorOfRefusal(decision, { file: snapshot.name, offsetBytes: null });
     }

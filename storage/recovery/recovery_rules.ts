@@ -247,7 +247,7 @@ export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, S
   ];
 
 /** Looks up `facts` in a decision table, and returns the decision of the only row that matches. */
-export function decide<Facts extends object, Decision>(
+export function lookUpDecision<Facts extends object, Decision>(
   table: readonly DecisionTableRow<Facts, Decision>[],
   facts: Facts,
 ): Decision {

@@ -7,7 +7,7 @@ import { type DurableState, type HardState, POSITION_ZERO, TERM_ZERO } from "@ra
 import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { FrameWriter } from "../wal/frame.ts";
 import type { NodeIdentity } from "../identity.ts";
-import { addCommit, addSeal } from "../wal/record.ts";
+import { addBatchCommitRecord, addSegmentSealRecord } from "../wal/record.ts";
 import type { PlannedSegment, RecoveryPlan } from "./recovery_plan.ts";
 import { rewriteTail, type RewrittenTail } from "./rewrite_tail.ts";
 import { NO_PREVIOUS_SEGMENT_END, UNFINISHED_SEGMENT_NAME } from "../wal/segment.ts";
@@ -23,7 +23,7 @@ import { TermIndex } from "../wal/term_index.ts";
 import { closeOnFailure, type Directory, type File, NoSpaceError } from "../vfs/vfs.ts";
 
 /** The files and the state of an opened directory. */
-export interface OpenedDirectory {
+export interface OpenedLogAndSnapshots {
   /** Segments before the active one, in sequence. */
   readonly sealed: readonly SegmentFile[];
   /** The segment to which new batches are appended. */
@@ -46,7 +46,7 @@ export interface OpenedDirectory {
 export async function initializeLog(
   directory: Directory,
   identity: NodeIdentity,
-): Promise<OpenedDirectory> {
+): Promise<OpenedLogAndSnapshots> {
   const hardState: HardState = { term: TERM_ZERO, votedFor: null };
   const header = {
     identity,
@@ -71,10 +71,10 @@ export async function initializeLog(
  *
  * @throws {NoSpaceError} if the disk is too full to rewrite the last batch
  */
-export async function repairLog(
+export async function executeRecoveryPlan(
   directory: Directory,
   { plan, segmentBytesMax }: { readonly plan: RecoveryPlan; readonly segmentBytesMax: number },
-): Promise<OpenedDirectory> {
+): Promise<OpenedLogAndSnapshots> {
   // The previous process may have been killed before it synced the directory, so file names may not
   // be durable yet.
   await directory.sync();
@@ -111,13 +111,13 @@ export async function removeUnfinished(
   directory: Directory,
   names: readonly string[],
 ): Promise<void> {
-  for (const name of UNFINISHED_NAMES) {
+  for (const name of UNFINISHED_FILE_NAMES) {
     if (names.includes(name)) await directory.remove(name);
   }
 }
 
 /** The temporary names of files that are still being written. A start removes such files. */
-export const UNFINISHED_NAMES: readonly string[] = [
+export const UNFINISHED_FILE_NAMES: readonly string[] = [
   UNFINISHED_SEGMENT_NAME,
   SAVING_SNAPSHOT_NAME,
   STAGED_SNAPSHOT_NAME,
@@ -205,8 +205,8 @@ async function writeSeal(
   const { offsetBytes, checksum } = end;
   const frames = new FrameWriter();
   frames.reset({ salt, checksum });
-  addSeal(frames);
-  addCommit(frames, { durableBytes: offsetBytes, last });
+  addSegmentSealRecord(frames);
+  addBatchCommitRecord(frames, { durableBytes: offsetBytes, last });
   try {
     file.writeAt(offsetBytes, frames.bytes);
   } catch (error) {
@@ -219,7 +219,7 @@ async function writeSeal(
 function recoveredStateOf(
   plan: RecoveryPlan,
   snapshots: SnapshotStore,
-): Pick<OpenedDirectory, "terms" | "hardState" | "recovered" | "replacesLog"> {
+): Pick<OpenedLogAndSnapshots, "terms" | "hardState" | "recovered" | "replacesLog"> {
   const { log, hardState, replacesLog } = plan;
   const terms = new TermIndex(log.base);
   terms.put(log.entries);

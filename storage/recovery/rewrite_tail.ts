@@ -19,7 +19,7 @@ import {
   FrameWriter,
   readFrame,
 } from "../wal/frame.ts";
-import { addCommit } from "../wal/record.ts";
+import { addBatchCommitRecord } from "../wal/record.ts";
 import type { PlannedSegment } from "./recovery_plan.ts";
 import { encodeSegmentStart, segmentName } from "../wal/segment.ts";
 import { type ActiveSegment, writeSegment } from "../wal/segment_files.ts";
@@ -105,7 +105,7 @@ async function moveLastBatch(
   const frames = new FrameWriter();
   frames.reset(start.link);
   copyRecords(frames, batch, { salt: scan.salt, checksum: begin.checksum });
-  addCommit(frames, { durableBytes: startBytes, last: scan.last });
+  addBatchCommitRecord(frames, { durableBytes: startBytes, last: scan.last });
   const bytes = new Uint8Array(startBytes + frames.bytes.length);
   bytes.set(start.bytes);
   bytes.set(frames.bytes, startBytes);

@@ -33,7 +33,7 @@ export interface FoundSnapshot {
  * Lists the snapshots among `names`, newest first. It checks their digests until it finds an intact
  * one, or all of them with `readsAll`.
  */
-export async function findSnapshots(
+export async function findAndVerifySnapshots(
   directory: Directory,
   { names, meter, readsAll = false }: {
     readonly names: readonly string[];
@@ -64,7 +64,7 @@ export async function findSnapshots(
  * Loads an intact snapshot into a restorer. Returns `found`, with `refusal` set if the restorer
  * rejected the content.
  */
-export async function tryLoading(
+export async function tryLoadingIntoRestorer(
   directory: Directory,
   { found, restorer }: { readonly found: FoundSnapshot; readonly restorer: StateRestorer },
 ): Promise<FoundSnapshot> {

@@ -69,7 +69,7 @@ export function batchOf(
 
 /** Returns the position of a snapshot, with three members. */
 export function snapshotPointOf(index: number, term: number): SnapshotPoint {
-  return { last: positionOf(index, term), configuration: CONFIGURATION };
+  return { last: positionOf(index, term), configuration: THREE_VOTER_CONFIGURATION };
 }
 
 /**
@@ -96,7 +96,7 @@ export async function stageWholeSnapshot(
   } while (offsetBytes < state.length);
 }
 
-const CONFIGURATION: Configuration = configurationOf(
+const THREE_VOTER_CONFIGURATION: Configuration = configurationOf(
   ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}:8001` })),
 );
 

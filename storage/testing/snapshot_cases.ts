@@ -25,7 +25,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "a saved snapshot is there after a crash and reads back in slices",
     run: async (place) => {
       const store = await openWithEntries(place, 10);
-      const meta = await save(store, 8);
+      const meta = await saveFakeSnapshot(store, 8);
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
@@ -39,13 +39,13 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "a snapshot that would not load replaces nothing, whether it is saved or received",
     run: async (place) => {
       const store = await openWithEntries(place, 10);
-      const kept = await save(store, 4);
+      const kept = await saveFakeSnapshot(store, 4);
       const refuse = () => {
         throw new DecodeError("Refused", 0);
       };
       const slices = slicesOf(fakeSnapshotBytes(8)).map((slice, at) => at < 3 ? slice : refuse());
       await assertRejects(() => store.saveSnapshot(snapshotPointOf(8, 1), slices), DecodeError);
-      const meta = await save(new MemoryStore(), 20);
+      const meta = await saveFakeSnapshot(new MemoryStore(), 20);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(20) });
       const seen: number[] = [];
       const verifier = { push: (slice: Uint8Array) => seen.push(...slice), finish: refuse };
@@ -76,7 +76,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "a snapshot that is not kept reads as null",
     run: async (place) => {
       const store = await openWithEntries(place, 10);
-      for (const index of [2, 4, 6]) await save(store, index);
+      for (const index of [2, 4, 6]) await saveFakeSnapshot(store, index);
       assertEquals(await store.readSnapshot(2 as LogIndex, 0, 100), null);
       assertEquals(await store.readSnapshot(3 as LogIndex, 0, 100), null);
       assertEquals((await store.readSnapshot(4 as LogIndex, 0, 100))?.length, 100);
@@ -91,7 +91,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "appends go on while a snapshot is saved",
     run: async (place) => {
       const store = await openWithEntries(place, 10);
-      const saving = save(store, 10);
+      const saving = saveFakeSnapshot(store, 10);
       for (let index = 11; index <= 15; index++) await store.append(batchOf([entryOf(index, 1)]));
       const meta = await saving;
       await place.crash();
@@ -105,7 +105,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "a snapshot ahead of this node's own log takes its place",
     run: async (place) => {
       const store = await openWithEntries(place, 5);
-      const meta = await save(store, 9);
+      const meta = await saveFakeSnapshot(store, 9);
       await place.crash();
       const next = await place.open();
       assertEquals(next.recovered.snapshot, meta);
@@ -119,7 +119,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
     rule: "compaction keeps every entry that a kept snapshot does not cover",
     run: async (place) => {
       const store = await openWithEntries(place, 200);
-      for (const index of [50, 100]) await save(store, index);
+      for (const index of [50, 100]) await saveFakeSnapshot(store, index);
       await store.compact(180 as LogIndex);
       await store.append(batchOf([entryOf(201, 1)]));
       await place.crash();
@@ -134,7 +134,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a received snapshot beyond the log takes its place",
     run: async (place) => {
-      const meta = await metaOf(30);
+      const meta = await fakeSnapshotMetaAt(30);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       assert(await store.installSnapshot(meta));
@@ -154,7 +154,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a received snapshot inside the log leaves the entries after it",
     run: async (place) => {
-      const meta = await metaOf(6);
+      const meta = await fakeSnapshotMetaAt(6);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(6) });
       assert(await store.installSnapshot(meta));
@@ -169,7 +169,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a received snapshot of another history voids the log",
     run: async (place) => {
-      const meta = await metaOf(6, 2);
+      const meta = await fakeSnapshotMetaAt(6, 2);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(6) });
       assert(await store.installSnapshot(meta));
@@ -183,7 +183,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a received snapshot with the wrong digest is thrown away",
     run: async (place) => {
-      const meta = await metaOf(30);
+      const meta = await fakeSnapshotMetaAt(30);
       const store = await openWithEntries(place, 10);
       const state = fakeSnapshotBytes(30);
       state[4_321]! ^= 1;
@@ -198,7 +198,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a snapshot is not installed before all of it is staged",
     run: async (place) => {
-      const meta = await metaOf(30);
+      const meta = await fakeSnapshotMetaAt(30);
       const store = await openWithEntries(place, 10);
       assertFalse(await store.installSnapshot(meta));
       await store.stageSnapshot({
@@ -213,8 +213,8 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "the store says which byte it wants next",
     run: async (place) => {
-      const meta = await metaOf(30);
-      const other = await metaOf(40);
+      const meta = await fakeSnapshotMetaAt(30);
+      const other = await fakeSnapshotMetaAt(40);
       const store = await openWithEntries(place, 10);
       const stage = (meta: SnapshotMeta, from: number, to: number) =>
         store.stageSnapshot({
@@ -237,8 +237,8 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a chunk at offset 0 starts over",
     run: async (place) => {
-      const first = await metaOf(30);
-      const second = await metaOf(40);
+      const first = await fakeSnapshotMetaAt(30);
+      const second = await fakeSnapshotMetaAt(40);
       const store = await openWithEntries(place, 10);
       await store.stageSnapshot({
         meta: first,
@@ -254,7 +254,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a chunk that comes again while its snapshot is installed does no harm",
     run: async (place) => {
-      const meta = await metaOf(30);
+      const meta = await fakeSnapshotMetaAt(30);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       const again = { meta, offsetBytes: 0, data: fakeSnapshotBytes(30).subarray(0, 100) };
@@ -274,7 +274,7 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a crash while a snapshot is staged changes nothing",
     run: async (place) => {
-      const meta = await metaOf(30);
+      const meta = await fakeSnapshotMetaAt(30);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(30) });
       await place.crash();
@@ -288,10 +288,10 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a received snapshot that the node's own has overtaken changes nothing",
     run: async (place) => {
-      const meta = await metaOf(5);
+      const meta = await fakeSnapshotMetaAt(5);
       const store = await openWithEntries(place, 10);
       await stageWholeSnapshot(store, { meta, state: fakeSnapshotBytes(5) });
-      const own = await save(store, 8);
+      const own = await saveFakeSnapshot(store, 8);
       assert(await store.installSnapshot(meta));
       await place.crash();
       const next = await place.open();
@@ -310,7 +310,7 @@ async function openWithEntries(place: StorePlace, last: number): Promise<Storage
   return store;
 }
 
-function save(store: Storage, index: number, term = 1): Promise<SnapshotMeta> {
+function saveFakeSnapshot(store: Storage, index: number, term = 1): Promise<SnapshotMeta> {
   return store.saveSnapshot(snapshotPointOf(index, term), slicesOf(fakeSnapshotBytes(index)));
 }
 
@@ -325,7 +325,7 @@ async function readWholeSnapshot(store: Storage, meta: SnapshotMeta): Promise<Ui
 }
 
 /** Returns the metadata that a leader would send with its snapshot at `index`. */
-async function metaOf(index: number, term = 1): Promise<SnapshotMeta> {
+async function fakeSnapshotMetaAt(index: number, term = 1): Promise<SnapshotMeta> {
   return await new MemoryStore().saveSnapshot(
     snapshotPointOf(index, term),
     slicesOf(fakeSnapshotBytes(index)),

@@ -220,7 +220,11 @@ export class BackupReader {
     // it.
     const isOurs = startsWithMagic(bytes);
     if (isOurs && bytes.length < wanted && wanted <= HEADER_BYTES_MAX) return 0;
-    const header = parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
+    const header = parseFileHeader(bytes, {
+      magic: MAGIC,
+      readFields,
+      versions: READABLE_FORMAT_VERSIONS,
+    });
     if (header.kind === "newer") {
       const { version } = header;
       throw new UnsupportedFormatError(this.#name, {
@@ -349,7 +353,11 @@ const MAGIC = "RaftKVbk";
  */
 const FORMAT_VERSION_WITH_STALE_MARK = 2;
 const FORMAT_VERSION_WITH_HISTORY = 3;
-const VERSIONS = [FORMAT_VERSION, FORMAT_VERSION_WITH_STALE_MARK, FORMAT_VERSION_WITH_HISTORY];
+const READABLE_FORMAT_VERSIONS = [
+  FORMAT_VERSION,
+  FORMAT_VERSION_WITH_STALE_MARK,
+  FORMAT_VERSION_WITH_HISTORY,
+];
 const HEADER_PREFIX_BYTES = 16;
 const HEADER_SIZE_OFFSET_BYTES = 12;
 const CHUNK_LENGTH_BYTES = 4;

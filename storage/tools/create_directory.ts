@@ -12,12 +12,18 @@ import { AppliedRecordWriter } from "../directory/applied_record.ts";
 import { DirectoryUnusableError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
 import { FrameWriter } from "../wal/frame.ts";
-import { addCommit, addEntries } from "../wal/record.ts";
+import { addBatchCommitRecord, addEntries } from "../wal/record.ts";
 import { type ActiveSegment, createSegment } from "../wal/segment_files.ts";
 import { SnapshotWriter } from "../snapshot/snapshot_writer.ts";
 import { NO_PREVIOUS_SEGMENT_END, segmentName } from "../wal/segment.ts";
 import { SAVING_SNAPSHOT_NAME, snapshotName } from "../snapshot/snapshot_header.ts";
-import { type Directory, LOCK_NAME, lockDirectory, NoSpaceError, type Vfs } from "../vfs/vfs.ts";
+import {
+  type Directory,
+  LOCK_FILE_NAME,
+  lockDirectory,
+  NoSpaceError,
+  type Vfs,
+} from "../vfs/vfs.ts";
 
 /** The snapshot and log with which a member of a new cluster starts. */
 export interface InitialData {
@@ -52,7 +58,7 @@ export async function createDataDirectory(
   const directory = await vfs.createDirectory(path);
   const lock = await lockDirectory(directory);
   try {
-    const [existingName] = (await directory.list()).filter((name) => name !== LOCK_NAME);
+    const [existingName] = (await directory.list()).filter((name) => name !== LOCK_FILE_NAME);
     if (existingName !== undefined) {
       throw new DirectoryUnusableError(path, `It is not empty: "${existingName}" is in it`);
     }
@@ -140,7 +146,7 @@ async function appendEntries(
   const frames = new FrameWriter();
   frames.reset({ salt, checksum: end.checksum });
   addEntries(frames, { entries, previousTerm: previous.term });
-  addCommit(frames, { durableBytes: end.offsetBytes, last: { index, term } });
+  addBatchCommitRecord(frames, { durableBytes: end.offsetBytes, last: { index, term } });
   file.writeAt(end.offsetBytes, frames.bytes);
   await file.syncData();
 }

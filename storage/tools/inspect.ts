@@ -12,23 +12,31 @@
 import { UnknownFormatError } from "@raftkv/core/codec";
 import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
-import { APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
-import { INCARNATION_NAME, MISSING_LOG_REASON } from "../directory/incarnation.ts";
-import { RESERVE_NAME, UNFINISHED_RESERVE_NAME } from "../directory/reserved_space.ts";
+import { APPLIED_RECORD_FILE_NAME } from "../directory/applied_record.ts";
+import { INCARNATION_FILE_NAME, MISSING_LOG_REASON } from "../directory/incarnation.ts";
+import { RESERVE_FILE_NAME, UNFINISHED_RESERVE_FILE_NAME } from "../directory/reserved_space.ts";
 import { LostLogError } from "../errors.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { ProgressMeter, type ReadProgress } from "../read_progress.ts";
-import { UNFINISHED_NAMES } from "../recovery/repair.ts";
-import { type FoundFiles, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
-import { findSnapshots, type FoundSnapshot, tryLoading } from "../snapshot/find_snapshots.ts";
+import { UNFINISHED_FILE_NAMES } from "../recovery/repair.ts";
+import {
+  type FoundSegmentsAndSnapshots,
+  planRecovery,
+  type RecoveryPlan,
+} from "../recovery/recovery_plan.ts";
+import {
+  findAndVerifySnapshots,
+  type FoundSnapshot,
+  tryLoadingIntoRestorer,
+} from "../snapshot/find_snapshots.ts";
 import { parseSnapshotFileIndex } from "../snapshot/snapshot_header.ts";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import {
   type Directory,
   type File,
-  LOCK_NAME,
-  openExisting,
-  sizeOf,
+  fileSizeBytesOf,
+  LOCK_FILE_NAME,
+  openExistingDirectory,
   type Vfs,
 } from "../vfs/vfs.ts";
 import { readFrame } from "../wal/frame.ts";
@@ -90,9 +98,9 @@ export async function inspectDirectory(
   path: string,
   options: InspectOptions = {},
 ): Promise<DirectoryReport> {
-  const directory = await openExisting(options.vfs ?? denoVfs, path);
+  const directory = await openExistingDirectory(options.vfs ?? denoVfs, path);
   return await retryIfDirectoryChanged(directory, {
-    look: () => inspectFiles(directory, options),
+    look: () => buildDirectoryReport(directory, options),
     isPlausible: ({ isDamaged }) => !isDamaged,
   });
 }
@@ -127,7 +135,9 @@ async function retryIfDirectoryChanged<Seen>(
  * Returns the cluster and node that own the files, from the first readable header; null if there is
  * none.
  */
-function owningNodeIdentityOf({ segments, snapshots }: FoundFiles): NodeIdentity | null {
+function owningNodeIdentityOf(
+  { segments, snapshots }: FoundSegmentsAndSnapshots,
+): NodeIdentity | null {
   for (const { reading } of segments) {
     if (reading.kind === "scanned") return reading.header.identity;
   }
@@ -137,7 +147,7 @@ function owningNodeIdentityOf({ segments, snapshots }: FoundFiles): NodeIdentity
   return null;
 }
 
-async function inspectFiles(
+async function buildDirectoryReport(
   directory: Directory,
   { onProgress = () => {}, verifier }: InspectOptions,
 ): Promise<DirectoryReport> {
@@ -187,15 +197,15 @@ async function inspectSnapshots(
 ): Promise<{ snapshots: FoundSnapshot[]; snapshotReports: SnapshotReport[] }> {
   const snapshots: FoundSnapshot[] = [];
   const snapshotReports: SnapshotReport[] = [];
-  for (const found of await findSnapshots(directory, { names, meter, readsAll: true })) {
+  for (const found of await findAndVerifySnapshots(directory, { names, meter, readsAll: true })) {
     const tried = verifier === undefined
       ? found
-      : await tryLoading(directory, { found, restorer: verifier() });
+      : await tryLoadingIntoRestorer(directory, { found, restorer: verifier() });
     // A snapshot of a custom state machine is not corrupt just because this verifier cannot read
     // it.
     const isForeign = tried.refusal instanceof UnknownFormatError && tried.refusal.newer === null;
     const snapshot = isForeign ? found : tried;
-    const report = snapshotReportOf(snapshot, await sizeOf(directory, found.name));
+    const report = snapshotReportOf(snapshot, await fileSizeBytesOf(directory, found.name));
     snapshots.push(snapshot);
     snapshotReports.push({
       ...report,
@@ -275,7 +285,7 @@ function withoutPayloads(reading: SegmentScanResult): SegmentScanResult {
 const EMPTY_PAYLOAD = new Uint8Array();
 
 function dryRunOpen(
-  found: FoundFiles,
+  found: FoundSegmentsAndSnapshots,
   { path, identity, names }: {
     readonly path: string;
     readonly identity: NodeIdentity | null;
@@ -287,7 +297,7 @@ function dryRunOpen(
     const anyone = { clusterId: "?", nodeId: "?" as NodeIdentity["nodeId"] };
     const plan = planRecovery(found, { path, identity: identity ?? anyone });
     if (plan !== null) return dryRunResultOf(plan);
-    if (!names.includes(INCARNATION_NAME)) return { kind: "empty" };
+    if (!names.includes(INCARNATION_FILE_NAME)) return { kind: "empty" };
     throw new LostLogError({ file: path, offsetBytes: null, reason: MISSING_LOG_REASON });
   } catch (error) {
     if (error instanceof Error) return { kind: "refused", error };
@@ -321,16 +331,16 @@ function dryRunResultOf(plan: RecoveryPlan): OpenForecast {
 }
 
 const AUXILIARY_FILE_NAMES = [
-  LOCK_NAME,
-  INCARNATION_NAME,
-  RESERVE_NAME,
-  UNFINISHED_RESERVE_NAME,
-  APPLIED_RECORD_NAME,
+  LOCK_FILE_NAME,
+  INCARNATION_FILE_NAME,
+  RESERVE_FILE_NAME,
+  UNFINISHED_RESERVE_FILE_NAME,
+  APPLIED_RECORD_FILE_NAME,
 ];
 
 function isUnknownOrUnfinishedFile(name: string): boolean {
   if (AUXILIARY_FILE_NAMES.includes(name)) return false;
-  return UNFINISHED_NAMES.includes(name) ||
+  return UNFINISHED_FILE_NAMES.includes(name) ||
     (segmentFilesIn([name]).length === 0 && parseSnapshotFileIndex(name) === null);
 }
 
@@ -343,7 +353,7 @@ async function directoryFingerprint(directory: Directory): Promise<string> {
   const parts: string[] = [];
   for (const name of names) {
     // The file may have been removed since the list was read.
-    const size = await sizeOf(directory, name).catch(() => "gone");
+    const size = await fileSizeBytesOf(directory, name).catch(() => "gone");
     parts.push(`${name} ${size}`);
   }
   return parts.join("\n");
@@ -378,7 +388,7 @@ export async function* dumpDirectory(
   path: string,
   { vfs = denoVfs, ...options }: InspectOptions = {},
 ): AsyncGenerator<DumpItem> {
-  const directory = await openExisting(vfs, path);
+  const directory = await openExistingDirectory(vfs, path);
   const { names, meter, snapshots } = await retryIfDirectoryChanged(directory, {
     look: () => listFilesAndInspectSnapshots(directory, options),
     isPlausible: () => true,

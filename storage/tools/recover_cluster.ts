@@ -18,7 +18,7 @@ import { openStoreInLockedDirectory, readIdentity } from "../open_store.ts";
 import { type InitialData, writeInitialData } from "./create_directory.ts";
 import { segmentFilesIn } from "../wal/segment_files.ts";
 import { parseSnapshotFileIndex } from "../snapshot/snapshot_header.ts";
-import { type Directory, lockDirectory, openExisting, type Vfs } from "../vfs/vfs.ts";
+import { type Directory, lockDirectory, openExistingDirectory, type Vfs } from "../vfs/vfs.ts";
 
 export type { InitialData } from "./create_directory.ts";
 
@@ -68,7 +68,7 @@ export async function recoverAsNewCluster(
   options: RecoverOptions,
 ): Promise<RecoveredCluster> {
   const { nodeId, vfs = denoVfs, rebuild, verifier } = options;
-  const directory = await openExisting(vfs, path);
+  const directory = await openExistingDirectory(vfs, path);
   const lock = await lockDirectory(directory);
   try {
     const before = await readIdentity(path, { vfs });
@@ -85,7 +85,10 @@ export async function recoverAsNewCluster(
       ...verifier && { restorer: verifier },
     });
     try {
-      return await startNewCluster(directory, { before, initial: await rebuild(store, before) });
+      return await writeNewFilesAndRenameOld(directory, {
+        before,
+        initial: await rebuild(store, before),
+      });
     } finally {
       await store.close();
     }
@@ -94,7 +97,7 @@ export async function recoverAsNewCluster(
   }
 }
 
-async function startNewCluster(
+async function writeNewFilesAndRenameOld(
   directory: Directory,
   { before, initial }: {
     readonly before: NodeIdentity;
@@ -104,7 +107,8 @@ async function startNewCluster(
   const after = initial.identity;
   checkIdentity(after);
   const names = await directory.list();
-  const old = names.filter((name) => segmentFilesIn([name]).length > 0 || isSnapshot(name)).sort();
+  const old = names.filter((name) => segmentFilesIn([name]).length > 0 || isSnapshotFileName(name))
+    .sort();
   const { sequence } = segmentFilesIn(names).at(-1)!;
   const snapshot = await writeInitialData(directory, { ...initial, sequence: sequence + 1 });
   const kept: string[] = [];
@@ -116,7 +120,7 @@ async function startNewCluster(
   return { before, after, snapshot, kept };
 }
 
-function isSnapshot(name: string): boolean {
+function isSnapshotFileName(name: string): boolean {
   return parseSnapshotFileIndex(name) !== null;
 }
 

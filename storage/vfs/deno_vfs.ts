@@ -59,7 +59,7 @@ class DenoDirectory implements Directory {
 
   async create(name: string): Promise<File> {
     return new DenoFile(
-      await this.#openFile(name, { read: true, truncate: true, ...CREATE_OPTIONS }),
+      await this.#openFile(name, { read: true, truncate: true, ...CREATE_FILE_OPEN_OPTIONS }),
     );
   }
 
@@ -68,13 +68,13 @@ class DenoDirectory implements Directory {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await runRenameOrRemove(() =>
+    await withSharingRetryAndNoSpaceError(() =>
       Deno.rename(join(this.#location, from), join(this.#location, to))
     );
     if (Deno.build.os !== "windows") return;
     // On Windows a rename is not flushed, and a directory cannot be synced, so flush the file
     // instead.
-    await runRenameOrRemove(async () => {
+    await withSharingRetryAndNoSpaceError(async () => {
       using file = await this.#openFile(to, { write: true });
       await file.sync();
     });
@@ -86,7 +86,7 @@ class DenoDirectory implements Directory {
     using file = options?.isGradual === true && Deno.build.os !== "windows"
       ? await this.#openFile(name, { write: true }).catch(() => null)
       : null;
-    await runRenameOrRemove(() => Deno.remove(join(this.#location, name)));
+    await withSharingRetryAndNoSpaceError(() => Deno.remove(join(this.#location, name)));
     if (file === null) return;
     const { size, nlink } = await file.stat();
     if (nlink !== 0 || size <= TRUNCATE_STEP_BYTES) return;
@@ -103,7 +103,7 @@ class DenoDirectory implements Directory {
     checkDenoSupportsLocks(Deno.FsFile.prototype, Deno.version.deno);
     const file = await withDirectoryUnusableError(
       this.path,
-      () => this.#openFile(name, CREATE_OPTIONS),
+      () => this.#openFile(name, CREATE_FILE_OPEN_OPTIONS),
     );
     if (!await file.tryLock(true)) {
       file.close();
@@ -117,7 +117,7 @@ class DenoDirectory implements Directory {
       const { dev, ino } = await Deno.stat(join(this.#location, name));
       return `${dev}:${ino}`;
     } catch (error) {
-      if (error instanceof Deno.errors.NotFound || codeOf(error) === "ENOTDIR") return null;
+      if (error instanceof Deno.errors.NotFound || errorCodeOf(error) === "ENOTDIR") return null;
       throw error;
     }
   }
@@ -163,11 +163,11 @@ async function truncateGradually(file: Deno.FsFile, sizeBytes: number): Promise<
 
 const TRUNCATE_STEP_BYTES = 4_194_304;
 
-function runRenameOrRemove(change: () => Promise<void>): Promise<void> {
+function withSharingRetryAndNoSpaceError(change: () => Promise<void>): Promise<void> {
   return withNoSpaceError(() => retryOnSharingViolation(change, Deno.build.os));
 }
 
-const CREATE_OPTIONS: Deno.OpenOptions = { write: true, create: true, mode: FILE_MODE };
+const CREATE_FILE_OPEN_OPTIONS: Deno.OpenOptions = { write: true, create: true, mode: FILE_MODE };
 
 class DenoFile implements File {
   readonly #file: Deno.FsFile;
@@ -299,7 +299,7 @@ function toNoSpaceError(error: unknown): unknown {
  */
 export function isOutOfSpace(error: unknown, os: OperatingSystem = Deno.build.os): boolean {
   if (!(error instanceof Error)) return false;
-  if (codeOf(error) === "ENOSPC") return true;
+  if (errorCodeOf(error) === "ENOSPC") return true;
   const [, number] = /\(os error (\d+)\)/.exec(error.message) ?? [];
   return number !== undefined && NO_SPACE_ERRNOS_BY_OS[os]?.includes(Number(number)) === true;
 }
@@ -341,10 +341,10 @@ function unusableDirectoryReason(error: unknown): string | null {
   }
   if (error instanceof NoSpaceError) return error.message;
   if (isOutOfSpace(error)) return "No space left on the disk";
-  return REASONS_BY_ERROR_CODE[codeOf(error) ?? ""] ?? null;
+  return PATH_ERROR_TEXTS_BY_CODE[errorCodeOf(error) ?? ""] ?? null;
 }
 
-const REASONS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
+const PATH_ERROR_TEXTS_BY_CODE: Readonly<Record<string, string>> = {
   EACCES: "Permission denied",
   EPERM: "Operation not permitted",
   EROFS: "The file system is read-only",
@@ -352,7 +352,7 @@ const REASONS_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   ENOENT: "A part of the path cannot be created",
 };
 
-function codeOf(error: unknown): string | null {
+function errorCodeOf(error: unknown): string | null {
   if (!(error instanceof Error) || !("code" in error)) return null;
   return typeof error.code === "string" ? error.code : null;
 }

@@ -14,8 +14,8 @@ export class MemoryInode {
   static #count = 0;
   /** A number that identifies this file among all others, like an inode number. */
   readonly number: number = ++MemoryInode.#count;
-  #content = new Content();
-  #durable = new Content();
+  #content = new GrowableFileBuffer();
+  #durable = new GrowableFileBuffer();
   #unsynced: WriteOrTruncate[] = [];
   /**
    * After a failed sync, the offset of its first unsynced change; otherwise Infinity. Later syncs
@@ -34,7 +34,7 @@ export class MemoryInode {
 
   /** Offset of the first change that a power cut could lose; Infinity if all changes are synced. */
   get unsyncedFrom(): number {
-    return Math.min(Infinity, ...this.#unsynced.map(offsetOf));
+    return Math.min(Infinity, ...this.#unsynced.map(firstChangedOffsetOf));
   }
 
   /** Writes bytes at an offset. They are not durable until `sync`. */
@@ -87,7 +87,7 @@ export class MemoryInode {
 }
 
 /** The bytes of a file, in a buffer that doubles its capacity as it grows. */
-class Content {
+class GrowableFileBuffer {
   #buffer = new Uint8Array(0);
   sizeBytes = 0;
 
@@ -112,23 +112,27 @@ class Content {
     this.sizeBytes = sizeBytes;
   }
 
-  clone(): Content {
-    const copy = new Content();
+  clone(): GrowableFileBuffer {
+    const copy = new GrowableFileBuffer();
     copy.write(0, this.bytes);
     return copy;
   }
 }
 
-function offsetOf(change: WriteOrTruncate): number {
+function firstChangedOffsetOf(change: WriteOrTruncate): number {
   return change.kind === "write" ? change.offsetBytes : change.sizeBytes;
 }
 
-function applyChangeToContent(content: Content, change: WriteOrTruncate): void {
+function applyChangeToContent(content: GrowableFileBuffer, change: WriteOrTruncate): void {
   if (change.kind === "write") content.write(change.offsetBytes, change.bytes);
   else content.truncate(change.sizeBytes);
 }
 
-function applyWithRandomCrashLoss(content: Content, change: WriteOrTruncate, random: Random): void {
+function applyWithRandomCrashLoss(
+  content: GrowableFileBuffer,
+  change: WriteOrTruncate,
+  random: Random,
+): void {
   const roll = random();
   if (roll < 1 / 3) return;
   if (roll < 2 / 3 || change.kind === "truncate") return applyChangeToContent(content, change);

@@ -42,7 +42,7 @@ export class MemoryVfs implements Vfs {
   /** Whether a rename may replace an open file. Windows refuses that on some file systems. */
   replacesOpenFiles = true;
   readonly #directories = new Map<string, MemoryDirectory>();
-  #machine = new MachineRun(this);
+  #machine = new SimulatedBootSession(this);
 
   /** Opens a directory, or null if there is none. */
   openDirectory(path: string): Promise<Directory | null> {
@@ -61,7 +61,7 @@ export class MemoryVfs implements Vfs {
    */
   kill(): void {
     this.#machine.isOn = false;
-    this.#machine = new MachineRun(this);
+    this.#machine = new SimulatedBootSession(this);
   }
 
   /**
@@ -146,7 +146,7 @@ export class MemoryVfs implements Vfs {
  * One run of the simulated machine, from one kill or crash to the next. Handles that were opened
  * during the run fail after it has ended.
  */
-class MachineRun {
+class SimulatedBootSession {
   isOn = true;
   readonly locks = new Set<string>();
   readonly #handles = new WeakMap<MemoryInode, Set<File>>();
@@ -194,10 +194,10 @@ class MachineRun {
 
 class DirectoryHandle implements Directory {
   readonly path: string;
-  readonly #machine: MachineRun;
+  readonly #machine: SimulatedBootSession;
   readonly #directory: MemoryDirectory;
 
-  constructor(machine: MachineRun, directory: MemoryDirectory) {
+  constructor(machine: SimulatedBootSession, directory: MemoryDirectory) {
     this.path = directory.path;
     this.#machine = machine;
     this.#directory = directory;
@@ -256,11 +256,11 @@ class DirectoryHandle implements Directory {
 }
 
 class FileHandle implements File {
-  readonly #machine: MachineRun;
+  readonly #machine: SimulatedBootSession;
   readonly #inode: MemoryInode;
   readonly #name: string;
 
-  constructor(machine: MachineRun, inode: MemoryInode, name: string) {
+  constructor(machine: SimulatedBootSession, inode: MemoryInode, name: string) {
     this.#machine = machine;
     this.#inode = inode;
     this.#name = name;

@@ -116,7 +116,7 @@ export async function closeOnFailure<T>(
 }
 
 /** Returns the size of a file. */
-export async function sizeOf(directory: Directory, name: string): Promise<number> {
+export async function fileSizeBytesOf(directory: Directory, name: string): Promise<number> {
   const file = await directory.open(name, "read");
   try {
     return await file.sizeBytes();
@@ -147,14 +147,14 @@ export async function writeFileAtomic(
  *
  * @throws {DirectoryUnusableError} if it does not
  */
-export async function openExisting(vfs: Vfs, path: string): Promise<Directory> {
+export async function openExistingDirectory(vfs: Vfs, path: string): Promise<Directory> {
   const directory = await vfs.openDirectory(path);
   if (directory === null) throw new DirectoryUnusableError(path, "There is no such directory");
   return directory;
 }
 
 /** Name of the lock file of a data directory. The file is empty, and is never removed. */
-export const LOCK_NAME = "LOCK";
+export const LOCK_FILE_NAME = "LOCK";
 
 /**
  * Locks a data directory.
@@ -162,7 +162,7 @@ export const LOCK_NAME = "LOCK";
  * @throws {DirectoryInUseError} if another process holds the lock
  */
 export async function lockDirectory(directory: Directory): Promise<Lock> {
-  const lock = await directory.tryLock(LOCK_NAME);
+  const lock = await directory.tryLock(LOCK_FILE_NAME);
   if (lock === null) throw new DirectoryInUseError(directory.path);
   return lock;
 }

@@ -17,7 +17,7 @@ import {
 import { type Commit, COMMIT_BODY_BYTES, COMMIT_FRAME_BYTES, decodeRecord } from "./record.ts";
 
 /** An offset in a segment, with the salt that is needed to verify the frames there. */
-export interface SegmentPosition {
+export interface SegmentOffsetAndSalt {
   readonly offsetBytes: number;
   /** Checksum of the segment's header. */
   readonly salt: number;
@@ -46,7 +46,7 @@ export interface UnreadableGap {
  */
 export function* findCommitRecordsFrom(
   bytes: Uint8Array,
-  { offsetBytes, salt }: SegmentPosition,
+  { offsetBytes, salt }: SegmentOffsetAndSalt,
 ): Generator<Commit> {
   const lastStart = bytes.length - COMMIT_FRAME_BYTES;
   let at = bytes.indexOf(FRAME_TYPES.commit, offsetBytes);
@@ -63,7 +63,10 @@ export function* findCommitRecordsFrom(
  * Determines the extent of the corrupt range that begins at an invalid frame; null if no valid
  * commit record follows it.
  */
-export function findUnreadableGap(bytes: Uint8Array, place: SegmentPosition): UnreadableGap | null {
+export function findUnreadableGap(
+  bytes: Uint8Array,
+  place: SegmentOffsetAndSalt,
+): UnreadableGap | null {
   const { offsetBytes } = place;
   const [commit] = findCommitRecordsFrom(bytes, place);
   if (commit === undefined) return null;
@@ -90,7 +93,7 @@ export function findUnreadableGap(bytes: Uint8Array, place: SegmentPosition): Un
  *   names as the one before itself.
  * @returns null if they cannot be identified
  */
-export function corruptEntriesIn(
+export function deduceEntriesLostInGap(
   gap: UnreadableGap,
   { before, isContiguous, target }: {
     readonly before: LogPosition;
@@ -122,7 +125,9 @@ export function corruptEntriesIn(
  */
 function followFrameLengths(
   bytes: Uint8Array,
-  { offsetBytes, salt, batchStartBytes }: SegmentPosition & { readonly batchStartBytes: number },
+  { offsetBytes, salt, batchStartBytes }: SegmentOffsetAndSalt & {
+    readonly batchStartBytes: number;
+  },
 ): { readonly endBytes: number; readonly entryFrames: number | null } | null {
   let entryFrames: number | null = 0;
   for (let at = offsetBytes;;) {
@@ -145,7 +150,10 @@ function followFrameLengths(
 }
 
 /** Returns the offset of the next valid frame. There is one, because a commit follows. */
-function nextValidFrameOffset(bytes: Uint8Array, { offsetBytes, salt }: SegmentPosition): number {
+function nextValidFrameOffset(
+  bytes: Uint8Array,
+  { offsetBytes, salt }: SegmentOffsetAndSalt,
+): number {
   for (let at = offsetBytes + 1;; at++) {
     if (plausibleFrameTypeAt(bytes, at) === null) continue;
     if (

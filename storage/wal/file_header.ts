@@ -21,7 +21,7 @@ import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
  */
 export const FORMAT_VERSION = 1;
 
-const VERSION_MAX = 255;
+const PLAUSIBLE_VERSION_MAX = 255;
 
 /** Maximum size of a file header. A larger one is refused before memory is allocated. */
 export const HEADER_BYTES_MAX = 1_048_576;
@@ -52,7 +52,7 @@ export function encodeFileHeader(
   if (sizeBytes > HEADER_BYTES_MAX) {
     throw new RangeError(`Cannot write a file header of ${sizeBytes} bytes`);
   }
-  writer.setU32(SIZE_OFFSET_BYTES, sizeBytes);
+  writer.setU32(SIZE_FIELD_OFFSET_BYTES, sizeBytes);
   writer.u32(crc32(writer.peek(0)));
   return writer.finish();
 }
@@ -84,13 +84,16 @@ export function parseFileHeader<Fields>(
         `Format version is ${version}, which the checksum contradicts`,
       );
     }
-    if (version > VERSION_MAX) {
+    if (version > PLAUSIBLE_VERSION_MAX) {
       return corruptHeaderResult(MAGIC_BYTES, `No format has the version ${version}`);
     }
     if (!versions.includes(version)) return { kind: "newer", version };
     const sizeBytes = reader.u32();
     if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) {
-      return corruptHeaderResult(SIZE_OFFSET_BYTES, "Header extends past the end of the file");
+      return corruptHeaderResult(
+        SIZE_FIELD_OFFSET_BYTES,
+        "Header extends past the end of the file",
+      );
     }
     const fieldsEnd = sizeBytes - CHECKSUM_BYTES;
     const checksum = new ByteReader(bytes.subarray(fieldsEnd)).u32();
@@ -112,7 +115,7 @@ export function parseFileHeader<Fields>(
  * value in that field is corruption, not a later format.
  */
 function checksumMatchesWithVersion(bytes: Uint8Array, version: number): boolean {
-  const sizeBytes = new ByteReader(bytes.subarray(SIZE_OFFSET_BYTES)).u32();
+  const sizeBytes = new ByteReader(bytes.subarray(SIZE_FIELD_OFFSET_BYTES)).u32();
   if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) return false;
   const header = new ByteWriter(sizeBytes);
   header.raw(bytes.subarray(0, sizeBytes - CHECKSUM_BYTES));
@@ -129,6 +132,6 @@ function corruptHeaderResult(
 }
 
 const MAGIC_BYTES = 8;
-const SIZE_OFFSET_BYTES = 12;
+const SIZE_FIELD_OFFSET_BYTES = 12;
 const FIELDS_OFFSET_BYTES = 16;
 const CHECKSUM_BYTES = 4;

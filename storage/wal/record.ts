@@ -72,7 +72,7 @@ export function addEntries(
 }
 
 /** Adds a repair record: an intact copy of an entry whose original record is corrupt. */
-export function addRepair(
+export function addRepairedEntryRecord(
   frames: FrameWriter,
   { entry, previousTerm }: { readonly entry: Entry; readonly previousTerm: Term },
 ): void {
@@ -94,7 +94,7 @@ function addEntry(
 }
 
 /** Adds the commit record, which ends the batch. */
-export function addCommit(frames: FrameWriter, commit: Commit): void {
+export function addBatchCommitRecord(frames: FrameWriter, commit: Commit): void {
   frames.begin(FRAME_TYPES.commit);
   frames.body.u64(commit.durableBytes);
   frames.body.u64(commit.last.index);
@@ -103,7 +103,7 @@ export function addCommit(frames: FrameWriter, commit: Commit): void {
 }
 
 /** Adds the seal record, which marks the segment as complete and says that another one follows. */
-export function addSeal(frames: FrameWriter): void {
+export function addSegmentSealRecord(frames: FrameWriter): void {
   frames.begin(FRAME_TYPES.seal);
   frames.end();
 }

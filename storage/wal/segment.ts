@@ -26,7 +26,7 @@ import {
 } from "./file_header.ts";
 import { type ChecksumSeed, type FramePosition, FrameWriter, readU32 } from "./frame.ts";
 import type { NodeIdentity } from "../identity.ts";
-import { addCommit, addHardState } from "./record.ts";
+import { addBatchCommitRecord, addHardState } from "./record.ts";
 
 /** Header of a segment. */
 export interface SegmentHeader {
@@ -111,7 +111,7 @@ export function encodeSegmentStart(
   const frames = new FrameWriter();
   frames.reset({ salt, checksum: salt });
   addHardState(frames, hardState);
-  addCommit(frames, { durableBytes: headerBytes.length, last: header.previous });
+  addBatchCommitRecord(frames, { durableBytes: headerBytes.length, last: header.previous });
   const bytes = new Uint8Array(headerBytes.length + frames.bytes.length);
   bytes.set(headerBytes);
   bytes.set(frames.bytes, headerBytes.length);
@@ -120,11 +120,13 @@ export function encodeSegmentStart(
 
 /** Parses the header of a segment. */
 export function parseSegmentHeader(bytes: Uint8Array): ParsedHeader<SegmentHeader> {
-  return parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
+  return parseFileHeader(bytes, { magic: MAGIC, readFields, versions: READABLE_FORMAT_VERSIONS });
 }
 
 const MAGIC = "RaftKVwl";
-const VERSIONS = [...new Set(Object.values(STATE_VERSIONS).map(segmentFormatVersionFor))];
+const READABLE_FORMAT_VERSIONS = [
+  ...new Set(Object.values(STATE_VERSIONS).map(segmentFormatVersionFor)),
+];
 const SEQUENCE_DIGITS = 10;
 const INDEX_DIGITS = 16;
 

@@ -10,7 +10,7 @@ import {
   readU32,
 } from "./frame.ts";
 import {
-  corruptEntriesIn,
+  deduceEntriesLostInGap,
   findCommitRecordsFrom,
   findUnreadableGap,
   type UnreadableGap,
@@ -141,7 +141,7 @@ export function scanSegment(bytes: Uint8Array): SegmentScanResult {
  * Part of the batch being scanned: a record with the offset of its frame, or entries that were lost
  * in a corrupt range.
  */
-type BatchItem = (LogRecord & { readonly offsetBytes: number }) | {
+type RecordOrLostEntries = (LogRecord & { readonly offsetBytes: number }) | {
   readonly kind: "lost";
   readonly entries: readonly CorruptEntry[];
 };
@@ -179,7 +179,7 @@ class Scanner {
   readonly #bytes: Uint8Array;
   readonly #salt: number;
   #at: FramePosition;
-  #batch: BatchItem[] = [];
+  #batch: RecordOrLostEntries[] = [];
   #batchLast: LogPosition;
   #gap: UnresolvedGap | null = null;
 
@@ -365,7 +365,7 @@ class Scanner {
     const open = this.#gap;
     if (open === null) return null;
     const { gap, reason } = open;
-    const lost = corruptEntriesIn(gap, { ...open, target });
+    const lost = deduceEntriesLostInGap(gap, { ...open, target });
     if (lost === null) return `${reason}, and its entries cannot be identified`;
     this.#gap = null;
     const { offsetBytes, endBytes } = gap;

@@ -1,12 +1,12 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { join } from "node:path";
-import { nodePermissions } from "../../cli/program.ts";
+import { denoPermissionFlagsForNode } from "../../cli/program.ts";
 import { IS_WINDOWS } from "../support/windows.ts";
 
 const grantsFor = (dataDir: string) =>
-  nodePermissions(dataDir).filter((flag) => /^--allow-(?:read|write)=/.test(flag));
+  denoPermissionFlagsForNode(dataDir).filter((flag) => /^--allow-(?:read|write)=/.test(flag));
 
-Deno.test("nodePermissions grants read and write access to the data directory, or to the parents needed to create it", async () => {
+Deno.test("denoPermissionFlagsForNode grants read and write access to the data directory, or to the parents needed to create it", async () => {
   const directory = await Deno.realPath(await Deno.makeTempDir());
   try {
     assertEquals(grantsFor(directory), [`--allow-read=${directory}`, `--allow-write=${directory}`]);
@@ -19,7 +19,7 @@ Deno.test("nodePermissions grants read and write access to the data directory, o
   }
 });
 
-Deno.test("nodePermissions does not throw for a data directory path that cannot be inspected", async () => {
+Deno.test("denoPermissionFlagsForNode does not throw for a data directory path that cannot be inspected", async () => {
   const file = await Deno.realPath(await Deno.makeTempFile());
   try {
     const dataDir = join(file, "data");
@@ -50,8 +50,10 @@ Deno.test("a node gets default V8 flags unless DENO_V8_FLAGS is set", async () =
   assertEquals(chosen.includes("v8-flags"), false);
 });
 
-Deno.test("nodePermissions also grants write access to the backup directory", () => {
+Deno.test("denoPermissionFlagsForNode also grants write access to the backup directory", () => {
   const [data, backups] = [Deno.cwd(), import.meta.dirname!];
-  const flag = nodePermissions(data, backups).find((each) => each.startsWith("--allow-write"));
+  const flag = denoPermissionFlagsForNode(data, backups).find((each) =>
+    each.startsWith("--allow-write")
+  );
   assertEquals(flag, `--allow-write=${data},${backups}`);
 });

@@ -4,7 +4,7 @@
 
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { denoSockets } from "@raftkv/client/runtime/internal";
+import { denoSocketOpener } from "@raftkv/client/runtime/internal";
 import { openKv } from "@raftkv/denokv";
 import { CASES } from "../client/contract/cases.ts";
 import { CLIENT_CASES } from "../client/contract/client_cases.ts";
@@ -25,7 +25,7 @@ Deno.test(
         await t.step(name, () => run({ kv, root: kv, prefix: `case/${at}/` }));
       }
       using reference = await Deno.openKv(":memory:");
-      const webSocket = denoSockets(undefined, () => ({}));
+      const webSocket = denoSocketOpener(undefined, () => ({}));
       await using subject = await openKv({ ...options, webSocket });
       await compareDatabases({ reference, subject }, { seed: 3, steps: 200 });
       await subject.enqueue("job");

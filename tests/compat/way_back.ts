@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { createHash } from "node:crypto";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { EXIT } from "../../cli/exit_code.ts";
-import { APPLIED_RECORD_NAME } from "../../storage/directory/applied_record.ts";
+import { APPLIED_RECORD_FILE_NAME } from "../../storage/directory/applied_record.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { MAIN, ServedNode } from "../support/harness/processes/served_node.ts";
@@ -59,7 +59,7 @@ export async function rollBack(main: string, commit: string): Promise<void> {
   await node.client.put("b", 2);
   await node.stop();
   const hasRecord = () =>
-    Deno.readDirSync(files.path).some(({ name }) => name === APPLIED_RECORD_NAME);
+    Deno.readDirSync(files.path).some(({ name }) => name === APPLIED_RECORD_FILE_NAME);
   assertEquals(hasRecord(), true);
   start(main);
   assertEquals((await until("a read", () => node.client.get("a"))).value, 1);

@@ -1,29 +1,29 @@
 // Sizes of values on both sides of each threshold at which a call takes another path through the code.
 
 import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "@raftkv/core/internal";
-import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { BYTES_PER_COST_UNIT } from "../../core/kv/commands/write_cost.ts";
 import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
 import {
-  PIPELINE_BYTES_MAX,
-  SMALL_COST_MAX,
+  READ_BEFORE_RESERVING_BYTES_MAX,
   SMALL_REQUEST_BYTES,
-  UNRESERVED_BYTES,
+  SMALL_WRITE_BACKLOG_BYTES_MAX,
+  SMALL_WRITE_COST_MAX,
 } from "../../server/flow/limits.ts";
 import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../server/flow/response_windows.ts";
 import { ORDERED_WRITE_BYTES_MAX } from "../../server/node/direct_calls.ts";
 
 const THRESHOLDS: readonly number[] = [
   // A costly write waits in the node's queue.
-  SMALL_COST_MAX * BYTES_PER_COST_UNIT,
+  SMALL_WRITE_COST_MAX * BYTES_PER_COST_UNIT,
   // The translation of a message pauses between its steps.
   WORK_UNITS_PER_STEP / workUnitsForBytes(1),
   // A request takes memory from the budget, and gRPC and Deno KV queue it.
   SMALL_REQUEST_BYTES,
   // Deno KV leaves the WebSocket.
-  MESSAGE_BYTES_MAX,
+  WEBSOCKET_REQUEST_BYTES_MAX,
   // A body needs a reservation.
-  UNRESERVED_BYTES,
+  READ_BEFORE_RESERVING_BYTES_MAX,
   // A write of an embedded store leaves the direct path.
   ORDERED_WRITE_BYTES_MAX,
   // etcd's API sends a response in pieces.
@@ -31,7 +31,7 @@ const THRESHOLDS: readonly number[] = [
   // A response needs a window, and Deno KV repeats the read over HTTP.
   RESPONSE_MEMORY_WINDOW_BYTES,
   // The pending writes of a WebSocket count as costly.
-  PIPELINE_BYTES_MAX,
+  SMALL_WRITE_BACKLOG_BYTES_MAX,
 ];
 
 /** More than a key and the other fields of a request take. */

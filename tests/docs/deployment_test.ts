@@ -1,7 +1,7 @@
 // docs/deployment.md and the unit that it installs, with network namespaces in place of hosts.
 
 import { assertEquals } from "@std/assert";
-import { EXIT, PERMANENT_EXIT_CODES } from "../../cli/exit_code.ts";
+import { EXIT, NO_RESTART_EXIT_CODES } from "../../cli/exit_code.ts";
 import { CHECKOUT, read, readBlocks } from "../support/harness/checkout.ts";
 import { prepareInstallation } from "../deploy/installation.ts";
 import type { Manual } from "../deploy/manual_scenario.ts";
@@ -13,7 +13,7 @@ const UNIT = read("deploy/raftkv.service");
 
 Deno.test("the systemd unit's RestartPreventExitStatus lists the exit codes that a restart cannot fix", () => {
   const [, codes = ""] = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT) ?? [];
-  assertEquals(codes.split(" ").map(Number), [EXIT.usage, ...PERMANENT_EXIT_CODES]);
+  assertEquals(codes.split(" ").map(Number), [EXIT.usage, ...NO_RESTART_EXIT_CODES]);
 });
 
 Deno.test(

@@ -13,7 +13,7 @@ import { SingleCallClients } from "../../sim/nodes/workloads/specialists.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import {
   compareWithLedger,
-  createToken,
+  enableAuditAndCreateToken,
   type Scenario,
   type Workload,
 } from "../../sim/nodes/workloads/workload.ts";
@@ -91,7 +91,7 @@ export class Rounds {
     await this.#site.disturb(() => this.#site.members.forEach((node) => node.start()));
     const { urls, installation: { ca } } = this.#site;
     await using root = this.#root(urls);
-    const token = this.#token = await createToken(root);
+    const token = this.#token = await enableAuditAndCreateToken(root);
     const draw = this.#draw.fork();
     this.#specialists = new SingleCallClients(
       () =>

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
 import type { Consistency } from "../../sim/nodes/clients/store_client.ts";
-import { contentsOf, WriteLedger } from "../../sim/nodes/workloads/checkers/ledger.ts";
+import { toObservedValuesByKey, WriteLedger } from "../../sim/nodes/workloads/checkers/ledger.ts";
 import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
 import { UniqueNumbersScenario } from "../../sim/nodes/workloads/numbers.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
@@ -55,7 +55,7 @@ export class Load implements AsyncDisposable {
   async verify({ id, client }: ServedNode, consistency: Consistency = "stale"): Promise<void> {
     const prefix = `${this.#options.prefix}/`;
     const entries = await Array.fromAsync(client.list({ prefix, consistency, pageSize: 1_000 }));
-    await this.#ledger.read({ prefix }, () => Promise.resolve(contentsOf(entries)));
+    await this.#ledger.read({ prefix }, () => Promise.resolve(toObservedValuesByKey(entries)));
     const writes = Map.groupBy(this.#ledger.changes(() => true), ({ key }) => key);
     for (const { key, version, createRevision } of entries) {
       assertEquals(version, writes.get(key)!.length, `The version of ${key} at ${id}`);

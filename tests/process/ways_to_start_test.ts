@@ -3,7 +3,7 @@
 import { assertEquals, assertExists } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
 import project from "../../deno.json" with { type: "json" };
-import { nodePermissions } from "../../cli/program.ts";
+import { denoPermissionFlagsForNode } from "../../cli/program.ts";
 import { INSTALLED_PERMISSIONS } from "../../tools/compile/missing_runtime.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
@@ -74,7 +74,7 @@ Deno.test(
       "raftkv cluster",
       () =>
         withNode(
-          (data) => serve(permissionsIn(nodePermissions(data).join(" ")), data),
+          (data) => serve(permissionsIn(denoPermissionFlagsForNode(data).join(" ")), data),
           seesFreeSpace,
         ),
     );

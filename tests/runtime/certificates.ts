@@ -1,7 +1,7 @@
 // Certificates that `raftkv certs` does not issue.
 
 import { sign } from "node:crypto";
-import { encodeTagged, oid, sequence } from "../../cli/commands/certs/der.ts";
+import { encodeOid, encodeSequence, encodeTagged } from "../../cli/commands/certs/der.ts";
 import type { CertAndKey } from "../../cli/commands/certs/x509.ts";
 import { decodePem } from "../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../transport/tls/der.ts";
@@ -16,19 +16,19 @@ export function asVersion1(cert: string, issuer: CertAndKey): string {
 
 /** Returns a certificate whose common name is a string of DER. */
 export function withCommonName(cert: string, name: Uint8Array, issuer: CertAndKey): string {
-  const subject = sequence(encodeTagged(0x31, sequence(oid("2.5.4.3"), name)));
+  const subject = encodeSequence(encodeTagged(0x31, encodeSequence(encodeOid("2.5.4.3"), name)));
   return certify(signedFieldsOf(cert).with(FIELD.subject, subject), issuer);
 }
 
 /** Returns the certificate that one CA issues for the name and key of another. */
 export function crossCertificate({ cert }: CertAndKey, issuer: CertAndKey): string {
-  const isAuthority = sequence(
-    oid("2.5.29.19"),
-    encodeTagged(0x04, sequence(encodeTagged(0x01, [0xff]))),
+  const isAuthority = encodeSequence(
+    encodeOid("2.5.29.19"),
+    encodeTagged(0x04, encodeSequence(encodeTagged(0x01, [0xff]))),
   );
   const fields = signedFieldsOf(cert)
     .with(FIELD.issuer, signedFieldsOf(issuer.cert)[FIELD.subject]!)
-    .with(FIELD.extensions, encodeTagged(0xa3, sequence(isAuthority)));
+    .with(FIELD.extensions, encodeTagged(0xa3, encodeSequence(isAuthority)));
   return certify(fields, issuer);
 }
 
@@ -38,9 +38,9 @@ function signedFieldsOf(cert: string): Uint8Array[] {
 }
 
 function certify(fields: readonly Uint8Array[], issuer: CertAndKey): string {
-  const content = sequence(...fields);
+  const content = encodeSequence(...fields);
   const algorithm = signedFieldsOf(issuer.cert)[FIELD.algorithm]!;
-  const der = sequence(
+  const der = encodeSequence(
     content,
     algorithm,
     encodeTagged(0x03, [0], sign("sha256", content, issuer.key)),

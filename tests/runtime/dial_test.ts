@@ -27,7 +27,7 @@ Deno.test("a TLS socket whose connection is refused is never freed", async () =>
     ) as number;
   assertLess(await keptBy("node:net"), 25);
   assertFault(await keptBy("node:tls") === 50, {
-    "transport/tls/connect.ts": "handshakeAsClient needs no connected socket",
+    "transport/tls/connect.ts": "unverifiedClientHandshake needs no connected socket",
   });
 });
 

@@ -17,7 +17,7 @@ import {
 import { assert, assertEquals } from "@std/assert";
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
-import { encodeTagged, utf8 } from "../../cli/commands/certs/der.ts";
+import { encodeTagged, encodeUtf8 } from "../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -172,7 +172,7 @@ Deno.test("a node:tls server appends its trusted client CAs to the certificate c
   await using server = new Server({ ca: createAuthority().cert });
   const { client } = await server.connect({ rejectUnauthorized: false });
   assertFault(peerChainOf(client).length > 1, {
-    "server/config/credential_files.ts": "PEM_CHARACTERS_MAX need not count the CAs",
+    "server/config/credential_files.ts": "HANDSHAKE_PEM_CHARACTERS_MAX need not count the CAs",
     "server/config/certificate_check.ts": "#sent must not have the CAs",
   });
 });
@@ -205,7 +205,7 @@ Deno.test(
     assert(!await authorizes({ chain: [{}, {}], isTwinTrusted: true }));
     assertFault(await authorizes({ chain: [{}, { extensions: null }], isTwinTrusted: true }), {
       ...OWN_CHECK,
-      "transport/tls/path_rules.ts": "faultOfFormat may accept version 1",
+      "transport/tls/path_rules.ts": "faultOfVersionOrUniqueIds may accept version 1",
     });
   },
 );
@@ -221,7 +221,7 @@ Deno.test("node:tls authorizes a server with an X.509 v1 certificate that lacks 
   assertFault(await authorizesWithOtherKey(asVersion1(SERVER.cert, AUTHORITY)).catch(() => false), {
     ...OWN_CHECK,
     "transport/tls/der.ts": "one reason less to read only strict DER",
-    "transport/tls/path_rules.ts": "one reason less for faultOfFormat",
+    "transport/tls/path_rules.ts": "one reason less for faultOfVersionOrUniqueIds",
   });
 });
 
@@ -287,7 +287,7 @@ Deno.test("X509Certificate decodes a non-ASCII subject in UTF8String but not in 
     const certificate = new X509Certificate(withCommonName(SERVER.cert, name, AUTHORITY));
     return !throws(() => assertEquals(certificate.subject, "CN=né"));
   };
-  assert(reads(encodeTagged(0x0c, utf8("né"))));
+  assert(reads(encodeTagged(0x0c, encodeUtf8("né"))));
   const bmpString = encodeTagged(0x1e, [0, 0x6e, 0, 0xe9]);
   const teletexString = encodeTagged(0x14, [0x6e, 0xe9]);
   assertFault(!reads(bmpString) || !reads(teletexString), {

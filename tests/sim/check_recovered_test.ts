@@ -4,7 +4,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import type { DurableState } from "@raftkv/core/raft";
 import { SimulatedDisk } from "@raftkv/sim";
-import { checkRecovered } from "../../sim/storage/check_recovered.ts";
+import { checkRecoveredAndAdoptSnapshot } from "../../sim/storage/check_recovered.ts";
 import { position, snapshot } from "../support/harness/raft_messages.ts";
 
 /** A log that begins behind entry 36, without a snapshot that reaches it. */
@@ -12,15 +12,17 @@ function withoutState(ledger: SimulatedDisk): DurableState {
   return { hardState: ledger.hardState, snapshot: null, base: position([36, 15]), entries: [] };
 }
 
-Deno.test("checkRecovered accepts a snapshot that was installed and then corrupted before the install was confirmed", () => {
+Deno.test("checkRecoveredAndAdoptSnapshot accepts a snapshot that was installed and then corrupted before the install was confirmed", () => {
   const ledger = new SimulatedDisk();
   const installing = snapshot([36, 15]);
   const underWay = { writing: null, installing, isDamaged: true };
-  assertEquals(checkRecovered(ledger, withoutState(ledger), underWay), { batch: null });
+  assertEquals(checkRecoveredAndAdoptSnapshot(ledger, withoutState(ledger), underWay), {
+    batch: null,
+  });
   assertEquals(Number(ledger.lastIndex), 36);
 });
 
-Deno.test("checkRecovered rejects a log that starts after a missing snapshot, unless a damaged install explains it", () => {
+Deno.test("checkRecoveredAndAdoptSnapshot rejects a log that starts after a missing snapshot, unless a damaged install explains it", () => {
   const installing = snapshot([36, 15]);
   for (
     const underWay of [
@@ -31,6 +33,9 @@ Deno.test("checkRecovered rejects a log that starts after a missing snapshot, un
     ]
   ) {
     const ledger = new SimulatedDisk();
-    assertThrows(() => checkRecovered(ledger, withoutState(ledger), underWay), InvariantViolation);
+    assertThrows(
+      () => checkRecoveredAndAdoptSnapshot(ledger, withoutState(ledger), underWay),
+      InvariantViolation,
+    );
   }
 });

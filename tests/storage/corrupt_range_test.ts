@@ -1,7 +1,7 @@
 // Identification of corrupt entries from the records around them.
 
 import { assertEquals } from "@std/assert";
-import { corruptEntriesIn, type UnreadableGap } from "../../storage/wal/corrupt_range.ts";
+import { deduceEntriesLostInGap, type UnreadableGap } from "../../storage/wal/corrupt_range.ts";
 import { positionOf } from "../../storage/testing/fixtures.ts";
 
 type Pair = readonly [index: number, term: number];
@@ -23,16 +23,17 @@ function lost(
     entryFrames,
   };
   const around = { before: positionOf(...before), isContiguous, target: positionOf(...target) };
-  return corruptEntriesIn(gap, around)?.map(({ index, term }) => [index, term] as const) ?? null;
+  return deduceEntriesLostInGap(gap, around)?.map(({ index, term }) => [index, term] as const) ??
+    null;
 }
 
-Deno.test("corruptEntriesIn gives corrupt entries between two entries of the same term that term", () => {
+Deno.test("deduceEntriesLostInGap gives corrupt entries between two entries of the same term that term", () => {
   assertEquals(lost([3, 2], [5, 2]), [[4, 2], [5, 2]]);
   assertEquals(lost([3, 2], [4, 2], { isContiguous: true }), [[4, 2]]);
   assertEquals(lost([3, 2], [3, 2]), []);
 });
 
-Deno.test("corruptEntriesIn identifies one corrupt entry at a term change only if no entry can have been overwritten", () => {
+Deno.test("deduceEntriesLostInGap identifies one corrupt entry at a term change only if no entry can have been overwritten", () => {
   assertEquals(lost([3, 2], [4, 5], { isContiguous: true }), [[4, 5]]);
   assertEquals(lost([3, 2], [4, 5], { entryFrames: 1 }), [[4, 5]]);
   // A new leader may have replaced entry 3 as well.
@@ -40,17 +41,17 @@ Deno.test("corruptEntriesIn identifies one corrupt entry at a term change only i
   assertEquals(lost([3, 2], [4, 5], { entryFrames: 2 }), null);
 });
 
-Deno.test("corruptEntriesIn returns null when the term changes somewhere among several corrupt entries", () => {
+Deno.test("deduceEntriesLostInGap returns null when the term changes somewhere among several corrupt entries", () => {
   assertEquals(lost([3, 2], [5, 4], { isContiguous: true }), null);
   assertEquals(lost([3, 2], [5, 4], { entryFrames: 2 }), null);
 });
 
-Deno.test("corruptEntriesIn identifies a single corrupt entry that overwrites the last entry", () => {
+Deno.test("deduceEntriesLostInGap identifies a single corrupt entry that overwrites the last entry", () => {
   assertEquals(lost([3, 2], [3, 4], { entryFrames: 1 }), [[3, 4]]);
   assertEquals(lost([3, 2], [3, 4]), null);
   assertEquals(lost([3, 2], [3, 4], { entryFrames: 2 }), null);
 });
 
-Deno.test("corruptEntriesIn ignores corrupt entries that a later batch overwrote", () => {
+Deno.test("deduceEntriesLostInGap ignores corrupt entries that a later batch overwrote", () => {
   assertEquals(lost([7, 2], [5, 1]), []);
 });

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
-  decide,
   type DecisionTableRow,
+  lookUpDecision,
   SEGMENT_DECISION_TABLE,
   type SegmentFacts,
   SNAPSHOT_DECISION_TABLE,
@@ -27,11 +27,11 @@ const SNAPSHOT_FACTS: SnapshotFacts[] = (["sound", "damaged", "unreadable", "unl
   );
 
 Deno.test("every possible segment state matches exactly one row of the recovery table", () => {
-  for (const facts of SEGMENT_FACTS) decide(SEGMENT_DECISION_TABLE, facts);
+  for (const facts of SEGMENT_FACTS) lookUpDecision(SEGMENT_DECISION_TABLE, facts);
 });
 
 Deno.test("every possible snapshot state matches exactly one row of the recovery table", () => {
-  for (const facts of SNAPSHOT_FACTS) decide(SNAPSHOT_DECISION_TABLE, facts);
+  for (const facts of SNAPSHOT_FACTS) lookUpDecision(SNAPSHOT_DECISION_TABLE, facts);
 });
 
 Deno.test("every row of the recovery tables matches at least one possible state", () => {
@@ -52,7 +52,7 @@ Deno.test("every row of the recovery tables matches at least one possible state"
 
 Deno.test("recovery truncates only an unsealed segment, at a torn tail or a batch that the next segment repeats", () => {
   for (const facts of SEGMENT_FACTS) {
-    const { action } = decide(SEGMENT_DECISION_TABLE, facts);
+    const { action } = lookUpDecision(SEGMENT_DECISION_TABLE, facts);
     const isCut = action === "truncate" || (action === "seal" && facts.tail !== "clean");
     // The next segment repeats the truncated batch.
     if (action === "drop_last_batch") {
@@ -68,7 +68,11 @@ Deno.test("recovery truncates only an unsealed segment, at a torn tail or a batc
 Deno.test("recovery rejects a last segment whose latest vote may be corrupt", () => {
   for (const facts of SEGMENT_FACTS) {
     if (facts.vote === "known" || facts.next !== "none") continue;
-    assertEquals(decide(SEGMENT_DECISION_TABLE, facts).action, "refuse", JSON.stringify(facts));
+    assertEquals(
+      lookUpDecision(SEGMENT_DECISION_TABLE, facts).action,
+      "refuse",
+      JSON.stringify(facts),
+    );
   }
 });
 
@@ -78,18 +82,18 @@ Deno.test("recovery rejects a directory only if the log's end, the vote or the o
     const isEndKnown = next === "continues" || (next === "repeats" && !isSealed) ||
       (next === "none" && !isSealed && vote === "known");
     const isTailExplained = tail === "clean" || (tail === "torn" && !isSealed);
-    const opens = decide(SEGMENT_DECISION_TABLE, facts).action !== "refuse";
+    const opens = lookUpDecision(SEGMENT_DECISION_TABLE, facts).action !== "refuse";
     assertEquals(opens, isEndKnown && isTailExplained, JSON.stringify(facts));
   }
   const refused = SNAPSHOT_FACTS.filter((facts) =>
-    decide(SNAPSHOT_DECISION_TABLE, facts).action === "refuse"
+    lookUpDecision(SNAPSHOT_DECISION_TABLE, facts).action === "refuse"
   );
   for (const { place, logReached } of refused) assertEquals([place, logReached], ["outside", true]);
 });
 
 Deno.test("recovery discards the log only for an intact snapshot whose last entry the log never contained", () => {
   for (const facts of SNAPSHOT_FACTS) {
-    if (decide(SNAPSHOT_DECISION_TABLE, facts).action !== "replace") continue;
+    if (lookUpDecision(SNAPSHOT_DECISION_TABLE, facts).action !== "replace") continue;
     assertEquals(facts, { content: "sound", place: "outside", logReached: false });
   }
 });

@@ -8,11 +8,11 @@ import {
 } from "@raftkv/core/raft";
 import { type Frame, FrameWriter, readFrame, readU32 } from "../../storage/wal/frame.ts";
 import {
-  addCommit,
+  addBatchCommitRecord,
   addEntries,
   addHardState,
-  addRepair,
-  addSeal,
+  addRepairedEntryRecord,
+  addSegmentSealRecord,
 } from "../../storage/wal/record.ts";
 import {
   encodeSegmentStart,
@@ -145,8 +145,8 @@ Deno.test("a corrupt header fails the scan, but a corrupt first batch loses noth
 Deno.test("scanSegment returns repair records separately from the log's entries", () => {
   const entry = entriesOf(1, { first: 3, last: 3 })[0]!;
   const { bytes } = build((frames, durableBytes) => {
-    addRepair(frames, { entry, previousTerm: hardStateOf(1).term });
-    addCommit(frames, { durableBytes, last: positionOf(0, 0) });
+    addRepairedEntryRecord(frames, { entry, previousTerm: hardStateOf(1).term });
+    addBatchCommitRecord(frames, { durableBytes, last: positionOf(0, 0) });
   });
   const scan = scanned(bytes);
   assertEquals([scan.damage, scan.runs, scan.repairs], [null, [], [entry]]);
@@ -155,11 +155,11 @@ Deno.test("scanSegment returns repair records separately from the log's entries"
 Deno.test("an entry payload that imitates a commit record does not stop a torn write from being recognized", () => {
   const writer = new FrameWriter();
   writer.reset({ salt: 0, checksum: 0 });
-  addCommit(writer, { durableBytes: 1_000_000, last: positionOf(9, 9) });
+  addBatchCommitRecord(writer, { durableBytes: 1_000_000, last: positionOf(9, 9) });
   const entry = { ...entriesOf(1, { first: 1, last: 1 })[0]!, payload: writer.bytes.slice() };
   const { bytes, ends } = build((frames, start) => {
     addEntries(frames, { entries: [entry], previousTerm: hardStateOf(0).term });
-    addCommit(frames, { durableBytes: start, last: positionOf(1, 1) });
+    addBatchCommitRecord(frames, { durableBytes: start, last: positionOf(1, 1) });
   });
   const torn = flipped(bytes, ends[0]! + 1);
   assertEquals(scanned(torn).damage?.couldBeTorn, true);
@@ -167,7 +167,7 @@ Deno.test("an entry payload that imitates a commit record does not stop a torn w
 
 Deno.test("a commit record with a valid checksum but the wrong offset is corruption, not a torn write", () => {
   const misplaced = build((frames) => {
-    addCommit(frames, { durableBytes: 7, last: positionOf(0, 0) });
+    addBatchCommitRecord(frames, { durableBytes: 7, last: positionOf(0, 0) });
   });
   const { damage } = scanned(misplaced.bytes);
   assertEquals([damage?.reason, damage?.couldBeTorn], ["Commit has the wrong offset", false]);
@@ -177,15 +177,15 @@ Deno.test("a gap in entry indexes is corruption, not a torn write", () => {
   const gap = build((frames, start) => {
     const entries = entriesOf(1, { first: 4, last: 4 });
     addEntries(frames, { entries, previousTerm: hardStateOf(0).term });
-    addCommit(frames, { durableBytes: start, last: positionOf(4, 1) });
+    addBatchCommitRecord(frames, { durableBytes: start, last: positionOf(4, 1) });
   });
   assertEquals(scanned(gap.bytes).damage?.couldBeTorn, false);
 });
 
 Deno.test("a seal record ends the segment, and a flipped bit in the zeros after it loses no entry", () => {
   const sealed = build((frames, start) => {
-    addSeal(frames);
-    addCommit(frames, { durableBytes: start, last: positionOf(0, 0) });
+    addSegmentSealRecord(frames);
+    addBatchCommitRecord(frames, { durableBytes: start, last: positionOf(0, 0) });
   });
   for (const bytes of [sealed.bytes, withBlank(sealed.bytes)]) {
     const scan = scanned(bytes);
@@ -202,8 +202,8 @@ Deno.test("a seal record ends the segment, and a flipped bit in the zeros after 
 
 Deno.test("a valid record after a seal record is corruption, not a torn write", () => {
   const seal: AddBatch = (frames, start) => {
-    addSeal(frames);
-    addCommit(frames, { durableBytes: start, last: positionOf(0, 0) });
+    addSegmentSealRecord(frames);
+    addBatchCommitRecord(frames, { durableBytes: start, last: positionOf(0, 0) });
   };
   const hardState: AddBatch = (frames) => addHardState(frames, hardStateOf(9));
   const follows = build(seal, hardState);
@@ -211,7 +211,7 @@ Deno.test("a valid record after a seal record is corruption, not a torn write", 
   // With a damaged first frame, the commit proves that it was written.
   const closed = build(seal, (frames, start) => {
     addHardState(frames, hardStateOf(9));
-    addCommit(frames, { durableBytes: start, last: positionOf(0, 0) });
+    addBatchCommitRecord(frames, { durableBytes: start, last: positionOf(0, 0) });
   });
   assertEquals(scanned(flipped(closed.bytes, closed.ends[1]!)).damage?.couldBeTorn, false);
 });
@@ -245,18 +245,18 @@ function build(...only: readonly AddBatch[]): { bytes: Uint8Array; ends: number[
 function addFirst(frames: FrameWriter, durableBytes: number): void {
   const entries = entriesOf(1, { first: 1, last: 6 });
   addEntries(frames, { entries, previousTerm: hardStateOf(0).term });
-  addCommit(frames, { durableBytes, last: positionOf(6, 1) });
+  addBatchCommitRecord(frames, { durableBytes, last: positionOf(6, 1) });
 }
 
 function addSecond(frames: FrameWriter, durableBytes: number): void {
   addHardState(frames, hardStateOf(2, "n1"));
-  addCommit(frames, { durableBytes, last: positionOf(6, 1) });
+  addBatchCommitRecord(frames, { durableBytes, last: positionOf(6, 1) });
 }
 
 function addThird(frames: FrameWriter, durableBytes: number): void {
   const entries = entriesOf(2, { first: 5, last: 8 });
   addEntries(frames, { entries, previousTerm: hardStateOf(1).term });
-  addCommit(frames, { durableBytes, last: positionOf(8, 2) });
+  addBatchCommitRecord(frames, { durableBytes, last: positionOf(8, 2) });
 }
 
 function scanned(bytes: Uint8Array): SegmentScan {

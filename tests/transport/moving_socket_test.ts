@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { HELD_BYTES_MAX, MovingSocket } from "../../transport/moving_socket.ts";
+import { FRAMES_HELD_IN_MOVE_BYTES_MAX, MovingSocket } from "../../transport/moving_socket.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "../../transport/peer_socket.ts";
 
 /** One end of a connection. Its events wait until the test delivers them. */
@@ -156,8 +156,8 @@ Deno.test("MovingSocket closes the link if the dialer floods the new connection 
   const link = new Link();
   const next = new End();
   link.sides[1].moveTo(next);
-  next.handlers.onMessage(new Uint8Array(HELD_BYTES_MAX / 2));
+  next.handlers.onMessage(new Uint8Array(FRAMES_HELD_IN_MOVE_BYTES_MAX / 2));
   assert(!next.isClosed);
-  next.handlers.onMessage(new Uint8Array(HELD_BYTES_MAX / 2));
+  next.handlers.onMessage(new Uint8Array(FRAMES_HELD_IN_MOVE_BYTES_MAX / 2));
   assert(next.isClosed && link.ends[1]!.isClosed);
 });

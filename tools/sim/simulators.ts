@@ -45,7 +45,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
   },
   nodes: {
     faults: nodes.FEATURES,
-    marks: nodes.MARKS,
+    marks: nodes.KV_NODE_COVERAGE_MARKS,
     answeredMeanMin: 50,
     planOf: nodes.planOf,
     describePlan: (seed) => nodes.describePlan(nodes.planOf(seed)),
@@ -53,7 +53,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
   },
   machine: {
     faults: nodes.MACHINE_FEATURES,
-    marks: nodes.MACHINE_MARKS,
+    marks: nodes.CUSTOM_MACHINE_COVERAGE_MARKS,
     answeredMeanMin: 30,
     planOf: nodes.machinePlanOf,
     describePlan: (seed) => nodes.describePlan(nodes.machinePlanOf(seed)),
@@ -61,7 +61,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
   },
   liveness: {
     faults: nodes.LIVENESS_FEATURES,
-    marks: nodes.LIVENESS_MARKS,
+    marks: nodes.LIVENESS_COVERAGE_MARKS,
     answeredMeanMin: 50,
     planOf: nodes.livenessPlanOf,
     describePlan: (seed) => nodes.describePlan(nodes.livenessPlanOf(seed)),

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { type Address, systemLookups } from "../lookup.ts";
 import { connectTcp } from "../tcp.ts";
 import { bareHostOfUrl } from "./names.ts";
@@ -39,7 +39,7 @@ export interface ConnectTlsOptions {
  */
 export async function connectTls(url: string, options: ConnectTlsOptions): Promise<Duplex> {
   const { ca, cert, key, protocol, signal } = options;
-  const address = addressOf(new URL(url));
+  const address = hostAndPortOf(new URL(url));
   if (ca === undefined) {
     await probeHandshake(address, signal);
     return await systemLookups.runWithParallelLookup(
@@ -51,7 +51,7 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   await loadSignatureLibraries();
   const host = bareHostOfUrl(url);
   const plain = await connectTcp(address, signal);
-  const socket = await handshakeAsClient({
+  const socket = await unverifiedClientHandshake({
     ...address,
     socket: plain,
     ca,
@@ -87,7 +87,7 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
  *
  * @throws {Error} if the handshake fails
  */
-export async function handshakeAsClient(
+export async function unverifiedClientHandshake(
   options: ConnectionOptions & { readonly socket: Duplex },
   signal: AbortSignal,
 ): Promise<TLSSocket> {
@@ -121,7 +121,7 @@ async function probeHandshake(address: Address, signal: AbortSignal): Promise<vo
   const plain = await connectTcp(address, signal);
   const name = isIP(address.host) === 0 ? { servername: address.host } : {};
   try {
-    (await handshakeAsClient({ ...address, ...name, socket: plain }, signal)).destroy();
+    (await unverifiedClientHandshake({ ...address, ...name, socket: plain }, signal)).destroy();
   } catch {
     // A refusal also shows that the server responds. The real attempt reports the reason.
     signal.throwIfAborted();

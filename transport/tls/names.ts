@@ -55,8 +55,8 @@ export function nameConstraintsAllow(authority: Certificate, certificate: Certif
     return false;
   }
   return names.every(({ tag, content }) => {
-    const inside = subtreesOfType(permitted, tag);
-    const outside = subtreesOfType(excluded, tag);
+    const inside = constraintsForNameType(permitted, tag);
+    const outside = constraintsForNameType(excluded, tag);
     if (inside.length + outside.length === 0) return true;
     const form = CONSTRAINT_MATCHERS_BY_TAG.get(tag & TAG_NUMBER_MASK);
     if (form === undefined || tag !== form.tag || !form.isValid(content)) return false;
@@ -65,7 +65,7 @@ export function nameConstraintsAllow(authority: Certificate, certificate: Certif
   });
 }
 
-function subtreesOfType(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
+function constraintsForNameType(subtrees: readonly DerElement[], tag: number): Uint8Array[] {
   return subtrees.filter((each) => (each.tag & TAG_NUMBER_MASK) === (tag & TAG_NUMBER_MASK))
     .map(({ content }) => content);
 }

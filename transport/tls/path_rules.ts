@@ -19,7 +19,7 @@ export type Role =
   | { readonly kind: "server"; readonly host: string | null };
 
 /** Returns the reason why a peer's own certificate is unacceptable whoever issued it, or null. */
-export function faultOfFormat({ version, hasUniqueIds }: Certificate): string | null {
+export function faultOfVersionOrUniqueIds({ version, hasUniqueIds }: Certificate): string | null {
   // The runtime cannot parse such a certificate, and then does not check that the peer owns its
   // key.
   if (version !== 3) return `The certificate is X.509 version ${version}; issue one of version 3`;
@@ -61,10 +61,12 @@ export const CA_AS_PEER_REASON = "It is a CA certificate; issue one with basicCo
 function faultOfIssuers([leaf, ...issuers]: Path): string | null {
   for (const [at, issuer] of issuers.entries()) {
     const name = `"${issuer.subject.text}"`;
-    if (!(issuer.isAuthority ?? (at === issuers.length - 1 && isLegacyAuthority(issuer)))) {
+    if (
+      !(issuer.isAuthority ?? (at === issuers.length - 1 && isCaWithoutBasicConstraints(issuer)))
+    ) {
       return `Its issuer ${name} is not a CA`;
     }
-    if (!allowsAnyKeyUsage(issuer, KEY_CERT_SIGN)) {
+    if (!allowsOneOfKeyUsages(issuer, KEY_CERT_SIGN)) {
       return `The key usage of its CA ${name} lacks keyCertSign`;
     }
     if (issuers.slice(0, at).filter((each) => !isSelfIssued(each)).length > issuer.pathLengthMax) {
@@ -78,7 +80,7 @@ function faultOfIssuers([leaf, ...issuers]: Path): string | null {
  * Whether a configured certificate without basic constraints still counts as a CA, by the same rule
  * as in OpenSSL.
  */
-function isLegacyAuthority(certificate: Certificate): boolean {
+function isCaWithoutBasicConstraints(certificate: Certificate): boolean {
   return certificate.version === 1 ? isSelfIssued(certificate) : certificate.keyUsage !== null;
 }
 
@@ -89,10 +91,10 @@ function faultOfUsage(path: Path, { kind }: Role): string | null {
   if (lacking !== undefined) {
     return `The extended key usage of its CA "${lacking.subject.text}" lacks ${words}`;
   }
-  return allowsAnyKeyUsage(path[0], keyUsage) ? null : "Its key usage lacks digitalSignature";
+  return allowsOneOfKeyUsages(path[0], keyUsage) ? null : "Its key usage lacks digitalSignature";
 }
 
-function allowsAnyKeyUsage({ keyUsage }: Certificate, anyOf: number): boolean {
+function allowsOneOfKeyUsages({ keyUsage }: Certificate, anyOf: number): boolean {
   return keyUsage === null || (keyUsage & anyOf) !== 0;
 }
 

@@ -36,7 +36,7 @@ export function verifySignature(subject: Certificate, issuer: Certificate): Sign
 
 type KeyAlgorithmFamily = "rsa" | "ecdsa" | "ed25519";
 
-interface Scheme extends Pick<SignedMessage, "hash" | "saltBytes"> {
+interface SignatureScheme extends Pick<SignedMessage, "hash" | "saltBytes"> {
   readonly family: KeyAlgorithmFamily;
 }
 
@@ -71,7 +71,7 @@ function isSignedBy({ family, encoded, p521, large }: Key, what: SignedMessage):
   );
 }
 
-function parseSignatureScheme(algorithm: Uint8Array): Scheme | null {
+function parseSignatureScheme(algorithm: Uint8Array): SignatureScheme | null {
   const fields = sequenceFieldReader(algorithm);
   const id = fields.next(TAG.oid).content.toHex();
   if (id !== RSA_PSS_OID) {
@@ -82,7 +82,7 @@ function parseSignatureScheme(algorithm: Uint8Array): Scheme | null {
   const parameters = sequenceFieldReader(fields.next().encoded);
   const [digest, _mask, salt] = [0xa0, 0xa1, 0xa2].map((tag) => parameters.optional(tag));
   const hash = digest &&
-    HASH_NAMES_BY_OID.get(sequenceFieldReader(digest).next(TAG.oid).content.toHex());
+    HASH_NAMES_BY_DIGEST_OID.get(sequenceFieldReader(digest).next(TAG.oid).content.toHex());
   const saltBytes = salt ? Number(parseUnsignedInteger(contentOf(salt, TAG.integer))) : 20;
   return hash && saltBytes <= RSA_KEY_BITS_LIMITS.max / 8
     ? { family: "rsa", hash, saltBytes }
@@ -138,7 +138,7 @@ const SIGNATURE_SCHEMES_BY_OID = new Map<
   [ED25519_OID, ["ed25519", "sha512"]],
 ]);
 
-const HASH_NAMES_BY_OID = new Map<string, SignedMessage["hash"]>([
+const HASH_NAMES_BY_DIGEST_OID = new Map<string, SignedMessage["hash"]>([
   ["608648016503040201", "sha256"],
   ["608648016503040202", "sha384"],
   ["608648016503040203", "sha512"],

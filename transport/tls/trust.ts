@@ -17,7 +17,7 @@
 import { createHash } from "node:crypto";
 import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
 import { certificateHosts } from "./names.ts";
-import { faultOfFormat, faultOfPath, type Path, type Role } from "./path_rules.ts";
+import { faultOfPath, faultOfVersionOrUniqueIds, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
 
 /** The result of verifying a peer's certificates. */
@@ -116,7 +116,7 @@ export class CertificateVerifier {
   #findPath([own, ...sent]: readonly Uint8Array[], role: Role, nowMs: number): Path | string {
     const leaf = parseCertificate(own!);
     if (leaf === null) return "It is not well-formed DER";
-    let fault = faultOfFormat(leaf);
+    let fault = faultOfVersionOrUniqueIds(leaf);
     if (fault !== null) return fault;
     const search = new PathSearch(this.#configured, parseCertificates(sent));
     try {

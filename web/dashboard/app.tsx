@@ -9,11 +9,11 @@ import { switchToken, token } from "./api/token.ts";
 import { ChangesPage } from "./changes/changes_page.tsx";
 import { type Cluster, clusterFromPoll } from "./cluster/cluster.ts";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
-import { Summary } from "./cluster/summary.tsx";
+import { ClusterHealthBanner } from "./cluster/summary.tsx";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LeasesPage } from "./leases/leases_page.tsx";
 import { QueuesPage } from "./queues/queues_page.tsx";
-import { PAGES, parseRoute, type Route } from "./route.ts";
+import { PAGE_TITLES, parseRoute, type Route } from "./route.ts";
 import { type LastCommit, SessionContext } from "./session.ts";
 import { useQuery } from "./ui/use_query.ts";
 import { Card } from "./ui/card.tsx";
@@ -25,7 +25,7 @@ const POLL_MS = 1_000;
 export function App(): JSX.Element {
   const route = useRoute();
   const [isLive, setLive] = useState(true);
-  const [tick, advance] = useTicks(isLive);
+  const [tick, advance] = usePollCounter(isLive);
   const [lastCommit, setLastCommit] = useState<LastCommit | null>(null);
   const { value: node, error } = useQuery(() => send("node", {}), { version: tick });
   const cluster = useQuery(loadCluster, { version: tick });
@@ -35,7 +35,7 @@ export function App(): JSX.Element {
   const refusal = hasCode(error, "unauthenticated") ? error : undefined;
   if (refusal && isLive) setLive(false);
   useEffect(() => {
-    document.title = [PAGES[page], nodeId ?? [], "RaftKV"].flat().join(" · ");
+    document.title = [PAGE_TITLES[page], nodeId ?? [], "RaftKV"].flat().join(" · ");
   }, [page, nodeId]);
 
   const onChanged = (commit?: Commit) => {
@@ -61,15 +61,15 @@ export function App(): JSX.Element {
             <input type="checkbox" checked={isLive} onChange={() => setLive(!isLive)} />Live
           </label>
         </div>
-        <Account name={refusal ? undefined : node?.tokenName} />
+        <SignedInUser name={refusal ? undefined : node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
         {!("toHex" in Uint8Array.prototype) && <OldBrowserNotice />}
         {refusal && <SignIn refusal={refusal.message} />}
-        {!refusal && !node && <Summary cluster={cluster} isLive={isLive} isBrief />}
+        {!refusal && !node && <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
           <SessionContext.Provider value={{ route, node, tick, lastCommit, onChanged }}>
-            <Summary cluster={cluster} isLive={isLive} isBrief={!isOperating} />
+            <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief={!isOperating} />
             {page === "cluster" && cluster.value && <ClusterPage cluster={cluster.value} />}
             {page === "keys" && <KeysPage />}
             {page === "changes" && <ChangesPage />}
@@ -95,7 +95,7 @@ function OldBrowserNotice(): JSX.Element {
  * Shows who is signed in. A user with a client certificate has a name, but no token and so no Sign
  * out.
  */
-function Account({ name }: { readonly name: string | undefined }): JSX.Element {
+function SignedInUser({ name }: { readonly name: string | undefined }): JSX.Element {
   return (
     <div id="account" class="inline">
       {name !== undefined && (
@@ -110,7 +110,7 @@ function Account({ name }: { readonly name: string | undefined }): JSX.Element {
 
 function permittedPages(node: NodeAnswer | undefined): [name: string, title: string][] {
   const mayManage = node?.permissions.rights.includes("tokens");
-  return Object.entries(PAGES).filter(([name]) => name !== "access" || mayManage);
+  return Object.entries(PAGE_TITLES).filter(([name]) => name !== "access" || mayManage);
 }
 
 async function loadCluster(previous?: Cluster): Promise<Cluster> {
@@ -132,7 +132,7 @@ function useRoute(): Route {
  * Returns a counter that triggers polling, and a function that increments it at once. The counter
  * also increases every second while "Live" is checked and the tab is visible.
  */
-function useTicks(isLive: boolean): [tick: number, advance: () => void] {
+function usePollCounter(isLive: boolean): [tick: number, advance: () => void] {
   const [tick, setTick] = useState(0);
   const advance = () => setTick((last) => last + 1);
   useLayoutEffect(() => {

@@ -3,7 +3,7 @@
 import { folderOf } from "./keys/names.ts";
 
 /** The titles of the pages. */
-export const PAGES = {
+export const PAGE_TITLES = {
   cluster: "Cluster",
   keys: "Keys",
   changes: "Changes",
@@ -17,7 +17,7 @@ export const EXTRA_FOLDER_DELIMITERS = [":", "."] as const;
 
 /** The page and its parameters, as the URL fragment encodes them. */
 export interface Route {
-  readonly page: keyof typeof PAGES;
+  readonly page: keyof typeof PAGE_TITLES;
   /** `explained` opens "How this cluster works" on the Cluster page. */
   readonly view?: string | undefined;
   /** The database whose queue is open. */
@@ -54,7 +54,7 @@ export function parseRoute(fragment: string): Route {
   const revision = (name: string) =>
     /^[1-9]\d{0,15}$/.test(text(name) ?? "") ? Number(text(name)) : undefined;
   return {
-    page: Object.hasOwn(PAGES, page) ? page as Route["page"] : "cluster",
+    page: Object.hasOwn(PAGE_TITLES, page) ? page as Route["page"] : "cluster",
     view: text("view"),
     database: text("database"),
     prefix: text("prefix"),
@@ -72,7 +72,7 @@ export function parseRoute(fragment: string): Route {
 
 /** Returns the URL fragment for a route. */
 export function hrefOf({ page, ...fields }: Route): string {
-  return `#${page}${queryOf(fields)}`;
+  return `#${page}${formatQueryString(fields)}`;
 }
 
 /** Returns the link to a key in its folder. */
@@ -84,7 +84,7 @@ export function hrefOfKey(key: string, delimiter?: Route["delimiter"]): string {
  * Returns a query string with its leading `?`, omitting undefined and empty fields; "" if none is
  * left.
  */
-export function queryOf(fields: QueryParameters): string {
+export function formatQueryString(fields: QueryParameters): string {
   const given = Object.entries(fields).filter(([, value = ""]) => value !== "");
   const query = new URLSearchParams(given.map(([name, value]) => [name, `${value}`]));
   return given.length === 0 ? "" : `?${query}`.replaceAll("%2F", "/");

@@ -36,9 +36,9 @@ import { THEME } from "./theme.ts";
 const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const;
 
 /** The pause in typing after which the text is checked. */
-const CHECK_DELAY_MS = 300;
+const SYNTAX_CHECK_DELAY_MS = 300;
 
-const KEYS = keymap.of([
+const KEYMAP_EXTENSION = keymap.of([
   // CodeMirror's default command for Enter would also remove the white space around the cursor.
   { key: "Enter", run: insertNewlineKeepIndent, shift: insertNewlineKeepIndent },
   ...searchKeymap,
@@ -65,7 +65,7 @@ const REPLACE_SELECTION_HANDLER = EditorView.domEventHandlers({
  * Find and Replace, where a backslash is an escape only in "regexp" mode. CodeMirror's search panel
  * omits `literal` from its queries, so this extension follows each query with a copy that sets it.
  */
-const SEARCH: Extension = [
+const FIND_AND_REPLACE_EXTENSION: Extension = [
   search({ top: true, literal: true }),
   EditorState.transactionExtender.of(({ effects }) => {
     const query = effects.findLast((effect) => effect.is(setSearchQuery))?.value;
@@ -92,12 +92,24 @@ export function createEditor(
       const mistake = findSyntaxError(view.state.doc, shown!.syntax);
       view.dispatch({ effects: setErrorLineEffect.of(mistake) });
       onChecked(mistake);
-    }, CHECK_DELAY_MS);
+    }, SYNTAX_CHECK_DELAY_MS);
   }
 
   const fixed: Extension = [
-    [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), SEARCH],
-    [EditorView.lineWrapping, KEYS, REPLACE_SELECTION_HANDLER, ERROR_LINE_EXTENSION, THEME],
+    [
+      lineNumbers(),
+      highlightSpecialChars(),
+      history(),
+      bracketMatching(),
+      FIND_AND_REPLACE_EXTENSION,
+    ],
+    [
+      EditorView.lineWrapping,
+      KEYMAP_EXTENSION,
+      REPLACE_SELECTION_HANDLER,
+      ERROR_LINE_EXTENSION,
+      THEME,
+    ],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
       if (!docChanged) return;

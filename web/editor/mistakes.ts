@@ -7,7 +7,7 @@ import { parseAllDocuments } from "yaml";
 import type { Syntax, SyntaxErrorInfo } from "../dashboard/keys/code_editor.ts";
 
 /** Longer YAML texts are not checked, because parsing them would delay typing. */
-const YAML_LENGTH_MAX = 200_000;
+const CHECKED_YAML_LENGTH_MAX = 200_000;
 
 type ErrorAtOffset = readonly [offset: number, message: string];
 
@@ -36,7 +36,7 @@ function findJsonError(text: string): ErrorAtOffset | null {
 }
 
 function findYamlError(text: string): ErrorAtOffset | null {
-  if (text.length > YAML_LENGTH_MAX) return null;
+  if (text.length > CHECKED_YAML_LENGTH_MAX) return null;
   const [error] = parseAllDocuments(text, { prettyErrors: false }).flatMap(({ errors }) => errors);
   return error === undefined ? null : [error.pos[0], error.message];
 }

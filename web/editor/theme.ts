@@ -5,7 +5,7 @@ import type { Extension } from "@codemirror/state";
 import { EditorView } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
-const tint = (colour: string, percent: number) =>
+const translucentColour = (colour: string, percent: number) =>
   `color-mix(in srgb, ${colour} ${percent}%, transparent)`;
 const RED = "light-dark(#b42318, #ff9d94)";
 
@@ -31,8 +31,11 @@ export const THEME: Extension = [
       borderColor: "var(--line)",
     },
     ".cm-placeholder, .cm-specialChar": { color: "var(--quiet)" },
-    ".mistake": { background: tint(RED, 8), boxShadow: `inset 3px 0 ${RED}` },
-    ".cm-searchMatch": { background: tint("#f2c063", 15), outline: "1px solid var(--edge)" },
+    ".mistake": { background: translucentColour(RED, 8), boxShadow: `inset 3px 0 ${RED}` },
+    ".cm-searchMatch": {
+      background: translucentColour("#f2c063", 15),
+      outline: "1px solid var(--edge)",
+    },
     ".cm-searchMatch-selected": { outline: "2px solid var(--accent)" },
     ".cm-panels": { background: "var(--paper)", color: "var(--ink)", borderColor: "var(--line)" },
     ".cm-panel.cm-search": { paddingRight: "2rem" },

@@ -12,12 +12,12 @@ export function encodeTagged(
 }
 
 /** Encodes a SEQUENCE. */
-export function sequence(...parts: readonly Iterable<number>[]): Uint8Array<ArrayBuffer> {
+export function encodeSequence(...parts: readonly Iterable<number>[]): Uint8Array<ArrayBuffer> {
   return encodeTagged(0x30, ...parts);
 }
 
 /** Encodes an OBJECT IDENTIFIER, such as `2.5.4.3`, whose numbers are below 16,384. */
-export function oid(text: string): Uint8Array {
+export function encodeOid(text: string): Uint8Array {
   const [first = 0, second = 0, ...others] = text.split(".").map(Number);
   const rest = others.flatMap((arc) => arc < 0x80 ? [arc] : [0x80 | arc >> 7, arc & 0x7f]);
   return encodeTagged(0x06, [40 * first + second], rest);
@@ -26,10 +26,12 @@ export function oid(text: string): Uint8Array {
 /** Encodes a time as RFC 5280, section 4.1.2.5 asks. */
 export function encodeTime(atMs: number): Uint8Array {
   const text = new Date(atMs).toISOString().replace(/[-:T]|\.\d+/g, "");
-  return text < "2050" ? encodeTagged(0x17, utf8(text.slice(2))) : encodeTagged(0x18, utf8(text));
+  return text < "2050"
+    ? encodeTagged(0x17, encodeUtf8(text.slice(2)))
+    : encodeTagged(0x18, encodeUtf8(text));
 }
 
 /** Returns the bytes of a text. */
-export function utf8(text: string): Uint8Array {
+export function encodeUtf8(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }

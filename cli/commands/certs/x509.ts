@@ -2,7 +2,7 @@
 
 import { createHash, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
 import { isIP } from "node:net";
-import { encodeTagged, encodeTime, oid, sequence, utf8 } from "./der.ts";
+import { encodeOid, encodeSequence, encodeTagged, encodeTime, encodeUtf8 } from "./der.ts";
 
 /** A certificate and its private key, in PEM. */
 export interface CertAndKey {
@@ -25,9 +25,9 @@ export interface Subject {
 export function createAuthority(): CertAndKey {
   const key = newKey();
   const extensions = [
-    extension(BASIC_CONSTRAINTS, sequence(DER_TRUE), DER_TRUE),
+    encodeExtension(BASIC_CONSTRAINTS_OID, encodeSequence(DER_TRUE), DER_TRUE),
     // Key usage: signing certificates and revocation lists.
-    extension(KEY_USAGE, encodeTagged(0x03, [1, 0x06]), DER_TRUE),
+    encodeExtension(KEY_USAGE_OID, encodeTagged(0x03, [1, 0x06]), DER_TRUE),
   ];
   return {
     key,
@@ -40,11 +40,16 @@ export function issue(authorityKey: string, { name, hosts, days }: Subject): Cer
   const key = newKey();
   const isNode = hosts.length > 0;
   const extensions = [
-    extension(BASIC_CONSTRAINTS, sequence(), DER_TRUE),
+    encodeExtension(BASIC_CONSTRAINTS_OID, encodeSequence(), DER_TRUE),
     // Key usage: digital signatures, for handshakes.
-    extension(KEY_USAGE, encodeTagged(0x03, [7, 0x80]), DER_TRUE),
-    extension(EXTENDED_KEY_USAGE, sequence(isNode ? SERVER_AUTH : [], CLIENT_AUTH)),
-    isNode ? extension(ALTERNATIVE_NAMES, sequence(...hosts.map(generalName))) : [],
+    encodeExtension(KEY_USAGE_OID, encodeTagged(0x03, [7, 0x80]), DER_TRUE),
+    encodeExtension(
+      EXTENDED_KEY_USAGE_OID,
+      encodeSequence(isNode ? SERVER_AUTH_OID : [], CLIENT_AUTH_OID),
+    ),
+    isNode
+      ? encodeExtension(SUBJECT_ALT_NAME_OID, encodeSequence(...hosts.map(encodeHostAsGeneralName)))
+      : [],
   ];
   return { key, cert: buildSignedCertificate(authorityKey, { name, key, days, extensions }) };
 }
@@ -64,26 +69,29 @@ function buildSignedCertificate(
     readonly extensions: readonly Iterable<number>[];
   },
 ): string {
-  const content = sequence(
+  const content = encodeSequence(
     VERSION_3,
     encodeTagged(0x02, [1], crypto.getRandomValues(new Uint8Array(16))),
     ECDSA_WITH_SHA256,
-    distinguishedName(authorityName(authorityKey)),
+    encodeDistinguishedName(authorityName(authorityKey)),
     // The clock of another host may be behind.
-    sequence(encodeTime(Date.now() - DAY_MS), encodeTime(Date.now() + days * DAY_MS)),
-    distinguishedName(name),
+    encodeSequence(encodeTime(Date.now() - DAY_MS), encodeTime(Date.now() + days * DAY_MS)),
+    encodeDistinguishedName(name),
     publicKeyOf(key),
     encodeTagged(
       0xa3,
-      sequence(
+      encodeSequence(
         ...extensions,
-        extension(SUBJECT_KEY_ID, encodeTagged(0x04, keyIdOf(key))),
-        extension(AUTHORITY_KEY_ID, sequence(encodeTagged(0x80, keyIdOf(authorityKey)))),
+        encodeExtension(SUBJECT_KEY_ID_OID, encodeTagged(0x04, keyIdOf(key))),
+        encodeExtension(
+          AUTHORITY_KEY_ID_OID,
+          encodeSequence(encodeTagged(0x80, keyIdOf(authorityKey))),
+        ),
       ),
     ),
   );
   const signature = encodeTagged(0x03, [0], sign("sha256", content, authorityKey));
-  const lines = sequence(content, ECDSA_WITH_SHA256, signature).toBase64().match(/.{1,64}/g)!;
+  const lines = encodeSequence(content, ECDSA_WITH_SHA256, signature).toBase64().match(/.{1,64}/g)!;
   return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }
 
@@ -100,16 +108,22 @@ function keyIdOf(key: string): Uint8Array {
   return createHash("sha256").update(publicKeyOf(key)).digest().subarray(0, 20);
 }
 
-function distinguishedName(name: string): Uint8Array {
-  return sequence(encodeTagged(0x31, sequence(COMMON_NAME, encodeTagged(0x0c, utf8(name)))));
+function encodeDistinguishedName(name: string): Uint8Array {
+  return encodeSequence(
+    encodeTagged(0x31, encodeSequence(COMMON_NAME_OID, encodeTagged(0x0c, encodeUtf8(name)))),
+  );
 }
 
-function extension(id: Uint8Array, value: Uint8Array, critical: Iterable<number> = []): Uint8Array {
-  return sequence(id, critical, encodeTagged(0x04, value));
+function encodeExtension(
+  id: Uint8Array,
+  value: Uint8Array,
+  critical: Iterable<number> = [],
+): Uint8Array {
+  return encodeSequence(id, critical, encodeTagged(0x04, value));
 }
 
-function generalName(host: string): Uint8Array {
-  if (isIP(host) === 0) return encodeTagged(0x82, utf8(host));
+function encodeHostAsGeneralName(host: string): Uint8Array {
+  if (isIP(host) === 0) return encodeTagged(0x82, encodeUtf8(host));
   if (isIP(host) === 4) return encodeTagged(0x87, host.split(".").map(Number));
   const [left = "", right = ""] = new URL(`http://[${host}]`).hostname.slice(1, -1).split("::")
     .map((half) => half.split(":").map((group) => group.padStart(4, "0")).join(""));
@@ -119,13 +133,13 @@ function generalName(host: string): Uint8Array {
 const DAY_MS = 86_400_000;
 const DER_TRUE = encodeTagged(0x01, [0xff]);
 const VERSION_3 = encodeTagged(0xa0, encodeTagged(0x02, [2]));
-const ECDSA_WITH_SHA256 = sequence(oid("1.2.840.10045.4.3.2"));
-const COMMON_NAME = oid("2.5.4.3");
-const SUBJECT_KEY_ID = oid("2.5.29.14");
-const KEY_USAGE = oid("2.5.29.15");
-const ALTERNATIVE_NAMES = oid("2.5.29.17");
-const BASIC_CONSTRAINTS = oid("2.5.29.19");
-const AUTHORITY_KEY_ID = oid("2.5.29.35");
-const EXTENDED_KEY_USAGE = oid("2.5.29.37");
-const SERVER_AUTH = oid("1.3.6.1.5.5.7.3.1");
-const CLIENT_AUTH = oid("1.3.6.1.5.5.7.3.2");
+const ECDSA_WITH_SHA256 = encodeSequence(encodeOid("1.2.840.10045.4.3.2"));
+const COMMON_NAME_OID = encodeOid("2.5.4.3");
+const SUBJECT_KEY_ID_OID = encodeOid("2.5.29.14");
+const KEY_USAGE_OID = encodeOid("2.5.29.15");
+const SUBJECT_ALT_NAME_OID = encodeOid("2.5.29.17");
+const BASIC_CONSTRAINTS_OID = encodeOid("2.5.29.19");
+const AUTHORITY_KEY_ID_OID = encodeOid("2.5.29.35");
+const EXTENDED_KEY_USAGE_OID = encodeOid("2.5.29.37");
+const SERVER_AUTH_OID = encodeOid("1.3.6.1.5.5.7.3.1");
+const CLIENT_AUTH_OID = encodeOid("1.3.6.1.5.5.7.3.2");

@@ -33,7 +33,7 @@ export type SpawnNode = (node: {
 }) => NodeProcess;
 
 /** The environment variables with the paths of a node's secret, root token and TLS files. */
-export const CREDENTIAL_VARIABLES: readonly string[] = [
+export const CREDENTIAL_FILE_VARIABLES: readonly string[] = [
   "RAFTKV_SECRET_FILE",
   "RAFTKV_ROOT_TOKEN_FILE",
   "RAFTKV_TLS_CERT",
@@ -46,7 +46,7 @@ export function createNodeSpawner(script: string): SpawnNode {
   return ({ dataDir, args }) => {
     // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
-    const credentialFiles = CREDENTIAL_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
+    const credentialFiles = CREDENTIAL_FILE_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
     const loadingFlags = pickModuleLoadingFlags(denoArguments());
     const node = { dataDir, backupDir, credentialFiles, loadingFlags, args };
     const { executable, args: all } = nodeCommandLine(script, node);
@@ -67,7 +67,7 @@ export function createNodeSpawner(script: string): SpawnNode {
       }),
       // Close the node's input instead of sending SIGTERM, which on Windows would kill it at once.
       terminate: () => void child.stdin.close().catch(() => {}),
-      kill: () => signalTo(child, "SIGKILL"),
+      kill: () => signalUnlessEnded(child, "SIGKILL"),
     };
   };
 }
@@ -82,7 +82,7 @@ async function* linesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<stri
   if (rest !== "") yield rest;
 }
 
-function signalTo(child: Deno.ChildProcess, signal: Deno.Signal): void {
+function signalUnlessEnded(child: Deno.ChildProcess, signal: Deno.Signal): void {
   try {
     child.kill(signal);
   } catch (error) {

@@ -1,6 +1,6 @@
 // Finds the data of nodes inside a directory such as that of `raftkv cluster`.
 
-import { nodePath } from "../../builtins.ts";
+import { loadNodePathModule } from "../../builtins.ts";
 import type { CliContext } from "../../context.ts";
 import { UsageError } from "../../failures.ts";
 
@@ -26,7 +26,7 @@ export function hasLog(path: string): boolean {
  */
 export function checkDataNotLeftInProject(path: string, { projectDirectory }: CliContext): void {
   const hasData = (path: string) => hasLog(path) || listNodeDirectories(path).length > 0;
-  const { isAbsolute, join, resolve } = nodePath();
+  const { isAbsolute, join, resolve } = loadNodePathModule();
   if (projectDirectory === undefined || isAbsolute(path) || hasData(path)) return;
   const other = join(projectDirectory, path);
   if (!hasData(other)) return;

@@ -9,7 +9,7 @@ import {
   type NodeReport,
 } from "@raftkv/server/log/internal";
 import type { Invocation } from "../../command.ts";
-import { priorityPrefix } from "../../terminal/priority.ts";
+import { journalPriorityPrefix } from "../../terminal/priority.ts";
 
 /**
  * The maximum number of lines queued for a slow reader before `debug` lines are dropped. Lines of
@@ -17,7 +17,7 @@ import { priorityPrefix } from "../../terminal/priority.ts";
  */
 const QUEUED_LINES_MAX = 10_000;
 
-type Settings = Pick<EventLogOptions, "level" | "node">;
+type LogLevelAndNodeId = Pick<EventLogOptions, "level" | "node">;
 
 /** Prints the events of a node as lines with time, level and node, in their order. */
 export class NodeLog {
@@ -32,7 +32,7 @@ export class NodeLog {
   }
 
   /** Sets the minimum log level and the node's id, once the node's settings have been read. */
-  configure(settings: Settings): void {
+  configure(settings: LogLevelAndNodeId): void {
     this.#events = this.#eventLogOf(settings);
   }
 
@@ -51,7 +51,7 @@ export class NodeLog {
     await this.#writing;
   }
 
-  #eventLogOf({ level, node }: Settings): EventLog {
+  #eventLogOf({ level, node }: LogLevelAndNodeId): EventLog {
     const { flags, output } = this.#invocation;
     return new EventLog({
       // A supervisor needs all lines.
@@ -73,7 +73,7 @@ export class NodeLog {
     const text = formatLine(line, stdout.keepsTime === true ? null : time);
     this.#waiting++;
     this.#writing = this.#writing
-      .then(() => output.result({ json, text }, priorityPrefix(stdout, level)))
+      .then(() => output.result({ json, text }, journalPriorityPrefix(stdout, level)))
       // If the reader of the output has exited, the node continues.
       .catch(() => {})
       .finally(() => this.#waiting--);

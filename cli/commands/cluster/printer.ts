@@ -10,7 +10,7 @@ import { type ClusterPlan, hasDefaultUrls, type PlannedNode } from "./plan.ts";
 import { shellsOf } from "./shells.ts";
 import type { ClusterEvent } from "./supervisor.ts";
 
-const SHELLS = shellsOf(Deno.build.os);
+const SHELL_SYNTAXES_OF_THIS_OS = shellsOf(Deno.build.os);
 
 /** Prints the events of a local cluster's nodes, in order. */
 export class ClusterPrinter {
@@ -99,7 +99,7 @@ export class ClusterPrinter {
 }
 
 /** Returns the message that is printed when the cluster is up. */
-export function describeCluster(
+export function formatClusterReadyBanner(
   plan: ClusterPlan,
   { leader, needsToken, style }: FirstLeaderResult & { readonly style: Style },
 ): string {
@@ -113,7 +113,7 @@ export function describeCluster(
     "",
     ...describeHowToConnect(nodes, { needsToken }),
     "",
-    ...hasDefaultUrls(plan) ? [] : SHELLS.flatMap(({ label, assign }) => [
+    ...hasDefaultUrls(plan) ? [] : SHELL_SYNTAXES_OF_THIS_OS.flatMap(({ label, assign }) => [
       `For raftkv in another terminal${label}:`,
       `  ${assign("RAFTKV_ENDPOINTS", endpoints)}`,
       "",
@@ -143,7 +143,7 @@ function describeHowToConnect(
       browser,
     ];
   }
-  const requests = SHELLS.flatMap(({ label, curl, quote }) => [
+  const requests = SHELL_SYNTAXES_OF_THIS_OS.flatMap(({ label, curl, quote }) => [
     `Try, against any node${label}:`,
     `  ${curl} -X PUT ${urlAt(0)}/kv/name -d ${quote('{"value": "RaftKV"}')}`,
     `  ${curl} ${urlAt(1)}/kv/name`,

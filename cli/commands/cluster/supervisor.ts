@@ -1,6 +1,6 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
-import { EXIT, PERMANENT_EXIT_CODES } from "../../exit_code.ts";
+import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
 import { type NodeReport, parseReport } from "./node_report.ts";
 import type { PlannedNode } from "./plan.ts";
@@ -51,7 +51,7 @@ interface SupervisedNode {
   process: NodeProcess | null;
   /**
    * Whether the node has ever started. A node that exits before that is assumed to have wrong
-   * settings, unless its exit code is one of `PERMANENT_EXIT_CODES`.
+   * settings, unless its exit code is one of `NO_RESTART_EXIT_CODES`.
    */
   hasServed: boolean;
   /** The exit code with which the node was left down for good; null until then. */
@@ -179,7 +179,7 @@ export class Supervisor {
   #onDeath(slot: SupervisedNode, end: ExitStatus): void {
     const { id } = slot.node;
     const reason = slot.reason ?? describeExitStatus(end);
-    if (PERMANENT_EXIT_CODES.includes(end.code)) {
+    if (NO_RESTART_EXIT_CODES.includes(end.code)) {
       return this.#leaveDown(slot, { code: end.code, reason });
     }
     if (!slot.hasServed || end.code === EXIT.usage) {

@@ -45,7 +45,7 @@ export function zsh(nodes: readonly CommandNode[]): string {
 _raftkv() {
   local current="$PREFIX"
   set -- "\${(@)words[2,CURRENT-1]}"
-${candidateSelectionScript(nodes, (word, summary) => quoted(`${word}:${summary}`))}
+${candidateSelectionScript(nodes, (word, summary) => shellQuote(`${word}:${summary}`))}
   if (( $#offers )); then _describe raftkv offers; else _files; fi
 }
 # In a directory of $fpath this file is the function itself, at the first TAB.
@@ -70,9 +70,9 @@ function candidateSelectionScript(
     case "$place $word" in
       *' --') skip=1; break ;;
       ${
-    flagsWithValues(nodes).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
+    valuedFlagCasePatterns(nodes).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
   }) skip=1 ;;
-      ${nodes.map(({ path }) => quoted(path)).join("|")}) place="$place $word" ;;
+      ${nodes.map(({ path }) => shellQuote(path)).join("|")}) place="$place $word" ;;
     esac
   done
   case "$place" in
@@ -85,10 +85,10 @@ ${cases.join("\n")}
 /** Returns the script for fish. */
 export function fish(nodes: readonly CommandNode[]): string {
   const option = ({ name, value, summary }: Flag) =>
-    `-l ${name}${value === undefined ? "" : " -r"} -d ${quoted(summary)}`;
+    `-l ${name}${value === undefined ? "" : " -r"} -d ${shellQuote(summary)}`;
   const offers = nodes.flatMap(({ path, subcommands, flags }) =>
     [
-      ...subcommands.map(({ name, summary }) => `-f -a ${name} -d ${quoted(summary)}`),
+      ...subcommands.map(({ name, summary }) => `-f -a ${name} -d ${shellQuote(summary)}`),
       ...flags.map(option),
     ].map((offer) => `-n '__raftkv_at ${path}' ${offer}`)
   );
@@ -98,9 +98,9 @@ export function fish(nodes: readonly CommandNode[]): string {
   for word in (commandline -opc)[2..-1]
     if test $skip = 1; set skip 0; continue; end
     switch "$place $word"
-      case ${flagsWithValues(nodes).map(quoted).join(" ")}
+      case ${valuedFlagCasePatterns(nodes).map(shellQuote).join(" ")}
         set skip 1
-      case ${nodes.map(({ path }) => quoted(path)).join(" ")}
+      case ${nodes.map(({ path }) => shellQuote(path)).join(" ")}
         set place "$place $word"
     end
   end
@@ -111,13 +111,13 @@ ${[...COMMON_FLAGS.map(option), ...offers].map((offer) => `complete -c raftkv ${
 }
 
 /** Returns patterns such as `raftkv put --ttl` for the flags whose value is the next word. */
-function flagsWithValues(nodes: readonly CommandNode[]): readonly string[] {
+function valuedFlagCasePatterns(nodes: readonly CommandNode[]): readonly string[] {
   return [{ path: "*", flags: COMMON_FLAGS }, ...nodes].flatMap(({ path, flags }) =>
     flags.filter(({ value }) => value !== undefined).map(({ name }) => `${path} --${name}`)
   );
 }
 
 /** Quotes a string in the way that all three shells understand. */
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -5,7 +5,7 @@ import { compareKeys } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 
 /** The number and total size of a group of keys. */
-interface Sizes {
+interface KeyCountAndBytes {
   readonly count: number;
   readonly sizeBytes: number;
   readonly memoryBytes: number;
@@ -17,7 +17,7 @@ interface Sizes {
  */
 export type Row =
   & ({ readonly prefix: string } | { readonly key: string } | { readonly restOf: string })
-  & Sizes
+  & KeyCountAndBytes
   & {
     /** The nesting level of the row in the output; 0 at the top. */
     readonly depth: number;
@@ -59,7 +59,7 @@ export async function* largestRows(
         yield* inside(row.prefix, await read(row.prefix), depth + 1);
       }
     }
-    const restOf = (name: keyof Sizes) =>
+    const restOf = (name: keyof KeyCountAndBytes) =>
       rows.reduce((rest, row) => rest - row[name], folder[name]);
     if (restOf("count") === 0) return;
     yield {
@@ -96,7 +96,9 @@ function rowsOfFolderPage(
   ];
 }
 
-function sizesWithDefaults({ count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<Sizes>): Sizes {
+function sizesWithDefaults(
+  { count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<KeyCountAndBytes>,
+): KeyCountAndBytes {
   return { count, sizeBytes, memoryBytes };
 }
 

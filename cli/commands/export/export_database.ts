@@ -3,7 +3,7 @@
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
-import { stopSignal } from "../../stop_signal.ts";
+import { listenForStop } from "../../stop_signal.ts";
 import { countWithNoun, describeSeconds } from "../../parse/units.ts";
 import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
 import { copy, copyFailure } from "../../deno_kv/copy.ts";
@@ -30,7 +30,7 @@ export async function exportDatabase(
   }
   const database = databaseOf(invocation);
   const startedMs = performance.now();
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const { signal } = stop;
   await using source = new RemoteDatabase(openClusterTransport(invocation, database));
   const copyTo = (target: Target | null, stateAtFailure: string) =>

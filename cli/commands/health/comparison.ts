@@ -3,19 +3,21 @@
 import { type Client, KvError } from "@raftkv/client";
 import { VERSIONS } from "@raftkv/core/internal";
 import type { Invocation } from "../../command.ts";
-import { connectFor, timeoutMsOf } from "../../connect/connection.ts";
+import { openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
 import { CommandFailure } from "../../failures.ts";
 
-type Status = Awaited<ReturnType<Client["status"]>>;
+type ClusterStatus = Awaited<ReturnType<Client["status"]>>;
 
 /**
  * Makes the members compare their contents. Returns the cluster status with the result, or the
  * error if they cannot.
  */
-export async function compareContents(invocation: Invocation): Promise<Status | CommandFailure> {
+export async function compareContents(
+  invocation: Invocation,
+): Promise<ClusterStatus | CommandFailure> {
   const failure = (reason: string, code: string) =>
     new CommandFailure(`Cannot compare the contents: ${reason}`, { code });
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   try {
     // These two requests use the short timeout, so that a missing majority or an old cluster
     // version is reported soon. Only the comparison needs the long one.
@@ -34,13 +36,13 @@ export async function compareContents(invocation: Invocation): Promise<Status | 
 }
 
 /** Whether the members' contents differ, according to this comparison or an earlier one. */
-export function hasDifference({ comparison, nodes }: Status): boolean {
+export function hasDifference({ comparison, nodes }: ClusterStatus): boolean {
   return (comparison?.sides.length ?? 0) > 1 ||
     nodes.some(({ host }) => host?.difference !== undefined);
 }
 
 /** Says which members have equal contents, and which did not take part. */
-export function describeComparison({ comparison, nodes }: Status): string {
+export function describeComparison({ comparison, nodes }: ClusterStatus): string {
   const { index = 0, sides = [] } = comparison ?? {};
   const compared = sides.flatMap(({ members }) => members);
   if (compared.length < 2) return "contents not compared: fewer than two members took part";

@@ -5,7 +5,12 @@ import type { HealthAnswer } from "@raftkv/core/api";
 import type { Finding } from "@raftkv/core/api/findings";
 import { findSplitBrains, type SplitBrain } from "./splits.ts";
 import { respondingNodeViews, type Survey, type UnresponsiveEndpoint } from "./survey.ts";
-import { findingsIn, mergeFindings, type WriteRefusal, writeRefusalOf } from "./views.ts";
+import {
+  findingsWithBrokenLinks,
+  mergeFindings,
+  type WriteRefusal,
+  writeRefusalOf,
+} from "./views.ts";
 
 /**
  * One endpoint's part of the report: why it did not respond, or else its health and findings.
@@ -38,13 +43,13 @@ export function buildHealthReport({ given, found }: Survey): HealthReport {
   const splits = findSplitBrains(views);
   const nodes = given.map((result): NodeHealth => {
     if ("error" in result) return result;
-    const own = findingsIn(result, views);
+    const own = findingsWithBrokenLinks(result, views);
     return {
       endpoint: result.endpoint,
       ...result.health,
       findings: splits.length === 0
         ? own
-        : [...splits.map(({ finding }) => finding), ...own.map(withSplitRemedy)],
+        : [...splits.map(({ finding }) => finding), ...own.map(withRemedyDeferredToSplit)],
       unchecked: result.unchecked,
       refusesWrites: writeRefusalOf(result, views),
     };
@@ -59,7 +64,7 @@ export function buildHealthReport({ given, found }: Survey): HealthReport {
  */
 const KINDS_CAUSED_BY_SPLIT: ReadonlySet<Finding["kind"]> = new Set(["member", "link", "backup"]);
 
-function withSplitRemedy(finding: Finding): Finding {
+function withRemedyDeferredToSplit(finding: Finding): Finding {
   if (!KINDS_CAUSED_BY_SPLIT.has(finding.kind)) return finding;
   return { ...finding, remedy: "Follow the first finding, and then run raftkv health again." };
 }

@@ -74,12 +74,12 @@ export function leadersWithSameIdAndTerm(
 }
 
 /** Returns the revision that the responding node reports for itself; 0 if it reports none. */
-export function ownRevisionOf(view: NodeView): number {
+export function selfReportedRevisionOf(view: NodeView): number {
   return ownStatusOf(view)?.revision ?? 0;
 }
 
 /** Returns the URL that a node has in its own member list, or else its endpoint. */
-export function ownUrlOf(view: NodeView): string {
+export function advertisedUrlOrEndpointOf(view: NodeView): string {
   return ownStatusOf(view)?.url ?? view.endpoint;
 }
 
@@ -101,7 +101,7 @@ function buildStoreSplit(sides: readonly SplitBrainSide[]): SplitBrain {
     const { clusterId, storeId } = storeIdentityOf(side[0]!);
     return `${storeId ? `store ${storeId}` : `cluster ${clusterId}`} at ${describeSide(side)}`;
   });
-  const toStop = nodesAtOthersAddresses(sides).map(({ endpoint }) => endpoint);
+  const toStop = nodesAtOtherStoresMemberUrls(sides).map(({ endpoint }) => endpoint);
   const remedy = toStop.length > 0
     ? `Stop the node at ${
       toStop.join(" and at ")
@@ -122,12 +122,14 @@ function buildStoreSplit(sides: readonly SplitBrainSide[]): SplitBrain {
  * Returns the nodes that occupy the addresses of another store's members. The result is empty
  * unless exactly one serving store lists the URLs of all other nodes as its own members.
  */
-function nodesAtOthersAddresses(sides: readonly SplitBrainSide[]): SplitBrainSide {
+function nodesAtOtherStoresMemberUrls(sides: readonly SplitBrainSide[]): SplitBrainSide {
   const othersOf = (side: SplitBrainSide) => sides.filter((other) => other !== side).flat();
   const owners = sides.filter((side) => {
     const members = side.filter(isServing).flatMap(({ status }) => status?.nodes ?? []);
     const urls = new Set(members.map(({ url }) => url));
-    return othersOf(side).every((view) => urls.has(view.endpoint) || urls.has(ownUrlOf(view)));
+    return othersOf(side).every((view) =>
+      urls.has(view.endpoint) || urls.has(advertisedUrlOrEndpointOf(view))
+    );
   });
   return owners.length === 1 ? othersOf(owners[0]!) : [];
 }

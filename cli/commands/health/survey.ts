@@ -2,11 +2,11 @@
 
 import { type Client, KvError } from "@raftkv/client";
 import {
+  advertisedUrlOrEndpointOf,
   groupNodesByRivalLeader,
   leadersWithSameIdAndTerm,
   type NodeView,
-  ownRevisionOf,
-  ownUrlOf,
+  selfReportedRevisionOf,
 } from "./splits.ts";
 import type { HealthAndStatus } from "./views.ts";
 
@@ -66,9 +66,9 @@ export async function survey(
     const { status } = later.find(({ endpoint }) => endpoint === view.endpoint) ?? {};
     const isConfirmed = status !== undefined && status.term === view.status?.term;
     if (!isConfirmed) return view;
-    const revision = ownRevisionOf({ ...view, status });
+    const revision = selfReportedRevisionOf({ ...view, status });
     const lacksWrites = leadersWithSameIdAndTerm(view, views).some((each) =>
-      ownRevisionOf(each) > revision
+      selfReportedRevisionOf(each) > revision
     );
     return { ...view, isLeaderConfirmed: true, lacksWrites };
   };
@@ -87,7 +87,7 @@ export function respondingNodeViews(results: Survey["given"]): readonly NodeView
  * Drops the endpoints that did not respond, provided that every member has responded at some other
  * endpoint.
  */
-export function withoutUnusedEndpoints(responses: Survey): Survey {
+export function withoutSilentNonMembers(responses: Survey): Survey {
   const views = respondingNodeViews(responses.given);
   const responded = new Set(views.map(({ health }) => health.nodeId));
   const isComplete = views.length > 0 &&
@@ -97,7 +97,10 @@ export function withoutUnusedEndpoints(responses: Survey): Survey {
 
 function unreachableMemberUrlsIn(given: Survey["given"]): readonly string[] {
   const views = respondingNodeViews(given);
-  const asked = new Set([...given.map(({ endpoint }) => endpoint), ...views.map(ownUrlOf)]);
+  const asked = new Set([
+    ...given.map(({ endpoint }) => endpoint),
+    ...views.map(advertisedUrlOrEndpointOf),
+  ]);
   const missed = views.flatMap(({ status }) => status?.nodes ?? [])
     .filter(({ reachable, url }) => !reachable && /^https?:/.test(url));
   return [...new Set(missed.map(({ url }) => url)).difference(asked)];

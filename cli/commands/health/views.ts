@@ -3,7 +3,7 @@
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
-import { describeSettingNames } from "@raftkv/core/api/setting-names/internal";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 
 /** The health and cluster status that one node has reported. */
@@ -65,7 +65,7 @@ function lacksDiskSpace(views: readonly HealthAndStatus[], leaderId: string): bo
  * Returns the findings from one node's status. A member that this node cannot reach, but another
  * node can, is reported as a broken link rather than as down.
  */
-export function findingsIn(
+export function findingsWithBrokenLinks(
   view: HealthAndStatus,
   all: readonly HealthAndStatus[],
 ): readonly Finding[] {
@@ -97,7 +97,7 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
   // Each node reports on all members, and their figures differ a little.
   const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ [\d.]+ /g, " ");
   const groups = Map.groupBy(findings, subjectOf).values();
-  return criticalFirst(Array.from(groups, (same) => same.reduce(withBetterStartTime)));
+  return criticalFirst(Array.from(groups, (same) => same.reduce(pickFindingWithBetterOnset)));
 }
 
 /**
@@ -106,7 +106,7 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
  * its link to it. Of two inexact times the earlier wins, because that node has seen the problem
  * longest.
  */
-function withBetterStartTime(one: Finding, other: Finding): Finding {
+function pickFindingWithBetterOnset(one: Finding, other: Finding): Finding {
   const a = one.since;
   const b = other.since;
   if (a === undefined || b === undefined) return a === undefined ? other : one;
@@ -142,7 +142,7 @@ function brokenLinkFinding(
     problem: `The link between ${dialer.id} and ${id} is down, although both run.`,
     remedy: `${dialer.id} dials the advertised URL ${url}`.trimEnd() +
       `. If that does not lead to ${id}, restart it with the right ${
-        describeSettingNames("--advertise")
+        describeFlagEnvAndOption("--advertise")
       }. ` +
       "Else check the network and the firewall between them, and their logs for a refusal.",
   };

@@ -1,7 +1,7 @@
 // Shows what the import of a file would store, and predicts what it would replace and what would stop it.
 
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { reasonWithoutFullStop } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
@@ -93,14 +93,14 @@ export async function fetchImportWarnings(
   const stop = AbortSignal.any([signal, absent.signal]);
   try {
     const onAllRefused = () => absent.abort(new Error("No node is running"));
-    await using client = connectFor(invocation, { onAllRefused });
+    await using client = openCommandClient(invocation, { onAllRefused });
     stop.addEventListener("abort", () => void client.close());
     await client.describeNode({ signal: stop });
     const check = await UndoCheck.begin(invocation, client);
     const { footprint, existing } = await sizes.measure(client);
     const replaced = footprint === null
       ? `${unchecked}: The token may not read them`
-      : describeReplaced(existing);
+      : describeKeysToBeReplaced(existing);
     const forbidden = check.forbiddenAmong(sizes.keys());
     return [
       replaced,
@@ -116,7 +116,7 @@ export async function fetchImportWarnings(
   }
 }
 
-function describeReplaced(keys: readonly string[]): string | null {
+function describeKeysToBeReplaced(keys: readonly string[]): string | null {
   return keys.length === 0 ? null : `would replace ${describeCountAndKeys(keys)}`;
 }
 

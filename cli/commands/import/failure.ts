@@ -13,7 +13,7 @@ import {
 import { printable } from "../../terminal/printable.ts";
 import type { ImportFailure } from "./importer.ts";
 import { BadPair } from "../../sources/pair.ts";
-import { describeStop } from "./stop_report.ts";
+import { describeCountsAndHowToResume } from "./stop_report.ts";
 
 /**
  * Opens a file, or standard input for `-`, whose size is not known.
@@ -55,14 +55,17 @@ export function toImportCommandFailure(
     ? "Cannot import a folder: Use raftkv sync"
     : `Cannot read further: ${reasonOf(error)}`;
   const past = isCausedByPair(error) && !isDry ? before + 1 : undefined;
-  return new CommandFailure(`${what}; ${describeStop({ done: before, stored, unknown }, past)}`, {
-    code: isStopped
-      ? "interrupted"
-      : error instanceof KvError || error instanceof CommandFailure
-      ? error.code
-      : "bad_line",
-    exitCode: unknown > 0 ? EXIT.unknown : EXIT.failed,
-  });
+  return new CommandFailure(
+    `${what}; ${describeCountsAndHowToResume({ done: before, stored, unknown }, past)}`,
+    {
+      code: isStopped
+        ? "interrupted"
+        : error instanceof KvError || error instanceof CommandFailure
+        ? error.code
+        : "bad_line",
+      exitCode: unknown > 0 ? EXIT.unknown : EXIT.failed,
+    },
+  );
 }
 
 /**

@@ -1,12 +1,12 @@
 // Imports a file or a server of Deno KV into a database of the cluster.
 
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { hasUnknownOutcome, UsageError } from "../../failures.ts";
-import { stopSignal } from "../../stop_signal.ts";
+import { listenForStop } from "../../stop_signal.ts";
 import { countWithNoun, describeSeconds, parseCountFlag } from "../../parse/units.ts";
-import { describeStop, type ImportCounts } from "./stop_report.ts";
+import { describeCountsAndHowToResume, type ImportCounts } from "./stop_report.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
 import { copy, copyFailure } from "../../deno_kv/copy.ts";
@@ -29,10 +29,10 @@ export async function importDatabase(
   const database = databaseOf(invocation);
   const isDry = flags.has("dry-run");
   const startedMs = performance.now();
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const { signal } = stop;
   await using cluster = new RemoteDatabase(openClusterTransport(invocation, database));
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   const check = isDry ? null : await UndoCheck.begin(invocation, client);
   const target: Target = {
     store: (entries) => output.track(cluster.store(entries)).then(() => check?.onProgress()),
@@ -44,7 +44,7 @@ export async function importDatabase(
   try {
     await copy(source, { target: tally, stderr: context.stderr, signal });
   } catch (error) {
-    throw copyFailure(error, isDry ? "nothing was stored" : describeStop(tally));
+    throw copyFailure(error, isDry ? "nothing was stored" : describeCountsAndHowToResume(tally));
   }
   const { stored, expired, firstKeys } = tally;
   const { queued = 0 } = source;

@@ -4,7 +4,7 @@ import { type Client, KvError } from "@raftkv/client";
 import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import type { Invocation } from "../../command.ts";
 import type { EtcdFlagName } from "../../etcd/location.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import {
@@ -13,12 +13,12 @@ import {
   parseCountFlag,
   parseDurationMsFlag,
 } from "../../parse/units.ts";
-import { stopSignal } from "../../stop_signal.ts";
-import { confirmWarning } from "../../terminal/confirm.ts";
+import { listenForStop } from "../../stop_signal.ts";
+import { warnAndConfirmIfInteractive } from "../../terminal/confirm.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { copyFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
-import { describeStop } from "./stop_report.ts";
+import { describeCountsAndHowToResume } from "./stop_report.ts";
 import type { CallTimeoutAndSignal } from "../../etcd/calls.ts";
 import { describeCountAndKeys, fetchImportWarnings } from "./dry_run.ts";
 import { ImportSizes } from "./sizes.ts";
@@ -45,7 +45,7 @@ export async function importEtcd(
   if (flags.get("database") !== undefined) {
     throw new UsageError(`Cannot use --database: "${url}" is not a Deno KV database`);
   }
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const timeoutMs = parseDurationMsFlag(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const limits = { timeoutMs, signal: stop.signal };
   using source = new EtcdSource(invocation, { url, ...limits });
@@ -63,7 +63,7 @@ async function copyEtcdIntoCluster(
 ): Promise<void> {
   const { flags, context, output } = invocation;
   const skip = parseCountFlag(flags, "skip") ?? 0;
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = openCommandClient(invocation, { isLong: true });
   using target = new EtcdTarget(invocation, limits);
   const bar = new ProgressBar(context.stderr);
   const startedMs = performance.now();
@@ -81,7 +81,7 @@ async function copyEtcdIntoCluster(
   });
   try {
     first = await source.head();
-    replaced = await replacedKeys(client, { source, revision: first.revision, skip });
+    replaced = await findKeysToBeReplaced(client, { source, revision: first.revision, skip });
     if (replaced === null) await output.note("could not check which values the import replaces");
     else if (replaced.length > 0) {
       await output.note(`the import replaces ${describeCountAndKeys(replaced)}`);
@@ -89,7 +89,7 @@ async function copyEtcdIntoCluster(
     const check = await UndoCheck.begin(invocation, client);
     const subject = "An import from etcd compacts the history.";
     const warning = await check.predictHistoryLoss("compacts");
-    await confirmWarning(invocation, { subject, warning, signal: limits.signal });
+    await warnAndConfirmIfInteractive(invocation, { subject, warning, signal: limits.signal });
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(
       rethrowWithCompactAdvice,
     );
@@ -98,7 +98,7 @@ async function copyEtcdIntoCluster(
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
     if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
   } catch (error) {
-    throw copyFailure(error, describeStop(copy));
+    throw copyFailure(error, describeCountsAndHowToResume(copy));
   } finally {
     await bar.clear();
   }
@@ -123,19 +123,19 @@ async function copyEtcdIntoCluster(
 }
 
 /** Returns the keys of an import that the cluster has already; null if the token may not read them. */
-async function replacedKeys(
+async function findKeysToBeReplaced(
   client: Client,
   part: EtcdKeySelection,
 ): Promise<readonly string[] | null> {
   // If the cluster is empty, nothing is replaced, and etcd need not be read an extra time.
   if (await client.count({ prefix: "" }).catch(nullIfRefused) === 0) return [];
-  const { sizes } = await scanEtcdKeys(part);
+  const { sizes } = await collectEtcdKeyStats(part);
   const { footprint, existing } = await sizes.measure(client);
   return footprint === null ? null : existing;
 }
 
 /** Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values. */
-async function scanEtcdKeys({ source, revision, skip }: EtcdKeySelection) {
+async function collectEtcdKeyStats({ source, revision, skip }: EtcdKeySelection) {
   const firstKeys: string[] = [];
   const leases = new Set<number | bigint>();
   const sizes = new ImportSizes();
@@ -165,7 +165,7 @@ async function showDryRun(
   const { flags, output } = invocation;
   const skip = parseCountFlag(flags, "skip") ?? 0;
   const { revision, count } = await source.head();
-  const { firstKeys, leases, sizes } = await scanEtcdKeys({ source, revision, skip });
+  const { firstKeys, leases, sizes } = await collectEtcdKeyStats({ source, revision, skip });
   const what = `${countWithNoun(count, "key")} and ${countWithNoun(leases.size, "lease")}`;
   await output.result({
     json: { count, leases: leases.size, revision, format: "etcd" },

@@ -1,7 +1,11 @@
 // Measures an import before it writes.
 
 import type { Client } from "@raftkv/client";
-import { type ChangeEstimate, measureWrites, sizeOfValue } from "../../bulk/footprints.ts";
+import {
+  type ChangeEstimate,
+  estimateStoredValueBytes,
+  measureWrites,
+} from "../../bulk/footprints.ts";
 import type { Pair } from "../../sources/pair.ts";
 import { PairBatch } from "./batch.ts";
 
@@ -17,7 +21,7 @@ export class ImportSizes {
   }
 
   add(pair: Pair): void {
-    this.#sizes.set(pair.key, sizeOfValue(pair.value));
+    this.#sizes.set(pair.key, estimateStoredValueBytes(pair.value));
     const item = { pair, place: 0, before: 0 };
     if (this.#batch?.maybeAdd(item) === true) return;
     this.#batch = new PairBatch(item);

@@ -21,7 +21,10 @@ export interface ImportCounts {
  * @param past The value for `--skip` that also skips the failed key. It is given only if that key
  * would fail again.
  */
-export function describeStop({ done, stored, unknown }: ImportCounts, past?: number): string {
+export function describeCountsAndHowToResume(
+  { done, stored, unknown }: ImportCounts,
+  past?: number,
+): string {
   const clauses = [];
   if (done > 0) clauses.push(`${countWithNoun(done, "key")} done`);
   if (stored !== done) clauses.push(`this run stored ${countWithNoun(stored, "key")}`);

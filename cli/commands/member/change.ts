@@ -4,7 +4,7 @@ import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
 import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
+import { endpointsOf, openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
 import { parseCountFlag } from "../../parse/units.ts";
 
 /** A membership change to request, and how to recognize that it has taken effect. */
@@ -52,7 +52,7 @@ export async function changeMembers(
   const { flags, output } = invocation;
   const body = withExpectedIndex(invocation, request);
   const given = endpointsOf(invocation);
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   // Learn the members first: the node that gets the request may stop or leave, and the others must
   // then report the result.
   const before = await client.members({ consistency: "stale" });
@@ -90,7 +90,7 @@ async function waitForStableMembers(
   endpoints: readonly string[],
 ): Promise<MembersAnswer | null> {
   const options = { endpoints, isInOrder: true, onAllRefused: () => {} };
-  await using client = connectFor(invocation, options);
+  await using client = openCommandClient(invocation, options);
   const endMs = performance.now() + timeoutMsOf(invocation);
   try {
     while (performance.now() < endMs) {

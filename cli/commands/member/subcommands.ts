@@ -5,7 +5,7 @@ import { memberNamed } from "@raftkv/core/internal";
 import type { Style } from "../../terminal/style.ts";
 import { type Column, tableLines } from "../../terminal/table.ts";
 import type { Invocation } from "../../command.ts";
-import { connectFor, endpointsOf, withScheme } from "../../connect/connection.ts";
+import { endpointsOf, openCommandClient, withScheme } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { changeMembers, withExpectedIndex } from "./change.ts";
@@ -14,7 +14,7 @@ import { countWithNoun } from "../../parse/units.ts";
 
 /** Lists the members. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const response = await client.members();
   const { output } = invocation;
   await output.result({ json: response, text: describeMembers(response, output.style) });

@@ -4,7 +4,7 @@ import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { memberNamed } from "@raftkv/core/internal";
 import { type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
+import { endpointsOf, openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
 
@@ -26,7 +26,7 @@ export async function waitForPromotion(
   const limitMs = flags.get("timeout") === undefined ? Infinity : timeoutMsOf(invocation);
   const startMs = performance.now();
   // The given endpoint may stop meanwhile, as a member that is replaced does.
-  await using client = connectFor(invocation, { isLong: true, endpoints });
+  await using client = openCommandClient(invocation, { isLong: true, endpoints });
   // The client learns the members from its first response, which must not be that of the change.
   if (request !== null) await client.members({ consistency: "stale" });
   let shown = "";

@@ -80,7 +80,7 @@ export class Forwarder {
   }
 
   async #forward(
-    route: Route,
+    route: KvConnectTargetAndToken,
     { body, headers, sendHead, awaitRoom }: HttpRequest,
   ): Promise<HttpResponse> {
     const { operation, database, token } = route;
@@ -137,7 +137,10 @@ export class Forwarder {
   }
 
   /** Waits for the first frame, so that a refusal of the node becomes the status of the response. */
-  async #watch(route: Route, message: Uint8Array): Promise<ReadableStream<Uint8Array>> {
+  async #watch(
+    route: KvConnectTargetAndToken,
+    message: Uint8Array,
+  ): Promise<ReadableStream<Uint8Array>> {
     const cancelled = new AbortController();
     const frames = this.#frames(route, message, cancelled.signal);
     const first = await frames.next();
@@ -158,7 +161,7 @@ export class Forwarder {
   }
 
   async *#frames(
-    { database, token }: Route,
+    { database, token }: KvConnectTargetAndToken,
     message: Uint8Array,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, undefined> {
@@ -208,7 +211,7 @@ function withProxyUrls(metadata: DatabaseMetadata, url: string): DatabaseMetadat
 }
 
 /** The database and operation that a request addresses, and the token that it carries. */
-interface Route {
+interface KvConnectTargetAndToken {
   readonly database: string;
   readonly operation: "metadata" | "snapshot_read" | "atomic_write" | "watch";
   readonly token: string | undefined;
@@ -218,7 +221,9 @@ const KV_CONNECT_PATH_PATTERN =
   /^(?:\/deno\/([^/]+)(?:\/(snapshot_read|atomic_write|watch))?)?\/?$/;
 
 /** Returns the route of a request, or the reason why it has none. */
-function parseRoute({ method, path, headers, failure }: HttpRequest): Route | ApiError {
+function parseRoute(
+  { method, path, headers, failure }: HttpRequest,
+): KvConnectTargetAndToken | ApiError {
   if (failure !== null) return failure;
   const [matched, database = "default", operation = "metadata"] =
     KV_CONNECT_PATH_PATTERN.exec(path) ?? [];
@@ -231,7 +236,7 @@ function parseRoute({ method, path, headers, failure }: HttpRequest): Route | Ap
     return new ApiError("invalid_argument", reasonOf(error));
   }
   const [, token] = /^Bearer +([!-~]+)$/i.exec(headers.get("authorization") ?? "") ?? [];
-  return { database, operation: operation as Route["operation"], token };
+  return { database, operation: operation as KvConnectTargetAndToken["operation"], token };
 }
 
 /** A failure of the proxy or of a node. */

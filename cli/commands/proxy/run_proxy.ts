@@ -9,7 +9,7 @@ import { endpointsOf } from "../../connect/connection.ts";
 import { credentialsOf } from "../../connect/credentials.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError, withTypeErrorsAsUsage } from "../../failures.ts";
-import { stopSignal, waitForAnyAbort } from "../../stop_signal.ts";
+import { listenForStop, waitForAnyAbort } from "../../stop_signal.ts";
 import { parseDurationMsFlag } from "../../parse/units.ts";
 import { type ClientFactory, ClientPool } from "./client_pool.ts";
 import { Forwarder } from "./forwarder.ts";
@@ -44,7 +44,7 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   // Open a client now, so that an invalid endpoint fails the command rather than each request.
   await withTypeErrorsAsUsage(() => open(undefined)).close();
   const forwarder = new Forwarder(new ClientPool(open), note);
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const listener = listenPlain(address, (request) => forwarder.handle(request));
   try {
     context.giveUpPermissions?.();

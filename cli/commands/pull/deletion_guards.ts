@@ -13,7 +13,7 @@ import { REVISION_LEAP } from "../snapshot/new_cluster.ts";
 import type { TargetFolder } from "./plan.ts";
 
 /** Whether a path leads to the root of the file system. */
-export function isRoot(folder: string): boolean {
+export function isFileSystemRoot(folder: string): boolean {
   const real = realPathOrNull(resolve(folder));
   return real !== null && dirname(real) === real;
 }

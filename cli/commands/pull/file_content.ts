@@ -2,7 +2,7 @@
 // normally gets the value's JSON, and any other file its bytes.
 
 import type { RawValue } from "@raftkv/client";
-import { isJsonName, readValue } from "../../sources/folder.ts";
+import { isJsonName, readFileAsValue } from "../../sources/folder.ts";
 import { storedFormOf } from "../../sources/stored_form.ts";
 
 /**
@@ -31,7 +31,7 @@ export function fileHasWantedContent(
   const { name, raw } = wanted;
   try {
     if (isWrittenAsJson(wanted)) {
-      return storedFormOf(readValue(path, { name, size })).json === storedFormOf(raw).json;
+      return storedFormOf(readFileAsValue(path, { name, size })).json === storedFormOf(raw).json;
     }
     const { bytes } = raw;
     if (size !== bytes.length) return false;

@@ -1,7 +1,7 @@
 // Checks whether the name of a key is safe to use as a path within a folder.
 
 import { pathAndAncestorFolders } from "../../sources/folder.ts";
-import { sizeOfText } from "../../sources/stored_form.ts";
+import { utf8ByteLength } from "../../sources/stored_form.ts";
 
 /** The maximum length of one path component on common file systems. */
 const PATH_COMPONENT_BYTES_MAX = 255;
@@ -12,7 +12,8 @@ const PATH_COMPONENT_BYTES_MAX = 255;
  * for a hidden file.
  */
 const WINDOWS_UNSAFE_NAME_PATTERN = /[\\:*?"<>|\p{Cc}]|[. ]$|~\d/u;
-const WINDOWS_DEVICE = /^(?:con|conin\$|conout\$|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i;
+const WINDOWS_DEVICE_NAME_PATTERN =
+  /^(?:con|conin\$|conout\$|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i;
 
 /** Whether one part of a path is hidden. HFS+ ignores some invisible characters before the full stop. */
 export function isHidden(part: string): boolean {
@@ -28,11 +29,11 @@ export function whyFileNameIsUnsafe(name: string, os: string = Deno.build.os): s
   if (parts.some(isHidden)) return "its name is hidden";
   if (!name.isWellFormed()) return "its name is not UTF-8";
   if (name.includes("\0")) return "its name has a NUL";
-  if (parts.some((part) => sizeOfText(part) > PATH_COMPONENT_BYTES_MAX)) {
+  if (parts.some((part) => utf8ByteLength(part) > PATH_COMPONENT_BYTES_MAX)) {
     return "its name is too long";
   }
   const isSpecial = (part: string) =>
-    WINDOWS_UNSAFE_NAME_PATTERN.test(part) || WINDOWS_DEVICE.test(part);
+    WINDOWS_UNSAFE_NAME_PATTERN.test(part) || WINDOWS_DEVICE_NAME_PATTERN.test(part);
   return os === "windows" && parts.some(isSpecial) ? "its name is special on Windows" : null;
 }
 

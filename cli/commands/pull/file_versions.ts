@@ -3,10 +3,10 @@
 import { join } from "node:path";
 
 /** The inode and modification time of each file, by its name in the folder. */
-export type FileVersions = ReadonlyMap<string, string>;
+export type InodeAndMtimeByName = ReadonlyMap<string, string>;
 
 /** Returns the versions of those files that exist. */
-export function readFileVersions(folder: string, names: Iterable<string>): FileVersions {
+export function readFileVersions(folder: string, names: Iterable<string>): InodeAndMtimeByName {
   const versions = new Map<string, string>();
   for (const name of new Set(names)) {
     try {
@@ -19,7 +19,7 @@ export function readFileVersions(folder: string, names: Iterable<string>): FileV
   return versions;
 }
 
-/** Whether two `FileVersions` list the same files in the same versions. */
-export function areSame(a: FileVersions, b: FileVersions): boolean {
+/** Whether two `InodeAndMtimeByName` list the same files in the same versions. */
+export function areSame(a: InodeAndMtimeByName, b: InodeAndMtimeByName): boolean {
   return a.size === b.size && a.entries().every(([name, version]) => b.get(name) === version);
 }

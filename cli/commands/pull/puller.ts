@@ -8,7 +8,7 @@ import type { pause } from "../../pause.ts";
 import { formatNameList } from "../../terminal/names.ts";
 import { printable, printableKey } from "../../terminal/printable.ts";
 import { isDoubleEncodedJson, type WantedFile } from "./file_content.ts";
-import { areSame, type FileVersions, readFileVersions } from "./file_versions.ts";
+import { areSame, type InodeAndMtimeByName, readFileVersions } from "./file_versions.ts";
 import { StagingAndMarkerFiles } from "./work_files.ts";
 import { planPull, type PullPlan, type TargetFolder } from "./plan.ts";
 import { writePlan } from "./write.ts";
@@ -36,7 +36,7 @@ export interface KeysAtRevision {
  * Writes the keys to the folder, and runs the reload command if files have changed or an earlier
  * reload is still due. With `--watch`, one instance serves all pulls.
  */
-export class Puller {
+export class FolderUpdaterAndReloader {
   /** Whether the next pull deletes the files that have no key. */
   mayDelete: boolean;
   readonly #invocation: Invocation;
@@ -48,7 +48,7 @@ export class Puller {
   #notes = new Set<string>();
   #isFirst = true;
   /** The versions of the files when the reload command last succeeded, or else at the start. */
-  #loaded: FileVersions | undefined;
+  #loaded: InodeAndMtimeByName | undefined;
   /**
    * Whether the reload command still has to succeed. Unlike the marker file in the folder, this
    * cannot be cleared by another pull.
@@ -158,7 +158,7 @@ export class Puller {
     });
   }
 
-  async #reload({ files }: PullPlan, loaded: FileVersions): Promise<void> {
+  async #reload({ files }: PullPlan, loaded: InodeAndMtimeByName): Promise<void> {
     const { folder, command } = this.#goal;
     const present = readFileVersions(folder, [...loaded.keys(), ...files]);
     this.#isReloadDue ||= this.#own.isReloadPending || !areSame(loaded, present);

@@ -2,19 +2,23 @@
 
 import type { MirrorState } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
-import { asksToDelete } from "../../parse/deletion_flags.ts";
+import { parseDeleteFlag } from "../../parse/deletion_flags.ts";
 import { programAfterDashes } from "../../parse/program_line.ts";
 import { countWithNoun, parseCountFlag, parseDurationMsFlag } from "../../parse/units.ts";
 import { pause } from "../../pause.ts";
 import { createExcludeMatcher } from "../../sources/exclusion.ts";
-import { stopSignal } from "../../stop_signal.ts";
+import { listenForStop } from "../../stop_signal.ts";
 import { connectOutageTolerant } from "../../waiting_client.ts";
-import { isRoot, protectedFileMatcher, StoreReplacementDetector } from "./deletion_guards.ts";
+import {
+  isFileSystemRoot,
+  protectedFileMatcher,
+  StoreReplacementDetector,
+} from "./deletion_guards.ts";
 import { actOnStateChanges } from "./follow.ts";
-import { type KeysAtRevision, Puller, type PullOptions } from "./puller.ts";
+import { FolderUpdaterAndReloader, type KeysAtRevision, type PullOptions } from "./puller.ts";
 
 const SETTLE_MS_DEFAULT = 500;
 
@@ -30,16 +34,16 @@ type PullInvocation = Invocation<
 /** What a running `raftkv pull` needs, with or without `--watch`. */
 interface PullContext {
   readonly prefix: string;
-  readonly puller: Puller;
+  readonly puller: FolderUpdaterAndReloader;
   readonly signal: AbortSignal;
 }
 
 /** Runs `raftkv pull`. */
 export async function pull(invocation: PullInvocation): Promise<ExitCode> {
   const goal = parsePullOptions(invocation);
-  using stop = stopSignal(invocation.context);
+  using stop = listenForStop(invocation.context);
   const { signal } = stop;
-  const puller = new Puller(invocation, { goal, signal, pause });
+  const puller = new FolderUpdaterAndReloader(invocation, { goal, signal, pause });
   const pulling = { prefix: goal.prefix, puller, signal };
   await (invocation.flags.has("watch") ? keepPulling : pullOnce)(invocation, pulling);
   return EXIT.ok;
@@ -58,14 +62,14 @@ function parsePullOptions(invocation: PullInvocation): PullOptions {
   if (flags.has("watch") && flags.has("dry-run")) {
     throw new UsageError("Cannot use --dry-run with --watch");
   }
-  if (flags.has("delete") && isRoot(folder)) {
+  if (flags.has("delete") && isFileSystemRoot(folder)) {
     throw new UsageError("Cannot use --delete: FOLDER is the root of the file system");
   }
   return {
     prefix,
     folder,
     command,
-    mayDelete: asksToDelete(flags, prefix),
+    mayDelete: parseDeleteFlag(flags, prefix),
     deletionsMax: parseCountFlag(flags, "max-delete") ?? Infinity,
     isExcluded: createExcludeMatcher(flags.all("exclude")),
     isProtected: protectedFileMatcher(invocation, folder),
@@ -89,7 +93,7 @@ async function readOnce(
   invocation: Invocation,
   { prefix, signal }: PullContext,
 ): Promise<KeysAtRevision> {
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const { revision } = await client.listPage({ prefix, limit: 1, signal });
   const keys = await Array.fromAsync(
     client.list({ prefix, revision, pageSize: 1_000, signal }),

@@ -10,11 +10,11 @@ import {
   type RetryOrDiscardOptions,
 } from "@raftkv/denokv/queues/internal";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
-import { stopSignal } from "../../stop_signal.ts";
+import { listenForStop } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printable } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
@@ -26,7 +26,7 @@ type SelectedFailedMessages = FailedMessageSelection & { readonly count: number 
 /** Retries failed messages. It fails if one of them cannot be retried. */
 export async function retry(invocation: Invocation<"all">): Promise<ExitCode> {
   const { output } = invocation;
-  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
   const selected = await selectFailedMessages(invocation, store);
   const { changed, gone, unreadable } = await runChangeWithProgress(invocation, {
@@ -43,7 +43,7 @@ export async function retry(invocation: Invocation<"all">): Promise<ExitCode> {
 /** Deletes failed messages, once the user has agreed. */
 export async function discard(invocation: Invocation<"all" | "yes">): Promise<ExitCode> {
   const { output } = invocation;
-  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
   const selected = await selectFailedMessages(invocation, store);
   const explanation =
@@ -94,7 +94,7 @@ async function runChangeWithProgress(
     work(options: RetryOrDiscardOptions): Promise<FailedMessageCounts>;
   },
 ): Promise<FailedMessageCounts> {
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   let done = 0;
   const handled = await withProgress(context.stderr, { unit: "messages", total }, (show) => {
     return work({ signal: stop.signal, onProgress: (messages) => show(done = messages) });

@@ -3,14 +3,14 @@
 import { describeAge } from "@raftkv/core/api";
 import {
   listQueues,
-  oldestWaiting,
   type QueueMessage,
   type QueueState,
   type QueueStore,
   readFailedMessagePage,
+  readOldestWaitingMessage,
 } from "@raftkv/denokv/queues/internal";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { printable } from "../../terminal/printable.ts";
@@ -23,7 +23,7 @@ const PAGE_MESSAGES = 1_000;
 /** Lists the queues that the token may read. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const { read: readable } = (await client.describeNode()).permissions;
   const queues = await listQueues(queueStoreOf(client), { readable, dateMs: Date.now() });
   const none = readable.includes("") ? "no queues" : "no queues that this token may read";
@@ -45,15 +45,15 @@ export async function show(
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
   const limit = parseCountFlag(flags, "limit") ?? LIMIT_DEFAULT;
-  await using client = connectFor(invocation);
+  await using client = openCommandClient(invocation);
   const store = queueStoreOf(client);
   const state = await requireQueue(store, database);
-  const oldest = await oldestWaiting(store, database, { dateMs: Date.now() });
+  const oldest = await readOldestWaitingMessage(store, database, { dateMs: Date.now() });
   const failedMessages = await readNewestFailedMessages(store, database, { limit });
   const paragraphs = [
     formatQueueTable([state]),
     ...oldest === null ? [] : [describeOldestReadyMessage(oldest)],
-    ...failedMessages.map(describeFailed),
+    ...failedMessages.map(describeFailedMessage),
   ];
   await output.result({
     json: { ...state, oldest, failedMessages },
@@ -102,7 +102,7 @@ function describeOldestReadyMessage({ timeMs, value }: QueueMessage): string {
   return `the oldest ready message has waited for ${describeAgeSince(timeMs)}\n  value: ${value}`;
 }
 
-function describeFailed({ id, timeMs, attempts, error, value }: QueueMessage): string {
+function describeFailedMessage({ id, timeMs, attempts, error, value }: QueueMessage): string {
   const when = timeMs === null ? "" : ` ${describeAgeSince(timeMs)} ago`;
   return [
     `${printable(id)}  failed${when}, after ${countWithNoun(attempts, "attempt")}`,

@@ -10,7 +10,11 @@ import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { describeDirectoryOwner, describeExpectedStart } from "../wal/dump_lines.ts";
-import { customMachineFailure, rebuildFrom, type RebuiltClusterData } from "./rebuild.ts";
+import {
+  buildInitialDataFromStorage,
+  customMachineFailure,
+  type RebuiltClusterData,
+} from "./rebuild.ts";
 import { countWithNoun } from "../../parse/units.ts";
 
 /** Explains the consequences, asks for confirmation, and recovers. */
@@ -37,7 +41,7 @@ export async function forceNewCluster(
         { ...settings, id },
         recoveredMembers(store.recovered) ?? [],
       );
-      rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
+      rebuilt = await buildInitialDataFromStorage(store, { clusterId, member, nowMs });
       return rebuilt.initialData;
     },
   });
@@ -77,7 +81,7 @@ function describeRecoveryRisks(report: DirectoryReport): string {
   ].join("\n");
 }
 
-interface Settings {
+interface RecoveryFlags {
   readonly directory: string;
   readonly id: NodeId | null;
   readonly url: string | null;
@@ -85,7 +89,7 @@ interface Settings {
 
 function parseRecoveryFlags(
   { flags }: Invocation<"force-new-cluster", "advertise" | "data" | "id">,
-): Settings {
+): RecoveryFlags {
   const directory = flags.get("data");
   const name = flags.get("id");
   const id = name === undefined ? null : parseNodeId(name);
@@ -108,7 +112,7 @@ function parseRecoveryFlags(
 
 /** Returns the member with the URL in its directory, unless `--advertise` gives one. */
 function memberWithResolvedUrl(
-  { id, url }: Settings & { id: NodeId },
+  { id, url }: RecoveryFlags & { id: NodeId },
   known: readonly Member[],
 ): Member {
   const address = url ?? known.find((member) => member.id === id)?.url;

@@ -36,7 +36,7 @@ export interface RebuiltClusterData {
  * log entries as committed. Some of them may never have been acknowledged, but without them
  * acknowledged writes could be lost.
  */
-export async function rebuildFrom(
+export async function buildInitialDataFromStorage(
   store: Storage,
   { clusterId, member, nowMs }: {
     readonly clusterId: string;

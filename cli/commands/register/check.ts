@@ -37,7 +37,7 @@ export function parseCheckUrl(text: string | undefined): URL | null {
  * Probes the URL every second until `end` is aborted. It marks the program as serving after each
  * success, and as not serving after three failures in a row.
  */
-export async function checkUntil(
+export async function runHealthCheckLoop(
   end: AbortSignal,
   { url, registeredKey, tell, wait = pause }: Check,
 ): Promise<void> {
@@ -73,7 +73,7 @@ async function probe(url: URL, signal: AbortSignal): Promise<void> {
     const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
     return (await Deno.connect({ hostname, port: Number(url.port), signal })).close();
   }
-  const status = await (url.protocol === "http:" ? httpStatus : httpsStatus)(url, signal);
+  const status = await (url.protocol === "http:" ? fetchHttpStatus : fetchHttpsStatus)(url, signal);
   if (status < 200 || status > 299) throw new Error(`The status is ${status}`);
 }
 
@@ -82,7 +82,7 @@ async function probe(url: URL, signal: AbortSignal): Promise<void> {
  * and with `directWay` it would put the whole URL in the request line, which Python's server takes
  * for a path.
  */
-function httpStatus(url: URL, signal: AbortSignal): Promise<number> {
+function fetchHttpStatus(url: URL, signal: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
     get(url, { agent: false, signal }, (response) => {
       resolve(response.statusCode ?? 0);
@@ -95,7 +95,7 @@ function httpStatus(url: URL, signal: AbortSignal): Promise<number> {
  * Returns the status of a GET request, using `fetch`, because `node:https` never frees the socket
  * of a refused connection.
  */
-async function httpsStatus(url: URL, signal: AbortSignal): Promise<number> {
+async function fetchHttpsStatus(url: URL, signal: AbortSignal): Promise<number> {
   using client = Deno.createHttpClient({});
   const response = await fetch(url, { client, redirect: "manual", signal });
   await response.body?.cancel();

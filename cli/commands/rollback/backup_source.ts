@@ -23,8 +23,8 @@ import {
 import { loadStoreBackup } from "../snapshot/backup_file.ts";
 import {
   allCorruptFailure,
-  BackupChecker,
   describeStores,
+  IntactBackupFinder,
   listBackupsByStore,
   requireNamedStore,
   severalStoresFailure,
@@ -48,7 +48,7 @@ export interface BackupSource {
  * A backup file to try. `others` lists the other stores with backups in its directory, and is empty
  * with `--store`.
  */
-interface Candidate {
+interface CandidateBackup {
   readonly from: string;
   readonly others: readonly StoreBackups[];
 }
@@ -59,7 +59,7 @@ interface Candidate {
  *
  * @throws {CommandFailure} if the history of every backup begins later
  */
-export async function backupSource(
+export async function loadPrefixFromBackup(
   { invocation, client }: {
     readonly invocation: Invocation<never, "store">;
     readonly client: Client;
@@ -73,7 +73,7 @@ export async function backupSource(
   const point = await resolveRelativeTime(client, when);
   const { clusterId, storeId = null } = await client.status();
   const running = { clusterId, storeId };
-  const checker = new BackupChecker(invocation);
+  const checker = new IntactBackupFinder(invocation);
   const name = invocation.flags.get("store");
   for await (
     const { from, others } of findCandidateBackups(path, { point, running, name, checker })
@@ -119,9 +119,9 @@ async function* findCandidateBackups(
     readonly running: StoreIdentity;
     /** The store that the operator has chosen. */
     readonly name: string | undefined;
-    readonly checker: BackupChecker;
+    readonly checker: IntactBackupFinder;
   },
-): AsyncGenerator<Candidate> {
+): AsyncGenerator<CandidateBackup> {
   const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
   if (found?.isDirectory !== true) {
     if (name !== undefined) {
@@ -155,7 +155,7 @@ async function* findCandidateBackups(
 async function* intactBackupsAround(
   point: AbsoluteRevisionOrTime,
   stores: readonly StoreBackups[],
-  checker: BackupChecker,
+  checker: IntactBackupFinder,
 ): AsyncGenerator<string> {
   const backups = stores.flatMap((store) => store.backups);
   const beforeCount = 1 +

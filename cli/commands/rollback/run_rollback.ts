@@ -10,7 +10,7 @@ import {
   type SkippedKey,
 } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { resolvePrefixArgument } from "../../parse/keys.ts";
@@ -22,7 +22,7 @@ import { withProgress } from "../../terminal/progress.ts";
 import { countRollbackTransactions, measureRollback } from "../../bulk/footprints.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { runInterruptible } from "../../bulk/interruptible.ts";
-import { NOT_ATOMIC_WARNING, reportChange } from "../../bulk/report.ts";
+import { NOT_ATOMIC_WARNING, reportChangeAndOfferUndo } from "../../bulk/report.ts";
 import { pasteableRollbackLine } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
@@ -58,7 +58,7 @@ export async function rollback(
 ): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   checkUsage(invocation, argument);
-  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
   const planned = await planOf(invocation, client, argument);
   const { prefix, target, plan } = planned;
   const { damaged, otherStores } = target;
@@ -97,7 +97,7 @@ export async function rollback(
     ...planned,
     mayResume,
   });
-  const { undoable } = await reportChange(invocation, {
+  const { undoable } = await reportChangeAndOfferUndo(invocation, {
     check,
     measured,
     rollbacks: [{ prefix, to: plan.revision, until: revision }],
@@ -173,7 +173,7 @@ async function planOf(
   const prefix = await resolvePrefixArgument(client, argument, { isWrite: true });
   const target: Target = path !== undefined
     ? await (await import("./backup_source.ts"))
-      .backupSource({ invocation, client }, { path, prefix, when })
+      .loadPrefixFromBackup({ invocation, client }, { path, prefix, when })
     : "revision" in when!
     ? when
     : await client.revisionAt(when!);

@@ -7,7 +7,7 @@ import { UsageError } from "../../failures.ts";
 const MEMORY_SHARE_VARIABLE = "RAFTKV_MEMORY_SHARE";
 
 /** The memory limits that the process has detected. */
-export interface FoundMemory {
+export interface ProcessAndMachineMemory {
   /** The memory limit of the process's cgroup, or else the machine's total memory. */
   readonly limitBytes: number;
   readonly machineBytes: number;
@@ -23,7 +23,7 @@ export interface FoundMemory {
  */
 export function memoryShareOf(
   { flags, context }: Pick<Invocation<never, "memory-share">, "flags" | "context">,
-  { limitBytes, machineBytes }: FoundMemory,
+  { limitBytes, machineBytes }: ProcessAndMachineMemory,
 ): number {
   const flag = flags.get("memory-share");
   const source = flag === undefined ? MEMORY_SHARE_VARIABLE : "--memory-share";
@@ -42,7 +42,7 @@ export function memoryShareOf(
 }
 
 /** Returns the memory of this process and its machine, as far as its permissions show them. */
-export async function findMemory(): Promise<FoundMemory> {
+export async function detectMemoryLimits(): Promise<ProcessAndMachineMemory> {
   const { readMemoryLimits } = await import("@raftkv/server/memory");
   const limitBytes = readMemoryLimits().memoryBytes;
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });

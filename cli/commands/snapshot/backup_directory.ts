@@ -88,7 +88,7 @@ export function severalStoresFailure(
 }
 
 /** Looks for intact backups, and reports each corrupt one that it skips. */
-export class BackupChecker {
+export class IntactBackupFinder {
   readonly #output: Invocation["output"];
   readonly #damaged: string[] = [];
 

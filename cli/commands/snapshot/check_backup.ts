@@ -58,7 +58,7 @@ export async function checkBackup(chunks: Chunks, options: CheckOptions): Promis
       start.push(new Uint8Array(value));
       reader.push(value);
     }
-    return await checkState(whole(), options);
+    return await readBackupToleratingNewerState(whole(), options);
   } catch (error) {
     if (!(error instanceof UnsupportedFormatError)) throw error;
     const summary = await checkDigest(whole(), options.name);
@@ -75,7 +75,10 @@ export function describeUndecodableParts({ kind, version }: NewerReleaseBackup):
     : `its header (format ${version}) and its state`;
 }
 
-async function checkState(chunks: Chunks, { name, sink }: CheckOptions): Promise<CheckedBackup> {
+async function readBackupToleratingNewerState(
+  chunks: Chunks,
+  { name, sink }: CheckOptions,
+): Promise<CheckedBackup> {
   let version: number | undefined;
   const unlessNewer = (decode: () => void) => {
     try {

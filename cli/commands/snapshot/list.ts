@@ -1,15 +1,15 @@
 // `raftkv snapshot list`: lists the scheduled backups in a directory.
 
-import { storeToRestore } from "@raftkv/core/identity/internal";
+import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity/internal";
 import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { textTable } from "../../terminal/table.ts";
 import {
   allCorruptFailure,
-  BackupChecker,
   describeStores,
   formatBackupTime,
+  IntactBackupFinder,
   listBackupsByStore,
   requireNamedStore,
   resolveBackupDirectory,
@@ -35,9 +35,9 @@ async function printLatest(
   invocation: Invocation,
   { directory, stores }: { readonly directory: string; readonly stores: readonly StoreBackups[] },
 ): Promise<void> {
-  const store = storeToRestore(stores);
+  const store = storeToRestoreIfOnlyOne(stores);
   if (store === null) throw severalStoresFailure(directory, stores);
-  const checker = new BackupChecker(invocation);
+  const checker = new IntactBackupFinder(invocation);
   const backup = await checker.firstIntact(store.backups.toReversed());
   if (backup === null) throw allCorruptFailure(directory);
   await invocation.output.result({

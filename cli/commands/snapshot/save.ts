@@ -5,7 +5,7 @@ import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { writeBackupFile } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
@@ -18,21 +18,21 @@ import {
   describeUndecodableParts,
 } from "./check_backup.ts";
 import { storeOrCustomMachineRestorer } from "./saved_machine.ts";
-import { stopSignal } from "../../stop_signal.ts";
+import { listenForStop } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation<"stale">, path: string): Promise<ExitCode> {
   const { output, context } = invocation;
   const target = await chooseBackupTarget(output.streams.strict.stdout, path);
-  await using client = connectFor(invocation, { isInOrder: true });
+  await using client = openCommandClient(invocation, { isInOrder: true });
   const isStale = invocation.flags.has("stale");
   const body = await client.backup(isStale ? { consistency: "stale" } : {}).catch((error) => {
     const lacksMajority = !isStale && error instanceof KvError &&
       NO_MAJORITY_ERROR_CODES.includes(error.code);
     const hint = lacksMajority ? "\nIf a majority is down, --stale saves what one node has." : "";
-    throw failure(`No node sent a backup: ${reasonOf(error)}${hint}`, "no_backup");
+    throw newCommandFailure(`No node sent a backup: ${reasonOf(error)}${hint}`, "no_backup");
   });
-  const backup = await receive(context, body, target);
+  const backup = await writeBackupWithProgress(context, body, target);
   const report = savedBackupReport(backup, target);
   const { text } = report;
   const json = { file: path, ...report.json };
@@ -146,7 +146,7 @@ function verify(chunks: Chunks, name: string): Promise<CheckedBackup> {
 }
 
 /** Writes the body to the target, with progress, until it ends or the program is asked to stop. */
-async function receive(
+async function writeBackupWithProgress(
   context: CliContext,
   body: ReadableStream<Uint8Array>,
   target: Target,
@@ -154,7 +154,7 @@ async function receive(
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
   let bytes = 0;
-  using stop = stopSignal(context);
+  using stop = listenForStop(context);
   const stoppable = body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), stop);
   async function* counted(): Chunks {
     for await (const chunk of withIdleTimeout(stoppable)) {
@@ -169,7 +169,7 @@ async function receive(
     return await target.write(counted());
   } catch (error) {
     if (!stop.signal.aborted) throw saveFailureOf(error, target);
-    throw failure(`Stopped after ${bytes} bytes; nothing was saved`, "interrupted");
+    throw newCommandFailure(`Stopped after ${bytes} bytes; nothing was saved`, "interrupted");
   } finally {
     await painter.clear();
   }
@@ -193,7 +193,7 @@ async function* withIdleTimeout(body: ReadableStream<Uint8Array>): AsyncGenerato
     for (;;) {
       const { promise: silence, reject } = Promise.withResolvers<never>();
       const timer = setTimeout(
-        () => reject(failure("The node stopped sending before the end", "timeout")),
+        () => reject(newCommandFailure("The node stopped sending before the end", "timeout")),
         IDLE_MS_MAX,
       );
       const { done, value } = await Promise.race([reader.read(), silence])
@@ -204,12 +204,12 @@ async function* withIdleTimeout(body: ReadableStream<Uint8Array>): AsyncGenerato
   } catch (error) {
     if (error instanceof CommandFailure) throw error;
     const reason = reasonOf(error);
-    throw failure(`The connection broke before the end: ${reason}`, "connection_broken");
+    throw newCommandFailure(`The connection broke before the end: ${reason}`, "connection_broken");
   } finally {
     await reader.cancel().catch(() => {});
   }
 }
 
-function failure(message: string, code: string): CommandFailure {
+function newCommandFailure(message: string, code: string): CommandFailure {
   return new CommandFailure(message, { code });
 }

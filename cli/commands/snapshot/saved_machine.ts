@@ -3,12 +3,12 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {
+  createMachineSnapshotRestorer,
   encodeMachineSnapshot,
   formatStateHash,
   isMachineSnapshot,
   MACHINE_MAGIC_BYTES,
   type MachineSnapshot,
-  machineSnapshotReader,
   VERSIONS,
 } from "@raftkv/core/internal";
 import type { StateRestorer } from "@raftkv/core/replica";
@@ -65,7 +65,7 @@ export class OpaqueMachineState {
   }
 
   verifier(): StateRestorer {
-    return machineSnapshotReader(() => {});
+    return createMachineSnapshotRestorer(() => {});
   }
 }
 
@@ -81,7 +81,7 @@ export function storeOrCustomMachineRestorer(
   let chosen: StateRestorer | null = null;
   const choose = () => {
     chosen = isMachineSnapshot(start)
-      ? machineSnapshotReader((snapshot) => onMachine(new OpaqueMachineState(snapshot)))
+      ? createMachineSnapshotRestorer((snapshot) => onMachine(new OpaqueMachineState(snapshot)))
       : store;
     chosen.push(start);
     return chosen;

@@ -4,29 +4,29 @@ import type { Client, RollbackChange, SkipReason } from "@raftkv/client";
 import { Batch, type BatchLimits, type RollbackWrite } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import type { Sink } from "../../context.ts";
-import { OPERATION_OVERHEAD_BYTES, sizeOfText } from "../../sources/stored_form.ts";
+import { OPERATION_OVERHEAD_BYTES, utf8ByteLength } from "../../sources/stored_form.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import type { Source } from "./source.ts";
 
 /** The source that a sync makes the prefix match, and whether it may delete keys to do so. */
-export interface SyncOptions {
+export interface SourceAndDeleteFlag {
   readonly source: Source;
   readonly mayDelete: boolean;
 }
 
 /** A key that differs from the source, and that the sync leaves alone. */
-export interface Skipped {
+export interface SkippedKeyAndReason {
   readonly key: string;
   readonly reason: SkipReason | "left_out";
 }
 
 /** The differences between a prefix and a source. */
-export interface SyncPlan extends SyncOptions {
+export interface SyncPlan extends SourceAndDeleteFlag {
   /** The revision at which the prefix was read. */
   readonly revision: number;
   /** The writes, in order of their keys. */
   readonly changes: readonly RollbackChange[];
-  readonly skipped: readonly Skipped[];
+  readonly skipped: readonly SkippedKeyAndReason[];
   /** The keys that the source lacks, and that stay only because `--delete` is not given. */
   readonly extra: readonly string[];
   /**
@@ -45,8 +45,8 @@ export const TRANSACTION_LIMITS: BatchLimits<RollbackWrite> = {
   itemsMax: LIMITS.commitOperationsMax,
   sizeMax: LIMITS.requestBytesMax,
   sizeOf: ({ key, past }) =>
-    OPERATION_OVERHEAD_BYTES + 2 * sizeOfText(JSON.stringify(key)) +
-    sizeOfText(past?.raw.json ?? ""),
+    OPERATION_OVERHEAD_BYTES + 2 * utf8ByteLength(JSON.stringify(key)) +
+    utf8ByteLength(past?.raw.json ?? ""),
 };
 
 /**
@@ -55,7 +55,7 @@ export const TRANSACTION_LIMITS: BatchLimits<RollbackWrite> = {
  * @param options `stderr` receives the progress.
  */
 export async function planSync(
-  { source, mayDelete }: SyncOptions,
+  { source, mayDelete }: SourceAndDeleteFlag,
   { client, stderr }: { readonly client: Client; readonly stderr: Sink },
 ): Promise<SyncPlan> {
   const { prefix, entries } = source;
@@ -71,7 +71,7 @@ export async function planSync(
   );
   const wanted = new Set(entries.map(({ key }) => key));
   const skippedFiles = plan.skipped.filter(({ key }) => wanted.has(key));
-  const spared: Skipped[] = [
+  const spared: SkippedKeyAndReason[] = [
     ...plan.skipped,
     ...Array.from(leftOut, (key) => ({ key, reason: "left_out" as const })),
   ];

@@ -12,7 +12,7 @@ import { emptyFolderWarning } from "./warnings.ts";
  * What a sync predicts before it writes: whether it would fail, what to warn about, and the order
  * of its writes.
  */
-export interface SyncPrediction {
+export interface PrecheckAndWriteOrder {
   /** The reason why the sync must not begin; null if it may. */
   readonly refusal: { readonly reason: string; readonly code: string } | null;
   readonly warnings: readonly string[];
@@ -29,10 +29,10 @@ const DELETES_FIRST_WARNING =
  * Checks a plan that has changes against the permissions, the quota and the history, and orders its
  * writes.
  */
-export async function predictSync(
+export async function precheckAndOrderWrites(
   plan: SyncPlan,
   { client, check }: { readonly client: Client; readonly check: UndoCheck },
-): Promise<SyncPrediction> {
+): Promise<PrecheckAndWriteOrder> {
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
   if (footprint !== null && plan.isAtomic) footprint.revisions = 1;

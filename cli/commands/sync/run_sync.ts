@@ -1,16 +1,16 @@
 // Plans a sync, shows it, and carries it out.
 
-import { reportChange } from "../../bulk/report.ts";
+import { reportChangeAndOfferUndo } from "../../bulk/report.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { asksToDelete, checkDeletionLimit } from "../../parse/deletion_flags.ts";
+import { checkDeletionLimit, parseDeleteFlag } from "../../parse/deletion_flags.ts";
 import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { canPrompt, confirm } from "../../terminal/confirm.ts";
-import { predictSync } from "./prediction.ts";
-import { planSync, splitPutsAndDeletions, type SyncOptions } from "./plan.ts";
+import { precheckAndOrderWrites } from "./prediction.ts";
+import { planSync, type SourceAndDeleteFlag, splitPutsAndDeletions } from "./plan.ts";
 import { describeSkipped, extraKeyWarnings, showPlan, unchangedKeysJsonOf } from "./show.ts";
 import { readSource } from "./source.ts";
 import { undoRevertsOthersWarning } from "./undo.ts";
@@ -25,13 +25,14 @@ type SyncInvocation = Invocation<
 export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const { flags, output, context: { stderr } } = invocation;
   const deletionsMax = parseCountFlag(flags, "max-delete") ?? Infinity;
-  const goal = await readSyncOptions(invocation);
-  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  const goal = await readSourceAndDeleteFlag(invocation);
+  await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
   const plan = await planSync(goal, { client, stderr });
   const shown = await showPlan(invocation, { client, plan });
-  const prediction = plan.changes.length === 0
-    ? null
-    : await predictSync(plan, { client, check: await UndoCheck.begin(invocation, client) });
+  const prediction = plan.changes.length === 0 ? null : await precheckAndOrderWrites(plan, {
+    client,
+    check: await UndoCheck.begin(invocation, client),
+  });
   const isDry = flags.has("dry-run") || flags.has("check");
   const warnings = [
     ...goal.source.warnings,
@@ -72,7 +73,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     warnings.push(late);
     await output.note(late);
   }
-  await reportChange(invocation, {
+  await reportChangeAndOfferUndo(invocation, {
     check,
     measured,
     rollbacks: [{ prefix: goal.source.prefix, to, until }],
@@ -88,9 +89,9 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function readSyncOptions(invocation: SyncInvocation): Promise<SyncOptions> {
+async function readSourceAndDeleteFlag(invocation: SyncInvocation): Promise<SourceAndDeleteFlag> {
   const { flags, positionals: [path = "", prefix = ""] } = invocation;
-  const mayDelete = asksToDelete(flags, prefix);
+  const mayDelete = parseDeleteFlag(flags, prefix);
   const source = await readSource(invocation, { path, prefix });
   if (mayDelete && source.entries.length === 0) {
     const message = `Cannot use --delete: "${path}" has no keys; raftkv del --prefix deletes all`;

@@ -9,7 +9,7 @@ import { formatNameList } from "../../terminal/names.ts";
 import { changedLinesOf } from "../../terminal/changed_lines.ts";
 import { differenceLines } from "../../terminal/difference.ts";
 import { printableKey } from "../../terminal/printable.ts";
-import type { Skipped, SyncPlan } from "./plan.ts";
+import type { SkippedKeyAndReason, SyncPlan } from "./plan.ts";
 
 const DIFF_SIGNS_BY_KIND = { create: ["+"], update: ["-", "+"], delete: ["-"] } as const;
 const SYNC_SKIP_REASONS = { ...SKIP_REASONS, left_out: "its file is hidden or excluded" };
@@ -55,7 +55,7 @@ export async function showPlan(
 }
 
 /** Returns the line of a key that the sync leaves alone. */
-export function describeSkipped({ key, reason }: Skipped): string {
+export function describeSkipped({ key, reason }: SkippedKeyAndReason): string {
   return `skip ${printableKey(key)}: ${SYNC_SKIP_REASONS[reason]}`;
 }
 

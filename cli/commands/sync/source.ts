@@ -30,7 +30,7 @@ export interface Source {
 /** The estimated memory that planning takes for each key, including garbage. */
 const PLAN_MEMORY_BYTES_PER_KEY = 800;
 
-type Contents = FolderContents & { readonly warnings: readonly string[] };
+type SourceContentsWithWarnings = FolderContents & { readonly warnings: readonly string[] };
 
 /**
  * Reads the whole source.
@@ -72,7 +72,10 @@ function toValidatedEntry(key: string, value: RawValue): PastEntry {
   throw new CommandFailure(message, { code: "bad_line" });
 }
 
-async function contentsOfFolder(path: string, isExcluded: IsExcluded): Promise<Contents> {
+async function contentsOfFolder(
+  path: string,
+  isExcluded: IsExcluded,
+): Promise<SourceContentsWithWarnings> {
   const { values, leftOut, empty } = readFolder(path, isExcluded);
   return { values, leftOut, empty, warnings: await yamlWarnings(values) };
 }
@@ -80,7 +83,7 @@ async function contentsOfFolder(path: string, isExcluded: IsExcluded): Promise<C
 async function contentsOfFile(
   { context, flags }: Invocation<never, "format">,
   { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
-): Promise<Contents> {
+): Promise<SourceContentsWithWarnings> {
   // Detection could take YAML with commas for CSV, and --delete would then delete the right keys.
   const given = parseFormatFlag(FORMATS, flags.get("format")) ??
     (isYamlName(path) ? "yaml" : undefined);

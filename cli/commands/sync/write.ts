@@ -23,7 +23,7 @@ import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { printableKey } from "../../terminal/printable.ts";
-import type { SyncPrediction } from "./prediction.ts";
+import type { PrecheckAndWriteOrder } from "./prediction.ts";
 import { planSync, type SyncPlan, TRANSACTION_LIMITS } from "./plan.ts";
 
 /** The result of a successful sync. */
@@ -62,7 +62,7 @@ export class SyncWriter {
    *
    * @throws {CommandFailure} if it stops early, or another writer keeps the prefix from being equal
    */
-  write(phases: SyncPrediction["phases"]): Promise<SyncResult> {
+  write(phases: PrecheckAndWriteOrder["phases"]): Promise<SyncResult> {
     return this.#plan.isAtomic ? this.#writeAtOnce() : this.#writeInParts(phases);
   }
 
@@ -90,7 +90,7 @@ export class SyncWriter {
     return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
   }
 
-  async #writeInParts(phases: SyncPrediction["phases"]): Promise<SyncResult> {
+  async #writeInParts(phases: PrecheckAndWriteOrder["phases"]): Promise<SyncResult> {
     const { source: { prefix }, changes: { length: total } } = this.#plan;
     // The undo must not reach back to what others wrote while a person read the plan.
     const { revision: to } = await this.#client.listKeys({ prefix, limit: 1 });

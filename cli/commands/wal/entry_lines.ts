@@ -33,7 +33,7 @@ const VALUE_CHARACTERS_MAX = 60;
  * for each other field.
  */
 function describeContent(content: JsonValue, isTerminal: boolean): string {
-  if (typeof content === "string") return quote(content);
+  if (typeof content === "string") return quoteAndTruncateIfNeeded(content);
   if (content === null || typeof content !== "object") return String(content);
   if (Array.isArray(content)) {
     return `[${content.map((each) => describeContent(each, isTerminal)).join("; ")}]`;
@@ -55,7 +55,7 @@ function describeField(field: JsonValue, isTerminal: boolean): string {
   return isNested ? `{${text}}` : text;
 }
 
-function quote(text: string): string {
+function quoteAndTruncateIfNeeded(text: string): string {
   if (/^[\w./:@-]{1,60}$/.test(text)) return text;
   const start = printable(JSON.stringify(text.slice(0, VALUE_CHARACTERS_MAX)));
   return text.length <= VALUE_CHARACTERS_MAX ? start : `${start}… (${text.length} characters)`;

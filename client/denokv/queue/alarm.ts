@@ -39,7 +39,7 @@ export class InterruptibleSleep {
 /**
  * The pause before a consumer repeats a request that has failed in spite of the client's own retries.
  */
-export const RETRY_MS = 500;
+export const CONSUMER_RETRY_PAUSE_MS = 500;
 
 /** Whether an error is transient, so that the request may succeed once the outage is over. */
 export function isTransient(error: unknown): boolean {

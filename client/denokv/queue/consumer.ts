@@ -12,7 +12,12 @@ import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
-import { InterruptibleSleep, isQuotaExceeded, isTransient, RETRY_MS } from "./alarm.ts";
+import {
+  CONSUMER_RETRY_PAUSE_MS,
+  InterruptibleSleep,
+  isQuotaExceeded,
+  isTransient,
+} from "./alarm.ts";
 import { mustBeClaimedAlone } from "./attempts.ts";
 import { DeliveryRunner } from "./deliveries.ts";
 import type { WaitingMessage } from "./delivery.ts";
@@ -28,9 +33,9 @@ import {
   queueFolderRange,
   remove,
   setMutation,
-  SIGNAL_KEY,
   splitDelayedRange,
   timeMsOf,
+  WAKE_CONSUMERS_KEY,
 } from "./layout.ts";
 import { WRITE_BYTES_MAX } from "./outbox.ts";
 import type { QueueWriter } from "./queue_writer.ts";
@@ -158,7 +163,9 @@ export class Consumer {
   }
 
   async #watch(): Promise<void> {
-    for await (const _ of this.#context.connection.watch([SIGNAL_KEY], this.#stopped.signal)) {
+    for await (
+      const _ of this.#context.connection.watch([WAKE_CONSUMERS_KEY], this.#stopped.signal)
+    ) {
       this.#isSignalled = true;
       this.#signalled.ring();
     }
@@ -179,7 +186,7 @@ export class Consumer {
         idleMs = await this.#claimNext();
       } catch (error) {
         if (!isTransient(error) && !isQuotaExceeded(error)) throw error;
-        await this.#pause.wait(RETRY_MS);
+        await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
         idleMs = 0;
       }
     }
@@ -293,7 +300,7 @@ export class Consumer {
     for (const each of waiting) deliveries.beginUnclaimed(each, () => left--);
     await this.#until(() => deliveries.running + deliveries.unwritten === 0);
     this.#lacksClaim = false;
-    if (left > 0) await this.#pause.wait(RETRY_MS);
+    if (left > 0) await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
   }
 
   async #until(holds: () => boolean): Promise<void> {

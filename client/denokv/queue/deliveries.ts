@@ -38,7 +38,7 @@ export interface DeliveryRunnerContext {
  * The result of one delivery. `excused` means that it did not succeed for a reason unrelated to the
  * message, such as a close or an outage, and so uses up no attempt.
  */
-type Result =
+type DeliveryResult =
   | { readonly kind: "handled" | "excused" }
   | { readonly kind: "failed"; readonly error: string };
 
@@ -91,7 +91,7 @@ export class DeliveryRunner {
     };
     for (const { entry, message, key } of messages) {
       const delivery = new Delivery(message);
-      const onResult = (result: Result) =>
+      const onResult = (result: DeliveryResult) =>
         void this.#write(async () => ({
           check: { key, versionstamp },
           mutations: [remove(key), ...await this.#mutationsAfter(entry, result)],
@@ -106,7 +106,7 @@ export class DeliveryRunner {
 
   /** Passes a message to the handler without claiming it, and deletes it if the handler succeeds. */
   beginUnclaimed({ entry, message }: WaitingMessage, onSuccess: () => void): void {
-    const onResult = ({ kind }: Result) => {
+    const onResult = ({ kind }: DeliveryResult) => {
       if (kind !== "handled") return;
       onSuccess();
       void this.#write(() => ({ mutations: [remove(entry.key)] }));
@@ -150,7 +150,7 @@ export class DeliveryRunner {
     delivery: Delivery,
     { message, claimed, onResult }: Pick<WaitingMessage, "message"> & {
       readonly claimed?: { readonly held: HeldClaim; readonly key: string };
-      readonly onResult: (result: Result) => void;
+      readonly onResult: (result: DeliveryResult) => void;
     },
   ): Promise<void> {
     const { handler, onError, onProgress, closing } = this.#context;
@@ -206,7 +206,7 @@ export class DeliveryRunner {
    * Returns the mutations that follow from a delivery's result: none after a success, and otherwise
    * those that requeue the message or store it as failed.
    */
-  async #mutationsAfter(entry: QueueEntry, result: Result): Promise<readonly Mutation[]> {
+  async #mutationsAfter(entry: QueueEntry, result: DeliveryResult): Promise<readonly Mutation[]> {
     const { writer } = this.#context;
     if (result.kind !== "failed") {
       return result.kind === "handled"

@@ -29,8 +29,8 @@ import {
   formatTimeKeyPart,
   QUEUE_ROOT_KEY_PART,
   type QueueKeyCategory,
-  SIGNAL_PART,
   UNREADABLE_ERROR_PREFIX,
+  WAKE_CONSUMERS_KEY_PART,
 } from "./names.ts";
 
 /** A message as it is stored. */
@@ -57,7 +57,7 @@ export interface Message {
 export type QueueEntry = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
 /** The key that every enqueue writes. Consumers watch it to learn of new messages. */
-export const SIGNAL_KEY: string = encodeKey([QUEUE_ROOT_KEY_PART, SIGNAL_PART]);
+export const WAKE_CONSUMERS_KEY: string = encodeKey([QUEUE_ROOT_KEY_PART, WAKE_CONSUMERS_KEY_PART]);
 /** The range that contains all keys of the queue. */
 export const QUEUE_RANGE: Bounds = rangeUnderPrefix(encodeKey([QUEUE_ROOT_KEY_PART]));
 

@@ -5,7 +5,7 @@
 export const QUEUE_ROOT_KEY_PART = "raftkv:queue";
 
 /** The second part of the signal key, which consumers watch to learn of new messages. */
-export const SIGNAL_PART = "signal";
+export const WAKE_CONSUMERS_KEY_PART = "signal";
 
 /** The second part of a queue's key, which gives the state of a message or marks a lease. */
 export type QueueKeyCategory = "ready" | "delayed" | "running" | "leases" | "failed";

@@ -10,7 +10,7 @@ import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
-import { InterruptibleSleep, isTransient, RETRY_MS } from "./alarm.ts";
+import { CONSUMER_RETRY_PAUSE_MS, InterruptibleSleep, isTransient } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
 export interface Change {
@@ -92,7 +92,7 @@ export class Outbox {
         if (this.#closing.aborted) {
           return [...batch, ...this.#waiting.splice(0)].forEach(({ reject }) => reject(error));
         }
-        await this.#pause.wait(RETRY_MS);
+        await this.#pause.wait(CONSUMER_RETRY_PAUSE_MS);
       }
     }
   }

@@ -3,11 +3,11 @@
 import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvEnqueueOptions } from "../deno_kv.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
-import { encodeQueueKey, type Message, setMutation, SIGNAL_KEY } from "./layout.ts";
+import { encodeQueueKey, type Message, setMutation, WAKE_CONSUMERS_KEY } from "./layout.ts";
 import { formatTimeKeyPart, type QueueKeyCategory } from "./names.ts";
 
 /** The mutation that wakes the consumers. Every write that adds a waiting message includes it. */
-export const WAKE_CONSUMERS_MUTATION: Mutation = setMutation(SIGNAL_KEY, {
+export const WAKE_CONSUMERS_MUTATION: Mutation = setMutation(WAKE_CONSUMERS_KEY, {
   data: new Uint8Array(),
   encoding: ENCODING.bytes,
 });

@@ -46,7 +46,7 @@ export function applyArithmetic(
   if (before === undefined) return operand;
   if (before === null) return typeMismatchFault("unsupported value type");
   const isBounded = min !== undefined || max !== undefined || clamps;
-  const sum = add(before, operand);
+  const sum = addIfTypesCompatible(before, operand);
   if (sum === null || (sum.type === "KvU64" && isBounded)) {
     return typeMismatchFault(`Cannot sum ${before.type} with ${operand.type}`);
   }
@@ -62,7 +62,7 @@ export function applyArithmetic(
  * Adds two numbers of the same type, or a `KvU64` and a bigint in its range. Returns null for other
  * combinations.
  */
-function add(a: Numeric, b: Numeric): Numeric | null {
+function addIfTypesCompatible(a: Numeric, b: Numeric): Numeric | null {
   if (a.type === "Number") {
     return b.type === "Number" ? { type: "Number", value: a.value + b.value } : null;
   }

@@ -43,7 +43,7 @@ export function executeAtomicWrite(
  * Dry run of an atomic write: returns why its mutations would be refused now. Null if they would
  * not, or if a check fails.
  */
-export function dryRunAtomicWrite(
+export function predictMutationFault(
   state: KvState,
   { checks, mutations }: AtomicWriteRequest,
 ): MutationFault | null {
@@ -134,14 +134,14 @@ class MutationPlan {
       this.#prefixKeyBytes += key.length;
       return fits();
     });
-    return fits() ? null : TOO_MANY_DELETED_KEYS;
+    return fits() ? null : TOO_MANY_DELETED_KEYS_FAULT;
   }
 }
 
 /** The latest time that a JavaScript `Date` can represent. */
 const DATE_MS_MAX = 8.64e15;
 
-const TOO_MANY_DELETED_KEYS: MutationFault = {
+const TOO_MANY_DELETED_KEYS_FAULT: MutationFault = {
   reason: "range_too_large",
   message: "The write would delete more than 4,096 keys, or 524,288 bytes of keys, by prefixes.",
 };

@@ -84,7 +84,11 @@ export function recordRevisionTime(state: KvState): void {
  * Records that the current revision changed `key`, and moves the version that it replaced or
  * deleted, if any, to the history.
  */
-export function archiveVersion(state: KvState, key: Key, record: StoredRecord | undefined): void {
+export function logChangeAndArchiveVersion(
+  state: KvState,
+  key: Key,
+  record: StoredRecord | undefined,
+): void {
   state.changes.add(state.revision, key);
   if (record === undefined) return;
   state.history.add({ record, endRevision: state.revision });
@@ -108,7 +112,7 @@ export function stateWithoutHistoryAt(state: KvState, revision: number): KvState
 }
 
 /** Makes all revisions before `revision` unreadable. */
-export function compact(state: KvState, revision: number): void {
+export function raiseCompactRevision(state: KvState, revision: number): void {
   state.compactRevision = revision;
   state.marks = state.marks.filter((mark) => mark.revision > revision);
 }
@@ -187,7 +191,7 @@ export function dueCompactionRevision(
  *
  * @param now `idleMs` is the time since the last entry.
  */
-export function watchRefreshRevisionOf(
+export function oldestRevisionFarFromCompaction(
   state: KvState,
   now: { readonly policy: RetentionPolicy; readonly idleMs: number; readonly quotaBytes: number },
 ): number {

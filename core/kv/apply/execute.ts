@@ -27,7 +27,7 @@ export interface LoggedRequest {
 }
 
 /** Decodes the payload of an entry. Returns null if it is not a valid command. */
-export function parseRequest(payload: Uint8Array): LoggedRequest | null {
+export function decodeCallerAndCommand(payload: Uint8Array): LoggedRequest | null {
   try {
     const { caller, encoded } = splitCaller(payload);
     return { caller, encoded, command: decodeCommand(encoded) };
@@ -56,7 +56,7 @@ export function executeIfAllowed(
     }
   }
   if (command.kind === "auth") auth.dropExpired(dateForTokenExpiryMs(state));
-  return executeOnce(state, request);
+  return executeOrReplayCached(state, request);
 }
 
 /**
@@ -83,7 +83,7 @@ export function isDuplicateOrExpired(
 }
 
 /** Executes a command, unless the store has a cached result for its request key. */
-function executeOnce(
+function executeOrReplayCached(
   state: KvState,
   { caller, command, encoded }: LoggedRequest,
 ): CommandResult {

@@ -3,7 +3,7 @@
 import type { QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaseCommand } from "../commands/command.ts";
 import type { EtcdLeaseGrantCommand } from "../etcd/commands.ts";
-import { archiveVersion } from "./compaction.ts";
+import { logChangeAndArchiveVersion } from "./compaction.ts";
 import type { Lease } from "../leases/lease.ts";
 import type { LeaseAnswer, RefusalReason } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
@@ -22,7 +22,7 @@ export function applyLeaseCommand(
   const { leases, clock } = state;
   if (command.kind === "lease_grant" || command.kind === "etcd_lease_grant") {
     if (leases.get(command.lease) !== undefined) return "lease_exists";
-    const lease = command.lease === 0 ? nextLeaseId(state) : command.lease;
+    const lease = command.lease === 0 ? allocateLeaseId(state) : command.lease;
     const { ttlMs } = command;
     const alias = "alias" in command ? { alias: command.alias } : {};
     leases.set({ id: lease, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: false, ...alias });
@@ -31,7 +31,7 @@ export function applyLeaseCommand(
   const lease = leases.get(command.lease);
   if (lease === undefined) return "lease_not_found";
   if (command.kind === "lease_revoke") {
-    const deleted = endLeases(state, [lease]);
+    const deleted = deleteLeasesAndTheirKeys(state, [lease]);
     return { kind: "lease_revoked", lease: lease.id, deleted, revision: state.revision };
   }
   // A renewed lease expires after its time to live, even if it had a fixed deadline before.
@@ -51,7 +51,7 @@ export function expireLeases(state: KvState): void {
   for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
     const lease = leases.first();
     if (lease === undefined || lease.expiresMs > clock.nowMs) return;
-    steps += 1 + endLeases(state, [lease]);
+    steps += 1 + deleteLeasesAndTheirKeys(state, [lease]);
   }
 }
 
@@ -64,12 +64,12 @@ export function deleteKeysPastDeadline(state: KvState, time: QuorumTime): void {
   for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
     const passed = state.leases.firstPastDeadline(time);
     if (passed.length === 0) return;
-    steps += passed.length + endLeases(state, passed);
+    steps += passed.length + deleteLeasesAndTheirKeys(state, passed);
   }
 }
 
 /** Returns an unused lease id. */
-export function nextLeaseId(state: KvState): number {
+export function allocateLeaseId(state: KvState): number {
   do state.leaseLast++; while (state.leases.get(state.leaseLast) !== undefined);
   return state.leaseLast;
 }
@@ -78,12 +78,12 @@ export function nextLeaseId(state: KvState): number {
  * Deletes leases and their keys, and returns the number of keys. The revision advances only if
  * there were any keys.
  */
-function endLeases(state: KvState, ended: readonly Lease[]): number {
+function deleteLeasesAndTheirKeys(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
   const keys = ended.flatMap((lease) => leases.end(lease));
   if (keys.length > 0) state.revision++;
   const found = keys.map((key) => records.get(key)!);
-  for (const record of found) archiveVersion(state, record.key, record);
+  for (const record of found) logChangeAndArchiveVersion(state, record.key, record);
   records.deleteAll(found);
   return keys.length;
 }

@@ -7,7 +7,7 @@ import type { KeyRange } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
 import type { NewRecord, StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
-import { archiveVersion } from "./compaction.ts";
+import { logChangeAndArchiveVersion } from "./compaction.ts";
 
 /** The lease id that means that a key has no lease. */
 export const NO_LEASE = 0;
@@ -123,7 +123,7 @@ export class RevisionWrites {
   finish(): void {
     const { leases } = this.#state;
     for (const { key, before, lease } of this.#changes) {
-      archiveVersion(this.#state, key, before);
+      logChangeAndArchiveVersion(this.#state, key, before);
       const leaseBefore = before?.lease ?? NO_LEASE;
       if (leaseBefore !== NO_LEASE && leaseBefore !== lease) leases.detach(leaseBefore, key);
       if (lease !== NO_LEASE) leases.attach(lease, key);

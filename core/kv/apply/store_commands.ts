@@ -8,7 +8,7 @@ import { smallestQuotaOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { compact, raiseWatchResumeFloor } from "./compaction.ts";
+import { raiseCompactRevision, raiseWatchResumeFloor } from "./compaction.ts";
 import { deleteKeysPastDeadline } from "./lease_commands.ts";
 
 /** Opens a session. */
@@ -24,7 +24,7 @@ export function openSession(state: KvState): CommandResult {
  * Executes a client's `compact` command. Refuses a revision that is in the future or already
  * compacted.
  */
-export function compactTo(state: KvState, compactRevision: number): CommandResult {
+export function executeClientCompaction(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;
   if (compactRevision > revision) {
     return { kind: "refused", reason: "future_revision", revision };
@@ -32,7 +32,7 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
   if (compactRevision <= state.compactRevision) {
     return { kind: "refused", reason: "compacted", revision: state.compactRevision };
   }
-  compact(state, compactRevision);
+  raiseCompactRevision(state, compactRevision);
   raiseWatchResumeFloor(state);
   return { kind: "compacted", compactRevision, revision };
 }
@@ -44,12 +44,15 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
 export function executeLeaderCompaction(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;
   const isDue = compactRevision > state.compactRevision && compactRevision <= revision;
-  if (isDue) compact(state, compactRevision);
+  if (isDue) raiseCompactRevision(state, compactRevision);
   return { kind: "maintained", revision };
 }
 
 /** Records the members' memory quotas, and evicts cached replies that exceed the resulting budget. */
-export function setQuotas(state: KvState, { quotas }: SetQuotasCommand): CommandResult {
+export function setQuotasAndTrimReplies(
+  state: KvState,
+  { quotas }: SetQuotasCommand,
+): CommandResult {
   state.quotas = quotas;
   trimReplies(state);
   return { kind: "maintained", revision: state.revision };
@@ -65,7 +68,10 @@ export function setStoreId(state: KvState, { id }: SetStoreIdCommand): CommandRe
 }
 
 /** Sets the date, and deletes the keys whose deadline has passed. */
-export function setTime(state: KvState, command: SetTimeCommand): CommandResult {
+export function setDateAndDeleteExpiredKeys(
+  state: KvState,
+  command: SetTimeCommand,
+): CommandResult {
   state.clock.set(command.timeMs);
   deleteKeysPastDeadline(state, command);
   return { kind: "maintained", revision: state.revision };

@@ -4,7 +4,7 @@ import { unreachable } from "../../assert.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { LIMITS } from "../../limits.ts";
 import { compareCostOf, evaluateCompare } from "./compare.ts";
-import { nextLeaseId } from "./lease_commands.ts";
+import { allocateLeaseId } from "./lease_commands.ts";
 import { NO_LEASE, RevisionWrites } from "./revision_writes.ts";
 import type { Key } from "../records/key.ts";
 import type { Lease } from "../leases/lease.ts";
@@ -173,7 +173,7 @@ class TxnExecution {
   ): number | RefusalReason {
     const { leases, clock, revision } = this.#state;
     if (ttlMs !== undefined) {
-      const id = nextLeaseId(this.#state);
+      const id = allocateLeaseId(this.#state);
       this.#implicitLeases ??= [];
       this.#implicitLeases.push(
         deadlineMs === undefined

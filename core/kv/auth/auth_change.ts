@@ -60,8 +60,8 @@ export function writeAuthChange(writer: ByteWriter, change: AuthChange): void {
   writer.u8(AUTH_CHANGE_KIND_TAGS.tagOf(change.kind));
   switch (change.kind) {
     case "settings":
-      writer.u8(SETTING_VALUES_BY_TAG.indexOf(change.enabled));
-      return writer.u8(SETTING_VALUES_BY_TAG.indexOf(change.audit));
+      writer.u8(OFF_ON_UNCHANGED_BY_TAG.indexOf(change.enabled));
+      return writer.u8(OFF_ON_UNCHANGED_BY_TAG.indexOf(change.audit));
     case "put_role":
       writer.byteString(change.role.name);
       writeAll(change.role.read);
@@ -91,11 +91,11 @@ export function readAuthChange(reader: ByteReader): AuthChange {
     case "settings":
       return {
         kind,
-        enabled: readOneOf(reader, SETTING_VALUES_BY_TAG),
-        audit: readOneOf(reader, SETTING_VALUES_BY_TAG),
+        enabled: readValueByIndexByte(reader, OFF_ON_UNCHANGED_BY_TAG),
+        audit: readValueByIndexByte(reader, OFF_ON_UNCHANGED_BY_TAG),
       };
     case "put_role": {
-      const rights = () => reader.list(1, () => readOneOf(reader, RIGHTS));
+      const rights = () => reader.list(1, () => readValueByIndexByte(reader, RIGHTS));
       return { kind, role: { name: text(), read: texts(), write: texts(), rights: rights() } };
     }
     case "create_token":
@@ -108,12 +108,12 @@ export function readAuthChange(reader: ByteReader): AuthChange {
   }
 }
 
-function readOneOf<T>(reader: ByteReader, values: readonly T[]): T {
+function readValueByIndexByte<T>(reader: ByteReader, values: readonly T[]): T {
   const value = values[reader.u8()];
   return value === undefined ? reader.fail("Access setting or right has an unknown code") : value;
 }
 
-const SETTING_VALUES_BY_TAG = [false, true, null];
+const OFF_ON_UNCHANGED_BY_TAG = [false, true, null];
 
 const AUTH_CHANGE_KIND_TAGS = new EnumCodec<AuthChange["kind"]>({
   settings: 1,

@@ -3,7 +3,7 @@
 import { RIGHTS } from "../../api/operations/access.ts";
 import type { RefusalReason } from "../commands/result.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import { type Author, AuthorTable } from "./author_table.ts";
 import type { AuthChange, AuthRole, AuthToken } from "./auth_change.ts";
 import { VOUCHED } from "./caller.ts";
@@ -214,7 +214,7 @@ class MemoryCountingMap<Item> extends Map<string, Item> {
 
   #sizeBytesOf(item: Item | undefined): number {
     if (item === undefined) return 0;
-    const { authItem, string } = OVERHEAD_BYTES;
+    const { authItem, string } = HEAP_OVERHEAD_BYTES_BY_ITEM;
     return authItem + this.#stringsOf(item).reduce((sum, { length }) => sum + string + length, 0);
   }
 }

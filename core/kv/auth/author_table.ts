@@ -1,6 +1,6 @@
 // The author of each key's last change.
 
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import type { Key } from "../records/key.ts";
 import { Tree } from "../records/tree.ts";
 
@@ -32,18 +32,18 @@ export class AuthorTable extends Tree<Author> {
   }
 
   override set(key: Key, author: Author): void {
-    this.#authorBytes += sizeBytesOf(author) - sizeBytesOf(this.get(key));
+    this.#authorBytes += authorMemoryBytesOf(author) - authorMemoryBytesOf(this.get(key));
     super.set(key, author);
   }
 
   override delete(key: Key): boolean {
-    this.#authorBytes -= sizeBytesOf(this.get(key));
+    this.#authorBytes -= authorMemoryBytesOf(this.get(key));
     return super.delete(key);
   }
 }
 
-function sizeBytesOf(author: Author | undefined): number {
+function authorMemoryBytesOf(author: Author | undefined): number {
   if (author === undefined) return 0;
   const { token, address, requestId } = author;
-  return OVERHEAD_BYTES.author + token.length + address.length + requestId.length;
+  return HEAP_OVERHEAD_BYTES_BY_ITEM.author + token.length + address.length + requestId.length;
 }

@@ -21,7 +21,7 @@ import {
   readValue,
   readValueEncoding,
   STORED_KEY_BYTES_MAX,
-  VALUE_ENCODINGS,
+  VALUE_ENCODING_TAGS,
 } from "../records/record.ts";
 import type { Relation } from "./operation.ts";
 import { RELATIONS } from "./operation_codec.ts";
@@ -98,13 +98,13 @@ export function writeAtomicWrite(
     writer.u8(MUTATION_KIND_TAGS.tagOf(mutation.kind));
     writer.byteString(mutation.key);
     if ("value" in mutation) {
-      writeEncoded(writer, mutation.value);
+      writeValueWithEncoding(writer, mutation.value);
       writer.varint(mutation.expireAtMs);
     } else if ("operand" in mutation) {
-      writeEncoded(writer, mutation.operand);
+      writeValueWithEncoding(writer, mutation.operand);
       for (const bound of [mutation.min, mutation.max]) {
         writer.flag(bound !== null);
-        if (bound !== null) writeEncoded(writer, bound);
+        if (bound !== null) writeValueWithEncoding(writer, bound);
       }
       writer.flag(mutation.clamps);
     }
@@ -123,9 +123,9 @@ export function readAtomicWrite(reader: ByteReader): AtomicWriteRequest {
 /** Returns an upper bound of the size of an encoded atomic write. */
 export function atomicWriteBytes({ checks, mutations }: AtomicWriteRequest): number {
   let size = 0;
-  for (const { key } of checks) size += ITEM_OVERHEAD_BYTES + key.length;
+  for (const { key } of checks) size += CHECK_OR_MUTATION_OVERHEAD_BYTES + key.length;
   for (const mutation of mutations) {
-    size += ITEM_OVERHEAD_BYTES + mutation.key.length;
+    size += CHECK_OR_MUTATION_OVERHEAD_BYTES + mutation.key.length;
     if ("value" in mutation) size += mutation.value.value.length;
     if (!("operand" in mutation)) continue;
     for (const each of [mutation.operand, mutation.min, mutation.max]) {
@@ -146,21 +146,21 @@ function readMutation(reader: ByteReader): KeyMutation {
     reader.fail("Mutation is of an unknown kind");
   const key = readKey(reader, KEY_BYTES_MAX);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
-  const value = readEncoded(reader);
+  const value = readValueWithEncoding(reader);
   if (kind === "set" || kind === "set_versionstamped") {
     return { kind, key, value, expireAtMs: reader.varint() };
   }
-  const min = reader.flag() ? readEncoded(reader) : null;
-  const max = reader.flag() ? readEncoded(reader) : null;
+  const min = reader.flag() ? readValueWithEncoding(reader) : null;
+  const max = reader.flag() ? readValueWithEncoding(reader) : null;
   return { kind, key, operand: value, min, max, clamps: reader.flag() };
 }
 
-function writeEncoded(writer: ByteWriter, { encoding, value }: EncodedValue): void {
-  writer.u8(VALUE_ENCODINGS.tagOf(encoding));
+function writeValueWithEncoding(writer: ByteWriter, { encoding, value }: EncodedValue): void {
+  writer.u8(VALUE_ENCODING_TAGS.tagOf(encoding));
   writer.bytes(value);
 }
 
-function readEncoded(reader: ByteReader): EncodedValue {
+function readValueWithEncoding(reader: ByteReader): EncodedValue {
   return { encoding: readValueEncoding(reader), value: readValue(reader) };
 }
 
@@ -170,7 +170,7 @@ function readEncoded(reader: ByteReader): EncodedValue {
  */
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 /** Upper bound of the encoded size of one check or mutation, not counting its key and values. */
-const ITEM_OVERHEAD_BYTES = 24;
+const CHECK_OR_MUTATION_OVERHEAD_BYTES = 24;
 const MUTATION_KIND_TAGS = new EnumCodec<KeyMutation["kind"]>({
   set: 1,
   set_versionstamped: 2,

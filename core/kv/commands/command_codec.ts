@@ -13,17 +13,17 @@ import { type Caller, callerBytesMaxOf, splitCaller, writeCaller } from "../auth
 import type { EtcdOperation } from "../etcd/txn.ts";
 import { atomicWriteBytes } from "./atomic_write.ts";
 import { type AuthCommand, type Command, requestKeyOf, type SetQuotasCommand } from "./command.ts";
-import { COMMANDS } from "./command_table.ts";
+import { COMMAND_DEFINITIONS } from "./command_table.ts";
 import { commandDefinitionByTag, commandDefinitionOf } from "./command_traits.ts";
 import type { Operation } from "./operation.ts";
 import { readRequestKey, writeRequestKey } from "./request_key.ts";
 
-const VERSION = 1;
+const COMMAND_FORMAT_VERSION = 1;
 /**
  * Buffer space for the header of a command and a few small fields. If it were too small, the writer
  * would have to grow its buffer and copy a large value again.
  */
-const HEADER_BYTES = 64 + LIMITS.idempotencyKeyBytesMax;
+const COMMAND_HEADER_BYTES_MAX = 64 + LIMITS.idempotencyKeyBytesMax;
 const OPERATION_HEADER_BYTES = 16;
 
 /**
@@ -34,19 +34,19 @@ const payloadSlab = new ByteSlab();
 
 /** Encodes a command. It checks no limits; {@linkcode decodeCommand} does. */
 export function encodeCommand(command: Command): Uint8Array {
-  return encodeRequest(command, null);
+  return encodeCallerAndCommand(command, null);
 }
 
 /**
  * Encodes a command as the payload of a log entry. If `caller` is not null, it is written before
  * the command.
  */
-export function encodeRequest(command: Command, caller: Caller | null): Uint8Array {
+export function encodeCallerAndCommand(command: Command, caller: Caller | null): Uint8Array {
   const row = commandDefinitionOf(command);
   const callerBytes = caller === null ? 0 : callerBytesMaxOf(caller);
   const writer = new ByteWriter(payloadSlab.reserve(callerBytes + estimateCommandBytes(command)));
   if (caller !== null) writeCaller(writer, caller);
-  writer.u8(VERSION);
+  writer.u8(COMMAND_FORMAT_VERSION);
   writer.u8(row.tag);
   writeRequestKey(writer, requestKeyOf(command));
   row.write(writer, command);
@@ -60,7 +60,7 @@ export function encodeRequest(command: Command, caller: Caller | null): Uint8Arr
  */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== VERSION) reader.fail("Command is of an unknown version");
+  if (reader.u8() !== COMMAND_FORMAT_VERSION) reader.fail("Command is of an unknown version");
   const row = commandDefinitionByTag(reader.u8()) ?? reader.fail("Command is of an unknown kind");
   const requestKey = readRequestKey(reader);
   if (requestKey.once !== undefined && !row.takesRequestKey) {
@@ -77,7 +77,9 @@ export function decodeCommand(bytes: Uint8Array): Command {
  */
 export function authChangeIn(payload: Uint8Array): AuthChange | null {
   const { encoded } = splitCaller(payload);
-  return encoded[1] === COMMANDS.auth.tag ? (decodeCommand(encoded) as AuthCommand).change : null;
+  return encoded[1] === COMMAND_DEFINITIONS.auth.tag
+    ? (decodeCommand(encoded) as AuthCommand).change
+    : null;
 }
 
 /**
@@ -86,12 +88,13 @@ export function authChangeIn(payload: Uint8Array): AuthChange | null {
  */
 export function decodeIfSetQuotas(payload: Uint8Array): SetQuotasCommand["quotas"] | null {
   // The leader's own commands have no caller.
-  const isQuotas = payload[0] === VERSION && payload[1] === COMMANDS.set_quotas.tag;
+  const isQuotas = payload[0] === COMMAND_FORMAT_VERSION &&
+    payload[1] === COMMAND_DEFINITIONS.set_quotas.tag;
   return isQuotas ? (decodeCommand(payload) as SetQuotasCommand).quotas : null;
 }
 
 function estimateCommandBytes(command: Command): number {
-  let size = HEADER_BYTES;
+  let size = COMMAND_HEADER_BYTES_MAX;
   if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
   if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
   for (const { start, end } of command.compares ?? []) {

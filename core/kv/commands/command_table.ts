@@ -15,7 +15,7 @@
 // 5. Run tests/core/kv/command_table_test.ts, and tests/sim/kv_run_test.ts, which compares the
 //    command with the model under faults.
 //
-// Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevision`.
+// Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevisionAndDropHistory`.
 // For a new operation within a transaction, add its kind to `operation.ts` and its version to
 // `part_versions.ts`. Then follow `increment` through the codecs, `apply/`, `authorize.ts` and the
 // model.
@@ -27,13 +27,13 @@ import { executeAtomicWrite } from "../apply/atomic_write.ts";
 import { applyLeaseCommand } from "../apply/lease_commands.ts";
 import {
   changeAuth,
-  compactTo,
+  executeClientCompaction,
   executeLeaderCompaction,
   openSession,
   raiseVersion,
-  setQuotas,
+  setDateAndDeleteExpiredKeys,
+  setQuotasAndTrimReplies,
   setStoreId,
-  setTime,
 } from "../apply/store_commands.ts";
 import { executeTxn } from "../apply/txn.ts";
 import { readAuthChange, writeAuthChange } from "../auth/auth_change.ts";
@@ -42,7 +42,7 @@ import { RAISED_REVISION_MAX } from "../etcd/commands.ts";
 import { executeEtcdCompaction } from "../etcd/compaction.ts";
 import { executeEtcdTxn } from "../etcd/execute_txn.ts";
 import { ETCD_LIMITS } from "../etcd/limits.ts";
-import { raiseRevision } from "../etcd/raise_revision.ts";
+import { raiseRevisionAndDropHistory } from "../etcd/raise_revision.ts";
 import { hasRange } from "../etcd/txn.ts";
 import { readEtcdTxn, writeEtcdTxn } from "../etcd/txn_codec.ts";
 import {
@@ -71,7 +71,7 @@ import { atomicWriteCost, AUTH_BYTES_COST_FACTOR, txnCost } from "./write_cost.t
 const COMPACTION_PERMISSION: Permission = { kind: "right", right: "compaction" };
 
 /** For each kind of command: how it is encoded, authorized, estimated and applied. */
-export const COMMANDS: CommandDefinitions<Command> = {
+export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   commit: {
     tag: 1,
     firstVersion: "first",
@@ -115,7 +115,7 @@ export const COMMANDS: CommandDefinitions<Command> = {
     growthBytes: () => 0,
     cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: (state, { revision }) => compactTo(state, revision),
+    apply: (state, { revision }) => executeClientCompaction(state, revision),
   },
   maintain: {
     tag: 4,
@@ -255,7 +255,7 @@ export const COMMANDS: CommandDefinitions<Command> = {
     growthBytes: () => 0,
     cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: setTime,
+    apply: setDateAndDeleteExpiredKeys,
   },
   set_quotas: {
     tag: 12,
@@ -269,7 +269,7 @@ export const COMMANDS: CommandDefinitions<Command> = {
     growthBytes: () => 0,
     cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: setQuotas,
+    apply: setQuotasAndTrimReplies,
   },
   etcd_txn: {
     tag: 13,
@@ -346,7 +346,7 @@ export const COMMANDS: CommandDefinitions<Command> = {
     growthBytes: () => 0,
     cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: (state, { revision }) => raiseRevision(state, revision),
+    apply: (state, { revision }) => raiseRevisionAndDropHistory(state, revision),
   },
   set_store_id: {
     tag: 17,

@@ -5,20 +5,20 @@ import type { KvReader } from "../mvcc/range.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import type { Command, LeaderCommand } from "./command.ts";
 import type { CommandDefinition } from "./command_row.ts";
-import { COMMANDS } from "./command_table.ts";
+import { COMMAND_DEFINITIONS } from "./command_table.ts";
 import { BYTES_PER_COST_UNIT } from "./write_cost.ts";
 
 const DEFINITIONS_BY_TAG: (CommandDefinition<Command> | undefined)[] = [];
-for (const row of Object.values(COMMANDS)) {
+for (const row of Object.values(COMMAND_DEFINITIONS)) {
   DEFINITIONS_BY_TAG[row.tag] = row as CommandDefinition<Command>;
 }
 
-/** Returns the row of `COMMANDS` for a command's kind. */
+/** Returns the row of `COMMAND_DEFINITIONS` for a command's kind. */
 export function commandDefinitionOf({ kind }: Command): CommandDefinition<Command> {
-  return COMMANDS[kind] as CommandDefinition<Command>;
+  return COMMAND_DEFINITIONS[kind] as CommandDefinition<Command>;
 }
 
-/** Returns the row of `COMMANDS` for a tag byte from the log, or undefined if the tag is unknown. */
+/** Returns the row of `COMMAND_DEFINITIONS` for a tag byte from the log, or undefined if the tag is unknown. */
 export function commandDefinitionByTag(tag: number): CommandDefinition<Command> | undefined {
   return DEFINITIONS_BY_TAG[tag];
 }

@@ -18,11 +18,13 @@ export const KV_DUPLICATE_DETECTOR: CommandCopies<CommandResult> = {
   hashOf(payload) {
     const once = decodeRequestKey(payload);
     if (once === undefined) return null;
-    if ("session" in once) return Math.imul(once.session, HASH_PRIME) + once.sequence & HASH_MASK;
+    if ("session" in once) {
+      return Math.imul(once.session, HASH_PRIME) + once.sequence & HASH_30_BIT_MASK;
+    }
     const { idempotencyKey: key } = once;
     let hash = 0;
     for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), HASH_PRIME);
-    return hash & HASH_MASK;
+    return hash & HASH_30_BIT_MASK;
   },
 
   isCopy(payload, first) {
@@ -52,4 +54,4 @@ const HASH_PRIME = 0x9e37_79b1;
  * Masks a hash to 30 bits: the largest integer that every JavaScript engine stores without a heap
  * allocation.
  */
-const HASH_MASK = 0x3fff_ffff;
+const HASH_30_BIT_MASK = 0x3fff_ffff;

@@ -22,7 +22,7 @@ import {
   readOptionalLeaseId,
   readValue,
   readValueEncoding,
-  VALUE_ENCODINGS,
+  VALUE_ENCODING_TAGS,
 } from "../records/record.ts";
 import { type TxnFault, validateTxn } from "./validate_txn.ts";
 
@@ -41,7 +41,7 @@ export function writeTxn(writer: ByteWriter, txn: TxnRequest): void {
 export function readValidTxn(reader: ByteReader): TxnRequest {
   const txn = readTxn(reader);
   const fault = validateTxn(txn);
-  if (fault !== null) reader.fail(FAULT_MESSAGES[fault]);
+  if (fault !== null) reader.fail(TXN_FAULT_MESSAGES[fault]);
   return txn;
 }
 
@@ -69,7 +69,7 @@ function readOperations(reader: ByteReader, depth: number): Operation[] {
 }
 
 function writeCompare(writer: ByteWriter, compare: Compare): void {
-  writeRange(writer, compare);
+  writeKeyRange(writer, compare);
   writer.u8(COMPARE_TARGET_TAGS.tagOf(compare.target));
   writer.u8(RELATIONS.tagOf(compare.relation));
   if (compare.target === "value") writer.bytes(compare.operand);
@@ -77,7 +77,7 @@ function writeCompare(writer: ByteWriter, compare: Compare): void {
 }
 
 function readCompare(reader: ByteReader): Compare {
-  const range = readRange(reader);
+  const range = readKeyRange(reader);
   const target = COMPARE_TARGET_TAGS.nameOf(reader.u8()) ??
     reader.fail("Target of a compare is unknown");
   const relation = RELATIONS.nameOf(reader.u8()) ?? reader.fail("Relation is unknown");
@@ -95,12 +95,12 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
       writer.byteString(operation.key);
       return writer.flag(operation.prevKv === true);
     case "delete_range":
-      writeRange(writer, operation);
+      writeKeyRange(writer, operation);
       return writer.flag(operation.prevKv === true);
     case "get":
       return writer.byteString(operation.key);
     case "range":
-      writeRange(writer, operation);
+      writeKeyRange(writer, operation);
       writer.varint(operation.limit);
       writer.flag(operation.descending);
       writer.flag(operation.keysOnly);
@@ -123,7 +123,7 @@ function readOperation(reader: ByteReader, depth: number): Operation {
     case "delete":
       return { kind, key: readKey(reader), ...readPrevKvFlag(reader) };
     case "delete_range":
-      return { kind, ...readRange(reader), ...readPrevKvFlag(reader) };
+      return { kind, ...readKeyRange(reader), ...readPrevKvFlag(reader) };
     case "get":
       return { kind, key: readKey(reader) };
     case "range":
@@ -140,7 +140,7 @@ function readOperation(reader: ByteReader, depth: number): Operation {
 function writePut(writer: ByteWriter, operation: PutOperation): void {
   const { key, encoding, value, prevKv, lease = 0, ttlMs = 0 } = operation;
   writer.byteString(key);
-  writer.u8(VALUE_ENCODINGS.tagOf(encoding));
+  writer.u8(VALUE_ENCODING_TAGS.tagOf(encoding));
   writer.bytes(value);
   writer.flag(prevKv === true);
   writer.varint(lease);
@@ -163,7 +163,7 @@ function readPut(reader: ByteReader): PutOperation {
 }
 
 function readRangeOperation(reader: ByteReader): RangeOperation {
-  const range = readRange(reader);
+  const range = readKeyRange(reader);
   const limit = reader.varint();
   if (limit < 1 || limit > LIMITS.listItemsMax) reader.fail("Limit of a range is out of bounds");
   return {
@@ -197,7 +197,7 @@ function readPrevKvFlag(reader: ByteReader): { readonly prevKv?: true } {
   return reader.flag() ? { prevKv: true } : EMPTY_OBJECT;
 }
 
-function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
+function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
   writer.byteString(start);
   writer.flag(end !== null);
   if (end !== null) writer.byteString(end);
@@ -206,7 +206,7 @@ function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
 /**
  * Reads a range. Its bounds may be empty, or one byte longer than a key, as `keyAfter` returns them.
  */
-function readRange(reader: ByteReader): KeyRange {
+function readKeyRange(reader: ByteReader): KeyRange {
   const start = reader.byteString(LIMITS.keyBytesMax + 1) as Key;
   const end = reader.flag() ? reader.byteString(LIMITS.keyBytesMax + 1) as Key : null;
   return { start, end };
@@ -239,7 +239,7 @@ export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
   ">": 4,
 });
 
-const FAULT_MESSAGES: Readonly<Record<TxnFault, string>> = {
+const TXN_FAULT_MESSAGES: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Transaction has too many operations",
   nested_too_deep: "Transaction is nested too deep",
   duplicate_key: "Transaction writes a key twice",

@@ -220,7 +220,7 @@ function refusalDependsOnState(reason: RefusalReason): boolean {
 /** Encodes a result. */
 export function encodeResult(result: CommandResult): Uint8Array {
   const writer = new ByteWriter(64);
-  writer.u8(VERSION);
+  writer.u8(RESULT_FORMAT_VERSION);
   writeResult(writer, result);
   return writer.finish();
 }
@@ -279,7 +279,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult): void {
  */
 export function decodeResult(bytes: Uint8Array): CommandResult {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== VERSION) reader.fail("Result is of an unknown version");
+  if (reader.u8() !== RESULT_FORMAT_VERSION) reader.fail("Result is of an unknown version");
   const result = readResult(reader);
   reader.end();
   return result;
@@ -344,7 +344,7 @@ function readLeaseGranted(reader: ByteReader): Omit<LeaseGranted, "kind"> {
   return { lease: reader.varint(), ttlMs: reader.varint(), revision: reader.varint() };
 }
 
-const VERSION = 1;
+const RESULT_FORMAT_VERSION = 1;
 const COMMITTED_TAG = 1;
 const REPLAYED_TAG = 2;
 const SESSION_OPENED_TAG = 3;

@@ -18,7 +18,7 @@ export type TxnFault = "too_many_operations" | "nested_too_deep" | "duplicate_ke
  */
 export function validateTxn(txn: TxnRequest): TxnFault | null {
   if (isSingleOperation(txn)) return null;
-  const { operations, compares, depth } = sizeOf(txn);
+  const { operations, compares, depth } = measureTxnCountsAndDepth(txn);
   if (depth > LIMITS.commitDepthMax) return "nested_too_deep";
   const isTooLarge = operations > LIMITS.commitOperationsMax ||
     compares > LIMITS.commitComparesMax;
@@ -31,7 +31,7 @@ export function validateTxn(txn: TxnRequest): TxnFault | null {
  * may overlap. Returns the first violation, or null if it is valid.
  */
 export function validateEtcdTxn(txn: EtcdTxn): TxnFault | null {
-  const { operations, compares, depth } = sizeOf(txn);
+  const { operations, compares, depth } = measureTxnCountsAndDepth(txn);
   if (depth > ETCD_LIMITS.depthMax) return "nested_too_deep";
   if (operations + compares > ETCD_LIMITS.operationsMax) return "too_many_operations";
   const isDuplicate = [txn.operations, txn.otherwise].some((branch) =>
@@ -56,19 +56,21 @@ function isSingleOperation({ compares, operations, otherwise }: TxnRequest): boo
     compares === undefined && otherwise === undefined;
 }
 
-interface TxnSize {
+interface TxnCountsAndDepth {
   readonly operations: number;
   readonly compares: number;
   readonly depth: number;
 }
 
-function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn): TxnSize {
+function measureTxnCountsAndDepth(
+  { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
+): TxnCountsAndDepth {
   const size = { operations: 0, compares: compares.length, depth: 1 };
   for (const branch of [operations, otherwise]) {
     size.operations += branch.length;
     for (const operation of branch) {
       if (operation.kind !== "commit") continue;
-      const nested = sizeOf(operation);
+      const nested = measureTxnCountsAndDepth(operation);
       size.operations += nested.operations;
       size.compares += nested.compares;
       size.depth = Math.max(size.depth, nested.depth + 1);
@@ -96,7 +98,7 @@ function collectBranchWrites(
 ): BranchWrites {
   const writes = { keys: new KeySet(), ranges: [], deletionsMayOverlap };
   for (const operation of operations) {
-    const duplicate = addWrites(writes, operation);
+    const duplicate = addWritesOrReturnDuplicate(writes, operation);
     if (duplicate !== null) return { ...writes, duplicate };
   }
   return { ...writes, duplicate: null };
@@ -108,7 +110,10 @@ type WriteSet = Omit<BranchWrites, "duplicate">;
  * Adds the keys that an operation writes to `writes`. Returns a key that was already written, or
  * null.
  */
-function addWrites(writes: WriteSet, operation: Operation | EtcdOperation): Key | null {
+function addWritesOrReturnDuplicate(
+  writes: WriteSet,
+  operation: Operation | EtcdOperation,
+): Key | null {
   switch (operation.kind) {
     case "put":
     case "delete":
@@ -150,7 +155,7 @@ function addRangeOrReturnDuplicate(writes: WriteSet, range: KeyRange): Key | nul
 }
 
 function isUnwritten({ keys, ranges }: WriteSet, key: Key): boolean {
-  return !keys.has(key) && !ranges.some((range) => contains(range, key));
+  return !keys.has(key) && !ranges.some((range) => rangeContainsKey(range, key));
 }
 
 /** Returns a key of the range that is written already, or null. */
@@ -158,15 +163,15 @@ function findWrittenKeyInRange(
   { keys, ranges, deletionsMayOverlap }: WriteSet,
   range: KeyRange,
 ): Key | null {
-  const other = deletionsMayOverlap ? undefined : ranges.find((each) => overlap(each, range));
+  const other = deletionsMayOverlap ? undefined : ranges.find((each) => rangesOverlap(each, range));
   if (other !== undefined) return other.start > range.start ? other.start : range.start;
-  return keys.keys().find((key) => contains(range, key)) ?? null;
+  return keys.keys().find((key) => rangeContainsKey(range, key)) ?? null;
 }
 
-function contains({ start, end }: KeyRange, key: Key): boolean {
+function rangeContainsKey({ start, end }: KeyRange, key: Key): boolean {
   return key >= start && (end === null || key < end);
 }
 
-function overlap(a: KeyRange, b: KeyRange): boolean {
+function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
   return (b.end === null || a.start < b.end) && (a.end === null || b.start < a.end);
 }

@@ -29,7 +29,7 @@ const RESPONSE_BYTES_COST_FACTOR = 3;
  */
 export const AUTH_BYTES_COST_FACTOR = 8;
 /** The number of records that are sampled to estimate the size of each record in a range. */
-const SAMPLE_RECORDS = 4;
+const RECORDS_SAMPLED_PER_RANGE = 4;
 
 /** Returns the cost of the checks and mutations of a write of Deno KV. */
 export function atomicWriteCost(
@@ -110,7 +110,13 @@ function keyReadCost(store: KvReader, key: Key): number {
 
 /** Returns the cost of returning one record of a range. */
 function costPerReturnedRecord(store: KvReader, { start, end }: KeyRange): number {
-  const sample = { start, end, asViews: true, limit: SAMPLE_RECORDS, bytesMax: Infinity };
+  const sample = {
+    start,
+    end,
+    asViews: true,
+    limit: RECORDS_SAMPLED_PER_RANGE,
+    bytesMax: Infinity,
+  };
   const sizes = store.range(sample).records.map(({ key, value }) => key.length + value.length);
   return 1 + RESPONSE_BYTES_COST_FACTOR * Math.max(0, ...sizes) / BYTES_PER_COST_UNIT;
 }

@@ -28,9 +28,9 @@ export interface ChosenBranches {
  * A chosen branch of a transaction. Each part is a nested branch, or the index of an operation in
  * the flattened list.
  */
-interface Branch {
+interface ChosenBranchTree {
   readonly succeeded: boolean;
-  readonly parts: readonly (Branch | number)[];
+  readonly parts: readonly (ChosenBranchTree | number)[];
 }
 
 /** Evaluates the comparisons of a transaction, and of the nested ones that they lead to. */
@@ -65,10 +65,10 @@ function* chooseBranch(
   reader: EtcdReader,
   txn: EtcdTxn,
   chosen: NonNestedOperation[],
-): Steps<Branch> {
+): Steps<ChosenBranchTree> {
   let succeeded = true;
   for (const compare of txn.compares) succeeded &&= yield* evaluateEtcdCompare(reader, compare);
-  const parts: (Branch | number)[] = [];
+  const parts: (ChosenBranchTree | number)[] = [];
   for (const operation of succeeded ? txn.operations : txn.otherwise) {
     if (operation.kind === "commit") parts.push(yield* chooseBranch(reader, operation, chosen));
     else parts.push(chosen.push(operation) - 1);
@@ -77,7 +77,7 @@ function* chooseBranch(
 }
 
 function buildBranchResult(
-  { succeeded, parts }: Branch,
+  { succeeded, parts }: ChosenBranchTree,
   all: readonly OperationResult[],
 ): NestedResult {
   const results = parts.map((part) =>

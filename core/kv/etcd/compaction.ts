@@ -2,7 +2,7 @@
 // store needs the previous revision to compute them. So it compacts to one revision less than was
 // asked for, and records the requested one in `etcdCompactRevision`.
 
-import { compact, raiseWatchResumeFloor } from "../apply/compaction.ts";
+import { raiseCompactRevision, raiseWatchResumeFloor } from "../apply/compaction.ts";
 import type { CommandResult } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 
@@ -20,7 +20,7 @@ export function executeEtcdCompaction(state: KvState, target: number): CommandRe
     return { kind: "refused", reason: "compacted", revision: compactRevision };
   }
   state.etcdCompactRevision = target;
-  if (target - 1 > state.compactRevision) compact(state, target - 1);
+  if (target - 1 > state.compactRevision) raiseCompactRevision(state, target - 1);
   raiseWatchResumeFloor(state);
   return { kind: "compacted", compactRevision: target, revision };
 }

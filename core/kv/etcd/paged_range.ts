@@ -49,9 +49,10 @@ export function createPagedRangeReader(
       const counted = yield* readEtcdRange(reader, { ...range, countOnly: true });
       const { count } = counted;
       if (count > left) {
-        const more = count > limit && (yield* exceedsLimit(reader, range));
+        const more = count > limit && (yield* hasMoreMatchesThanLimit(reader, range));
         const isSorted = range.sortTarget !== "key";
-        const read = () => isSorted ? sorter.pages(reader, range) : pagesByKey(reader, range);
+        const read = () =>
+          isSorted ? sorter.pages(reader, range) : filteredPagesInKeyOrder(reader, range);
         const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
         return { ...counted, more, pages: { read, heldCount } };
       }
@@ -66,17 +67,26 @@ export function createPagedRangeReader(
  * Whether more than `range.limit` records pass the range's filter. The caller has checked that the
  * range has more keys than that.
  */
-function* exceedsLimit(reader: EtcdReader, range: EtcdRange): Steps<boolean> {
+function* hasMoreMatchesThanLimit(reader: EtcdReader, range: EtcdRange): Steps<boolean> {
   if (range.filter === null) return true;
   let count = 0;
-  for (const page of pagesByKey(reader, { ...range, keysOnly: true, limit: range.limit + 1 })) {
+  for (
+    const page of filteredPagesInKeyOrder(reader, {
+      ...range,
+      keysOnly: true,
+      limit: range.limit + 1,
+    })
+  ) {
     count += page.length;
     yield PAGE_KEYS;
   }
   return count > range.limit;
 }
 
-function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
+function* filteredPagesInKeyOrder(
+  reader: EtcdReader,
+  range: EtcdRange,
+): Generator<readonly KvRecord[]> {
   const { start, end, keysOnly, filter } = range;
   let left = range.limit || Infinity;
   const pages = pagesOf(reader, {

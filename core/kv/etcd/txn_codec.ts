@@ -24,7 +24,7 @@ import {
   readValue,
   readValueEncoding,
   STORED_KEY_BYTES_MAX,
-  VALUE_ENCODINGS,
+  VALUE_ENCODING_TAGS,
 } from "../records/record.ts";
 import { toNumberIfSafe } from "./lease_id.ts";
 import { ETCD_LIMITS } from "./limits.ts";
@@ -78,7 +78,7 @@ function writeOperation(writer: ByteWriter, operation: EtcdOperation): void {
       writeKeyRange(writer, operation);
       return writer.flag(operation.prevKv === true);
     case "range":
-      return writeRange(writer, operation);
+      return writeRangeOperation(writer, operation);
     case "commit":
       return writeEtcdTxn(writer, operation);
   }
@@ -95,7 +95,7 @@ function readOperation(reader: ByteReader, depth: number): EtcdOperation {
       return reader.flag() ? { kind, start, end, prevKv: true } : { kind, start, end };
     }
     case "range":
-      return readRange(reader);
+      return readRangeOperation(reader);
     case "commit":
       return { kind, ...readEtcdTxn(reader, depth + 1) };
   }
@@ -103,7 +103,7 @@ function readOperation(reader: ByteReader, depth: number): EtcdOperation {
 
 function writePut(writer: ByteWriter, put: EtcdPut): void {
   writer.byteString(put.key);
-  writer.u8(VALUE_ENCODINGS.tagOf(put.encoding));
+  writer.u8(VALUE_ENCODING_TAGS.tagOf(put.encoding));
   writer.bytes(put.value);
   writer.varint(put.lease);
   writer.flag(put.prevKv);
@@ -124,13 +124,13 @@ function readPut(reader: ByteReader): EtcdPut {
   };
 }
 
-function writeRange(writer: ByteWriter, range: EtcdRange): void {
+function writeRangeOperation(writer: ByteWriter, range: EtcdRange): void {
   const { filter } = range;
   writeKeyRange(writer, range);
   writer.varint(range.revision);
   writer.varint(range.limit);
-  writer.u8(SORT_TARGETS.tagOf(range.sortTarget));
-  writer.u8(SORT_ORDERS.tagOf(range.sortOrder));
+  writer.u8(SORT_TARGET_TAGS.tagOf(range.sortTarget));
+  writer.u8(SORT_ORDER_TAGS.tagOf(range.sortOrder));
   writer.flag(range.keysOnly);
   writer.flag(range.countOnly);
   writer.flag(filter !== null);
@@ -140,7 +140,7 @@ function writeRange(writer: ByteWriter, range: EtcdRange): void {
   }
 }
 
-function readRange(reader: ByteReader): EtcdRange {
+function readRangeOperation(reader: ByteReader): EtcdRange {
   const { start, end } = readKeyRange(reader);
   return {
     kind: "range",
@@ -148,8 +148,8 @@ function readRange(reader: ByteReader): EtcdRange {
     end,
     revision: reader.varint(),
     limit: reader.varint(),
-    sortTarget: SORT_TARGETS.nameOf(reader.u8()) ?? reader.fail("Target of a sort is unknown"),
-    sortOrder: SORT_ORDERS.nameOf(reader.u8()) ?? reader.fail("Order of a sort is unknown"),
+    sortTarget: SORT_TARGET_TAGS.nameOf(reader.u8()) ?? reader.fail("Target of a sort is unknown"),
+    sortOrder: SORT_ORDER_TAGS.nameOf(reader.u8()) ?? reader.fail("Order of a sort is unknown"),
     keysOnly: reader.flag(),
     countOnly: reader.flag(),
     filter: !reader.flag() ? null : {
@@ -198,7 +198,7 @@ const COMPARE_TARGET_TAGS = new EnumCodec<EtcdCompare["target"]>({
   lease: 5,
 });
 
-const SORT_TARGETS = new EnumCodec<EtcdRange["sortTarget"]>({
+const SORT_TARGET_TAGS = new EnumCodec<EtcdRange["sortTarget"]>({
   key: 1,
   version: 2,
   create: 3,
@@ -206,4 +206,4 @@ const SORT_TARGETS = new EnumCodec<EtcdRange["sortTarget"]>({
   value: 5,
 });
 
-const SORT_ORDERS = new EnumCodec<EtcdRange["sortOrder"]>({ none: 1, ascend: 2, descend: 3 });
+const SORT_ORDER_TAGS = new EnumCodec<EtcdRange["sortOrder"]>({ none: 1, ascend: 2, descend: 3 });

@@ -21,7 +21,7 @@ import type { LeaderTime } from "../../replica/state_machine.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 
 /** How far the store's date may drift from the clocks of a quorum before the leader sets it again. */
-const DRIFT_MS_MAX = 2_000;
+const DATE_DRIFT_FROM_QUORUM_MS_MAX = 2_000;
 
 /**
  * A leader's timestamp is used as the date if it is within this distance of the date that a
@@ -72,11 +72,12 @@ export class ReplicatedClock {
   }
 
   /**
-   * Whether the date has been set, and at `now` would be within `DRIFT_MS_MAX` of `timeMs`, the
+   * Whether the date has been set, and at `now` would be within `DATE_DRIFT_FROM_QUORUM_MS_MAX` of `timeMs`, the
    * time of a quorum's clocks.
    */
   agreesWith(timeMs: number, now: LeaderTime): boolean {
-    return Math.abs((this.#dateAt(this.at(now)) ?? Infinity) - timeMs) <= DRIFT_MS_MAX;
+    return Math.abs((this.#dateAt(this.at(now)) ?? Infinity) - timeMs) <=
+      DATE_DRIFT_FROM_QUORUM_MS_MAX;
   }
 
   #dateAt(nowMs: number): number | null {

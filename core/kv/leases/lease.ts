@@ -8,7 +8,7 @@ import type { QuorumTime } from "../../replica/state_machine.ts";
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 
 /** A lease. Immutable. */
 export interface Lease {
@@ -67,8 +67,8 @@ export class LeaseTable implements LeaseReader {
    */
   get memoryBytes(): number {
     return this.#byId.memoryBytes + this.#byExpiry.memoryBytes + this.#byDeadline.memoryBytes +
-      2 * this.#keys.memoryBytes + this.size * OVERHEAD_BYTES.lease +
-      this.#keyBytes.size * OVERHEAD_BYTES.leaseCount;
+      2 * this.#keys.memoryBytes + this.size * HEAP_OVERHEAD_BYTES_BY_ITEM.lease +
+      this.#keyBytes.size * HEAP_OVERHEAD_BYTES_BY_ITEM.leaseCount;
   }
 
   /** Returns the lease with this id, or undefined. */
@@ -284,8 +284,8 @@ function attachedKeyIndexKey(id: number, key: Key): Key {
 
 /** Returns an integer from 0 to 2^53 - 1 as 8 characters below 0x80, which sort like the integers. */
 function toSortableString(value: number): string {
-  const high = Math.floor(value / TWO_28);
-  const low = value % TWO_28;
+  const high = Math.floor(value / TWO_POW_28);
+  const low = value % TWO_POW_28;
   return String.fromCharCode(
     (high >>> 21) & 0x7f,
     (high >>> 14) & 0x7f,
@@ -298,4 +298,4 @@ function toSortableString(value: number): string {
   );
 }
 
-const TWO_28 = 0x1000_0000;
+const TWO_POW_28 = 0x1000_0000;

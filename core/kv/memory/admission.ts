@@ -2,7 +2,7 @@
 // the command.
 
 import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
-import { isDuplicateOrExpired, parseRequest } from "../apply/execute.ts";
+import { decodeCallerAndCommand, isDuplicateOrExpired } from "../apply/execute.ts";
 import { growthBytesOf } from "../commands/command_traits.ts";
 import type { KvState } from "../state.ts";
 import { GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
@@ -31,7 +31,7 @@ export function checkMemoryAdmission(
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
   const roughBytes = payload.length * GROWTH_PER_PAYLOAD_BYTE;
   if (roughBytes * SKIP_DECODING_HEADROOM_FACTOR < leftBytes) return roughBytes;
-  const command = parseRequest(payload)?.command;
+  const command = decodeCallerAndCommand(payload)?.command;
   const growthBytes = command === undefined ? 0 : growthBytesOf(command);
   if (command === undefined || growthBytes === 0 || leftBytes > 0) return growthBytes;
   if (isDuplicateOrExpired(state, command)) return 0;

@@ -5,7 +5,7 @@ import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
 import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { Key } from "../records/key.ts";
-import { OVERHEAD_BYTES } from "./overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
 
 /**
  * How many times the bytes of a written key may be counted: in the record, the index, the history,
@@ -41,7 +41,7 @@ export function authChangeGrowthOf(change: AuthChange): number {
   if (change.kind !== "put_role") return 0;
   const { read, write } = change.role;
   return WRITE_OVERHEAD_BYTES +
-    sumOf([...read, ...write], ({ length }) => length + OVERHEAD_BYTES.string);
+    sumOf([...read, ...write], ({ length }) => length + HEAP_OVERHEAD_BYTES_BY_ITEM.string);
 }
 
 /** Returns an upper bound of the memory that a transaction adds, whichever branch runs. */

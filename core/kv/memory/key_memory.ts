@@ -1,7 +1,7 @@
 // Estimates how much of the memory quota one key uses, from the record that a read returns.
 
 import type { KvRecord } from "../records/record.ts";
-import { OVERHEAD_BYTES } from "./overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
 
 /** The typical size of an encoded record's metadata: lengths, revisions and version. */
 const RECORD_HEADER_BYTES = 14;
@@ -9,8 +9,8 @@ const RECORD_HEADER_BYTES = 14;
 const LEASE_MEMORY_BYTES = 350;
 
 /** Estimates the memory of a record, including its entry in the index. */
-export function recordBytesOf(keyBytes: number, valueBytes: number): number {
-  return 2 * keyBytes + valueBytes + RECORD_HEADER_BYTES + OVERHEAD_BYTES.treeKey;
+export function estimateIndexedRecordBytes(keyBytes: number, valueBytes: number): number {
+  return 2 * keyBytes + valueBytes + RECORD_HEADER_BYTES + HEAP_OVERHEAD_BYTES_BY_ITEM.treeKey;
 }
 
 /**
@@ -19,5 +19,5 @@ export function recordBytesOf(keyBytes: number, valueBytes: number): number {
  */
 export function memoryBytesOf({ key, value, lease }: KvRecord): number {
   const leaseBytes = lease === undefined ? 0 : 2 * key.length + LEASE_MEMORY_BYTES;
-  return recordBytesOf(key.length, value.length) + leaseBytes;
+  return estimateIndexedRecordBytes(key.length, value.length) + leaseBytes;
 }

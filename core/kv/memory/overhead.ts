@@ -5,7 +5,7 @@
  * The heap overhead in bytes of each kind of item, on a 64-bit machine. The figures for sessions
  * and replies decide which ones are evicted, so changing them needs a new version of the state.
  */
-export const OVERHEAD_BYTES = {
+export const HEAP_OVERHEAD_BYTES_BY_ITEM = {
   /** The header and padding of a string, and a reference to it. */
   string: 32,
   /** A key in a tree: its string, its slot, and the unused part of its node. */

@@ -2,8 +2,8 @@
 // mirrors `dueCompactionRevision` and `memoryUsageOf`, but uses only the figures that `/v1/node` reports.
 
 import type { TypeOf } from "../../api/shape.ts";
-import { recordBytesOf } from "./key_memory.ts";
-import { OVERHEAD_BYTES } from "./overhead.ts";
+import { estimateIndexedRecordBytes } from "./key_memory.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
 import { freeBytesOf, historyBytesMaxOf } from "./quota.ts";
 import type { MemoryUsage } from "./usage.ts";
 
@@ -14,7 +14,7 @@ export interface HistorySizeAndLimits extends Pick<TypeOf<"HistoryRoom">, "reten
 }
 
 /** Adds up how a planned set of writes would change the store's memory use and number of revisions. */
-export class MemoryFootprint {
+export class PlannedWritesFootprint {
   /** The number of revisions that the writes add. */
   revisions = 0;
   /** The growth of the history in bytes, without the fixed overhead of each revision. */
@@ -27,9 +27,9 @@ export class MemoryFootprint {
    * key does not exist then.
    */
   add(keyBytes: number, values: { readonly before: number | null; readonly after: number | null }) {
-    const { string, versionList, version } = OVERHEAD_BYTES;
+    const { string, versionList, version } = HEAP_OVERHEAD_BYTES_BY_ITEM;
     const sizeOf = (valueBytes: number | null) =>
-      valueBytes === null ? 0 : recordBytesOf(keyBytes, valueBytes);
+      valueBytes === null ? 0 : estimateIndexedRecordBytes(keyBytes, valueBytes);
     this.liveBytes += sizeOf(values.after) - sizeOf(values.before);
     this.historyBytes += keyBytes + string;
     if (values.before !== null) this.historyBytes += sizeOf(values.before) + versionList + version;
@@ -37,7 +37,8 @@ export class MemoryFootprint {
 }
 
 /** The fixed memory of one revision: its slot in the change log, and its date. */
-const REVISION_BYTES = OVERHEAD_BYTES.revision + Float64Array.BYTES_PER_ELEMENT;
+const REVISION_OVERHEAD_BYTES = HEAP_OVERHEAD_BYTES_BY_ITEM.revision +
+  Float64Array.BYTES_PER_ELEMENT;
 
 /**
  * The leader compacts by count only when the history is 10 % above `revisionsMax`, so that not
@@ -59,10 +60,10 @@ export type RetentionEffect = "kept" | "shortened" | "lost";
  */
 export function predictRetentionEffect(
   state: HistorySizeAndLimits,
-  change: MemoryFootprint,
+  change: PlannedWritesFootprint,
 ): RetentionEffect {
   const { revisions, retention: { revisionsMax }, memory } = state;
-  const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
+  const ownBytes = change.historyBytes + change.revisions * REVISION_OVERHEAD_BYTES;
   const bytesMax = historyLimitBytesOf(state, change.liveBytes);
   const isTooLong = revisions + change.revisions > revisionsMax * REVISION_LIMIT_SLACK_FACTOR;
   if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
@@ -91,7 +92,7 @@ export function isHistoryOverLimit(state: HistorySizeAndLimits): boolean {
 /** Whether the store's live data would have used up its memory quota after a change. */
 export function wouldExhaustQuota(
   memory: HistorySizeAndLimits["memory"],
-  change: MemoryFootprint,
+  change: PlannedWritesFootprint,
 ): boolean {
   return freeBytesOf(memoryUsageAfterGrowth(memory, change.liveBytes), memory.quotaBytes) <= 0;
 }

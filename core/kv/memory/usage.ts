@@ -5,7 +5,7 @@
 // that the store is full.
 
 import type { KvState } from "../state.ts";
-import { OVERHEAD_BYTES } from "./overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
 
 /** The memory of a store in bytes, by its parts. */
 export interface MemoryUsage {
@@ -24,7 +24,8 @@ export interface MemoryUsage {
 /** Computes the memory that each part of the state counts for against the quota, in constant time. */
 export function memoryUsageOf(state: KvState): MemoryUsage {
   const { arena, records, history, changes, sessions, idempotency, leases, auth } = state;
-  const revisionBytes = (state.revision - state.sweptRevision) * OVERHEAD_BYTES.revision +
+  const revisionBytes =
+    (state.revision - state.sweptRevision) * HEAP_OVERHEAD_BYTES_BY_ITEM.revision +
     state.times.memoryBytes;
   return {
     records: arena.liveBytes - history.recordBytes + records.indexBytes,

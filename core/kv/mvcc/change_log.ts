@@ -1,7 +1,7 @@
 // The changed keys of each revision, for compaction and watches.
 
 import type { Key } from "../records/key.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 
 /**
  * The keys that one revision changed: undefined for none, the key itself for one (the usual case),
@@ -34,7 +34,7 @@ export class ChangeLog {
 
   /** The memory that the changed keys count for against the quota. */
   get memoryBytes(): number {
-    return this.#keyBytes + this.#size * OVERHEAD_BYTES.string;
+    return this.#keyBytes + this.#size * HEAP_OVERHEAD_BYTES_BY_ITEM.string;
   }
 
   /** Adds `key` to the changes of `revision`. */
@@ -110,7 +110,7 @@ export class ChangeLog {
     // A restore adds changes in the order of keys, so the keys of one revision may arrive one at a
     // time.
     else {before.push(
-        packKeys(before.at(-1)!.length < PACKED_KEYS_STRING_LENGTH ? before.pop()! : "", keys),
+        packKeys(before.at(-1)!.length < PACKED_STRING_TARGET_LENGTH ? before.pop()! : "", keys),
       );}
   }
 }
@@ -148,7 +148,7 @@ const PENDING_KEYS_MAX = 128;
  * More keys are appended to a packed string while it is shorter than this. Otherwise a new string
  * is started.
  */
-const PACKED_KEYS_STRING_LENGTH = 512;
+const PACKED_STRING_TARGET_LENGTH = 512;
 const KEYS_TO_CACHE_REVISION_MIN = 64;
 const CACHED_REVISIONS_MAX = 4;
 const NO_KEYS: readonly Key[] = [];

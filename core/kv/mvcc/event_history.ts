@@ -5,7 +5,7 @@
 
 import { LIMITS } from "../../limits.ts";
 import type { Steps } from "../../steps.ts";
-import { type RetentionPolicy, watchRefreshRevisionOf } from "../apply/compaction.ts";
+import { oldestRevisionFarFromCompaction, type RetentionPolicy } from "../apply/compaction.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { buildKeyEvent, type EventSourceState, type KvEvent } from "./events.ts";
@@ -159,11 +159,11 @@ export class EventHistory {
 
   /**
    * Returns the oldest revision that is still far from being compacted automatically. A watch that
-   * would resume from before it should be sent a newer revision. See `watchRefreshRevisionOf`.
+   * would resume from before it should be sent a newer revision. See `oldestRevisionFarFromCompaction`.
    */
   agingRevision(now: { readonly idleMs: number; readonly quotaBytes: number }): number {
     const { state, policy } = this.#store[HISTORY];
-    return watchRefreshRevisionOf(state, { policy, ...now });
+    return oldestRevisionFarFromCompaction(state, { policy, ...now });
   }
 
   /**

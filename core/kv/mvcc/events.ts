@@ -5,7 +5,7 @@ import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
 import type { ChangeLog } from "./change_log.ts";
 import type { Key } from "../records/key.ts";
-import type { ReadSource } from "./range.ts";
+import type { ReadableKvState } from "./range.ts";
 import type { KvRecord } from "../records/record.ts";
 
 /** A change of a key. */
@@ -43,7 +43,7 @@ export interface DeleteEvent {
 
 /** The parts of the state that events are computed from. */
 export interface EventSourceState
-  extends Pick<ReadSource, "revision" | "compactRevision" | "records" | "history"> {
+  extends Pick<ReadableKvState, "revision" | "compactRevision" | "records" | "history"> {
   readonly changes: Pick<ChangeLog, "keysAt">;
 }
 

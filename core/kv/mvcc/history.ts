@@ -6,7 +6,7 @@ import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { StoredRecord } from "../records/stored_record.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 
 /** An old version and the revision that replaced or deleted it. */
 export interface PastRecord {
@@ -148,7 +148,7 @@ export class History extends HistoryReader {
 
   /** The memory of the history's index: the keys and their lists of versions, without the records. */
   get indexBytes(): number {
-    const { versionList, version } = OVERHEAD_BYTES;
+    const { versionList, version } = HEAP_OVERHEAD_BYTES_BY_ITEM;
     return this.#tree.memoryBytes + this.#tree.size * versionList + this.#size * version;
   }
 

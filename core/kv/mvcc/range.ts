@@ -114,7 +114,7 @@ export interface RangePage {
 }
 
 /** The parts of the state that reads use. */
-export interface ReadSource {
+export interface ReadableKvState {
   readonly revision: number;
   readonly compactRevision: number;
   readonly records: TreeReader<StoredRecord>;
@@ -124,7 +124,7 @@ export interface ReadSource {
 }
 
 /** Creates a reader of an immutable state. */
-export function createKvView(source: ReadSource, times: RevisionTimesReader): KvView {
+export function createKvView(source: ReadableKvState, times: RevisionTimesReader): KvView {
   const { revision, compactRevision, records } = source;
   const reader: KvView = {
     times,
@@ -144,7 +144,7 @@ export function createKvView(source: ReadSource, times: RevisionTimesReader): Kv
 
 /** Reads a key at a readable revision. */
 export function readKeyAt(
-  source: ReadSource,
+  source: ReadableKvState,
   key: Key,
   { revision, slab }: { readonly revision: number; readonly slab?: ByteSlab | undefined },
 ): KvRecord | undefined {
@@ -157,14 +157,14 @@ export function readKeyAt(
 }
 
 /** Returns a lease with its remaining time by the state's clock. */
-export function readLeaseTtlAndKeys(source: ReadSource, id: number): LeaseTime | null {
+export function readLeaseTtlAndKeys(source: ReadableKvState, id: number): LeaseTime | null {
   const term = readLeaseTtl(source, id);
   return term && { id, ...term, keys: source.leases.keysOf(id) };
 }
 
 /** Returns a lease's time to live and remaining time, without its keys. Null if it does not exist. */
 export function readLeaseTtl(
-  { leases, clock }: ReadSource,
+  { leases, clock }: ReadableKvState,
   id: number,
 ): Pick<LeaseTime, "ttlMs" | "leftMs"> | null {
   const lease = leases.get(id);
@@ -174,7 +174,7 @@ export function readLeaseTtl(
 }
 
 /** Reads one page of a range. */
-export function readRange(source: ReadSource, request: RangeRequest): RangePage {
+export function readRange(source: ReadableKvState, request: RangeRequest): RangePage {
   const { revision = source.revision, limit, bytesMax, keysOnly = false, asViews = false } =
     request;
   requireReadable(source, revision);
@@ -210,7 +210,7 @@ export function readRange(source: ReadSource, request: RangeRequest): RangePage 
 type KeyVisitor = (key: Key, stored: StoredRecord | undefined) => boolean;
 
 function walkCurrentKeys(
-  { records }: ReadSource,
+  { records }: ReadableKvState,
   request: RangeRequest,
   visit: KeyVisitor,
 ): void {
@@ -223,7 +223,7 @@ function walkCurrentKeys(
 
 /** Visits all keys that exist or have a history, in ascending order. */
 function walkKeysAtPastRevision(
-  source: ReadSource,
+  source: ReadableKvState,
   request: RangeRequest & { readonly revision: number },
   visit: KeyVisitor,
 ): void {
@@ -260,7 +260,7 @@ function firstKeyOf({ start, after }: RangeRequest): Key {
 
 /** Visits all keys that exist or have a history, in descending order. */
 function walkDescending(
-  source: ReadSource,
+  source: ReadableKvState,
   request: RangeRequest & { readonly revision: number },
   visit: KeyVisitor,
 ): void {
@@ -280,7 +280,7 @@ function walkDescending(
 
 /** Returns the version of a key at a readable revision. */
 export function recordAtRevision(
-  { history }: Pick<ReadSource, "history">,
+  { history }: Pick<ReadableKvState, "history">,
   of: { readonly key: Key; readonly live: StoredRecord | undefined; readonly revision: number },
 ): StoredRecord | undefined {
   const { key, live, revision } = of;
@@ -288,7 +288,7 @@ export function recordAtRevision(
   return history.at(key, revision);
 }
 
-function requireReadable({ revision, compactRevision }: ReadSource, asked: number): void {
+function requireReadable({ revision, compactRevision }: ReadableKvState, asked: number): void {
   invariant(
     asked >= compactRevision && asked <= revision,
     "a read is at a revision that is neither compacted nor in the future",

@@ -10,7 +10,7 @@ import { compareKeyAt } from "../records/stored_record.ts";
  * A page of the index: the addresses of the records with keys from `start` up to the start of the
  * next page.
  */
-export interface Page {
+export interface RecordAddressPage {
   /**
    * The table's count of views when this page was created. If the count has grown since, a view may
    * share the page, and it must be copied before a change.
@@ -23,7 +23,7 @@ export interface Page {
 
 /** The location of a key in its page. */
 export interface KeyLocationInPage {
-  readonly page: Page;
+  readonly page: RecordAddressPage;
   /** The position of the first record that is not before the key. */
   readonly at: number;
   /** Whether the record at `at` has exactly the key that was searched for. */
@@ -40,7 +40,11 @@ export const PAGE_RECORDS_MAX = 128;
 export const PAGE_RECORDS_MIN = 32;
 
 /** Finds by binary search where a key is in a page, or where it would be inserted. */
-export function locateKeyInPage(page: Page, key: Key, arena: ArenaReader): KeyLocationInPage {
+export function locateKeyInPage(
+  page: RecordAddressPage,
+  key: Key,
+  arena: ArenaReader,
+): KeyLocationInPage {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;

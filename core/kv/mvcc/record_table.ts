@@ -2,10 +2,10 @@
 // order of their keys.
 
 import { invariant } from "../../assert.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { type NewRecord, StoredRecord, storeRecord } from "../records/stored_record.ts";
+import { encodeRecordIntoArena, type NewRecord, StoredRecord } from "../records/stored_record.ts";
 import {
   type Pair,
   type PairVisitor,
@@ -16,19 +16,19 @@ import {
 import {
   type KeyLocationInPage,
   locateKeyInPage,
-  type Page,
   PAGE_RECORDS_MAX,
   PAGE_RECORDS_MIN,
+  type RecordAddressPage,
 } from "./record_page.ts";
 
 /** The pages of the index, keyed by their `start`. The first page starts at {@linkcode KEY_FIRST}. */
-type Pages = TreeView<Page>;
+type PageTreeView = TreeView<RecordAddressPage>;
 
 /** Read access to the current records or a view of them. */
 export class RecordReader implements TreeReader<StoredRecord> {
   /** The number of keys. */
   size: number;
-  readonly #pages: Pages;
+  readonly #pages: PageTreeView;
   readonly #arena: ArenaReader;
   /**
    * The key of the last lookup, whose location is cached until the next change. That pays because a
@@ -38,7 +38,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
   #lastLocation: KeyLocationInPage | null = null;
 
   /** Creates a reader of the `size` records in `pages`. */
-  constructor(pages: Pages, arena: ArenaReader, size: number) {
+  constructor(pages: PageTreeView, arena: ArenaReader, size: number) {
     this.#pages = pages;
     this.#arena = arena;
     this.size = size;
@@ -123,14 +123,14 @@ export class RecordReader implements TreeReader<StoredRecord> {
 
 /** The current records. The arena must keep a record for as long as the table has its address. */
 export class RecordTable extends RecordReader {
-  readonly #pages: Tree<Page>;
+  readonly #pages: Tree<RecordAddressPage>;
   readonly #arena: Arena;
   #epoch = 0;
   #keyBytes = 0;
 
   /** Creates an empty table of records in `arena`. */
   constructor(arena: Arena) {
-    const pages = new Tree<Page>();
+    const pages = new Tree<RecordAddressPage>();
     super(pages, arena, 0);
     pages.set(KEY_FIRST, { epoch: 0, start: KEY_FIRST, addresses: [] });
     this.#pages = pages;
@@ -142,7 +142,7 @@ export class RecordTable extends RecordReader {
    * take. The pages really take less, but every release must compute the same figure.
    */
   get indexBytes(): number {
-    return this.#keyBytes + this.size * OVERHEAD_BYTES.treeKey;
+    return this.#keyBytes + this.size * HEAP_OVERHEAD_BYTES_BY_ITEM.treeKey;
   }
 
   /** Returns the address of the record of `key`, or undefined. */
@@ -153,7 +153,7 @@ export class RecordTable extends RecordReader {
 
   /** Writes a record. The previous one of its key remains in the arena. */
   write(record: NewRecord): void {
-    this.place(record.key, storeRecord(this.#arena, record));
+    this.place(record.key, encodeRecordIntoArena(this.#arena, record));
   }
 
   /** Sets the address of the record of `key`. */
@@ -207,7 +207,10 @@ export class RecordTable extends RecordReader {
     return new RecordReader(this.#pages.view(), this.#arena.view(), this.size);
   }
 
-  #remove(page: Page, { at, count }: { readonly at: number; readonly count: number }): void {
+  #remove(
+    page: RecordAddressPage,
+    { at, count }: { readonly at: number; readonly count: number },
+  ): void {
     const { start, addresses } = this.#writable(page);
     addresses.splice(at, count);
     this.size -= count;
@@ -221,7 +224,7 @@ export class RecordTable extends RecordReader {
   }
 
   /** Copy on write: returns the page as an object that no view shares, so that it may be changed. */
-  #writable(page: Page): Page {
+  #writable(page: RecordAddressPage): RecordAddressPage {
     this.lastKey = null;
     if (page.epoch === this.#epoch) return page;
     const own = { epoch: this.#epoch, start: page.start, addresses: page.addresses.slice() };

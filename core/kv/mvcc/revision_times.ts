@@ -23,7 +23,7 @@ export interface RevisionTimesReader {
  * The dates of up to 1,024 consecutive revisions. Views can share a chunk, because dates are only
  * appended to it.
  */
-interface Chunk {
+interface RevisionTimesChunk {
   readonly timesMs: Float64Array;
   /** The earliest date in the chunk, so that a search can skip the whole chunk. */
   earliestMs: number;
@@ -37,7 +37,7 @@ const CHUNK_REVISIONS = 1_024;
  */
 export class RevisionTimes implements RevisionTimesReader {
   /** The array is replaced when a chunk is added or dropped, so that views keep theirs. */
-  #chunks: readonly Chunk[] = [];
+  #chunks: readonly RevisionTimesChunk[] = [];
   /** The revision at index 0 of the first chunk. */
   #base = 0;
   /**
@@ -140,7 +140,7 @@ export class RevisionTimes implements RevisionTimesReader {
     chunk.earliestMs = Math.min(chunk.earliestMs, timeMs);
   }
 
-  #chunkOf(revision: number): Chunk {
+  #chunkOf(revision: number): RevisionTimesChunk {
     return this.#chunks[Math.floor((revision - this.#base) / CHUNK_REVISIONS)]!;
   }
 

@@ -38,7 +38,7 @@ export interface KvRecord extends KeyMetadata {
 }
 
 /** The byte that stands for each value encoding in commands and snapshots. */
-export const VALUE_ENCODINGS: EnumCodec<ValueEncoding> = new EnumCodec({
+export const VALUE_ENCODING_TAGS: EnumCodec<ValueEncoding> = new EnumCodec({
   text: 1,
   json: 2,
   bytes: 3,
@@ -46,7 +46,7 @@ export const VALUE_ENCODINGS: EnumCodec<ValueEncoding> = new EnumCodec({
 
 /** Reads the byte that says whether a value is text, JSON or bytes. */
 export function readValueEncoding(reader: ByteReader): ValueEncoding {
-  return VALUE_ENCODINGS.nameOf(reader.u8()) ?? reader.fail("Encoding of the value is unknown");
+  return VALUE_ENCODING_TAGS.nameOf(reader.u8()) ?? reader.fail("Encoding of the value is unknown");
 }
 
 /**
@@ -91,7 +91,7 @@ export function writeRecord(writer: ByteWriter, record: KvRecord): void {
     writer.u8(ETCD_LEASE_ID_MARKER);
     writer.i64(record.leaseAlias);
   }
-  writer.u8(VALUE_ENCODINGS.tagOf(record.encoding));
+  writer.u8(VALUE_ENCODING_TAGS.tagOf(record.encoding));
   writer.varint(record.createRevision);
   writer.varint(record.modRevision);
   writer.varint(record.version);

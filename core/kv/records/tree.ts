@@ -3,12 +3,12 @@
 
 import type { Key } from "./key.ts";
 import {
-  type Branch,
   canLoseSlot,
   childIndexOf,
   type CopyOnWriteToken,
   emptyLeaf,
   hasFreeSlot,
+  type InnerNode,
   insertAt,
   isUnderfull,
   type Leaf,
@@ -20,7 +20,7 @@ import {
   splitIfLarge,
   writableNode,
 } from "./tree_node.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 
 /** Read access to a {@linkcode Tree} or a view of it. */
 export interface TreeReader<V> {
@@ -82,7 +82,7 @@ export class Tree<V> implements TreeView<V> {
 
   /** The memory of nodes and keys, without that of the values. */
   get memoryBytes(): number {
-    return this.#keyBytes + this.#size * OVERHEAD_BYTES.treeKey;
+    return this.#keyBytes + this.#size * HEAP_OVERHEAD_BYTES_BY_ITEM.treeKey;
   }
 
   /** Returns the value of `key`, or undefined. */
@@ -251,14 +251,14 @@ export class Tree<V> implements TreeView<V> {
   }
 
   /** Merges or rebalances the child at `at` and its right neighbour. */
-  #rebalance(branch: Branch<V>, at: number): void {
+  #rebalance(branch: InnerNode<V>, at: number): void {
     const right = mergeOrRebalance(this.#writableChild(branch, at), branch.slots[at + 1]!);
     if (right === null) return removeAt(branch, at + 1);
     branch.keys[at + 1] = right.keys[0]!;
     branch.slots[at + 1] = right;
   }
 
-  #writableChild(branch: Branch<V>, at: number): Node<V> {
+  #writableChild(branch: InnerNode<V>, at: number): Node<V> {
     const child = writableNode(this.#owner, branch.slots[at]!);
     branch.slots[at] = child;
     return child;

@@ -24,12 +24,12 @@ export interface Leaf<V> extends TreeNodeFields<V> {
  * An inner node of the B+ tree. Each key is a lower bound of all keys below its child and greater
  * than all keys below the previous child. A search never reads the first key.
  */
-export interface Branch<V> extends TreeNodeFields<Node<V>> {
+export interface InnerNode<V> extends TreeNodeFields<Node<V>> {
   readonly isLeaf: false;
 }
 
 /** A node of the B+ tree. */
-export type Node<V> = Leaf<V> | Branch<V>;
+export type Node<V> = Leaf<V> | InnerNode<V>;
 
 /** A node with more slots than this is split. */
 const SLOTS_MAX = 64;
@@ -46,7 +46,11 @@ export function emptyLeaf<V>(owner: CopyOnWriteToken): Leaf<V> {
 }
 
 /** Creates a new root above two nodes. */
-export function newRootOver<V>(owner: CopyOnWriteToken, left: Node<V>, right: Node<V>): Branch<V> {
+export function newRootOver<V>(
+  owner: CopyOnWriteToken,
+  left: Node<V>,
+  right: Node<V>,
+): InnerNode<V> {
   return { isLeaf: false, owner, keys: [left.keys[0]!, right.keys[0]!], slots: [left, right] };
 }
 

@@ -3,7 +3,7 @@
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import { RollingHash } from "../records/rolling_hash.ts";
 import { readRequestKey } from "../commands/request_key.ts";
 import { resultsSizeBytes } from "../commands/operation_result.ts";
@@ -47,7 +47,7 @@ export function requestDigestOf(payload: Uint8Array): RollingHash {
 }
 
 /** A request that arrives with a request key. */
-export interface IncomingRequest {
+export interface RequestDigestCallerAndTime {
   /** The hash of the request. */
   readonly digest: RollingHash;
   /** The caller's credential, if authentication is enabled. */
@@ -73,7 +73,7 @@ export type ReplyLookup =
  */
 export function matchCachedReply(
   encoded: EncodedReply,
-  { digest, owner }: IncomingRequest,
+  { digest, owner }: RequestDigestCallerAndTime,
 ): ReplyLookup {
   const kept = readCachedReply(
     new ByteReader(typeof encoded === "string" ? bytesOf(encoded) : encoded),
@@ -87,14 +87,14 @@ export function matchCachedReply(
  * Returns the size of the keys and values in a reply. Before version 3 of the state, evictions
  * depend on this size instead of on memory.
  */
-export function contentBytesOf({ result }: CachedReply): number {
+export function replyKeyAndValueBytesOf({ result }: CachedReply): number {
   return result.kind === "committed" ? resultsSizeBytes(result.results) : 0;
 }
 
 /** Returns the memory of a reply. */
 export function memoryBytesOf(encoded: EncodedReply): number {
-  const bufferBytes = typeof encoded === "string" ? 0 : OVERHEAD_BYTES.buffer;
-  return encoded.length + OVERHEAD_BYTES.reply + bufferBytes;
+  const bufferBytes = typeof encoded === "string" ? 0 : HEAP_OVERHEAD_BYTES_BY_ITEM.buffer;
+  return encoded.length + HEAP_OVERHEAD_BYTES_BY_ITEM.reply + bufferBytes;
 }
 
 /** Encodes a reply for the cache. The result shares no memory with anything else. */

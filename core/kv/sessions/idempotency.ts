@@ -15,16 +15,16 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
 import {
   type CachedReply,
-  contentBytesOf,
   type EncodedReply,
   encodeReply,
-  type IncomingRequest,
   matchCachedReply,
   memoryBytesOf,
+  replyKeyAndValueBytesOf,
   type ReplyLookup,
+  type RequestDigestCallerAndTime,
   writeCachedReply,
 } from "./cached_reply.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import type { ReplyBudget } from "./reply_budget.ts";
 
 /**
@@ -76,7 +76,7 @@ export class IdempotencyTable {
   }
 
   /** Looks up the request with the key `key`. */
-  lookup(key: string, request: IncomingRequest): ReplyLookup {
+  lookup(key: string, request: RequestDigestCallerAndTime): ReplyLookup {
     const { clockMs } = request;
     const kept = this.#byKey.get(key);
     if (kept === undefined || isExpired(kept, clockMs)) return { kind: "fresh" };
@@ -145,7 +145,7 @@ export class IdempotencyTable {
       this.#queue = queue;
       this.#first = 0;
     }
-    const contentBytes = key.length + contentBytesOf(reply);
+    const contentBytes = key.length + replyKeyAndValueBytesOf(reply);
     const kept = {
       key,
       encoded: encodeReply(reply),
@@ -156,7 +156,7 @@ export class IdempotencyTable {
     this.#byKey.set(key, kept);
     this.#queue.push(kept);
     this.#contentBytes += contentBytes;
-    this.#memoryBytes += sizeBytesOf(kept);
+    this.#memoryBytes += entryMemoryBytesOf(kept);
   }
 
   #forget(kept: IdempotencyEntry | undefined): void {
@@ -164,7 +164,7 @@ export class IdempotencyTable {
     this.#byKey.delete(kept.key);
     this.#queue[kept.place] = undefined;
     this.#contentBytes -= kept.contentBytes;
-    this.#memoryBytes -= sizeBytesOf(kept);
+    this.#memoryBytes -= entryMemoryBytesOf(kept);
   }
 }
 
@@ -189,8 +189,8 @@ export class IdempotencyTableSnapshot {
   }
 }
 
-function sizeBytesOf(kept: IdempotencyEntry): number {
-  return kept.key.length + OVERHEAD_BYTES.idempotencyKey + memoryBytesOf(kept.encoded);
+function entryMemoryBytesOf(kept: IdempotencyEntry): number {
+  return kept.key.length + HEAP_OVERHEAD_BYTES_BY_ITEM.idempotencyKey + memoryBytesOf(kept.encoded);
 }
 
 function isExpired({ atMs }: IdempotencyEntry, clockMs: number): boolean {

@@ -10,17 +10,17 @@ import { LIMITS } from "../../limits.ts";
 import type { SessionRef } from "../commands/request_key.ts";
 import {
   type CachedReply,
-  contentBytesOf,
   type EncodedReply,
   encodeReply,
-  type IncomingRequest,
   matchCachedReply,
   memoryBytesOf,
   readCachedReply,
+  replyKeyAndValueBytesOf,
   type ReplyLookup,
+  type RequestDigestCallerAndTime,
   writeCachedReply,
 } from "./cached_reply.ts";
-import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import type { ReplyBudget } from "./reply_budget.ts";
 
 interface SessionReply {
@@ -56,7 +56,7 @@ interface Session {
 }
 
 /** A session without its replies. */
-export type SessionHead = Pick<Session, "id" | "lastUsedMs" | "highestSequence">;
+export type SessionWithoutReplies = Pick<Session, "id" | "lastUsedMs" | "highestSequence">;
 
 /** The sessions and their cached replies. */
 export class SessionTable {
@@ -83,7 +83,7 @@ export class SessionTable {
   open(id: number, clockMs: number): void {
     for (const session of this.#sessions.values()) {
       const isOneTooMany = this.#sessions.size >= LIMITS.sessionsMax;
-      if (!isOneTooMany && !isIdle(session, clockMs)) break;
+      if (!isOneTooMany && !hasIdleTimeoutExpired(session, clockMs)) break;
       this.#forget(session);
     }
     this.#add(emptySession(id, { owner: this.#owner, lastUsedMs: clockMs }));
@@ -95,18 +95,19 @@ export class SessionTable {
    */
   isFresh({ session: id, sequence }: SessionRef, clockMs: number): boolean {
     const session = this.#sessions.get(id);
-    return session !== undefined && !isIdle(session, clockMs) &&
-      sequence >= oldestUnexpiredSequence(session) && replyOf(session, sequence) === undefined;
+    return session !== undefined && !hasIdleTimeoutExpired(session, clockMs) &&
+      sequence >= oldestUnexpiredSequence(session) &&
+      findReplyBySequence(session, sequence) === undefined;
   }
 
   /** Looks up the cached reply to a request, and marks its session as just used. */
-  lookup(ref: SessionRef, request: IncomingRequest): ReplyLookup {
+  lookup(ref: SessionRef, request: RequestDigestCallerAndTime): ReplyLookup {
     const { clockMs } = request;
     const known = this.#sessions.get(ref.session);
-    if (known === undefined || isIdle(known, clockMs)) return EXPIRED_LOOKUP;
+    if (known === undefined || hasIdleTimeoutExpired(known, clockMs)) return EXPIRED_LOOKUP;
     const session = this.#markUsed(known, clockMs);
     if (ref.sequence <= session.highestSequence - LIMITS.sessionAnswersMax) return EXPIRED_LOOKUP;
-    const kept = replyOf(session, ref.sequence);
+    const kept = findReplyBySequence(session, ref.sequence);
     if (kept === undefined) return NEW_REQUEST_LOOKUP;
     return kept.encoded === null ? EXPIRED_LOOKUP : matchCachedReply(kept.encoded, request);
   }
@@ -124,7 +125,7 @@ export class SessionTable {
   ): void {
     const session = this.#sessions.get(id)!;
     const { contentBytes, memoryBytes } = session;
-    storeReply(session, sessionReplyOf(sequence, reply));
+    storeReply(session, encodeSessionReply(sequence, reply));
     advanceSequence(session, sequence);
     if (budget !== null) dropRepliesOverBudget(session, budget.sessionBytes, sequence);
     this.#contentBytes += session.contentBytes - contentBytes;
@@ -156,7 +157,7 @@ export class SessionTable {
   }
 
   /** Appends a session, still without its replies, while a snapshot is restored. */
-  restore({ id, lastUsedMs, highestSequence }: SessionHead): void {
+  restore({ id, lastUsedMs, highestSequence }: SessionWithoutReplies): void {
     this.#add({ ...emptySession(id, { owner: this.#owner, lastUsedMs }), highestSequence });
   }
 
@@ -167,7 +168,7 @@ export class SessionTable {
   restoreReply({ session: id, sequence }: SessionRef, reply: CachedReply | null): void {
     const kept = reply === null
       ? { sequence, encoded: null, contentBytes: 0 }
-      : sessionReplyOf(sequence, reply);
+      : encodeSessionReply(sequence, reply);
     storeReply(this.#sessions.get(id)!, kept);
     this.#contentBytes += kept.contentBytes;
     this.#memoryBytes += replyMemoryBytes(kept);
@@ -224,7 +225,7 @@ export class SessionTableSnapshot {
       sequence <= session.highestSequence;
       sequence++
     ) {
-      yield (writer) => writeReply(writer, replyOf(session, sequence));
+      yield (writer) => writeReply(writer, findReplyBySequence(session, sequence));
     }
   }
 }
@@ -233,7 +234,7 @@ export class SessionTableSnapshot {
  * Reads the header of a session from a snapshot. A reply slot follows for each sequence number that
  * has not expired.
  */
-export function readSessionHead(reader: ByteReader): SessionHead {
+export function readSessionHead(reader: ByteReader): SessionWithoutReplies {
   return { id: reader.varint(), lastUsedMs: reader.varint(), highestSequence: reader.varint() };
 }
 
@@ -260,20 +261,20 @@ function emptySession(
   id: number,
   { owner, lastUsedMs }: Pick<Session, "owner" | "lastUsedMs">,
 ): Session {
-  const memoryBytes = OVERHEAD_BYTES.session;
+  const memoryBytes = HEAP_OVERHEAD_BYTES_BY_ITEM.session;
   return { owner, id, lastUsedMs, highestSequence: 0, contentBytes: 0, memoryBytes, replies: [] };
 }
 
-function sessionReplyOf(sequence: number, reply: CachedReply): SessionReply {
-  return { sequence, encoded: encodeReply(reply), contentBytes: contentBytesOf(reply) };
+function encodeSessionReply(sequence: number, reply: CachedReply): SessionReply {
+  return { sequence, encoded: encodeReply(reply), contentBytes: replyKeyAndValueBytesOf(reply) };
 }
 
 /** Returns the lowest sequence number that has not expired. A session remembers only the last 64. */
-export function oldestUnexpiredSequence({ highestSequence }: SessionHead): number {
+export function oldestUnexpiredSequence({ highestSequence }: SessionWithoutReplies): number {
   return Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
 }
 
-function replyOf({ replies }: Session, sequence: number): SessionReply | undefined {
+function findReplyBySequence({ replies }: Session, sequence: number): SessionReply | undefined {
   const kept = replies[sequence % LIMITS.sessionAnswersMax];
   return kept?.sequence === sequence ? kept : undefined;
 }
@@ -287,7 +288,7 @@ function storeReply(session: Session, reply: SessionReply): void {
 }
 
 function dropReply(session: Session, sequence: number): void {
-  const kept = replyOf(session, sequence);
+  const kept = findReplyBySequence(session, sequence);
   if (kept !== undefined) storeReply(session, { ...kept, encoded: null });
 }
 
@@ -319,7 +320,7 @@ function replyMemoryBytes(kept: SessionReply | undefined): number {
   return kept === undefined || kept.encoded === null ? 0 : memoryBytesOf(kept.encoded);
 }
 
-function isIdle(session: Session, clockMs: number): boolean {
+function hasIdleTimeoutExpired(session: Session, clockMs: number): boolean {
   return clockMs - session.lastUsedMs > LIMITS.sessionIdleMsMax;
 }
 

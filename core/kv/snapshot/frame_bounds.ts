@@ -17,7 +17,7 @@ export const FRAME_TARGET_BYTES = 65_536;
 export const FRAME_LENGTH_BYTES = 4;
 
 /** Upper bound of the metadata (tags, numbers and lengths) in one encoded record, result or reply. */
-const METADATA_BYTES_MAX = 64;
+const ITEM_METADATA_BYTES_MAX = 64;
 
 /**
  * Maximum size of an encoded cached reply, including its caller's credential and its idempotency
@@ -25,7 +25,7 @@ const METADATA_BYTES_MAX = 64;
  */
 export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + CALLER_FIELD_BYTES_MAX +
   LIMITS.idempotencyKeyBytesMax +
-  (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * METADATA_BYTES_MAX;
+  (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * ITEM_METADATA_BYTES_MAX;
 
 /**
  * Maximum size of one item in a snapshot. A role, a token and the quotas are each at most as large
@@ -33,7 +33,7 @@ export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + CALLER_FIEL
  */
 const ITEM_BYTES_MAX = Math.max(
   REPLY_BYTES_MAX,
-  STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + METADATA_BYTES_MAX,
+  STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + ITEM_METADATA_BYTES_MAX,
   LIMITS.commandBytesMax,
 );
 

@@ -15,7 +15,7 @@ import { partitionPoint } from "../records/sorted.ts";
 import { readCachedReply } from "../sessions/cached_reply.ts";
 import { oldestUnexpiredSequence, readSessionHead, readSessionReply } from "../sessions/session.ts";
 import {
-  readMark,
+  readRevisionTimeMark,
   type SectionName,
   sectionNamesOfVersion,
   type SnapshotHead,
@@ -101,7 +101,7 @@ export class SectionReader {
         return this.#builder?.addAuthor(key, author);
       }
       case "marks": {
-        const mark = readMark(reader);
+        const mark = readRevisionTimeMark(reader);
         return this.#builder?.addMark(mark);
       }
       case "times": {

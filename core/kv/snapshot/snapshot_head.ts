@@ -8,7 +8,7 @@ import { readQuotas, writeQuotas } from "../memory/member_quotas.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { RollingHash } from "../records/rolling_hash.ts";
-import type { KvState, TimeMark } from "../state.ts";
+import type { KvState, RevisionTimeMark } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { readStoreId, writeStoreId } from "../store_id.ts";
 
@@ -72,7 +72,7 @@ export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   head.clock.writeTo(writer, head.version);
   head.digest.writeTo(writer);
   if (head.version < FIRST_VERSION_BY_SECTION.marks) {
-    writer.list(head.marks, (mark) => writeMark(writer, mark));
+    writer.list(head.marks, (mark) => writeRevisionTimeMark(writer, mark));
   }
   writer.varint(head.leaseLast);
   if (head.version >= STATE_VERSIONS.deadlines) writeQuotas(writer, head.quotas);
@@ -110,7 +110,7 @@ export function readHead(reader: ByteReader): SnapshotHead {
     appliedIndex: reader.varint(),
     clock: ReplicatedClock.readFrom(reader, version),
     digest: RollingHash.readFrom(reader),
-    marks: version < FIRST_VERSION_BY_SECTION.marks ? reader.list(2, readMark) : [],
+    marks: version < FIRST_VERSION_BY_SECTION.marks ? reader.list(2, readRevisionTimeMark) : [],
     leaseLast: reader.varint(),
     quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
     etcdCompactRevision: version >= STATE_VERSIONS.etcd ? reader.varint() : 0,
@@ -120,12 +120,15 @@ export function readHead(reader: ByteReader): SnapshotHead {
 }
 
 /** Writes a mark: a revision and its replicated time. */
-export function writeMark(writer: ByteWriter, { revision, timeMs }: TimeMark): void {
+export function writeRevisionTimeMark(
+  writer: ByteWriter,
+  { revision, timeMs }: RevisionTimeMark,
+): void {
   writer.varint(revision);
   writer.varint(timeMs);
 }
 
 /** Reads a mark: a revision and its replicated time. */
-export function readMark(reader: ByteReader): TimeMark {
+export function readRevisionTimeMark(reader: ByteReader): RevisionTimeMark {
   return { revision: reader.varint(), timeMs: reader.varint() };
 }

@@ -12,8 +12,8 @@ import type { KeyMetadata } from "../records/record.ts";
 import { StoredRecord } from "../records/stored_record.ts";
 import type { CachedReply } from "../sessions/cached_reply.ts";
 import type { SessionRef } from "../commands/request_key.ts";
-import type { SessionHead } from "../sessions/session.ts";
-import { emptyState, type KvState, type TimeMark } from "../state.ts";
+import type { SessionWithoutReplies } from "../sessions/session.ts";
+import { emptyState, type KvState, type RevisionTimeMark } from "../state.ts";
 import type { SnapshotHead } from "./snapshot_head.ts";
 
 /**
@@ -22,7 +22,7 @@ import type { SnapshotHead } from "./snapshot_head.ts";
  */
 export class StateBuilder {
   readonly #state = emptyState();
-  readonly #marks: TimeMark[] = [];
+  readonly #marks: RevisionTimeMark[] = [];
   readonly #timesMs: number[] = [];
   #lastOldVersion: PastRecord | null = null;
 
@@ -30,7 +30,7 @@ export class StateBuilder {
     Object.assign(this.#state, head);
   }
 
-  addSession(session: SessionHead): void {
+  addSession(session: SessionWithoutReplies): void {
     this.#state.sessions.restore(session);
   }
 
@@ -75,7 +75,7 @@ export class StateBuilder {
     this.#state.auth.authors.set(key, author);
   }
 
-  addMark(mark: TimeMark): void {
+  addMark(mark: RevisionTimeMark): void {
     this.#marks.push(mark);
   }
 

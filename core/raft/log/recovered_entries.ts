@@ -50,7 +50,7 @@ export function iterableEntries(state: DurableState): Iterable<StoredEntry> {
 }
 
 /** Returns the number of entries in a recovered log. */
-export function recoveredCount(state: DurableState): number {
+export function recoveredEntryCount(state: DurableState): number {
   return entrySourceOf(state).length;
 }
 

@@ -108,7 +108,7 @@ export function learnerPromotionChange({ id, replaces }: PendingVoter): Membersh
  * Returns the moves that swap two URLs: the members at each URL get the other one. This lets a
  * member take another's URL while each URL still names one machine.
  */
-export function urlSwapMoves(
+export function membersWithSwappedUrls(
   members: readonly Member[],
   [a, b]: readonly [string, string],
 ): readonly Member[] {

@@ -40,7 +40,7 @@ export function newLease(now: { readonly nowMs: number; readonly systemMs: numbe
  *
  * @returns The length of the lease in milliseconds; 0 if leases are off.
  */
-export function grantLease(state: NodeState<unknown>): number {
+export function promiseLeaseToLeader(state: NodeState<unknown>): number {
   const { leaseDriftMs, electionTimeoutMsMin } = state.timing;
   if (leaseDriftMs === undefined) return 0;
   state.leaseUntilMs = state.nowMs + electionTimeoutMsMin;

@@ -176,7 +176,7 @@ export function onChunkStaged(
 }
 
 /** Asks storage to install a completely received snapshot, once no batch is being written. */
-export function maybeInstall(state: NodeState<unknown>): void {
+export function maybeQueueInstallTask(state: NodeState<unknown>): void {
   const { installing } = state;
   if (installing === null || installing.begun || state.durability.isWriting) return;
   installing.begun = true;

@@ -4,7 +4,7 @@
 import { INDEX_ZERO, type LogIndex } from "../ids.ts";
 
 /** Times one append to a follower at a time. */
-export class AppendTimer {
+export class AppendLatencyMeter {
   /** The last entry that was ever sent. */
   #sentIndex = INDEX_ZERO;
   /** The last entry of the append that is being timed; null if none is. */

@@ -2,7 +2,11 @@
 // two processes, and each append costs a sync, however little it carries. A follower's first message
 // after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
 
-import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
+import type {
+  FollowerProgressForTiming,
+  LeaderStateForTiming,
+  TimingState,
+} from "./timing_state.ts";
 
 /**
  * The round trip from which a follower counts as distant. Within a region it takes a few
@@ -31,7 +35,7 @@ function deferralMsOf({ windows }: TimingState): number {
  * did not wait for gets them later, in fewer and larger appends, unless it serves reads. That ends
  * once it is again among the fastest quorum.
  */
-export function appendDueMsOf(state: TimingState, progress: FollowerView): number {
+export function appendDueMsOf(state: TimingState, progress: FollowerProgressForTiming): number {
   const { deferral, nextIndex } = progress;
   const hasUnsent = progress.state.kind === "replicate" && nextIndex <= state.log.lastIndex;
   if (!hasUnsent || deferral.isInQuorum || hasRecentlyAskedForReadIndex(state, progress)) {
@@ -44,7 +48,10 @@ export function appendDueMsOf(state: TimingState, progress: FollowerView): numbe
  * Returns the time at which a follower is due to be told the commit index; infinity if it needs no
  * message. During a stream of writes, the next append carries the index.
  */
-export function commitNoticeDueMsOf(state: TimingState, progress: FollowerView): number {
+export function commitNoticeDueMsOf(
+  state: TimingState,
+  progress: FollowerProgressForTiming,
+): number {
   const { deferral } = progress;
   const commitIndex = shouldSendCommitBeforeAck(state, progress)
     ? state.commitIndex
@@ -61,7 +68,7 @@ export function commitNoticeDueMsOf(state: TimingState, progress: FollowerView):
  */
 export function shouldSendCommitBeforeAck(
   { commitIndex }: TimingState,
-  progress: FollowerView,
+  progress: FollowerProgressForTiming,
 ): boolean {
   const { state, matchIndex, nextIndex, roundTripMs } = progress;
   const isFar = roundTripMs >= DISTANT_ROUND_TRIP_MS_MIN && roundTripMs < Infinity;
@@ -74,7 +81,7 @@ export function shouldSendCommitBeforeAck(
  */
 export function mayReadRoundSkipSlowPeers(
   state: TimingState,
-  { roundStartedMs }: LeaderView,
+  { roundStartedMs }: LeaderStateForTiming,
 ): boolean {
   return state.nowMs < roundStartedMs + deferralMsOf(state);
 }
@@ -85,8 +92,8 @@ export function mayReadRoundSkipSlowPeers(
  */
 export function readRoundDueMsOf(
   state: TimingState,
-  { reads, roundStartedMs }: LeaderView,
-  { deferral }: FollowerView,
+  { reads, roundStartedMs }: LeaderStateForTiming,
+  { deferral }: FollowerProgressForTiming,
 ): number {
   return deferral.lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
 }
@@ -97,7 +104,7 @@ export function readRoundDueMsOf(
  */
 function hasRecentlyAskedForReadIndex(
   { nowMs, timing }: TimingState,
-  { deferral }: FollowerView,
+  { deferral }: FollowerProgressForTiming,
 ): boolean {
   return nowMs < deferral.lastReadMs + timing.heartbeatMs;
 }

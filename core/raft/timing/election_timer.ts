@@ -15,11 +15,11 @@ export function onLeaderHeard(state: TimingState): void {
   state.campaigns = 0;
   state.isDeposed = false;
   state.votesDueMs = -Infinity;
-  postponeCampaign(state);
+  restartLeaderSilenceTimers(state);
 }
 
 /** Restarts the timers with which a follower waits for its leader. */
-export function postponeCampaign(state: TimingState): void {
+export function restartLeaderSilenceTimers(state: TimingState): void {
   state.detector ??= new FailureDetector(state.timing, state.nowMs);
   state.detector.onContact(state.nowMs, state.applyingIndex);
   resetElectionTimer(state);

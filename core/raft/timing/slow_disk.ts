@@ -8,7 +8,7 @@
 
 import { quorumValue } from "../quorum.ts";
 import type { StepDownReason } from "../state.ts";
-import type { LeaderView, TimingState } from "./timing_state.ts";
+import type { LeaderStateForTiming, TimingState } from "./timing_state.ts";
 
 /**
  * The factor by which one batch must take longer than another to count as clearly slower. It must
@@ -35,14 +35,17 @@ const LATE_WRITE_ELECTION_TIMEOUTS_MAX = 5;
  */
 export function diskReasonToStepDown(
   state: TimingState,
-  leader: LeaderView,
+  leader: LeaderStateForTiming,
 ): StepDownReason | null {
   const { durability, nowMs, timing: { electionTimeoutMsMin } } = state;
   const writingMs = durability.writingForMs(nowMs);
   if (writingMs < electionTimeoutMsMin) return null;
   if (writingMs >= SLOWER_DISK_FACTOR * followerQuorumWriteMs(state, leader)) return "slow_disk";
   // An overloaded thread makes a batch late, too. While entries commit, leases can be renewed.
-  if (!isStalled(state) && writingMs < LATE_WRITE_ELECTION_TIMEOUTS_MAX * electionTimeoutMsMin) {
+  if (
+    !areLeaderDiskAndCommitStalled(state) &&
+    writingMs < LATE_WRITE_ELECTION_TIMEOUTS_MAX * electionTimeoutMsMin
+  ) {
     return null;
   }
   // Slow batches may be the beginning of a stall, so they count only if the leader's vote was slow too.
@@ -60,7 +63,7 @@ export function diskReasonToStepDown(
  * quorum is ahead of the leader's disk, since the followers' disks may also have stalled since they
  * were last timed.
  */
-function followerQuorumWriteMs(state: TimingState, leader: LeaderView): number {
+function followerQuorumWriteMs(state: TimingState, leader: LeaderStateForTiming): number {
   // A quorum reaches the largest values, so the times are negated.
   return -quorumValue(state.configuration, (id) => {
     const progress = leader.progress.get(id);
@@ -73,7 +76,9 @@ function followerQuorumWriteMs(state: TimingState, leader: LeaderView): number {
  * Whether the node leads, and neither its disk nor its commit index has moved for an election
  * timeout.
  */
-export function isStalled({ role, durability, nowMs, timing }: TimingState): boolean {
+export function areLeaderDiskAndCommitStalled(
+  { role, durability, nowMs, timing }: TimingState,
+): boolean {
   if (role.kind !== "leader" || role.uncommittedSinceMs === null) return false;
   const stalledMs = Math.min(durability.writingForMs(nowMs), nowMs - role.uncommittedSinceMs);
   return stalledMs >= timing.electionTimeoutMsMin;

@@ -3,7 +3,7 @@
 // for the peer begin again. They thus measure silence, and not the length of a message.
 
 import type { NodeId } from "../ids.ts";
-import { postponeCampaign } from "./election_timer.ts";
+import { restartLeaderSilenceTimers } from "./election_timer.ts";
 import type { TimingState } from "./timing_state.ts";
 
 /** Handles the arrival of a part of a message, at this node or at the peer. */
@@ -16,5 +16,5 @@ export function onMessagePartArrived(
   if (role.kind === "leader") role.progress.get(peer)?.onPartArrived(nowMs);
   // The follower stays free to vote for another node. The bytes may have waited in a buffer since
   // before the leader died.
-  else if (peer === leaderId && direction === "inbound") postponeCampaign(state);
+  else if (peer === leaderId && direction === "inbound") restartLeaderSilenceTimers(state);
 }

@@ -5,7 +5,11 @@ import type { NodeId } from "../ids.ts";
 import { isVoter } from "../membership/configuration.ts";
 import { isRecentlyActive } from "../state.ts";
 import { timeForPeerSyncsMs } from "./slow_disk.ts";
-import type { FollowerView, LeaderView, TimingState } from "./timing_state.ts";
+import type {
+  FollowerProgressForTiming,
+  LeaderStateForTiming,
+  TimingState,
+} from "./timing_state.ts";
 
 /**
  * The syncs that the target of a transfer may need: for its current batch, the rest of the log, and
@@ -18,7 +22,7 @@ const TRANSFER_TARGET_DISK_SYNCS = 3;
  * Entries that are not yet acknowledged count, because voters that hold them refuse a candidate that
  * does not.
  */
-export function successorAmong<Follower extends FollowerView>(
+export function successorAmong<Follower extends FollowerProgressForTiming>(
   state: TimingState,
   followers: Iterable<Follower>,
 ): Follower | undefined {
@@ -38,7 +42,7 @@ export function successorAmong<Follower extends FollowerView>(
  */
 export function transferTargetOf(
   state: TimingState,
-  leader: LeaderView,
+  leader: LeaderStateForTiming,
   target: NodeId | null,
 ): NodeId | null {
   const voters = [...leader.progress.values()]
@@ -68,8 +72,8 @@ export function transferDeadlineMs(state: TimingState): number {
  * acknowledges appends at most one round trip later.
  */
 function keepsUpWithBestFollower(
-  progress: FollowerView,
-  { best, nowMs }: { best: FollowerView; nowMs: number },
+  progress: FollowerProgressForTiming,
+  { best, nowMs }: { best: FollowerProgressForTiming; nowMs: number },
 ): boolean {
   if (!isReplicating(progress)) return false;
   if (progress.matchIndex === best.matchIndex) return true;
@@ -81,6 +85,6 @@ function keepsUpWithBestFollower(
  * Whether the leader is pipelining to a follower. One whose connection has just broken still counts
  * as active, but is only probed.
  */
-function isReplicating({ state }: FollowerView): boolean {
+function isReplicating({ state }: FollowerProgressForTiming): boolean {
   return state.kind === "replicate";
 }

@@ -6,7 +6,7 @@
 // These types keep it that way. They can write only timers and measurements. They cannot reach the
 // outbox, and cannot change the term, the vote, the log, a match index or the commit index.
 
-import type { Durability } from "../durability.ts";
+import type { DurabilityTracker } from "../durability.ts";
 import type { NodeId } from "../ids.ts";
 import type { RaftLog } from "../log/log.ts";
 import type { Progress } from "../progress.ts";
@@ -38,10 +38,12 @@ type ReadOnlyNodeFields = Pick<
 
 /** A node as timing sees it. Every {@linkcode NodeState} has this type. */
 export interface TimingState extends Timers, Readonly<ReadOnlyNodeFields> {
-  readonly role: LeaderView | { readonly kind: "follower" | "pre_candidate" | "candidate" };
+  readonly role: LeaderStateForTiming | {
+    readonly kind: "follower" | "pre_candidate" | "candidate";
+  };
   readonly log: Pick<RaftLog, "last" | "lastIndex" | "intactEntriesAfter">;
   readonly durability: Pick<
-    Durability,
+    DurabilityTracker,
     "index" | "holds" | "isWriting" | "writingForMs" | "lastWriteMs" | "usualWriteMs"
   >;
 }
@@ -52,8 +54,8 @@ type ReadOnlyLeaderFields = Pick<
 >;
 
 /** The state of a leader as timing sees it. */
-export interface LeaderView extends Readonly<ReadOnlyLeaderFields> {
-  readonly progress: ReadonlyMap<NodeId, FollowerView>;
+export interface LeaderStateForTiming extends Readonly<ReadOnlyLeaderFields> {
+  readonly progress: ReadonlyMap<NodeId, FollowerProgressForTiming>;
   readonly reads: { readonly isOpen: boolean };
 }
 
@@ -72,6 +74,6 @@ type ReadOnlyProgressFields = Pick<
 >;
 
 /** The leader's {@linkcode Progress} of one follower as timing sees it. */
-export interface FollowerView extends Readonly<ReadOnlyProgressFields> {
+export interface FollowerProgressForTiming extends Readonly<ReadOnlyProgressFields> {
   readonly state: Pick<Progress["state"], "kind">;
 }

@@ -3,7 +3,7 @@
 
 import { ConfigError, type NodeConfig } from "@raftkv/server";
 import { isWildcardAddress, urlOfAddress } from "@raftkv/server/config/internal";
-import { buildNodeConfig, type SettingsWithWording } from "../read_options.ts";
+import { buildNodeConfig, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 
 /**
  * The settings that a member must be given, with the error text for each. They have no default,
@@ -26,7 +26,7 @@ const RANDOM_BY_DEFAULT_CREDENTIALS = { "secret": "secret", "root-token": "root 
  * @throws {ConfigError} if a required setting is missing, or two settings contradict each other
  */
 export function memberConfigOf(
-  { given }: SettingsWithWording,
+  { given }: GivenSettingsAndFlagRewriter,
   { hasClientCertificate }: { readonly hasClientCertificate: boolean },
 ): NodeConfig {
   for (const [name, reason] of Object.entries(REQUIRED_SETTING_MESSAGES)) {
@@ -60,7 +60,7 @@ export function memberConfigOf(
  *
  * @throws {ConfigError} if the configuration has `join`
  */
-export function refuseJoinOfSoleMember({ join, dataDirectory }: NodeConfig): void {
+export function refuseJoinOptionOnSoleMember({ join, dataDirectory }: NodeConfig): void {
   if (join.length === 0) return;
   throw new ConfigError(
     "--join",

@@ -102,15 +102,18 @@ async function checkConnection(kv: ConnectedClient, endpoint: string): Promise<v
     await kv.health({ timeoutMs: CONNECTION_CHECK_TIMEOUT_MS });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const advice = endpoint.startsWith("https:") ? `${TLS_ADVICE}. ${PROXY_ADVICE}` : PROXY_ADVICE;
+    const advice = endpoint.startsWith("https:")
+      ? `${TLS_CONNECT_FAILURE_ADVICE}. ${SET_NO_PROXY_ADVICE}`
+      : SET_NO_PROXY_ADVICE;
     const message = `The app cannot connect to its member at ${endpoint}: ${reason}. ${advice}`;
     throw new Error(message, { cause });
   }
 }
 
-const TLS_ADVICE = "With TLS, the app must reach the advertised URL, the certificate must name " +
+const TLS_CONNECT_FAILURE_ADVICE =
+  "With TLS, the app must reach the advertised URL, the certificate must name " +
   "its host, and `tlsCa` (RAFTKV_TLS_CA) must have the certificate's CA";
-const PROXY_ADVICE = "If the environment sets a proxy, add this host to NO_PROXY";
+const SET_NO_PROXY_ADVICE = "If the environment sets a proxy, add this host to NO_PROXY";
 
 class Member implements RunningMember {
   readonly kv: ConnectedClient;

@@ -5,10 +5,10 @@ import { readChain } from "@raftkv/server/credentials";
 import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/internal";
 import { EventLog, formatLine } from "@raftkv/server/log/internal";
 import { SETTINGS } from "../option_names.ts";
-import { readSettings, type SettingsWithWording } from "../read_options.ts";
+import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
 import type { FlagRewriter } from "../wording.ts";
-import { memberConfigOf, memberUrlForApp, refuseJoinOfSoleMember } from "./member_config.ts";
+import { memberConfigOf, memberUrlForApp, refuseJoinOptionOnSoleMember } from "./member_config.ts";
 import {
   type MessageFromWorker,
   type MessageToWorker,
@@ -36,23 +36,26 @@ workerScope.postMessage({
 
 /** Runs the node until it has ended. */
 async function run(request: StartRequest): Promise<void> {
-  const settings = readSettings(request.options, {
+  const settings = collectGivenSettings(request.options, {
     further: ["env", "clientTls"],
     variables: request.variables,
   });
-  const node = await start(settings, request).catch((error) => {
+  const node = await startNodeAndHandleMessages(settings, request).catch((error) => {
     throw settings.wording.ofError(error);
   }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
   await node.finished;
 }
 
-async function start(settings: SettingsWithWording, request: StartRequest): Promise<StoreNode> {
+async function startNodeAndHandleMessages(
+  settings: GivenSettingsAndFlagRewriter,
+  request: StartRequest,
+): Promise<StoreNode> {
   const config = memberConfigOf(settings, request);
   const ca = config.tls?.ca ? readChain(config.tls.ca) : undefined;
   let { port } = config;
   const node = await startEmbeddedNode(config, {
     onEvent: (request.takesEvents ? eventSender : logSender)(settings.wording, config),
-    onSoleMember: () => refuseJoinOfSoleMember(config),
+    onSoleMember: () => refuseJoinOptionOnSoleMember(config),
     onListening: (chosen) => port = chosen,
   });
   workerScope.onmessage = ({ data }) => {

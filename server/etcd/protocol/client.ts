@@ -8,7 +8,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
-import { addressOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport/internal";
 import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import { messageTypeNamed } from "./message_type.ts";
@@ -63,7 +63,7 @@ const RESPONSE_TOO_LARGE_ERROR = new GrpcError(
  * A single zero byte. In etcd it is the smallest key, and as `range_end` it means that the range
  * has no end.
  */
-const ZERO_BYTE = "\0";
+const FIRST_KEY_OR_OPEN_RANGE_END = "\0";
 
 /**
  * A gRPC client for one node of etcd or RaftKV. A failed call throws an error whose `code` is the
@@ -99,10 +99,12 @@ export class EtcdClient implements Disposable {
     options: { readonly after?: Uint8Array | undefined; limit: number; revision?: number },
   ): Promise<EtcdPage> {
     const { after, limit, revision } = options;
-    const key = after === undefined ? ZERO_BYTE : concatBytes([after, new Uint8Array(1)]);
+    const key = after === undefined
+      ? FIRST_KEY_OR_OPEN_RANGE_END
+      : concatBytes([after, new Uint8Array(1)]);
     const { header, kvs, count } = await this.#call("range", {
       key,
-      rangeEnd: ZERO_BYTE,
+      rangeEnd: FIRST_KEY_OR_OPEN_RANGE_END,
       limit,
       revision,
     });
@@ -216,7 +218,7 @@ export class EtcdClient implements Disposable {
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([ended, timeout, this.#disposed.signal]);
     try {
-      if (!hasTls(this.url)) return await connectTcp(addressOf(new URL(this.url)), signal);
+      if (!hasTls(this.url)) return await connectTcp(hostAndPortOf(new URL(this.url)), signal);
       return await connectTls(this.url, { ...tls, protocol: "h2", signal });
     } catch (error) {
       ended.throwIfAborted();

@@ -3,7 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { loggableRequestId, parseBearerToken } from "../../auth/tokens.ts";
-import { hasWaitedTooLong } from "../../flow/mod.ts";
+import { isOverdueInStandingQueue } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { StoreService } from "../../service/services.ts";
@@ -89,7 +89,7 @@ export class Dispatcher {
   ): OpenCall {
     const { source: connection, waitedMs = 0, standingMs = 0 } = client;
     const givenMs = parseGrpcTimeoutMs(metadata.get("grpc-timeout"));
-    if (givenMs && hasWaitedTooLong(givenMs, { waitedMs, standingMs })) {
+    if (givenMs && isOverdueInStandingQueue(givenMs, { waitedMs, standingMs })) {
       throw ETCD_ERRORS.tooManyRequests;
     }
     const timeoutMs = givenMs && givenMs - waitedMs;
@@ -127,7 +127,7 @@ export class Dispatcher {
   checkSize(sizeBytes: number): void {
     const { requestBytesMax = LIMITS.requestBytesMax } = this.#options;
     if (sizeBytes <= requestBytesMax) return;
-    const messageBytesMax = requestBytesMax + GRPC_OVERHEAD_BYTES;
+    const messageBytesMax = requestBytesMax + GRPC_SIZE_LIMIT_MARGIN_BYTES;
     if (sizeBytes <= messageBytesMax) throw ETCD_ERRORS.requestTooLarge;
     throw new GrpcError(
       STATUS.resourceExhausted,
@@ -246,7 +246,7 @@ export function unimplementedError(path: string): GrpcError {
  * By how many bytes the message limit of etcd's gRPC transport exceeds its limit on requests for
  * the log.
  */
-const GRPC_OVERHEAD_BYTES = 524_288;
+const GRPC_SIZE_LIMIT_MARGIN_BYTES = 524_288;
 
 function parseGrpcTimeoutMs(text: string | undefined): number | null {
   if (text === undefined) return null;

@@ -3,8 +3,8 @@
 import type { Span } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
-import { LARGE_CALLS_BYTES_MAX } from "../../flow/limits.ts";
-import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
+import { LARGE_GRPC_IN_FLIGHT_BYTES_MAX } from "../../flow/limits.ts";
+import { type ResponseMemoryGrant, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { RequestInProgress, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { endRpcSpan } from "../../monitor/rpc_span.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
@@ -17,7 +17,7 @@ import {
 import { CHUNK_BYTES, type Message, type MessageType, messageTypeNamed } from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
-import { decode, encode, encodeInChunks } from "./protobuf.ts";
+import { decode, encodeInChunks, maybeEncodeSmallGrpcMessage } from "./protobuf.ts";
 import { isQuickToEncode, responseMemoryRequest } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
@@ -36,7 +36,7 @@ interface Route {
 /** Returns the handler that serves etcd's API over gRPC. */
 export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
   const routes = new Map<string, Route>();
-  const largeRequests = new Semaphore(LARGE_CALLS_BYTES_MAX);
+  const largeRequests = new Semaphore(LARGE_GRPC_IN_FLIGHT_BYTES_MAX);
   for (const [name, { kind, request, response, grpcPath }] of Object.entries(METHODS)) {
     routes.set(grpcPath, {
       name: name as MethodName,
@@ -203,7 +203,7 @@ class GrpcCallServer {
    *   large.
    */
   #send(response: Message, call?: OpenCall): Promise<void> | null {
-    const bytes = encode(this.#route.response, response);
+    const bytes = maybeEncodeSmallGrpcMessage(this.#route.response, response);
     if (bytes === null) {
       return call === undefined ? this.#sendInChunks(response) : this.#sendInWindow(response, call);
     }
@@ -229,7 +229,7 @@ class GrpcCallServer {
 
   async #sendInChunks(
     response: Message,
-    { window, isQuick }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } = {},
+    { window, isQuick }: { readonly window?: ResponseMemoryGrant; readonly isQuick?: boolean } = {},
   ): Promise<void> {
     for (const chunk of encodeInChunks(this.#route.response, response)) {
       window?.onBlocked();

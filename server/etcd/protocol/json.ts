@@ -5,7 +5,7 @@ import { IncrementalJsonParser } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";
 import {
   CHUNK_BYTES,
-  encodedSizeOf,
+  encodedSizeUpToCutoff,
   type Field,
   fieldValuePages,
   type Message,
@@ -24,7 +24,7 @@ import type { Scheduler } from "../../scheduler.ts";
  * @throws {ApiError} if the text is no JSON, or has too many parts
  * @throws {GrpcError} if a value is not of its field's type
  */
-export async function parseJson(
+export async function parseMessageFromJsonText(
   type: MessageType,
   text: string,
   scheduler: Scheduler,
@@ -133,7 +133,7 @@ export function* jsonChunks(type: MessageType, message: Message): Generator<stri
 
 /** Yields the parts of a message, and null after each page of a paged list. */
 function* jsonTextParts(type: MessageType, message: Message): Generator<string | null> {
-  if (encodedSizeOf(type, message) <= CHUNK_BYTES) {
+  if (encodedSizeUpToCutoff(type, message) <= CHUNK_BYTES) {
     return yield JSON.stringify(messageToJsonObject(type, message));
   }
   yield "{";

@@ -61,7 +61,7 @@ export function messageTypeNamed(name: MessageName): MessageType {
     if (declared[2] === undefined) type.byJsonName.set(fieldName, field);
     if (field.isList) type.defaults[fieldName] = NO_ITEMS;
     else if (!field.isInOneof && field.kind !== "message") {
-      type.defaults[fieldName] = DEFAULTS[field.kind];
+      type.defaults[fieldName] = DEFAULT_VALUES_BY_FIELD_KIND[field.kind];
     }
   }
   return type;
@@ -100,7 +100,7 @@ export function shouldEncodeField(field: Field, value: unknown): boolean {
  * Lets measuring stop early: above `sizeBytesMax`, the result is only some larger number, not the
  * exact size.
  */
-export interface SizeLimit {
+export interface MeasuringCutoff {
   readonly sizeBytesMax: number;
 }
 
@@ -108,10 +108,10 @@ export interface SizeLimit {
  * Returns the size of a message in Protocol Buffers. It is exact only up to `limit`, by default
  * `CHUNK_BYTES`.
  */
-export function encodedSizeOf(
+export function encodedSizeUpToCutoff(
   type: MessageType,
   message: Message,
-  limit: SizeLimit = DEFAULT_MEASURING_LIMIT,
+  limit: MeasuringCutoff = DEFAULT_MEASURING_CUTOFF,
 ): number {
   let sizeBytes = 0;
   for (const field of type.fields) {
@@ -129,16 +129,17 @@ export function encodedSizeOf(
   return sizeBytes;
 }
 
-/** Returns the size of one value with its tag, as {@linkcode encodedSizeOf} does. */
+/** Returns the size of one value with its tag, as {@linkcode encodedSizeUpToCutoff} does. */
 export function sizeOfValue(
   field: Field,
   value: unknown,
-  limit: SizeLimit = DEFAULT_MEASURING_LIMIT,
+  limit: MeasuringCutoff = DEFAULT_MEASURING_CUTOFF,
 ): number {
   const tagBytes = varintBytes(field.tag);
   switch (field.kind) {
     case "message":
-      return tagBytes + sizeWithLengthPrefix(encodedSizeOf(field.type!, value as Message, limit));
+      return tagBytes +
+        sizeWithLengthPrefix(encodedSizeUpToCutoff(field.type!, value as Message, limit));
     case "bytes":
       return tagBytes + sizeWithLengthPrefix((value as Uint8Array | string).length);
     case "string":
@@ -176,10 +177,17 @@ function encodedIntegerSize(value: number | bigint): number {
 }
 
 /**
- * The size that `encodedSizeOf` reports for a message with a `PagedList`. It only marks the message as
+ * The size that `encodedSizeUpToCutoff` reports for a message with a `PagedList`. It only marks the message as
  * large, since only the encoder measures such a list.
  */
 const PAGED_LIST_NOMINAL_BYTES = 2 * CHUNK_BYTES;
-const DEFAULT_MEASURING_LIMIT = { sizeBytesMax: CHUNK_BYTES };
+const DEFAULT_MEASURING_CUTOFF = { sizeBytesMax: CHUNK_BYTES };
 const NO_ITEMS = Object.freeze([]);
-const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };
+const DEFAULT_VALUES_BY_FIELD_KIND = {
+  int64: 0,
+  uint64: 0,
+  enum: 0,
+  bool: false,
+  string: "",
+  bytes: new Uint8Array(),
+};

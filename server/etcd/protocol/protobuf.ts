@@ -5,7 +5,7 @@ import { bytesOf, varintBytes } from "@raftkv/core/codec";
 import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import {
   CHUNK_BYTES,
-  encodedSizeOf,
+  encodedSizeUpToCutoff,
   type Field,
   fieldValuePages,
   type Message,
@@ -132,8 +132,11 @@ function integerFromLong({ low, high, unsigned }: protobufjs.Long): number | big
 }
 
 /** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInChunks}. */
-export function encode(type: MessageType, message: Message): Uint8Array | null {
-  const sizeBytes = encodedSizeOf(type, message);
+export function maybeEncodeSmallGrpcMessage(
+  type: MessageType,
+  message: Message,
+): Uint8Array | null {
+  const sizeBytes = encodedSizeUpToCutoff(type, message);
   if (sizeBytes > CHUNK_BYTES) return null;
   writeGrpcLengthPrefix(sizeBytes);
   writeMessage(type, message);

@@ -2,9 +2,9 @@
 // its window (reserved memory for encoding) and its pin (old data that it keeps alive). See
 // ../../flow/mod.ts.
 
-import { RESPONSE_MEMORY_WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
+import { RESPONSE_MEMORY_WINDOW_BYTES, type ResponseMemoryRequest } from "../../flow/mod.ts";
 import type { ServingNode } from "../../service/services.ts";
-import { encodedSizeOf, type Message, type MessageType } from "./message_type.ts";
+import { encodedSizeUpToCutoff, type Message, type MessageType } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import type { Call } from "./service.ts";
 
@@ -16,10 +16,11 @@ export function responseMemoryRequest(
   type: MessageType,
   response: Message,
   { service, call }: { readonly service: ServingNode; readonly call: Call },
-): Pick<WindowRequest, "sizeBytes" | "pin" | "overdraws"> {
+): Pick<ResponseMemoryRequest, "sizeBytes" | "pin" | "overdraws"> {
   const objectBytes = OBJECT_OVERHEAD_BYTES * countNestedMessages(type, response);
   if (call.hasProposed === true) {
-    const sizeBytes = objectBytes + encodedSizeOf(type, response, { sizeBytesMax: Infinity });
+    const sizeBytes = objectBytes +
+      encodedSizeUpToCutoff(type, response, { sizeBytesMax: Infinity });
     return {
       sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES,
       pin: { kind: "values", sizeBytes },
@@ -29,7 +30,7 @@ export function responseMemoryRequest(
   // A short response asks for half a window, which still fits when long responses have taken all whole
   // ones. A response with many nested messages needs a whole one in any case, so it is not measured.
   const isShort = objectBytes < RESPONSE_MEMORY_WINDOW_BYTES / 2 &&
-    encodedSizeOf(type, response, { sizeBytesMax: RESPONSE_MEMORY_WINDOW_BYTES }) <
+    encodedSizeUpToCutoff(type, response, { sizeBytesMax: RESPONSE_MEMORY_WINDOW_BYTES }) <
       RESPONSE_MEMORY_WINDOW_BYTES;
   const sizeBytes = objectBytes +
     (isShort ? RESPONSE_MEMORY_WINDOW_BYTES / 2 : RESPONSE_MEMORY_WINDOW_BYTES);
@@ -41,12 +42,12 @@ export function responseMemoryRequest(
  * and has few nested messages. Copying its values takes less time than encoding one chunk of a
  * response with many.
  */
-export function isQuickToEncode({ sizeBytes }: Pick<WindowRequest, "sizeBytes">): boolean {
+export function isQuickToEncode({ sizeBytes }: Pick<ResponseMemoryRequest, "sizeBytes">): boolean {
   return sizeBytes <=
-    RESPONSE_MEMORY_WINDOW_BYTES / 2 + QUICK_ENCODE_MESSAGES_MAX * OBJECT_OVERHEAD_BYTES;
+    RESPONSE_MEMORY_WINDOW_BYTES / 2 + QUICK_ENCODE_SUBMESSAGES_MAX * OBJECT_OVERHEAD_BYTES;
 }
 
-const QUICK_ENCODE_MESSAGES_MAX = 16;
+const QUICK_ENCODE_SUBMESSAGES_MAX = 16;
 
 /**
  * Counts the nested messages of a response that are in memory at the same time. The encoder reads

@@ -1,7 +1,7 @@
 // Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
 
 import { ApiError } from "@raftkv/core/api";
-import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
 import { malformedRequestError, parseHeaders } from "./headers.ts";
 import type { Http1InputBuffer } from "./input.ts";
 
@@ -110,7 +110,7 @@ export class Http1BodyCollector {
     const wantedBytes = Math.max(sizeBytes, 2 * this.#bytes.length, INITIAL_BUFFER_BYTES);
     const larger = allocateTransientBytes(Math.min(announcedBytes, wantedBytes));
     larger.set(this.#bytes.subarray(0, this.#sizeBytes));
-    freeBytes(this.#bytes);
+    freeIfTransient(this.#bytes);
     this.#bytes = larger;
   }
 }

@@ -4,13 +4,13 @@
 // ignored. A body that is announced as too large gets 413 instead of `100 Continue`.
 
 import { ApiError } from "@raftkv/core/api";
-import { freeBytes } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/internal";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { REQUEST_COST, SLICE_COST } from "../../flow/limits.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
+import { ADMITTED_COST_PER_SLICE_MAX, REQUEST_COST } from "../../flow/limits.ts";
+import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../../flow/mod.ts";
 import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "../connection.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
-import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
+import { ChunkFramer, LAST_CHUNK, ResponseBuffer } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 /**
@@ -22,7 +22,7 @@ export class Http1Connection implements Connection {
   readonly #stream: ByteStream;
   readonly #options: ConnectionOptions;
   readonly #parser: Http1Parser;
-  readonly #writer = new ResponseWriter();
+  readonly #writer = new ResponseBuffer();
   /** When the first bytes of the incomplete request arrived; null between requests. */
   #begunMs: number | null = null;
   /**
@@ -61,7 +61,7 @@ export class Http1Connection implements Connection {
       while (next === null) {
         if (!this.#awaitsMore()) return null;
         if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE_RESPONSE);
-        if (this.heldBytes > UNRESERVED_BYTES) {
+        if (this.heldBytes > READ_BEFORE_RESERVING_BYTES_MAX) {
           await (this.#reservation ??= budget?.reserve())?.ready;
         }
         const sizeBytes = await (this.#earlyRead ?? this.#stream.read(this.#parser.space()));
@@ -82,7 +82,7 @@ export class Http1Connection implements Connection {
         return next;
       }
       if (!await this.#respond(next)) break;
-      freeBytes(next.body);
+      freeIfTransient(next.body);
       // Drop the body: V8 keeps the request alive in this suspended function for as long as the
       // connection is idle.
       next.body = NO_BYTES;
@@ -101,7 +101,7 @@ export class Http1Connection implements Connection {
       this.#writer.release();
       this.#onSent();
       // The responses have filled the writer, which counts as a whole time slice of work.
-      if (next !== null) await admit(SLICE_COST);
+      if (next !== null) await admit(ADMITTED_COST_PER_SLICE_MAX);
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
     }

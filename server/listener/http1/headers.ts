@@ -4,7 +4,7 @@
 import { ApiError } from "@raftkv/core/api";
 
 /** The header fields of a request, and what they say about its body and its connection. */
-export interface HeaderFields {
+export interface ParsedHeaders {
   /** The header values by lower-case name. The values of a repeated header are joined by commas. */
   readonly headers: ReadonlyMap<string, string>;
   /** The length of the body; null if it comes in chunks. */
@@ -22,7 +22,7 @@ export interface HeaderFields {
  *
  * @throws {ApiError} if a proxy could read them differently
  */
-export function parseHeaders(lines: string): HeaderFields {
+export function parseHeaders(lines: string): ParsedHeaders {
   const headers = new Map<string, string>();
   for (let at = 0; at < lines.length;) {
     HEADER_LINE_PATTERN.lastIndex = at;
@@ -34,7 +34,10 @@ export function parseHeaders(lines: string): HeaderFields {
     if (before !== undefined && UNREPEATABLE_HEADERS.has(key)) {
       throw malformedRequestError(`${name} appears twice.`);
     }
-    headers.set(key, before === undefined ? trim(value) : `${before}, ${trim(value)}`);
+    headers.set(
+      key,
+      before === undefined ? trimSpacesAndTabs(value) : `${before}, ${trimSpacesAndTabs(value)}`,
+    );
   }
   const host = headers.get("host");
   if (host !== undefined && !isAuthority(host)) {
@@ -70,7 +73,7 @@ export function malformedRequestError(reason: string): ApiError {
 
 /** Returns the items of a header that is a list, in lower case. */
 function splitHeaderList(header: string | undefined): readonly string[] {
-  return (header ?? "").toLowerCase().split(",").map(trim);
+  return (header ?? "").toLowerCase().split(",").map(trimSpacesAndTabs);
 }
 
 /** Returns the length of the body (RFC 9112, section 6.3); null if it comes in chunks. */
@@ -104,7 +107,7 @@ function describeMalformedLine(lines: string, at: number): string {
 }
 
 /** Removes spaces and tabs at both ends. `String.prototype.trim` would also remove other characters. */
-function trim(value: string): string {
+function trimSpacesAndTabs(value: string): string {
   let start = 0;
   let end = value.length;
   while (start < end && isBlank(value.charCodeAt(start))) start++;

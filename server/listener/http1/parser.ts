@@ -4,7 +4,7 @@ import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf, type HttpRequest } from "../message.ts";
 import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";
 import { BODY_READ_BYTES, Http1BodyCollector } from "./body.ts";
-import { type HeaderFields, isAuthority, malformedRequestError, parseHeaders } from "./headers.ts";
+import { isAuthority, malformedRequestError, type ParsedHeaders, parseHeaders } from "./headers.ts";
 import { Http1InputBuffer } from "./input.ts";
 
 /** A parsed HTTP/1.1 request, with the properties that decide how its response is sent. */
@@ -22,13 +22,13 @@ export interface Http1Request extends HttpRequest {
 }
 
 /** A request whose body may still be arriving. */
-type Head = { -readonly [Field in keyof Http1Request]: Http1Request[Field] };
+type MutableRequestHead = { -readonly [Field in keyof Http1Request]: Http1Request[Field] };
 
 /** Splits the bytes of a connection into requests. */
 export class Http1Parser {
   readonly #headerBytesMax: number;
   readonly #input = new Http1InputBuffer();
-  #head: Head | null = null;
+  #head: MutableRequestHead | null = null;
   /** The part of the body that has arrived, if it did not arrive with the head. */
   #body: Http1BodyCollector | null = null;
   /**
@@ -74,7 +74,8 @@ export class Http1Parser {
   space(): Uint8Array {
     const inBody = this.#body?.space() ?? null;
     this.#readsIntoBody = inBody !== null;
-    return inBody ?? this.#input.space(this.#body === null ? BUFFER_BYTES : BODY_READ_BYTES);
+    return inBody ??
+      this.#input.space(this.#body === null ? INITIAL_INPUT_BUFFER_BYTES : BODY_READ_BYTES);
   }
 
   /** Records how many bytes were read into the buffer from `space`. */
@@ -112,7 +113,7 @@ export class Http1Parser {
     return this.#input.takeBytes(Infinity);
   }
 
-  #takeHead(): Head | null {
+  #takeHead(): MutableRequestHead | null {
     let text = this.#input.takeText("empty line", this.#headerBytesMax);
     // Some clients send an empty line after a body.
     while (text === "\r\n") text = this.#input.takeText("empty line", this.#headerBytesMax);
@@ -121,7 +122,7 @@ export class Http1Parser {
       return { ...EMPTY_REQUEST_HEAD, protocol: "h2" };
     }
     const lineEnd = text.indexOf("\r\n");
-    const line = REQUEST_LINE.exec(text.slice(0, lineEnd));
+    const line = REQUEST_LINE_PATTERN.exec(text.slice(0, lineEnd));
     if (line === null) {
       throw malformedRequestError("The request line is not METHOD TARGET HTTP/1.1.");
     }
@@ -172,8 +173,8 @@ export class Http1Parser {
  */
 function buildRequestHead(
   [, name = "", target = "", minor]: RegExpExecArray,
-  fields: HeaderFields,
-): Head {
+  fields: ParsedHeaders,
+): MutableRequestHead {
   const isOld = minor === "0";
   if (!isOld && !fields.headers.has("host")) {
     throw malformedRequestError("The Host header is missing.");
@@ -208,15 +209,15 @@ function buildRequestHead(
 export function percentEncodeNonAscii(query: string): string {
   return query === ""
     ? ""
-    : query.replace(NOT_ASCII, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
+    : query.replace(NON_ASCII_BYTE_PATTERN, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
 }
 
 /** Returns the headers of a request whose target is not a path (RFC 9112, section 3.2). */
 function headersForNonPathTarget(
   target: string,
   method: string,
-  headers: HeaderFields["headers"],
-): HeaderFields["headers"] {
+  headers: ParsedHeaders["headers"],
+): ParsedHeaders["headers"] {
   if (target === "*" && method === "OPTIONS") return headers;
   const [, authority] = /^https?:\/\/([^:/?][^/?]*)/i.exec(target) ?? [];
   if (authority === undefined || !isAuthority(authority)) {
@@ -231,13 +232,14 @@ function headersForNonPathTarget(
  * have no fragment. CONNECT is refused: it names no path, and other servers do not treat the bytes
  * after it as a request.
  */
-const REQUEST_LINE = /^(?!CONNECT )([\w!#$%&'*+.^`|~-]+) ([!"$-~\x80-\xff]+) HTTP\/1\.(\d)$/;
+const REQUEST_LINE_PATTERN =
+  /^(?!CONNECT )([\w!#$%&'*+.^`|~-]+) ([!"$-~\x80-\xff]+) HTTP\/1\.(\d)$/;
 
-const NOT_ASCII = /[\x80-\xff]/g;
+const NON_ASCII_BYTE_PATTERN = /[\x80-\xff]/g;
 
 const NO_BYTES = new Uint8Array();
 
-const EMPTY_REQUEST_HEAD: Head = {
+const EMPTY_REQUEST_HEAD: MutableRequestHead = {
   method: "",
   path: "/",
   query: "",
@@ -254,4 +256,4 @@ const EMPTY_REQUEST_HEAD: Head = {
 const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\n";
 
 /** The initial size of the input buffer, enough for most whole requests. */
-const BUFFER_BYTES = 4_096;
+const INITIAL_INPUT_BUFFER_BYTES = 4_096;

@@ -2,8 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";
-import { freeBytes } from "@raftkv/core/internal";
-import { JOINED_BYTES_MAX, joinParts, sizeBytesOf } from "../joined_parts.ts";
+import { freeIfTransient } from "@raftkv/core/internal";
+import { JOINED_BYTES_MAX, joinParts, totalBytesOfParts } from "../joined_parts.ts";
 import type { HttpResponse } from "../message.ts";
 
 /** Properties of a response that its request and its connection decide. */
@@ -19,7 +19,7 @@ export interface ResponseOptions {
 }
 
 /** Collects the responses of a connection, so that several can be sent in one write. */
-export class ResponseWriter {
+export class ResponseBuffer {
   /** Text is joined before it is encoded: a small response is one string. */
   #text = "";
   #parts: Uint8Array[] = [];
@@ -30,7 +30,7 @@ export class ResponseWriter {
 
   /** Whether so much is buffered that it should be written without waiting for further responses. */
   get isFull(): boolean {
-    return sizeBytesOf(this.#parts) + this.#text.length > FLUSH_THRESHOLD_BYTES;
+    return totalBytesOfParts(this.#parts) + this.#text.length > FLUSH_THRESHOLD_BYTES;
   }
 
   /**
@@ -100,7 +100,7 @@ export class ResponseWriter {
     this.#flushText();
     const parts = this.#parts;
     this.#parts = [];
-    if (parts.length <= 1 || sizeBytesOf(parts) > JOINED_BYTES_MAX) return parts;
+    if (parts.length <= 1 || totalBytesOfParts(parts) > JOINED_BYTES_MAX) return parts;
     const joined = joinParts(parts);
     this.release();
     this.#owned.push(joined);
@@ -109,7 +109,7 @@ export class ResponseWriter {
 
   /** Frees the bytes of the last `take`; to be called when they are written. */
   release(): void {
-    while (this.#owned.length > 0) freeBytes(this.#owned.pop()!);
+    while (this.#owned.length > 0) freeIfTransient(this.#owned.pop()!);
   }
 
   #flushText(): void {
@@ -152,7 +152,7 @@ function formatResponseHead(status: number, headers: HttpResponse["headers"]): s
     else {
       // Prevents response splitting: a line break in a value could end the headers and begin
       // another response.
-      if (INVALID_HEADER_CHARACTER.test(value)) {
+      if (INVALID_HEADER_VALUE_PATTERN.test(value)) {
         throw new TypeError(`Cannot send the header ${name}: ${value}`);
       }
       head += `${name}: ${value}\r\n`;
@@ -200,4 +200,4 @@ const encoder = new TextEncoder();
 const SMALL_RESPONSE_BUFFER_BYTES = 2_048;
 const FLUSH_THRESHOLD_BYTES = 65_536;
 const LINE_END = Buffer.from("\r\n");
-const INVALID_HEADER_CHARACTER = /[^\t\x20-\x7e\x80-\xff]/;
+const INVALID_HEADER_VALUE_PATTERN = /[^\t\x20-\x7e\x80-\xff]/;

@@ -1,11 +1,11 @@
 // One call of gRPC on an HTTP/2 connection.
 
-import { freeBytes } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/internal";
 import {
   type QueueWaitTimes,
+  READ_BEFORE_RESERVING_BYTES_MAX,
   type Reservation,
   SMALL_REQUEST_BYTES,
-  UNRESERVED_BYTES,
 } from "../../flow/mod.ts";
 import { allConnectionsBytesMax } from "../connection.ts";
 import { GrpcError, type GrpcStream, MESSAGE_PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
@@ -53,7 +53,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
   /** Whether the client may send the rest of a refused message, which the connection discards. */
   #isDiscarding = false;
   #isHeadSent = false;
-  #onReceived: () => void = IGNORE;
+  #onReceived: () => void = NO_OP;
 
   constructor(
     owner: Http2ConnectionContext,
@@ -68,7 +68,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
     this.holdRequest(this.#headBytes);
     // The other failures of headers concern the host and the body's length, which do not matter to
     // gRPC.
-    if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE;
+    if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE_ERROR;
     owner.onRequest(this);
   }
 
@@ -79,7 +79,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
   onData({ payload, sizeBytes }: Frame): void {
     if (this.#isRequestEnded) return this.reset(HTTP2_ERROR_CODE.streamClosed);
     if (this.owner.heldBytes > allConnectionsBytesMax(this.owner.budget) / 2) {
-      return this.end(CONNECTION_MEMORY_EXCEEDED);
+      return this.end(CONNECTION_MEMORY_EXCEEDED_ERROR);
     }
     if (this.#end + payload.length > this.#bytes.length) this.#grow(payload.length);
     this.#bytes.set(payload, this.#end);
@@ -180,7 +180,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
 
   override close(): void {
     if (this.isClosed) return;
-    this.failure ??= CANCELED;
+    this.failure ??= CANCELED_ERROR;
     super.close();
     this.onDecoded();
     this.#onReceived();
@@ -211,7 +211,9 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
    * budget.
    */
   async #awaitMessage(wholeBytes: number): Promise<void> {
-    const reservation = wholeBytes > UNRESERVED_BYTES ? this.owner.budget?.reserve() : undefined;
+    const reservation = wholeBytes > READ_BEFORE_RESERVING_BYTES_MAX
+      ? this.owner.budget?.reserve()
+      : undefined;
     this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.requestMsMax;
     try {
       await reservation?.ready;
@@ -245,7 +247,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
     const sizeBytes = this.#unreadBytes + Math.max(moreBytes, this.#unreadBytes);
     const grown = requestSlab.keep(requestSlab.reserve(sizeBytes));
     if (this.#unreadBytes > 0) grown.set(this.#bytes.subarray(this.#start, this.#end));
-    if (this.#start === 0) freeBytes(this.#bytes);
+    if (this.#start === 0) freeIfTransient(this.#bytes);
     this.#bytes = grown;
     this.#end -= this.#start;
     this.#start = 0;
@@ -291,21 +293,21 @@ function encodeStatusMessage(message: string): string {
 const COALESCED_MESSAGE_BYTES_MAX = 4_096;
 const STATUS_MESSAGE_LENGTH_MAX = 800;
 const NO_BYTES = new Uint8Array();
-const IGNORE = () => {};
+const NO_OP = () => {};
 
 const RESPONSE_HEADERS = { status: 200, headers: { "content-type": "application/grpc" } };
 const OK_TRAILERS = { status: null, headers: { "grpc-status": `${STATUS.ok}` } };
 
-const CANCELED = new GrpcError(STATUS.canceled, "context canceled");
+const CANCELED_ERROR = new GrpcError(STATUS.canceled, "context canceled");
 const TRUNCATED_MESSAGE_ERROR = new GrpcError(
   STATUS.internal,
   "grpc: the request ends inside a message",
 );
-const HEADERS_TOO_LARGE = new GrpcError(
+const HEADERS_TOO_LARGE_ERROR = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the metadata exceeds the node's --header-bytes-max",
 );
-const CONNECTION_MEMORY_EXCEEDED = new GrpcError(
+const CONNECTION_MEMORY_EXCEEDED_ERROR = new GrpcError(
   STATUS.resourceExhausted,
   "grpc: the pending requests and responses of this connection take too much memory",
 );

@@ -7,7 +7,7 @@ import {
   type Connection,
   type ConnectionOptions,
 } from "../connection.ts";
-import { type Field, HpackDecoder } from "./hpack.ts";
+import { type DecodedHeaderField, HpackDecoder } from "./hpack.ts";
 import {
   FLAG,
   type Frame,
@@ -30,7 +30,7 @@ import {
   THROTTLED_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { ADMITTED_BYTES_MAX } from "../../flow/limits.ts";
+import { HTTP2_ADMITTED_BODY_BYTES_MAX } from "../../flow/limits.ts";
 import { Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
@@ -52,7 +52,8 @@ export class Http2Connection implements Connection {
    * The header fields of the last request and their parsed form, which is reused if the next
    * request repeats them.
    */
-  #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
+  #last: { readonly fields: readonly DecodedHeaderField[]; readonly head: RequestHead } | null =
+    null;
   #reader: FrameReader | null = null;
   /**
    * The flow-control window of the connection. It bounds what a client can send before it learns
@@ -79,8 +80,8 @@ export class Http2Connection implements Connection {
     const { clock } = options;
     this.#socket = socket;
     this.#windowBytes = Math.max(
-      WINDOW_BYTES_MIN,
-      Math.floor(allConnectionsBytesMax(options.budget) / CONNECTION_WINDOW_DIVISOR),
+      CONNECTION_WINDOW_BYTES_MIN,
+      Math.floor(allConnectionsBytesMax(options.budget) / MEMORY_LIMIT_TO_WINDOW_RATIO),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
     this.#requests = new RequestQueue(options);
@@ -89,7 +90,7 @@ export class Http2Connection implements Connection {
       output: this.#output,
       blocked: new Set(),
       largeResponses: new Semaphore(CONCURRENT_LARGE_RESPONSES_MAX),
-      admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
+      admittedBodies: new Semaphore(HTTP2_ADMITTED_BODY_BYTES_MAX),
       decoding: new Semaphore(1),
       streamWindowBytes: NORMAL_WINDOW_BYTES,
       heldBytes: 0,
@@ -374,10 +375,10 @@ const STREAM_CLOSE_WORK_UNITS = 32;
 const STREAMS_MAX = 16_384;
 /**
  * A connection's flow-control window is the memory limit of all connections divided by this number,
- * but at least `WINDOW_BYTES_MIN`.
+ * but at least `CONNECTION_WINDOW_BYTES_MIN`.
  */
-const CONNECTION_WINDOW_DIVISOR = 256;
-const WINDOW_BYTES_MIN = 131_072;
+const MEMORY_LIMIT_TO_WINDOW_RATIO = 256;
+const CONNECTION_WINDOW_BYTES_MIN = 131_072;
 const CONCURRENT_LARGE_RESPONSES_MAX = 4;
 /**
  * The part of the client's connection window that streamed responses leave to others. It applies only

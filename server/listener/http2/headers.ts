@@ -2,7 +2,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf } from "../message.ts";
-import type { Field } from "./hpack.ts";
+import type { DecodedHeaderField } from "./hpack.ts";
 import { isAuthority, malformedRequestError } from "../http1/headers.ts";
 
 /**
@@ -24,7 +24,7 @@ export const USUAL_HEAD_BYTES_MAX = 4_096;
 
 /** Validates the header fields of a request, and returns them by name; null if HTTP/2 forbids them. */
 export function parseRequestHead(
-  fields: readonly Field[],
+  fields: readonly DecodedHeaderField[],
   sizeBytesMax: number,
 ): RequestHead | null {
   const headers = new Map<string, string>();

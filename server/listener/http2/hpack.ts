@@ -3,7 +3,7 @@
 import { ByteReader, type ByteWriter, toBinaryString } from "@raftkv/core/codec";
 import { decodeHuffman } from "./huffman.ts";
 
-export interface Field {
+export interface DecodedHeaderField {
   readonly name: string;
   readonly value: string;
   /**
@@ -16,14 +16,14 @@ export interface Field {
 /** Decodes the HPACK header blocks of one connection. It must be given all of them, in order. */
 export class HpackDecoder {
   /** The dynamic table, newest first. */
-  readonly #table: Field[] = [];
+  readonly #table: DecodedHeaderField[] = [];
   #sizeBytes = 0;
   #sizeBytesMax = TABLE_BYTES_MAX;
 
   /**
    * The last block and its decoded fields, if the block was small and did not change the dynamic table.
    */
-  #last: { readonly block: string; readonly fields: readonly Field[] } | null = null;
+  #last: { readonly block: string; readonly fields: readonly DecodedHeaderField[] } | null = null;
 
   /**
    * Decodes a header block. Many clients repeat their last block, for which the same array is
@@ -31,7 +31,7 @@ export class HpackDecoder {
    *
    * @throws {DecodeError} if the block is malformed; the connection cannot go on then
    */
-  decode(block: Uint8Array): readonly Field[] {
+  decode(block: Uint8Array): readonly DecodedHeaderField[] {
     if (this.#last !== null && equalsBinaryString(block, this.#last.block)) {
       return this.#last.fields;
     }
@@ -44,8 +44,8 @@ export class HpackDecoder {
     return fields;
   }
 
-  #readFields(reader: ByteReader): readonly Field[] {
-    const fields: Field[] = [];
+  #readFields(reader: ByteReader): readonly DecodedHeaderField[] {
+    const fields: DecodedHeaderField[] = [];
     while (reader.remainingBytes > 0) {
       const first = reader.u8();
       if (first >= 0x80) fields.push(this.#fieldAt(reader, readInteger(reader, first, 0x7f)));
@@ -67,7 +67,7 @@ export class HpackDecoder {
     return fields;
   }
 
-  #readLiteral(reader: ByteReader, nameIndex: number): Field {
+  #readLiteral(reader: ByteReader, nameIndex: number): DecodedHeaderField {
     const name = nameIndex === 0 ? readString(reader) : this.#fieldAt(reader, nameIndex).name;
     const value = readString(reader);
     return {
@@ -77,7 +77,7 @@ export class HpackDecoder {
     };
   }
 
-  #fieldAt(reader: ByteReader, index: number): Field {
+  #fieldAt(reader: ByteReader, index: number): DecodedHeaderField {
     const field = index <= STATIC_TABLE.length
       ? STATIC_TABLE[index - 1]
       : this.#table[index - 1 - STATIC_TABLE.length];
@@ -176,7 +176,7 @@ function equalsBinaryString(bytes: Uint8Array, text: string): boolean {
   return true;
 }
 
-function tableEntrySize({ name, value }: Pick<Field, "name" | "value">): number {
+function tableEntrySize({ name, value }: Pick<DecodedHeaderField, "name" | "value">): number {
   return name.length + value.length + 32;
 }
 
@@ -194,7 +194,7 @@ const INVALID_HEADER_VALUE_PATTERN = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;
 
 /** The static table (appendix A). */
 // deno-fmt-ignore
-const STATIC_TABLE: readonly Field[] = [
+const STATIC_TABLE: readonly DecodedHeaderField[] = [
   ":authority", ":method=GET", ":method=POST", ":path=/", ":path=/index.html", ":scheme=http",
   ":scheme=https", ":status=200", ":status=204", ":status=206", ":status=304", ":status=400",
   ":status=404", ":status=500", "accept-charset", "accept-encoding=gzip, deflate",

@@ -2,8 +2,8 @@
 
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
-import { freeBytes } from "@raftkv/core/internal";
-import { SELF_GROWING_WRITER_BYTES_MAX, withCapacity } from "../joined_parts.ts";
+import { freeIfTransient } from "@raftkv/core/internal";
+import { growWriterIfNeeded, SELF_GROWING_WRITER_BYTES_MAX } from "../joined_parts.ts";
 import { closeQuietly, type CoarseClock, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
 import {
@@ -77,7 +77,7 @@ export class Http2Output {
 
   /** Queues a frame, and schedules a write. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
-    const writer = this.#filling = withCapacity(
+    const writer = this.#filling = growWriterIfNeeded(
       this.#filling,
       HTTP2_FRAME_HEADER_BYTES + payload.length,
     );
@@ -150,7 +150,7 @@ export class Http2Output {
       this.writingSinceMs = this.#clock.nowMs;
       const bytes = leaving.peek(0);
       await writeAll(this.#socket, bytes).then(
-        () => freeBytes(bytes),
+        () => freeIfTransient(bytes),
         () => closeQuietly(this.#socket),
       );
       this.writingSinceMs = Infinity;

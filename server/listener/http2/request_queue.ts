@@ -5,10 +5,10 @@
 // have a queue and a few handlers of their own.
 
 import {
-  BATCH_REQUESTS_MAX,
-  HANDLERS_MAX,
+  HTTP2_EXTRA_URGENT_REQUESTS_MAX,
+  HTTP2_REQUESTS_IN_FLIGHT_MAX,
   REQUEST_COST,
-  URGENT_HANDLERS_MAX,
+  REQUESTS_PER_ADMISSION_BATCH,
 } from "../../flow/limits.ts";
 import type { ConnectionOptions } from "../connection.ts";
 import { isLeasePath, isUrgentPath } from "../urgent_paths.ts";
@@ -31,8 +31,8 @@ interface PriorityClassQueue {
 /** Starts the handlers of one connection, a bounded number at a time. */
 export class RequestQueue {
   readonly #options: Pick<ConnectionOptions, "host" | "admit">;
-  readonly #usual = createQueue(HANDLERS_MAX);
-  readonly #urgent = createQueue(URGENT_HANDLERS_MAX);
+  readonly #usual = createPriorityClassQueue(HTTP2_REQUESTS_IN_FLIGHT_MAX);
+  readonly #urgent = createPriorityClassQueue(HTTP2_EXTRA_URGENT_REQUESTS_MAX);
   /**
    * The lease requests, such as grants and revocations, that have not started yet. While there are
    * any, no renewal may skip the queue.
@@ -73,14 +73,14 @@ export class RequestQueue {
     // One probe or renewal starts at once, since the socket read that brought it was already
     // admitted. If it asked for admission again, it would wait behind all new watches.
     const urgent = this.#urgent;
-    if (!urgent.isAwaitingAdmission && startableCountOf(urgent) > 0) this.#start(urgent, 1);
+    if (!urgent.isAwaitingAdmission && countRequestsToStart(urgent) > 0) this.#start(urgent, 1);
     this.#serve(urgent);
     this.#serve(this.#usual);
     this.#arrivalMs = null;
   }
 
   #serve(queue: PriorityClassQueue): void {
-    for (let count; !queue.isAwaitingAdmission && (count = startableCountOf(queue)) > 0;) {
+    for (let count; !queue.isAwaitingAdmission && (count = countRequestsToStart(queue)) > 0;) {
       const admission = this.#options.admit(count * REQUEST_COST);
       if (admission === null) this.#start(queue, count);
       else void this.#startWhenAdmitted(queue, count, admission);
@@ -116,10 +116,10 @@ export class RequestQueue {
   }
 }
 
-function createQueue(freeHandlers: number): PriorityClassQueue {
+function createPriorityClassQueue(freeHandlers: number): PriorityClassQueue {
   return { waiting: new Map(), sinceMs: 0, freeHandlers, isAwaitingAdmission: false };
 }
 
-function startableCountOf({ waiting, freeHandlers }: PriorityClassQueue): number {
-  return Math.min(waiting.size, freeHandlers, BATCH_REQUESTS_MAX);
+function countRequestsToStart({ waiting, freeHandlers }: PriorityClassQueue): number {
+  return Math.min(waiting.size, freeHandlers, REQUESTS_PER_ADMISSION_BATCH);
 }

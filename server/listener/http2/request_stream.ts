@@ -3,11 +3,11 @@
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
-import { freeBytes } from "@raftkv/core/internal";
-import { withCapacity } from "../joined_parts.ts";
+import { freeIfTransient } from "@raftkv/core/internal";
+import { growWriterIfNeeded } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
+import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../../flow/mod.ts";
 import { allConnectionsBytesMax } from "../connection.ts";
 import { percentEncodeNonAscii } from "../http1/parser.ts";
 import { FLAG, type Frame, HTTP2_ERROR_CODE } from "./frames.ts";
@@ -33,8 +33,8 @@ export class RequestStream extends Http2Stream {
   #response: "none" | "begun" | "ended" = "none";
   #reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
   #largeResponsePermit: Promise<void> | null = null;
-  #onLeft: () => void = IGNORE;
-  #onResponded: () => void = IGNORE;
+  #onLeft: () => void = NO_OP;
+  #onResponded: () => void = NO_OP;
   #isAdmitting = false;
   /** How many bytes of the connection's `admittedBodies` this request holds. */
   #admittedBytes = 0;
@@ -68,7 +68,7 @@ export class RequestStream extends Http2Stream {
       return this.reset(HTTP2_ERROR_CODE.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
-    this.#body = withCapacity(this.#body, payload.length);
+    this.#body = growWriterIfNeeded(this.#body, payload.length);
     this.#body.raw(payload);
     this.holdRequest(this.#head.sizeBytes + bodyBytes);
   }
@@ -127,7 +127,7 @@ export class RequestStream extends Http2Stream {
       } else {
         const blocked = this.sendBody(body, true);
         if (blocked !== null) await blocked;
-        if (this.#response === "ended") freeBytes(body);
+        if (this.#response === "ended") freeIfTransient(body);
       }
     } catch {
       this.reset(HTTP2_ERROR_CODE.internal);
@@ -143,7 +143,7 @@ export class RequestStream extends Http2Stream {
   }
 
   override close(): void {
-    this.#reader?.cancel().catch(IGNORE);
+    this.#reader?.cancel().catch(NO_OP);
     this.#onLeft();
     this.#reservation?.end();
     this.#releaseAdmittedAbove(0);
@@ -170,7 +170,9 @@ export class RequestStream extends Http2Stream {
     await admittedBodies.acquire(sizeBytes);
     if (this.isClosed || this.#isRequestEnded) return admittedBodies.release(sizeBytes);
     this.#admittedBytes = sizeBytes;
-    if (sizeBytes > UNRESERVED_BYTES) await (this.#reservation = budget?.reserve())?.ready;
+    if (sizeBytes > READ_BEFORE_RESERVING_BYTES_MAX) {
+      await (this.#reservation = budget?.reserve())?.ready;
+    }
     if (!this.isClosed) this.widenWindow(ADMITTED_BODY_WINDOW_BYTES);
   }
 
@@ -251,4 +253,4 @@ function bytesOf(text: string): Uint8Array {
 const utf8Scratch = new Uint8Array(BLOCKED_BODY_COPY_BYTES_MAX);
 const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array();
-const IGNORE = () => {};
+const NO_OP = () => {};

@@ -15,9 +15,9 @@ export function encodeSettings(
   },
 ): Uint8Array {
   const payload = Buffer.alloc(12);
-  payload.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
+  payload.writeUInt16BE(SETTING_ID.maxConcurrentStreams, 0);
   payload.writeUInt32BE(streamsMax, 2);
-  payload.writeUInt16BE(SETTING.initialWindowSize, 6);
+  payload.writeUInt16BE(SETTING_ID.initialWindowSize, 6);
   payload.writeUInt32BE(streamWindowBytes, 8);
   return payload;
 }
@@ -31,17 +31,17 @@ export function applySettings(payload: Uint8Array, output: Http2Output): void {
   for (let at = 0; at < payload.length; at += 6) {
     const name = u32At(payload, at) >>> 16;
     const value = u32At(payload, at + 2);
-    const isInvalid = (name === SETTING.enablePush && value > 1) ||
-      (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
+    const isInvalid = (name === SETTING_ID.enablePush && value > 1) ||
+      (name === SETTING_ID.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
     if (isInvalid) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
-    if (name === SETTING.headerTableSize) output.hpack.limitTable(value);
-    if (name !== SETTING.initialWindowSize) continue;
+    if (name === SETTING_ID.headerTableSize) output.hpack.limitTable(value);
+    if (name !== SETTING_ID.initialWindowSize) continue;
     if (value > WINDOW_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.flowControl);
     output.streamWindowBytes = value;
   }
 }
 
-const SETTING = {
+const SETTING_ID = {
   headerTableSize: 1,
   enablePush: 2,
   maxConcurrentStreams: 3,

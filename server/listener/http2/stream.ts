@@ -76,7 +76,7 @@ export abstract class Http2Stream {
   #isLast = false;
   #blockedBytes = 0;
   /** Resolves the promise that `wait` has returned. */
-  #wake: () => void = IGNORE;
+  #wake: () => void = NO_OP;
   /** The flow-control credit that the client has added for this stream, less the bytes sent. */
   creditBytes = 0;
   /**
@@ -234,4 +234,4 @@ export abstract class Http2Stream {
 /** Response bodies wait while the connection's write buffer holds more than this. */
 const WRITE_BUFFER_BYTES_MAX = 131_072;
 const NO_BYTES = new Uint8Array();
-const IGNORE = () => {};
+const NO_OP = () => {};

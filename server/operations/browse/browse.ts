@@ -42,7 +42,7 @@ const pageBoundSchema = z.string(zodErrorOption("must be a string")).transform(u
     (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
     zodErrorOption("must not exceed the maximum key length"),
   ).transform((bytes) => bytes as Key).optional();
-const nonEmptyBound = rangeBoundSchema.refine(
+const nonEmptyBoundSchema = rangeBoundSchema.refine(
   (bytes) => bytes !== "",
   zodErrorOption("must not be empty"),
 );
@@ -56,7 +56,7 @@ const PAGING_FIELDS = {
 };
 
 const FOLDER_FIELDS = {
-  delimiter: nonEmptyBound.optional().meta({
+  delimiter: nonEmptyBoundSchema.optional().meta({
     description:
       "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
   }),
@@ -108,7 +108,7 @@ export const search = storeOperation("search", {
   fields: {
     ...SCAN_FIELDS,
     ...PAGING_FIELDS,
-    contains: nonEmptyBound.meta({
+    contains: nonEmptyBoundSchema.meta({
       description:
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
     }),
@@ -167,15 +167,19 @@ export const diff = storeOperation("diff", {
 });
 
 /** The fields that every browse request has, with their defaults filled in. */
-interface BrowseScope {
+interface PrefixRevisionAndLimit {
   readonly prefix: Key;
   readonly revision: number;
   readonly limit: number;
 }
 
 function scanCall(
-  request: ReadFields & { readonly [Name in keyof BrowseScope]?: BrowseScope[Name] | undefined },
-  respond: (scan: Scan, scope: BrowseScope) => Promise<string>,
+  request:
+    & ReadFields
+    & {
+      readonly [Name in keyof PrefixRevisionAndLimit]?: PrefixRevisionAndLimit[Name] | undefined;
+    },
+  respond: (scan: Scan, scope: PrefixRevisionAndLimit) => Promise<string>,
 ): ReadCall {
   const { prefix = KEY_FIRST, limit = LIMITS.listItemsDefault } = request;
   return readCall(

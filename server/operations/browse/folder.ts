@@ -74,7 +74,7 @@ async function countKeysByUndoingChanges(
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, view.count(rangeOfPrefix(each))]));
-  const add = countUpdater(counts, request);
+  const add = createKeyCountUpdater(counts, request);
   let budget = UNDONE_CHANGES_BUDGET_MIN + counts.get(prefix)! / CHANGE_COST_IN_SCANNED_KEYS;
   const since = { from: revision, to: view.revision };
   for await (const { events } of scan.revisions(rangeOfPrefix(prefix), since)) {
@@ -91,7 +91,7 @@ async function countKeysByUndoingChanges(
 async function countKeysByScanning(scan: Scan, request: CountRequest): Promise<KeyCountsByPrefix> {
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, 0]));
-  const add = countUpdater(counts, request);
+  const add = createKeyCountUpdater(counts, request);
   const all = { ...rangeOfPrefix(prefix), revision, keysOnly: true, limit: 1_000 };
   for await (const page of scan.pages(all)) for (const { key } of page) add(key, 1);
   return counts;
@@ -101,7 +101,7 @@ async function countKeysByScanning(scan: Scan, request: CountRequest): Promise<K
  * Returns a function that adds `delta` to the counts of the listed folder and of the subfolder that
  * contains a key.
  */
-function countUpdater(
+function createKeyCountUpdater(
   counts: KeyCountsByPrefix,
   request: ParentFolder,
 ): (key: Key, delta: number) => void {

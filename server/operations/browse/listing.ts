@@ -15,7 +15,7 @@ export interface ListedChild extends Child {
 }
 
 /** How the keys of a listing are written: at which revision, and whether with details. */
-interface ItemOptions {
+interface ItemJsonOptions {
   readonly revision: number;
   readonly details: boolean;
   /** Returns the offset of a search match in a value, or -1. The preview shows that place. */
@@ -37,7 +37,7 @@ export function foldersField(children: readonly ListedChild[]): string {
 export async function itemsJsonFields(
   scan: Scan,
   children: readonly Child[],
-  options: ItemOptions,
+  options: ItemJsonOptions,
 ): Promise<string> {
   const { revision, details } = options;
   const items: string[] = [];
@@ -59,7 +59,7 @@ export function pagingFields({ previous, next }: AdjacentPages): string {
 async function detailedItemJson(
   scan: Scan,
   { key }: KvRecord,
-  { revision, indexIn }: ItemOptions,
+  { revision, indexIn }: ItemJsonOptions,
 ): Promise<string> {
   await scan.maybePause();
   const { view } = scan;

@@ -4,8 +4,8 @@ import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
 import {
+  finishTextIfOneStep,
   joinWithCommas,
-  runFirstTextStep,
   type TextSteps,
   withPrefixAndSuffix,
 } from "../../json/chunked_text.ts";
@@ -23,7 +23,7 @@ export const history = storeOperation("history", {
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
       const revision = readableRevision(reader, request.revision);
       return {
-        json: runFirstTextStep(historyJson(reader.view(), { key, revision, limit })),
+        json: finishTextIfOneStep(historyJson(reader.view(), { key, revision, limit })),
         revision,
       };
     }),

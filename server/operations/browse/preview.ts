@@ -6,7 +6,7 @@ import { keyText } from "../../json/kv_json.ts";
 import { PARSED_VALUE_BYTES_MAX } from "./matcher.ts";
 import { UNICODE_ESCAPE_BYTES, withoutNeedlessEscapes } from "./readable_json.ts";
 
-const LENGTH_MAX = 120;
+const PREVIEW_LENGTH_MAX = 120;
 /**
  * How many bytes of a value a preview looks at: enough for the longest preview, even of four-byte
  * characters.
@@ -99,6 +99,6 @@ function denoValuePreview(record: KvRecord): string {
 
 function toTruncatedLine(text: string, { isCut }: { readonly isCut: boolean }): string {
   const line = text.replace(/\s+/g, " ").trim();
-  if (!isCut && line.length <= LENGTH_MAX) return line;
-  return `${line.slice(0, LENGTH_MAX).toWellFormed()}…`;
+  if (!isCut && line.length <= PREVIEW_LENGTH_MAX) return line;
+  return `${line.slice(0, PREVIEW_LENGTH_MAX).toWellFormed()}…`;
 }

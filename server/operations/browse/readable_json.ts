@@ -53,12 +53,12 @@ function escapedCodeUnitAt(json: Uint8Array, at: number): number {
 
 /** Writes a character of a JSON string as UTF-8, and returns its end. */
 function writeCharacter(target: Uint8Array, at: number, point: number): number {
-  if (point < ASCII.length) {
+  if (point < ASCII_CHARACTERS.length) {
     for (const byte of ASCII_AS_JSON[point]!) target[at++] = byte;
     return at;
   }
   const following = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-  target[at++] = UTF8_LEADS[following] | point >> 6 * following;
+  target[at++] = UTF8_LEAD_BYTE_PREFIXES[following] | point >> 6 * following;
   for (let left = following - 1; left >= 0; left--) target[at++] = 0x80 | point >> 6 * left & 0x3f;
   return at;
 }
@@ -68,9 +68,9 @@ const SLASH = 0x2f;
 const BACKSLASH = 0x5c;
 const LOWER_U = 0x75;
 /** The high bits of a character's first byte, by the number of bytes that follow. */
-const UTF8_LEADS = [0x00, 0xc0, 0xe0, 0xf0] as const;
-const ASCII = Array.from({ length: 0x80 }, (_, code) => String.fromCharCode(code));
-const HEX_VALUES = Uint8Array.from(ASCII, (digit) => parseInt(digit, 16));
-const ASCII_AS_JSON = ASCII.map((each) =>
+const UTF8_LEAD_BYTE_PREFIXES = [0x00, 0xc0, 0xe0, 0xf0] as const;
+const ASCII_CHARACTERS = Array.from({ length: 0x80 }, (_, code) => String.fromCharCode(code));
+const HEX_VALUES = Uint8Array.from(ASCII_CHARACTERS, (digit) => parseInt(digit, 16));
+const ASCII_AS_JSON = ASCII_CHARACTERS.map((each) =>
   new TextEncoder().encode(JSON.stringify(each).slice(1, -1))
 );

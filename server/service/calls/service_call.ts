@@ -56,12 +56,12 @@ export interface ServiceResponse {
 export type ServiceCall<Result = ServiceResponse> =
   | ProposeCall<Result>
   | ReadCall<Result>
-  | NodeCall<Result>;
+  | NodeFunctionCall<Result>;
 
 /** A call that a node with any state machine serves. */
-export type ClusterCall<Result = ServiceResponse> =
+export type AnyMachineCall<Result = ServiceResponse> =
   | ReadCall<Result, ServingNode, unknown>
-  | NodeCall<Result, ServingNode>;
+  | NodeFunctionCall<Result, ServingNode>;
 
 /** A call that proposes a command to the Raft log. */
 export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
@@ -104,7 +104,7 @@ export interface ReadCall<Result = ServiceResponse, Service = StoreService, Read
  * A call that runs a function on the node instead of reading the store or proposing a command, such
  * as a status request or a membership change.
  */
-export interface NodeCall<Result = ServiceResponse, Service = StoreService> {
+export interface NodeFunctionCall<Result = ServiceResponse, Service = StoreService> {
   readonly kind: "node";
   /** The permission that the caller needs. */
   readonly needs: Permission;
@@ -187,7 +187,7 @@ export function requireToken(service: TokenCheckingNode, caller: Caller): Promis
 const ANY_TOKEN_PERMISSIONS: readonly Permission[] = [{ kind: "token" }];
 
 /**
- * The timeout of the linearizable read that confirms a denial, for a `NodeCall` without a timeout
+ * The timeout of the linearizable read that confirms a denial, for a `NodeFunctionCall` without a timeout
  * of its own.
  */
 const PERMISSION_RECHECK_TIMEOUT_MS = 1_000;
@@ -281,7 +281,7 @@ function run<Result>(
         reject,
       });
     case "node":
-      if (call.audited !== undefined) audit({ service, caller }, call.audited);
+      if (call.audited !== undefined) recordInAuditLog({ service, caller }, call.audited);
       return settleWithResponse(pending, () => call.respond(service, caller));
   }
 }
@@ -303,7 +303,10 @@ function maybeEndAtPrecheck<Result>(
   return response !== null;
 }
 
-function audit({ service: { guard, auditLog }, caller }: CallContext, action: AuditAction): void {
+function recordInAuditLog(
+  { service: { guard, auditLog }, caller }: CallContext,
+  action: AuditAction,
+): void {
   if (!guard.auth.isAudited) return;
   const { address, requestId } = caller;
   auditLog?.add({
@@ -327,7 +330,7 @@ export function execute<Result>(
 /** Executes a call that needs no store. */
 export function execute<Result>(
   service: ServingNode,
-  call: ClusterCall<Result>,
+  call: AnyMachineCall<Result>,
   caller: Caller,
 ): Promise<CallResult<Result>>;
 export function execute<Result>(

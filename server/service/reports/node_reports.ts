@@ -12,7 +12,11 @@ import type { MemberStatus } from "@raftkv/core/replica";
 import type { ReportService, TimeLimit } from "../services.ts";
 import { hostStatusOf } from "./host_status.ts";
 import { metricsText } from "./metrics.ts";
-import { clusterBackupStatus, type ReportedService, type ReportSources } from "./sources.ts";
+import {
+  clusterBackupStatus,
+  type ReportSources,
+  type ServingNodeWithReportFacts,
+} from "./sources.ts";
 
 const EXPIRING_TOKEN_NAMES_MAX = 10;
 
@@ -141,7 +145,9 @@ export class NodeReports implements ReportService {
 }
 
 /** Returns why the node itself cannot serve requests, regardless of the cluster; null if it can. */
-function whyUnavailable({ isRemoved, isStopping, isStateLost }: ReportedService): string | null {
+function whyUnavailable(
+  { isRemoved, isStopping, isStateLost }: ServingNodeWithReportFacts,
+): string | null {
   if (isRemoved) return "removed";
   if (isStopping) return "stopping";
   return isStateLost ? "state_lost" : null;
@@ -151,7 +157,7 @@ function whyUnavailable({ isRemoved, isStopping, isStateLost }: ReportedService)
  * Returns why no new writes reach this node (no leader, a stalled disk, or no commits); null if
  * they do.
  */
-function whyNoWrites(service: ReportedService): string | null {
+function whyNoWrites(service: ServingNodeWithReportFacts): string | null {
   if (service.status().leaderId === null) return "no_leader";
   if (service.servingLeaderId === null) return "disk_stalled";
   return service.monitor.stalls.commit.isStalled ? "no_commits" : null;

@@ -4,13 +4,13 @@ import type { BackupDirectoryJson, BackupsJson, HostJson, MemoryJson } from "@ra
 import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import type { MemberStatus, Replica } from "@raftkv/core/replica";
-import type { CredentialGauges } from "../../auth/credentials.ts";
+import type { CredentialsStatus } from "../../auth/credentials.ts";
 import type { ExpiringTokens } from "../../auth/expiring_tokens.ts";
 import type { ServingNode, TimeLimit } from "../services.ts";
 
 /** The sources of a node's reports. A report leaves out what it has no source for. */
 export interface ReportSources {
-  readonly service: ReportedService;
+  readonly service: ServingNodeWithReportFacts;
   readonly replica: Pick<Replica<unknown>, "contents" | "isShortOfRoom" | "reports">;
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
@@ -21,7 +21,7 @@ export interface ReportSources {
 }
 
 /** A `ServingNode` with the further facts that only its reports need. */
-export interface ReportedService extends ServingNode {
+export interface ServingNodeWithReportFacts extends ServingNode {
   /** Whether the node is stopping because it is no longer a member of the cluster. */
   readonly isRemoved: boolean;
   readonly isStateLost: boolean;
@@ -41,7 +41,7 @@ export interface ReportedService extends ServingNode {
 }
 
 /** Current measurements and settings of the node's process, for metrics and status. */
-export interface NodeGauges extends CredentialGauges {
+export interface NodeGauges extends CredentialsStatus {
   readonly connections: number;
   readonly connectionsMax: number;
   readonly pendingRequests: number;

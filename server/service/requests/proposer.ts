@@ -3,7 +3,7 @@
 // if it is costly or many others are in progress.
 
 import { invariant } from "@raftkv/core";
-import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";
+import { appliedVersionOf, encodeCallerAndCommand, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
   type Command,
@@ -18,7 +18,7 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { timingSpansOfWrite } from "../response_info.ts";
-import { PROPOSED_COST_MAX } from "../../flow/limits.ts";
+import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../flow/limits.ts";
 import { fairnessKeyOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
 import { ProposalListeners } from "./proposal_listeners.ts";
 import type { LeaseRenewalBatcher } from "./renewals.ts";
@@ -122,7 +122,7 @@ export class Proposer {
     const { host: { clock }, monitor, guard } = this.#options;
     const { command, options, callbacks: { resolve, reject }, namesCaller } = proposal;
     const caller = namesCaller ? guard.withBuiltInCredential(options.caller ?? ANONYMOUS) : null;
-    const payload = encodeRequest(command, caller);
+    const payload = encodeCallerAndCommand(command, caller);
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
     return {
@@ -166,7 +166,7 @@ export class Proposer {
         resolve: (reply) => {
           const respond = () => {
             resolve(reply);
-            if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
+            if (cost < 2 * COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) onEnd();
             // The other nodes apply this costly entry only now. Without a delay before the next
             // one, a cheap write would wait behind two such entries.
             else {clock.setTimer(
@@ -174,7 +174,7 @@ export class Proposer {
                 onEnd,
               );}
           };
-          if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
+          if (cost < COSTLY_WRITES_IN_FLIGHT_COST_MAX || requests.isStopping) respond();
           // Defer the response: building it may be as much work as applying the entry was.
           else scheduler.defer(respond, "prompt");
         },

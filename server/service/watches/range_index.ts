@@ -5,7 +5,7 @@ import { partitionPoint } from "@raftkv/core/internal";
 import type { Random } from "@raftkv/core";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 
-interface Node<Item> extends KeyRange {
+interface TreapNode<Item> extends KeyRange {
   readonly item: Item;
   /** Orders the nodes with the same start. */
   readonly serial: number;
@@ -20,11 +20,11 @@ interface Node<Item> extends KeyRange {
   right: Subtree<Item>;
 }
 
-type Subtree<Item> = Node<Item> | null;
+type Subtree<Item> = TreapNode<Item> | null;
 
 /** An interval tree of items with key ranges, which finds the items whose ranges include given keys. */
 export class RangeIndex<Item> {
-  readonly #nodes = new Map<Item, Node<Item>>();
+  readonly #nodes = new Map<Item, TreapNode<Item>>();
   readonly #random: Random;
   #root: Subtree<Item> = null;
   #serial = 0;
@@ -95,11 +95,11 @@ function isBefore(key: Key | undefined, end: Key | null): boolean {
   return key !== undefined && (end === null || key < end);
 }
 
-function precedes(node: Node<unknown>, other: Node<unknown>): boolean {
+function precedes(node: TreapNode<unknown>, other: TreapNode<unknown>): boolean {
   return node.start === other.start ? node.serial < other.serial : node.start < other.start;
 }
 
-function insert<Item>(node: Subtree<Item>, added: Node<Item>): Node<Item> {
+function insert<Item>(node: Subtree<Item>, added: TreapNode<Item>): TreapNode<Item> {
   if (node === null || added.priority > node.priority) {
     [added.left, added.right] = split(node, added);
     return updateSubtreeEndMax(added);
@@ -111,7 +111,7 @@ function insert<Item>(node: Subtree<Item>, added: Node<Item>): Node<Item> {
 }
 
 /** Returns the nodes before `at` and those after it. Neither part has `at` itself. */
-function split<Item>(node: Subtree<Item>, at: Node<Item>): [Subtree<Item>, Subtree<Item>] {
+function split<Item>(node: Subtree<Item>, at: TreapNode<Item>): [Subtree<Item>, Subtree<Item>] {
   if (node === null) return [null, null];
   if (node === at) return [node.left, node.right];
   if (precedes(node, at)) {
@@ -134,7 +134,7 @@ function merge<Item>(before: Subtree<Item>, after: Subtree<Item>): Subtree<Item>
   return updateSubtreeEndMax(after);
 }
 
-function updateSubtreeEndMax<Item>(node: Node<Item>): Node<Item> {
+function updateSubtreeEndMax<Item>(node: TreapNode<Item>): TreapNode<Item> {
   node.endMax = maxEndWithSubtree(maxEndWithSubtree(node.end, node.left), node.right);
   return node;
 }

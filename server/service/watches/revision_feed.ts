@@ -9,7 +9,7 @@ import type { WatchOwner } from "../../monitor/client_monitor.ts";
 import { type RunOptions, runSteps, type Steps, WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
-import { SharedWork } from "./shared_work.ts";
+import { SharedComputationCache } from "./shared_work.ts";
 
 /**
  * A watch as the feed sees it: its key range, the kinds of events that it wants, and its position.
@@ -37,7 +37,7 @@ export class RevisionFeed {
   /** The index of changed keys that watches share while they catch up. */
   readonly changes: ChangeIndex;
   /** The cache of built messages, which watches of the same events share. */
-  readonly shared: SharedWork;
+  readonly shared: SharedComputationCache;
   /**
    * The open watch sessions. The feed calls their `recheck` when the tokens change or the node stops.
    */
@@ -51,7 +51,7 @@ export class RevisionFeed {
    * Caches the results of `quietSpanOf`. It is separate from `shared`, where messages would
    * displace them.
    */
-  readonly #quietSpans: SharedWork;
+  readonly #quietSpans: SharedComputationCache;
   readonly #reads = new Map<number, Set<() => void>>();
   /**
    * The sleeping watches, by key range. A woken watch stays here until a further revision finds it
@@ -77,8 +77,8 @@ export class RevisionFeed {
     this.#index = new RangeIndex(seededRandom(host));
     this.#readRevision = this.wokenRevision = machine.revision;
     this.#authGeneration = machine.auth.generation;
-    this.shared = new SharedWork({ scheduler: host.scheduler, ...builds });
-    this.#quietSpans = new SharedWork({ scheduler: host.scheduler, ...builds });
+    this.shared = new SharedComputationCache({ scheduler: host.scheduler, ...builds });
+    this.#quietSpans = new SharedComputationCache({ scheduler: host.scheduler, ...builds });
     this.history = new EventHistory(machine, () => this.#currentReaders());
     this.changes = new ChangeIndex(this.history);
     machine.onCompacted = () => this.history.onCompacted(host.clock.nowMs());
@@ -210,7 +210,7 @@ export class RevisionFeed {
       for (const session of this.sessions) session.checkToken();
     }
     if (nowMs < this.#trimAtMs) return;
-    this.#trimAtMs = nowMs + SHARED_CACHE_MS_MAX;
+    this.#trimAtMs = nowMs + SHARED_CACHE_CLEAR_INTERVAL_MS;
     this.shared.trim(0);
     this.#quietSpans.trim(0);
     this.changes.clear();
@@ -259,7 +259,7 @@ export class RevisionFeed {
 }
 
 /** The longest time for which a finished message, or a pass over the history, is shared. */
-const SHARED_CACHE_MS_MAX = 5_000;
+const SHARED_CACHE_CLEAR_INTERVAL_MS = 5_000;
 /** The interval of the check for expired tokens. */
 const TOKEN_EXPIRY_CHECK_MS = 500;
 const CALLS_RESUMED_AT_ONCE_MAX = 32;

@@ -3,7 +3,7 @@
 import { type RunOptions, runSteps, type Steps, workUnitsForBytes } from "../../steps.ts";
 
 /** The result of a computation, and the work units that it took. */
-interface ComputedResult<Result> {
+interface ResultWithWorkUnits<Result> {
   readonly result: Result;
   readonly work: number;
 }
@@ -12,11 +12,11 @@ interface ComputedResult<Result> {
  * Runs each named computation once for all callers that ask for it at about the same time, and
  * caches the latest results.
  */
-export class SharedWork {
+export class SharedComputationCache {
   readonly #options: RunOptions;
-  readonly #results = new Map<string, Promise<ComputedResult<unknown>>>();
+  readonly #results = new Map<string, Promise<ResultWithWorkUnits<unknown>>>();
   /** The finished results, oldest first. */
-  readonly #finished = new Map<string, ComputedResult<unknown>>();
+  readonly #finished = new Map<string, ResultWithWorkUnits<unknown>>();
   #weight = 0;
 
   constructor(options: RunOptions) {
@@ -24,17 +24,17 @@ export class SharedWork {
   }
 
   /** Returns the cached result for a name, if its computation has finished. */
-  finished<Result>(name: string): ComputedResult<Result> | undefined {
-    return this.#finished.get(name) as ComputedResult<Result> | undefined;
+  finished<Result>(name: string): ResultWithWorkUnits<Result> | undefined {
+    return this.#finished.get(name) as ResultWithWorkUnits<Result> | undefined;
   }
 
   /**
    * Runs a computation in steps, or returns the promise of the one that another caller has started
    * under the same name.
    */
-  run<Result>(name: string, steps: Steps<Result>): Promise<ComputedResult<Result>> {
+  run<Result>(name: string, steps: Steps<Result>): Promise<ResultWithWorkUnits<Result>> {
     const begin = () => runSteps(this.#count(name, steps), this.#options);
-    return this.#results.getOrInsertComputed(name, begin) as Promise<ComputedResult<Result>>;
+    return this.#results.getOrInsertComputed(name, begin) as Promise<ResultWithWorkUnits<Result>>;
   }
 
   /** Evicts the oldest cached results until the total weight of the rest is at most `weightMax`. */
@@ -47,7 +47,7 @@ export class SharedWork {
     }
   }
 
-  *#count<Result>(name: string, steps: Steps<Result>): Steps<ComputedResult<Result>> {
+  *#count<Result>(name: string, steps: Steps<Result>): Steps<ResultWithWorkUnits<Result>> {
     let work = 0;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {

@@ -32,7 +32,7 @@ import { TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 /**
  * Waits until all members agree on the revision and the membership, and fails the run otherwise.
  */
-export async function checkAgreement(site: VirtualCluster): Promise<void> {
+export async function checkRevisionAndVotersAgree(site: VirtualCluster): Promise<void> {
   const members = [...site.members];
   const voters = members.map(({ nodeId }) => nodeId).sort().join();
   const agree = () => {

@@ -15,7 +15,7 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import type { Procedure, ProcedureRun } from "../operator/operator.ts";
-import { shutDown } from "../operator/repair.ts";
+import { stopAndDisableNode } from "../operator/repair.ts";
 import type { Machine } from "../site/machine.ts";
 
 const HOUR_MS = 3_600_000;
@@ -52,7 +52,7 @@ export const CLOCK_JUMP_PROCEDURE: Procedure = {
       await job.retry("a write", () => denoKv.set([key], 1, { expireIn: ms }));
     }
     const wrong = prng.chance(0.25) ? members : [site.leader ?? members[0]!];
-    await jump(job, wrong);
+    await jumpClocksAndMaybeMoveLeader(job, wrong);
     await world.sleep(KEY_LIFETIMES_MS.short + CLOCK_JUMP_REACTION_MS);
     for (const key of Object.keys(KEY_LIFETIMES_MS)) {
       const check = (kind: string, isThere: boolean) => {
@@ -74,14 +74,17 @@ export const CLOCK_JUMP_PROCEDURE: Procedure = {
  * Sets the clocks of `machines` to the same wrong date. In half of the cases, it then restarts one
  * of their nodes and transfers the leadership to it.
  */
-async function jump(job: ProcedureRun, machines: readonly Machine[]): Promise<void> {
+async function jumpClocksAndMaybeMoveLeader(
+  job: ProcedureRun,
+  machines: readonly Machine[],
+): Promise<void> {
   const { operator, prng } = job;
   const aheadMs = prng.pick([1, -1])! * prng.logUniform(2, 1_000) * HOUR_MS;
   job.note(`${machines.map(({ name }) => name)} are ${aheadMs} ms ahead`);
   for (const { clock } of machines) clock.aheadMs = aheadMs;
   if (prng.chance(0.5)) return;
   const machine = prng.pick(machines)!;
-  await shutDown(job, machine);
+  await stopAndDisableNode(job, machine);
   machine.start();
   await job.ready(machine);
   await operator.command((kv) => kv.moveLeader(machine.nodeId!));

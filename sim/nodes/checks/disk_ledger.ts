@@ -18,7 +18,7 @@
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { isCorrupt, isStateLost, type PersistBatch, type SnapshotMeta } from "@raftkv/core/raft";
 import { SimulatedDisk, type StoredFiles } from "@raftkv/sim";
-import { checkLastApplied, checkRecovered } from "@raftkv/sim/internal";
+import { checkAndRecordLastApplied, checkRecoveredAndAdoptSnapshot } from "@raftkv/sim/internal";
 import { snapshotName } from "@raftkv/storage/internal";
 import type { World } from "../world/world.ts";
 
@@ -80,7 +80,7 @@ export class DiskLedger {
   #checkStart({ recovered, lastApplied = null }: Storage): void {
     const { disk, wasDamaged: isDamaged } = this;
     if (this.#wasOpened) {
-      checkRecovered(disk, recovered, {
+      checkRecoveredAndAdoptSnapshot(disk, recovered, {
         writing: this.#writing,
         installing: this.#installing,
         isDamaged,
@@ -89,7 +89,7 @@ export class DiskLedger {
         this.#world.fail("whole", `${this.#name} lacks entries or its state, on a sound disk`);
       }
     }
-    checkLastApplied(disk, lastApplied);
+    checkAndRecordLastApplied(disk, lastApplied);
     disk.load(recovered);
     disk.isStateLost = isStateLost(recovered);
     this.#wasOpened = true;

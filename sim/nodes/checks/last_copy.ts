@@ -19,7 +19,7 @@ import type { ProcedureRun } from "../operator/operator.ts";
 import { forceNewClusterOnDrive } from "../operator/recover.ts";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Drive } from "../world/drive.ts";
-import { allServe, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
+import { doAllServeLinearizableRead, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 
 /**
  * Checks that no committed write is lost silently after an operator's mistake (I72). It first ends
@@ -64,7 +64,10 @@ async function checkLossIsReported(
   const { site, operator } = job;
   const machines = [...site.machines];
   for (const machine of machines) {
-    if (machine.run?.status?.role !== "leader" || !await allServe(operator, [machine])) continue;
+    if (
+      machine.run?.status?.role !== "leader" ||
+      !await doAllServeLinearizableRead(operator, [machine])
+    ) continue;
     const present = await recoverKeysFromDiskCopy(job, {
       machine,
       keys: [...committed],

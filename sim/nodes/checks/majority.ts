@@ -22,7 +22,7 @@ import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Prng } from "../world/prng.ts";
 import type { PartitionPredicate } from "../world/network.ts";
 import { probeWriteAndRead, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
-import { checkStray } from "./strays.ts";
+import { checkBehaviourBesideStrayNode } from "./strays.ts";
 
 /**
  * Checks that a bare majority is enough to serve (I38), at any point of a fault or procedure. It
@@ -52,7 +52,9 @@ export async function checkBareMajorityServes(operator: Operator, prng: Prng): P
     }
     if (await startAndProbeMajority(operator, majority)) {
       const strays = site.strays.filter((each) => !others.includes(each));
-      for (const stray of strays) await checkStray(operator, { stray, majority });
+      for (const stray of strays) {
+        await checkBehaviourBesideStrayNode(operator, { stray, majority });
+      }
     }
     network.cuts.delete(cut);
     for (const machine of others) {

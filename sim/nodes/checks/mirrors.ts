@@ -20,9 +20,9 @@
 
 import type { Mirror, MirrorState } from "@raftkv/client";
 import type { World } from "../world/world.ts";
-import { describeRows, type PrefixHistory } from "./prefix_history.ts";
+import { describeKeyValueRevisions, type PrefixHistory } from "./prefix_history.ts";
 
-/** What `checkStates` needs to know about the client program that reads a mirror. */
+/** What `checkMirrorStatesMatchStore` needs to know about the client program that reads a mirror. */
 export interface MirrorReader {
   readonly name: string;
   readonly world: World;
@@ -33,9 +33,9 @@ export interface MirrorReader {
   readonly wasStoreReplacedUnnoticed: () => boolean;
 }
 
-/** Formats a mirror's keys and values as text, in the format of {@linkcode describeRows}. */
-export function describeState(state: MirrorState<string>): string {
-  return describeRows(
+/** Formats a mirror's keys and values as text, in the format of {@linkcode describeKeyValueRevisions}. */
+export function describeMirrorState(state: MirrorState<string>): string {
+  return describeKeyValueRevisions(
     Array.from(state, ([name, value]) => ({ ...state.entry(name)!, name, value })),
   );
 }
@@ -44,14 +44,14 @@ export function describeState(state: MirrorState<string>): string {
  * Checks that each state of a client's mirror equals the store's keys at that revision (I91). It
  * runs until the mirror is closed.
  */
-export async function checkStates(
+export async function checkMirrorStatesMatchStore(
   mirror: Mirror<string>,
   { name, world, history, mayHaveMoved, wasStoreReplacedUnnoticed }: MirrorReader,
 ): Promise<void> {
   let last = 0;
   for await (const state of mirror.states()) {
     const { revision } = state;
-    const shown = describeState(state);
+    const shown = describeMirrorState(state);
     const stored = history.at(revision);
     if (!stored.includes(shown) && !wasStoreReplacedUnnoticed()) {
       const lines = [`${name} shows at ${revision}: ${shown}`, "The store had:", ...stored];

@@ -14,7 +14,7 @@
 // that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
-import { isIncarnationMismatch, memberIn } from "@raftkv/core/identity/internal";
+import { findMemberById, isIncarnationMismatch } from "@raftkv/core/identity/internal";
 import {
   type BatchId,
   type Configuration,
@@ -201,7 +201,7 @@ export class ObservedNode implements ObservableNode {
     this.#met.add(peer);
     if (this.#allRules === null || this.#ledger.wasDamaged) return;
     const { voters, members } = this.#parts.replica.configuration;
-    const isRecorded = memberIn({ members }, peer)?.incarnation !== undefined;
+    const isRecorded = findMemberById({ members }, peer)?.incarnation !== undefined;
     if (isRecorded || !voters.includes(peer) || !voters.includes(this.id)) return;
     if (!isIncarnationMismatch(this.#store.history.incarnationOf(peer), incarnation)) return;
     this.#world.note(`${this.id} takes the emptied ${peer} for a founder that starts late`);

@@ -24,7 +24,7 @@ export interface PrefixChange {
 }
 
 /** Formats keys with their values and revisions as text. Equal rows give equal text. */
-export function describeRows(
+export function describeKeyValueRevisions(
   rows: readonly Pick<ObservedKey, "name" | "value" | "modRevision">[],
 ): string {
   return rows.map(({ name, value, modRevision }) => `${name}=${value}@${modRevision}`).join(", ");
@@ -96,7 +96,10 @@ export class PrefixHistory {
       modRevision,
       hasLease: !!lease,
     }));
-    this.#seen.set(revision, (this.#seen.get(revision) ?? new Set()).add(describeRows(rows)));
+    this.#seen.set(
+      revision,
+      (this.#seen.get(revision) ?? new Set()).add(describeKeyValueRevisions(rows)),
+    );
     return rows;
   }
 }

@@ -2,7 +2,7 @@
 
 import { DEFAULT_TIMING } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 
 /** The time that connected nodes have to serve, or to exit: ten of the shortest election timeouts. */
@@ -14,16 +14,19 @@ export async function probeWriteAndRead(
   machine: Machine,
 ): Promise<Failure | null> {
   const client = operator.curl(machine, PROBE_TIMEOUT_MS);
-  const result = await orFailure(operator.site.application.probe(client, machine));
+  const result = await resultOrFailure(operator.site.application.probe(client, machine));
   return result instanceof Failure ? result : null;
 }
 
 /** Whether each of these nodes confirms a quorum by a linearizable read. */
-export async function allServe(operator: Operator, machines: readonly Machine[]): Promise<boolean> {
+export async function doAllServeLinearizableRead(
+  operator: Operator,
+  machines: readonly Machine[],
+): Promise<boolean> {
   const { application } = operator.site;
   const results = await Promise.all(
     machines.map((machine) =>
-      orFailure(application.read(operator.curl(machine, PROBE_TIMEOUT_MS)))
+      resultOrFailure(application.read(operator.curl(machine, PROBE_TIMEOUT_MS)))
     ),
   );
   return !results.some((result) => result instanceof Failure);

@@ -28,10 +28,10 @@ import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
 import { advisesStoppingNode, isAboutTwoStores, runHealth } from "../operator/health.ts";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { allServe, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
+import { doAllServeLinearizableRead, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
 
 /**
  * A node that runs on the data of another store (a stray), and a majority of the real store's
@@ -46,7 +46,7 @@ export interface StrayAndMajority {
  * Checks how nodes, clients and `raftkv health` behave while a node of another store runs beside a
  * serving majority (I68, I69, I70).
  */
-export async function checkStray(
+export async function checkBehaviourBesideStrayNode(
   operator: Operator,
   { stray, majority }: StrayAndMajority,
 ): Promise<void> {
@@ -69,7 +69,7 @@ export async function checkWipedFirstMemberExits(
   if (!isWipedFirstMember(site, stray)) return;
   if (await world.until(() => !isWipedFirstMember(site, stray), TIME_TO_SERVE_MS_MAX)) {
     if (stray.hasFailed) world.hit("an emptied founder yields");
-  } else if (await allServe(operator, majority)) {
+  } else if (await doAllServeLinearizableRead(operator, majority)) {
     world.fail("founder", `${stray.name} runs on beside its old peers:\n${site.describe()}`);
   }
 }
@@ -85,10 +85,10 @@ export async function checkHealthReportsTwoStores(
   const { site } = operator;
   const terms = () => machines.map(({ run }) => run?.status?.term).join();
   const before = terms();
-  if (!await allServe(operator, machines)) return;
+  if (!await doAllServeLinearizableRead(operator, machines)) return;
   const revision = Math.max(...machines.map(({ run }) => run?.status?.revision ?? 0));
   const findings = await runHealth(operator, machines);
-  if (!await allServe(operator, machines) || terms() !== before) return;
+  if (!await doAllServeLinearizableRead(operator, machines) || terms() !== before) return;
   // Copies with one id and one term look like one node at two URLs, unless one lacks a revision.
   const names = new Set(
     machines.map(({ nodeId, isStray, run }) => `${nodeId} ${isStray} ${run?.status?.term}`),
@@ -109,17 +109,17 @@ export async function checkNewClientUsesOneStore(
   operator: Operator,
   machines: readonly Machine[],
 ): Promise<void> {
-  if (!await allServe(operator, machines)) return;
+  if (!await doAllServeLinearizableRead(operator, machines)) return;
   await using kv = connect(connectOptionsOf(operator.programFor(machines.map(({ url }) => url))));
   const stores = new Set<string>();
   for (const consistency of ["stale", "linearizable", "stale", "linearizable"] as const) {
-    const list = await orFailure(kv.members({ consistency }));
+    const list = await resultOrFailure(kv.members({ consistency }));
     if (!(list instanceof Failure) && list.storeId !== undefined) stores.add(list.storeId);
     // Pause, so that the client meanwhile learns from its other endpoints which leaders they
     // follow.
     await operator.site.world.sleep(READ_PAUSE_MS);
   }
-  if (stores.size < 2 || !await allServe(operator, machines)) return;
+  if (stores.size < 2 || !await doAllServeLinearizableRead(operator, machines)) return;
   operator.site.world.fail("oneStore", `One client has read from the stores ${[...stores]}`);
 }
 

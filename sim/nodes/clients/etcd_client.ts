@@ -49,7 +49,7 @@ export interface EtcdResponse {
   readonly responses: readonly { readonly responseRange: EtcdResponse }[];
 }
 
-type Method = keyof typeof ETCD_METHODS;
+type EtcdMethodName = keyof typeof ETCD_METHODS;
 
 /**
  * A minimal client of etcd's gRPC API. It talks only to the program's first endpoint, and never
@@ -152,7 +152,7 @@ export class EtcdClient implements StoreClient {
     await this.#call("unlock", { key });
   }
 
-  #call(method: Method, request: Record<string, unknown>): Promise<EtcdResponse> {
+  #call(method: EtcdMethodName, request: Record<string, unknown>): Promise<EtcdResponse> {
     return withDeadline(
       { ...this.#program, timers: timersOf(this.#program.process) },
       async (signal) => (await Array.fromAsync(this.#stream(method, request, signal)))[0]!,
@@ -160,7 +160,7 @@ export class EtcdClient implements StoreClient {
   }
 
   async *#stream(
-    name: Method,
+    name: EtcdMethodName,
     request: Record<string, unknown>,
     signal: AbortSignal,
   ): AsyncGenerator<EtcdResponse> {

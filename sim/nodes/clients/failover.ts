@@ -19,7 +19,7 @@
 // - A cluster of fewer than three members keeps all its nodes, since the rest would not be a
 //   majority.
 
-import { replace } from "../operator/members.ts";
+import { replaceMemberWithNewMachine } from "../operator/members.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { Storm } from "../storm.ts";
 import { MEMBER_DISCOVERY_MS, SingleCallClients } from "../workloads/specialists.ts";
@@ -77,8 +77,9 @@ export async function startSingleCallClients(
     );
     for (const old of members.size < 3 ? [] : foundersFirst.slice(0, isTurnover ? Infinity : 1)) {
       await world.sleep(MEMBER_DISCOVERY_MS);
-      if (isTurnover) await storm.finish("turnover", (job) => replace(job, old));
-      else if (prng.chance(0.5)) old.kill();
+      if (isTurnover) {
+        await storm.finish("turnover", (job) => replaceMemberWithNewMachine(job, old));
+      } else if (prng.chance(0.5)) old.kill();
       else old.cutPower();
       await probe();
       if (specialists.users.size > 0) {

@@ -25,8 +25,12 @@
 //   changed stores. That service must undo the edit.
 
 import { connect, type ConnectedClient, type Mirror, put, type Registration } from "@raftkv/client";
-import { checkStates, describeState } from "../checks/mirrors.ts";
-import { describeRows, type ObservedKey, PrefixHistory } from "../checks/prefix_history.ts";
+import { checkMirrorStatesMatchStore, describeMirrorState } from "../checks/mirrors.ts";
+import {
+  describeKeyValueRevisions,
+  type ObservedKey,
+  PrefixHistory,
+} from "../checks/prefix_history.ts";
 import { RegistrationChecker } from "../checks/registrations.ts";
 import type { Operator } from "../operator/operator.ts";
 import type { OptionalRunFeature } from "../plan.ts";
@@ -64,7 +68,7 @@ const RECOVERY_MS_MAX = 40_000;
  * If closing a service takes less than this, no request can have timed out, so the close must have
  * revoked the lease.
  */
-const QUICK_CLOSE_MS = 900;
+const CLOSE_WITHOUT_TIMEOUT_MS_MAX = 900;
 
 interface Service {
   /** The name of the service, which is also the value that it registers. */
@@ -134,7 +138,7 @@ export class ServiceFleet {
     if (service !== undefined) {
       const startMs = world.nowMs;
       await this.#close(service);
-      if (world.nowMs - startMs < QUICK_CLOSE_MS && isListed(service)) {
+      if (world.nowMs - startMs < CLOSE_WITHOUT_TIMEOUT_MS_MAX && isListed(service)) {
         world.fail("registration", `${service.name} is listed after its close`);
       }
     }
@@ -193,7 +197,7 @@ export class ServiceFleet {
     const wasStoreReplacedUnnoticed = () => this.#site.store.isIndistinguishableFrom(store);
     const reader = { name, world, history: this.#history, mayHaveMoved, wasStoreReplacedUnnoticed };
     kv.mirror<string>(PREFIX)
-      .then((mirror) => checkStates(service.mirror = mirror, reader))
+      .then((mirror) => checkMirrorStatesMatchStore(service.mirror = mirror, reader))
       .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
   }
 
@@ -254,7 +258,10 @@ export class ServiceFleet {
       const problem = rows && this.#problemOf(rows);
       if (problem === null) return;
       if (problem !== undefined && world.nowMs > endMs) {
-        return world.fail(problem.rule, `${problem.what}\nThe store has: ${describeRows(rows!)}`);
+        return world.fail(
+          problem.rule,
+          `${problem.what}\nThe store has: ${describeKeyValueRevisions(rows!)}`,
+        );
       }
       for (const { name, modRevision } of rows?.filter((row) => this.#isAbandoned(row)) ?? []) {
         await this.#operator.command((kv) =>
@@ -291,8 +298,10 @@ export class ServiceFleet {
         return { rule: "registration", what: `${name} does not list ${wanted}` };
       }
       if (mirror !== undefined && this.#site.store.isIndistinguishableFrom(firstStore)) continue;
-      const shown = mirror && describeState(mirror.state);
-      if (shown !== describeRows(rows)) return { rule: "mirror", what: `${name} shows: ${shown}` };
+      const shown = mirror && describeMirrorState(mirror.state);
+      if (shown !== describeKeyValueRevisions(rows)) {
+        return { rule: "mirror", what: `${name} shows: ${shown}` };
+      }
     }
     return null;
   }

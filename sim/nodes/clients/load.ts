@@ -25,7 +25,7 @@ import type { Load } from "../storm.ts";
 import { WriteLedger } from "../workloads/checkers/ledger.ts";
 import {
   compareWithLedger,
-  createToken,
+  enableAuditAndCreateToken,
   LEDGER_PREFIXES,
   type Scenario,
   SELF_CHECKED_PREFIXES,
@@ -75,11 +75,11 @@ interface RunningWorkload extends Workload {
 }
 
 /** The name under which a step is traced, and the rule that a failed assertion breaks. */
-type StepKind = Pick<RunningWorkload, "name" | "rule">;
+type StepNameAndInvariant = Pick<RunningWorkload, "name" | "rule">;
 
 interface RunningStep {
   readonly what: string;
-  readonly workload: StepKind;
+  readonly workload: StepNameAndInvariant;
   /** Whether the run still requires this step to end. */
   readonly mustEnd: () => boolean;
 }
@@ -149,7 +149,7 @@ export class VirtualLoad implements Load {
   async prepare(job: ProcedureRun): Promise<void> {
     const { application, plan, world } = this.#site;
     await this.asRoot(job, "exception", async (root) => {
-      if (application.token !== undefined) this.#token = await createToken(root);
+      if (application.token !== undefined) this.#token = await enableAuditAndCreateToken(root);
       if (this.#name === "first") return;
       for (const prefix of [...LEDGER_PREFIXES, ...SELF_CHECKED_PREFIXES]) {
         this.ledger.firstRevision = (await root.kv.deletePrefix(prefix)).revision;
@@ -244,7 +244,7 @@ export class VirtualLoad implements Load {
    */
   async #runStep(
     user: VirtualUser,
-    { workload, requests }: { workload: StepKind; requests: () => Promise<unknown> },
+    { workload, requests }: { workload: StepNameAndInvariant; requests: () => Promise<unknown> },
   ): Promise<boolean> {
     const who = `${user.name} ${workload.name}`;
     const what = `${who}, begun at ${this.#site.world.nowMs} ms`;

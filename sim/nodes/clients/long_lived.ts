@@ -23,7 +23,7 @@
 
 import { type Client, connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -33,7 +33,7 @@ import { type ClientProgram, Failure } from "./store_client.ts";
 import { failUnlessExpected } from "./virtual_user.ts";
 
 /** An acknowledged write. */
-interface Write {
+interface AcknowledgedWrite {
   readonly key: string;
   readonly startMs: number;
 }
@@ -54,7 +54,7 @@ interface LongLivedClient {
   hasBegunAtRealStore?: boolean;
   /** The times at which the client's requests began. */
   readonly startsMs: number[];
-  last: Write | null;
+  last: AcknowledgedWrite | null;
 }
 
 /**
@@ -165,7 +165,7 @@ export class LongLivedClients {
     // The client acts on responses that it has received, even if their node has stopped since. So
     // this is evaluated before the write as well as after it.
     const sawUnknownStore = user.seesUnknownStore();
-    const result = await orFailure(user.client.put(key, 1));
+    const result = await resultOrFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
       const askedMs = user.startsMs.findLast((ms) =>
@@ -186,7 +186,10 @@ export class LongLivedClients {
    * Checks that a leader which has a client's previous write also has its next one. Only leaders
    * that have had a quorum without faults since before the previous write are asked.
    */
-  async #checkSameStore({ name, program, last }: LongLivedClient, next: Write): Promise<void> {
+  async #checkSameStore(
+    { name, program, last }: LongLivedClient,
+    next: AcknowledgedWrite,
+  ): Promise<void> {
     const { world, machines } = this.#site;
     if (last === null) return;
     const isSteady = ({ run }: Machine) =>
@@ -194,7 +197,7 @@ export class LongLivedClients {
     for (const leader of machines) {
       if (!isSteady(leader) || !program.endpoints.includes(leader.url)) continue;
       const curl = this.#operator.curl(leader);
-      const found = await orFailure(Promise.all([curl.get(last.key), curl.get(next.key)]));
+      const found = await resultOrFailure(Promise.all([curl.get(last.key), curl.get(next.key)]));
       if (found instanceof Failure || found[0] === null || !isSteady(leader)) continue;
       if (found[1] !== null) world.hit("a client keeps to its store beside another");
       else {world.fail(

@@ -68,7 +68,7 @@ export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destina
  * Wraps a client so that its responses are checked against the state of its node (I57, I58), and
  * are added to the trace.
  */
-export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient {
+export function withResponseChecksAndTracing(client: StoreClient, caller: Caller): StoreClient {
   const { site, name, program } = caller;
   const { isPlain, storeKeyOf } = client;
   const traced = async <T>(what: string, response: Promise<T>) => {
@@ -107,7 +107,7 @@ export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient
   };
 }
 
-interface Request extends Caller {
+interface CallerAndDestination extends Caller {
   /**
    * The node of the request. It is null if the node is down or still starting, or if the client
    * retries, which hides the node's responses.
@@ -118,7 +118,9 @@ interface Request extends Caller {
 /** Checks that a write or a linearizable read does not fail because the leader changes (I58). */
 async function checkSurvivesLeaderChange<T>(
   response: Promise<T>,
-  { site, program: { timeoutMs }, destination, isWrite }: Request & { readonly isWrite: boolean },
+  { site, program: { timeoutMs }, destination, isWrite }: CallerAndDestination & {
+    readonly isWrite: boolean;
+  },
 ): Promise<T> {
   const version = destination?.run.node?.service.clusterVersion ?? 0;
   if (destination === null || version < STATE_VERSIONS.proposalIds) return await response;
@@ -150,7 +152,7 @@ async function checkSurvivesLeaderChange<T>(
 /** Checks that a stale read shows at least the state that the node had before its start (I57). */
 async function checkStaleRead(
   response: Promise<KeyCountAtRevision>,
-  request: Request,
+  request: CallerAndDestination,
 ): Promise<KeyCountAtRevision> {
   const { site, destination } = request;
   const checkRevision = minimumRevisionCheckOf(request);

@@ -28,13 +28,13 @@ export const READ_EVERY_NODE_FEATURE: OptionalRunFeature = {
 };
 
 /** A client protocol, and the transport that carries it. */
-export type ReadPath = Required<Pick<VirtualUserOptions, "protocol" | "transport">>;
+export type ProtocolAndTransport = Required<Pick<VirtualUserOptions, "protocol" | "transport">>;
 
 /**
  * The combinations of protocol and transport by which a read can reach a node. The client of etcd's
  * API always uses gRPC.
  */
-export const READ_PATHS: readonly ReadPath[] = [
+export const READ_PROTOCOLS_AND_TRANSPORTS: readonly ProtocolAndTransport[] = [
   { protocol: "native", transport: "HTTP" },
   { protocol: "native", transport: "WebSocket" },
   { protocol: "native", transport: "direct" },
@@ -98,7 +98,7 @@ export class EveryNodeReadChecker {
     const value = ++this.#values;
     const write = () => ledger.write([{ key, value }], () => writer.client.put(KEY, value));
     if (!await runStep(writer, write)) return;
-    const paths = READ_PATHS.filter((path) =>
+    const paths = READ_PROTOCOLS_AND_TRANSPORTS.filter((path) =>
       (path.protocol === "denoKv") === (protocol === "denoKv")
     );
     await Promise.all([...this.#site.machines].map((machine) => {

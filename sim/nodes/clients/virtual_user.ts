@@ -26,7 +26,7 @@ import { stackOf } from "../world/world.ts";
 import { directChannelOf, EMBEDDED_CLIENT_FEATURE } from "./embedded.ts";
 import { EtcdClient } from "./etcd_client.ts";
 import { connectOptionsOf } from "./native_client.ts";
-import { withNodeChecks } from "./node_checks.ts";
+import { withResponseChecksAndTracing } from "./node_checks.ts";
 import type { ClientProgram } from "./store_client.ts";
 
 /** The options of a simulated client program. */
@@ -104,7 +104,7 @@ export class VirtualUser extends User {
           ? new EtcdClient(program)
           : CLIENT_FACTORY_BY_PROTOCOL[protocol](user);
         const isPinned = endpoints.length === 1 && (client.isPlain || !discover);
-        return withNodeChecks(client, { site, name, program, isPinned });
+        return withResponseChecksAndTracing(client, { site, name, program, isPinned });
       },
     });
     this.name = name;
@@ -132,7 +132,9 @@ export function failUnlessExpected(
   }
   const { code, outcome, message } = error;
   world.note(`${who}: ${code}, ${outcome}`);
-  if (isExpected(error) || FAULTS_BY_ERROR_CODE[code]?.some((name) => begun.has(name))) return;
+  if (isExpected(error) || EXCUSING_FAULTS_BY_ERROR_CODE[code]?.some((name) => begun.has(name))) {
+    return;
+  }
   const isRefusal = code === "unauthenticated" || code === "permission_denied";
   world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
 }
@@ -140,7 +142,7 @@ export function failUnlessExpected(
 /**
  * The error codes that are acceptable only after one of the listed faults or procedures has begun.
  */
-const FAULTS_BY_ERROR_CODE: Readonly<Record<string, readonly string[]>> = {
+const EXCUSING_FAULTS_BY_ERROR_CODE: Readonly<Record<string, readonly string[]>> = {
   // etcd's API reports a full disk with the same error as an exceeded quota.
   quota_exceeded: ["quota", "full-disk"],
   storage_full: ["full-disk"],

@@ -18,7 +18,7 @@ import { connect } from "@raftkv/client";
 import { EtcdClient } from "../clients/etcd_client.ts";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import { Process } from "../world/process.ts";
 import { REQUEST_TIMEOUT_MS, WRITTEN_PREFIX } from "./requests.ts";
 
@@ -47,7 +47,7 @@ export interface FloodOutcomes {
  * Overloads a healthy cluster with writes. Checks that no lease is lost, that the term does not
  * change, and that the reported outcomes of the writes are true (I90).
  */
-export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
+export async function floodAndCheckStability(operator: Operator): Promise<FloodOutcomes> {
   const { site, site: { world, store, plan } } = operator;
   const members = [...site.members];
   const urls = members.map(({ url }) => url);
@@ -61,18 +61,18 @@ export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
   }));
   const { term } = store;
   for (const machine of members) machine.slowDown(CPU_PER_CLOCK_READ_MS / plan.workMs);
-  const outcomes = await flood(operator, urls);
+  const outcomes = await sendWriteFlood(operator, urls);
   for (const machine of members) machine.slowDown(1);
   const lost = leases.filter(({ signal }) => signal.aborted).length;
   if (lost > 0 || store.term !== term) {
     world.fail("flood", `${lost} leases were lost, and ${store.term - term} terms have passed`);
   }
-  await checkOutcomes(operator, outcomes);
+  await checkFloodOutcomesAreTrue(operator, outcomes);
   if (outcomes.not_applied + outcomes.unknown > 0) world.hit("a flood of writes costs no lease");
   return outcomes;
 }
 
-async function flood(operator: Operator, urls: readonly string[]): Promise<FloodOutcomes> {
+async function sendWriteFlood(operator: Operator, urls: readonly string[]): Promise<FloodOutcomes> {
   const { world } = operator.site;
   const prng = world.prngFor("flood");
   const process = new Process(world, FLOOD_CLIENT_ADDRESS);
@@ -85,7 +85,7 @@ async function flood(operator: Operator, urls: readonly string[]): Promise<Flood
   const outcomes = { applied: 0, not_applied: 0, unknown: 0 };
   const writes: Promise<unknown>[] = [];
   for (const endMs = world.nowMs + FLOOD_MS; world.nowMs < endMs;) {
-    const write = orFailure(prng.pick(clients)!.put(KEY, 1));
+    const write = resultOrFailure(prng.pick(clients)!.put(KEY, 1));
     writes.push(write.then((end) => outcomes[end instanceof Failure ? end.outcome : "applied"]++));
     await world.sleep(prng.waitMs(1_000 / WRITES_PER_SECOND));
   }
@@ -94,7 +94,7 @@ async function flood(operator: Operator, urls: readonly string[]): Promise<Flood
   return outcomes;
 }
 
-async function checkOutcomes(
+async function checkFloodOutcomesAreTrue(
   operator: Operator,
   { applied, unknown }: FloodOutcomes,
 ): Promise<void> {

@@ -26,7 +26,7 @@ import type { ClientProgram } from "../clients/store_client.ts";
 import type { Operator, ProcedureRun } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import { Process } from "../world/process.ts";
-import { type Outcomes, REQUEST_TIMEOUT_MS } from "./requests.ts";
+import { REQUEST_TIMEOUT_MS, type SuccessCountAndFailures } from "./requests.ts";
 
 const CLIENT_PROTOCOLS = ["HTTP", "WebSocket", "Deno KV"] as const;
 
@@ -34,7 +34,7 @@ const CLIENT_PROTOCOLS = ["HTTP", "WebSocket", "Deno KV"] as const;
  * The timeout of the writes that must succeed although the cluster is slow. It exceeds a node's
  * default timeout by a second, which allows for opening a connection.
  */
-const LONG_TIMEOUT_MS = REQUEST_TIMEOUT_MS + 1_000;
+const PATIENT_WRITE_TIMEOUT_MS = REQUEST_TIMEOUT_MS + 1_000;
 
 /** The mean time between two writes of all programs. */
 const WRITE_INTERVAL_MS_MEAN = 500;
@@ -56,7 +56,7 @@ interface Writer {
   readonly audited: CounterClient;
 }
 
-interface Write {
+interface CounterWriteRecord {
   readonly writer: Writer;
   readonly key: string;
   readonly outcome: Outcome | "applied";
@@ -69,7 +69,7 @@ interface Write {
 export class CounterWriters {
   readonly #operator: Operator;
   readonly #writers: Writer[] = [];
-  readonly #writes: Write[] = [];
+  readonly #writes: CounterWriteRecord[] = [];
   #count = 0;
 
   constructor(operator: Operator) {
@@ -91,7 +91,7 @@ export class CounterWriters {
       );
       for (const isPatient of [true, false]) {
         const program = isPatient
-          ? this.#operator.programFor(urlsOf(core), LONG_TIMEOUT_MS)
+          ? this.#operator.programFor(urlsOf(core), PATIENT_WRITE_TIMEOUT_MS)
           : this.#operator.programFor(urlsOf(members), Math.round(prng.logUniform(300, 10_000)));
         const process = new Process(
           world,
@@ -109,10 +109,10 @@ export class CounterWriters {
    * Writes for `durationMs`. Returns the number of successes, and the failures of those programs
    * whose writes must succeed.
    */
-  async write(durationMs: number): Promise<Outcomes> {
+  async write(durationMs: number): Promise<SuccessCountAndFailures> {
     const { world } = this.#operator.site;
     const prng = world.prngFor(`programs at ${world.nowMs}`);
-    const outcomes: Outcomes = { succeeded: 0, failures: [] };
+    const outcomes: SuccessCountAndFailures = { succeeded: 0, failures: [] };
     const pending: Promise<void>[] = [];
     for (const endMs = world.nowMs + durationMs; world.nowMs < endMs;) {
       pending.push(this.#writeOnce(prng.pick(this.#writers)!, outcomes));
@@ -138,7 +138,7 @@ export class CounterWriters {
     }));
   }
 
-  async #writeOnce(writer: Writer, outcomes: Outcomes): Promise<void> {
+  async #writeOnce(writer: Writer, outcomes: SuccessCountAndFailures): Promise<void> {
     const { world } = this.#operator.site;
     const key = `${this.#count++}`;
     const sentMs = world.nowMs;
@@ -146,7 +146,7 @@ export class CounterWriters {
       await writer.counters.add(key);
       this.#writes.push({ writer, key, outcome: "applied" });
       outcomes.succeeded++;
-      if (writer.isPatient && world.nowMs - sentMs > LONG_TIMEOUT_MS / 3) {
+      if (writer.isPatient && world.nowMs - sentMs > PATIENT_WRITE_TIMEOUT_MS / 3) {
         world.hit("a client's write succeeds after its share of the time");
       }
     } catch (error) {

@@ -4,7 +4,7 @@
 
 import { EtcdClient } from "../clients/etcd_client.ts";
 import { Failure } from "../clients/store_client.ts";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 
 /** The prefix of the keys that these clients write. */
@@ -23,7 +23,7 @@ const REQUEST_INTERVAL_MS_MEAN = 150;
 const HTTP_PUT_VALUE = "w".repeat(1_000);
 
 /** The number of requests that succeeded, and a description of each failure. */
-export interface Outcomes {
+export interface SuccessCountAndFailures {
   succeeded: number;
   readonly failures: string[];
 }
@@ -32,18 +32,18 @@ export interface Outcomes {
 export async function sendRequests(
   operator: Operator,
   { machines, durationMs }: { readonly machines: readonly Machine[]; readonly durationMs: number },
-): Promise<Outcomes> {
+): Promise<SuccessCountAndFailures> {
   const { world } = operator.site;
   const prng = world.prngFor(`requests at ${world.nowMs}`);
   const requests = machines.flatMap((machine) => buildRequestSenders(operator, machine));
-  const outcomes: Outcomes = { succeeded: 0, failures: [] };
+  const outcomes: SuccessCountAndFailures = { succeeded: 0, failures: [] };
   const pending: Promise<void>[] = [];
   const endMs = world.nowMs + durationMs;
   while (world.nowMs < endMs) {
     const { what, send } = prng.pick(requests)!;
     const sentMs = Math.round(world.nowMs);
     pending.push(
-      orFailure(send()).then((result) => {
+      resultOrFailure(send()).then((result) => {
         if (result instanceof Failure) {
           outcomes.failures.push(`${what}, ${sentMs} ms: ${result.code}`);
         } else outcomes.succeeded++;

@@ -33,7 +33,7 @@
 import { LIMITS } from "@raftkv/core";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkAgreement } from "../checks/agreement.ts";
+import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
 import { VirtualLoad } from "../clients/load.ts";
 import { runHealth } from "../operator/health.ts";
 import type { Operator, ProcedureRun } from "../operator/operator.ts";
@@ -43,10 +43,10 @@ import type { Machine } from "../site/machine.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { buildSeedReport, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
-import { checkFlood } from "./flood.ts";
+import { floodAndCheckStability } from "./flood.ts";
 import { CounterWriters } from "./programs.ts";
 import { sendRequests } from "./requests.ts";
-import { FEATURES, SlownessInjector } from "./slowness.ts";
+import { SLOWNESS_FEATURES, SlownessInjector } from "./slowness.ts";
 import { WatchAndLockClients } from "./waiters.ts";
 
 /** The time that a DNS lookup waits for a dead name server. */
@@ -60,7 +60,7 @@ const WORKLOAD_STEP_INTERVAL_MS = 600;
 
 /** Derives the plan of a run with lasting slowness from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
-  const plan = drawPlan(seed, FEATURES, limits);
+  const plan = drawPlan(seed, SLOWNESS_FEATURES, limits);
   return {
     ...plan,
     founders: plan.founders + plan.joiners,
@@ -98,8 +98,8 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     succeeded = await runUnderSlowness(storm.operator, { load, programs });
     await storm.calmDown(load);
     load.end();
-    if (plan.faults.includes("overload")) await checkFlood(storm.operator);
-    await checkAgreement(site);
+    if (plan.faults.includes("overload")) await floodAndCheckStability(storm.operator);
+    await checkRevisionAndVotersAgree(site);
     await storm.finish("judgement", (job) => load.checkFinalState(job));
     await storm.finish("audit", (job) => programs.checkOutcomes(job));
   });
@@ -159,7 +159,7 @@ async function runUnderSlowness(
       await world.sleep(prng.waitMs(WORKLOAD_STEP_INTERVAL_MS));
     }
   });
-  const succeeded = await checkRequests(operator, { slowness, programs });
+  const succeeded = await slowDownAndCheckProgress(operator, { slowness, programs });
   await waiters.check();
   await checkHungDiskReports(operator, slowness);
   isOver = true;
@@ -172,7 +172,7 @@ async function runUnderSlowness(
  * Begins the slowness, and sends rounds of requests until a round passes without a change of leader
  * or term. Returns the number of successful requests in that round.
  */
-async function checkRequests(
+async function slowDownAndCheckProgress(
   operator: Operator,
   { slowness, programs }: {
     readonly slowness: SlownessInjector;

@@ -7,7 +7,7 @@ import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
 /** The kinds of slowness and faults that the plan of a run may enable. */
-export const FEATURES: readonly OptionalRunFeature[] = [
+export const SLOWNESS_FEATURES: readonly OptionalRunFeature[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
   { name: "slow-links", what: "round trips in the core take up to 300 ms", share: 0.5 },
@@ -40,13 +40,13 @@ export type MinorityFault = typeof MINORITY_FAULTS[number];
  * The highest mean duration of a sync on the machines that must keep serving (the core). A single
  * sync takes up to 1.5 times the mean.
  */
-const SYNC_MS_MAX = 1_000;
+const CORE_MEAN_SYNC_MS_MAX = 1_000;
 
 /**
  * The highest mean duration of a sync in a run without `slow-disks`. Such a run has small log
  * segments, and starting a segment takes several syncs.
  */
-const QUICK_SYNC_MS_MAX = 60;
+const FAST_DISK_MEAN_SYNC_MS_MAX = 60;
 
 /**
  * The longest one-way delay on the link of a machine that must keep serving. A round trip has four
@@ -96,14 +96,16 @@ export class SlownessInjector {
     const prng = world.prngFor("slowness");
     const upTo = (most: number) =>
       prng.chance(0.5) ? prng.between(0.7 * most, most) : prng.logUniform(1, most);
-    const syncMsMax = faults.includes("slow-disks") ? SYNC_MS_MAX : QUICK_SYNC_MS_MAX;
+    const syncMsMax = faults.includes("slow-disks")
+      ? CORE_MEAN_SYNC_MS_MAX
+      : FAST_DISK_MEAN_SYNC_MS_MAX;
     const equalMs = faults.includes("equal-disks") ? upTo(syncMsMax) : null;
     for (const machine of this.#site.members) {
       const { name, drive, address } = machine;
       const fate = this.#minorityFaults.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
       network.delaysMs.set(address, faults.includes("slow-links") ? upTo(LINK_DELAY_MS_MAX) : 0);
-      if (fate === "bad-disk") drive.syncMs = prng.logUniform(SYNC_MS_MAX, 13_000);
+      if (fate === "bad-disk") drive.syncMs = prng.logUniform(CORE_MEAN_SYNC_MS_MAX, 13_000);
       if (fate === "bad-link") {
         network.delaysMs.set(address, prng.logUniform(LINK_DELAY_MS_MAX, 2_000));
       }

@@ -18,13 +18,13 @@
 
 import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import { checkNoSilentWriteLoss } from "../checks/last_copy.ts";
-import { allServe, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
+import { doAllServeLinearizableRead, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
 import { checkHealthReportsTwoStores } from "../checks/strays.ts";
 import type { Machine } from "../site/machine.ts";
 import type { PartitionPredicate } from "../world/network.ts";
 import { runHealth } from "./health.ts";
-import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
-import { remove, shutDown } from "./repair.ts";
+import { type Procedure, type ProcedureRun, resultOrFailure } from "./operator.ts";
+import { remove, stopAndDisableNode } from "./repair.ts";
 
 /**
  * The operator's mistakes that break Raft's assumptions, such as starting a node on an old copy of
@@ -71,10 +71,10 @@ async function rollBackOneDisk(job: ProcedureRun): Promise<void> {
   const [victim, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => prng.chance(0.9));
   const volume = victim.copyVolume();
-  for (const machine of lagging) await shutDown(job, machine);
+  for (const machine of lagging) await stopAndDisableNode(job, machine);
   const keys = await writeNewKeysThroughNode(job, victim);
-  await shutDown(job, victim);
-  for (const witness of others) if (prng.chance(0.85)) await shutDown(job, witness);
+  await stopAndDisableNode(job, victim);
+  for (const witness of others) if (prng.chance(0.85)) await stopAndDisableNode(job, witness);
   markAssumptionsBroken(job);
   victim.mount(volume);
   for (const machine of [victim, ...lagging]) machine.start();
@@ -85,7 +85,7 @@ async function rollBackOneDisk(job: ProcedureRun): Promise<void> {
     keys.push(...await writeNewKeysThroughNode(job, victim));
     await Promise.all(
       [victim, ...lagging].map((machine) =>
-        orFailure(operator.curl(machine).request("POST", "/v1/snapshot"))
+        resultOrFailure(operator.curl(machine).request("POST", "/v1/snapshot"))
       ),
     );
   }
@@ -102,7 +102,7 @@ async function rollBackAllDisks(job: ProcedureRun): Promise<void> {
   const revision = site.store.revision + Math.max(...unapplied);
   await writeNewKeysThroughNode(job, prng.pick(members)!);
   await job.pause(3_000, 7_000);
-  for (const machine of members) await shutDown(job, machine);
+  for (const machine of members) await stopAndDisableNode(job, machine);
   markAssumptionsBroken(job);
   const lostRevision = site.store.revision;
   await site.hold(async () => {
@@ -131,7 +131,7 @@ async function runPartitionedClone(job: ProcedureRun): Promise<void> {
   const allies = others.splice(0, Math.floor(others.length / 2));
   const removed = prng.chance(0.6) ? allies[0] : undefined;
   if (removed !== undefined) {
-    await shutDown(job, removed);
+    await stopAndDisableNode(job, removed);
     await remove(job, removed.nodeId!);
     removed.expectedErrors = ["NotAMemberError"];
   }
@@ -165,7 +165,7 @@ async function checkRemovedMemberExits(
   const { world } = site;
   if (await world.until(() => removed.hasFailed, TIME_TO_SERVE_MS_MAX)) {
     world.hit("a removed member exits beside a clone");
-  } else if (await allServe(operator, [member])) {
+  } else if (await doAllServeLinearizableRead(operator, [member])) {
     world.fail("removed", `${removed.name} runs on:\n${site.describe()}`);
   }
 }
@@ -180,7 +180,7 @@ async function writeNewKeysThroughNode(
   const prefix = `breach/${machine.name}/${Math.floor(site.world.nowMs)}/`;
   const keys = Array.from({ length: 8 }, (_, at) => prefix + at);
   const curl = operator.curl(machine);
-  await Promise.all(keys.map((key) => orFailure(curl.put(key, FILLER_VALUE))));
+  await Promise.all(keys.map((key) => resultOrFailure(curl.put(key, FILLER_VALUE))));
   return keys;
 }
 

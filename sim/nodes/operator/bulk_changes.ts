@@ -26,18 +26,18 @@ export const BULK_PROCEDURES: readonly Procedure[] = [
     name: "rollback",
     what: "keys are overwritten and deleted, a lock is taken among them, and they are rolled back",
     share: 0.3,
-    run: rollBack,
+    run: changeKeysAndCheckRollback,
   },
   {
     name: "import",
     what: "a file is imported, and continued with --skip after each failure or Ctrl-C",
     share: 0.2,
-    run: importFile,
+    run: importWithResumesAndCheck,
   },
 ];
 
 /** Changes some keys, rolls them back and checks the result. It gives up at any failure. */
-async function rollBack(job: ProcedureRun): Promise<void> {
+async function changeKeysAndCheckRollback(job: ProcedureRun): Promise<void> {
   const { operator, site: { world }, prng } = job;
   const prefix = keyPrefixForJob(job);
   const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
@@ -93,7 +93,7 @@ const IMPORT_CONCURRENCY = 4;
 /** The number of keys in the imported file. They do not all fit into the transactions in flight. */
 const IMPORTED_KEY_COUNT = 700;
 
-async function importFile(job: ProcedureRun): Promise<void> {
+async function importWithResumesAndCheck(job: ProcedureRun): Promise<void> {
   const { operator, site: { world }, prng } = job;
   const prefix = keyPrefixForJob(job);
   const pairs = Array.from({ length: IMPORTED_KEY_COUNT }, (_, at) => ({

@@ -16,7 +16,12 @@ import { StoredFiles } from "@raftkv/sim";
 import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import type { Prng } from "../world/prng.ts";
 import type { Procedure, ProcedureRun } from "./operator.ts";
-import { allowLossOfVote, shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
+import {
+  allowLossOfVote,
+  stopAndDisableNode,
+  troubleshootUntilVoter,
+  wipeAndRestart,
+} from "./repair.ts";
 
 /**
  * The procedure that corrupts the files of a stopped member while other faults go on, and then
@@ -60,7 +65,7 @@ export const CORRUPT_SNAPSHOT_PROCEDURE: Procedure = {
     const leader = site.leader!;
     const machine = job.take("lose", [...site.members].filter((each) => each !== leader));
     if (machine === undefined) return;
-    await shutDown(job, machine);
+    await stopAndDisableNode(job, machine);
     // After these snapshots, the leader's log no longer reaches back to the stopped member's.
     for (let count = 0; count < 3; count++) {
       const value = "x".repeat(site.plan.snapshotLogBytes);
@@ -110,7 +115,7 @@ async function startAndRepair(job: ProcedureRun, machine: Machine): Promise<void
   await job.until(`the repair of ${machine.name}`, () => machine.hasFailed || isWhole());
   if (machine.hasFailed) {
     await wipeAndRestart(job, machine);
-    await untilVoter(job, machine);
+    await troubleshootUntilVoter(job, machine);
     job.site.world.hit("a damaged member is replaced");
   } else await job.ready(machine);
   machine.isDamaged = false;

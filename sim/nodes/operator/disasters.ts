@@ -23,12 +23,12 @@ import { BACKUP_DIRECTORY, BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import { noResponseFailure } from "../clients/store_client.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import { advisedBackupPath, runHealth } from "./health.ts";
-import { inspectBackup, saveBackup } from "./maintenance.ts";
+import { downloadAndCheckBackup, inspectBackup } from "./maintenance.ts";
 import { remountVolume } from "./mistakes.ts";
 import type { ProcedureRun } from "./operator.ts";
 import { loseMajorityAndRecover } from "./recover.ts";
-import { killAndWipeNode, shutDown } from "./repair.ts";
-import { chooseScheduledBackup, restoreAll } from "./restore.ts";
+import { killAndWipeNode, stopAndDisableNode } from "./repair.ts";
+import { chooseAndCheckLatestBackup, restoreAll } from "./restore.ts";
 
 /**
  * The real or apparent loss of a whole store, with the operator's steps that lead to a serving
@@ -48,7 +48,7 @@ export const DISASTERS: readonly Disaster[] = [
     name: "restore",
     what: "all members lose their data, and restore a backup",
     share: 0.15,
-    run: restore,
+    run: restoreAllFromRandomBackup,
   },
   {
     name: "recover",
@@ -60,13 +60,13 @@ export const DISASTERS: readonly Disaster[] = [
     name: "total-loss",
     what: "all members lose their data, and start empty beside their scheduled backups",
     share: 0.2,
-    run: restartAllEmpty,
+    run: wipeAllAndMaybeRestore,
   },
   {
     name: "forgotten-volumes",
     what: "all members start without their volumes, which return later",
     share: 0.25,
-    run: startWithoutVolumes,
+    run: startEmptyThenRemountVolumes,
   },
 ];
 
@@ -74,11 +74,11 @@ export const DISASTERS: readonly Disaster[] = [
  * Whether a clock has been wrong, so that the dates of backups may put two stores in the wrong
  * order.
  */
-function mayMisdateStores({ site }: ProcedureRun): boolean {
+function hasAnyClockBeenWrong({ site }: ProcedureRun): boolean {
   return site.wrongClocks.size > 0;
 }
 
-async function restartAllEmpty(job: ProcedureRun): Promise<number> {
+async function wipeAllAndMaybeRestore(job: ProcedureRun): Promise<number> {
   const { site, operator } = job;
   const lost = site.store;
   for (const machine of site.members) machine.wipe(0);
@@ -92,7 +92,7 @@ async function restartAllEmpty(job: ProcedureRun): Promise<number> {
       const findings = await runHealth(operator, site.members);
       const isNamed = findings.some(({ problem }) => problem.includes("of another store"));
       return advisedBackupPath(findings) ??
-        (isNamed && mayMisdateStores(job)
+        (isNamed && hasAnyClockBeenWrong(job)
           ? null
           : noResponseFailure("No finding names the restore"));
     });
@@ -114,13 +114,13 @@ async function restartAllEmpty(job: ProcedureRun): Promise<number> {
   return backup.revision;
 }
 
-async function restore(job: ProcedureRun): Promise<number> {
+async function restoreAllFromRandomBackup(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
-  const scheduled = await chooseScheduledBackup(job, prng.pick([...site.members])!);
+  const scheduled = await chooseAndCheckLatestBackup(job, prng.pick([...site.members])!);
   site.world.hit(
     scheduled === null ? "a saved backup is restored" : "a scheduled backup is restored",
   );
-  const backup = scheduled ?? prng.pick(operator.backups) ?? await saveBackup(job);
+  const backup = scheduled ?? prng.pick(operator.backups) ?? await downloadAndCheckBackup(job);
   await restoreAll(job, backup);
   return backup.revision;
 }
@@ -129,11 +129,11 @@ async function restore(job: ProcedureRun): Promise<number> {
  * Starts all members on empty directories, as if their volumes were not mounted, and then brings
  * the volumes back one by one. A restore from a backup may follow.
  */
-async function startWithoutVolumes(job: ProcedureRun): Promise<number> {
+async function startEmptyThenRemountVolumes(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
   const members = prng.shuffled(site.members);
   const { recordsHistory } = site;
-  for (const machine of members) await shutDown(job, machine);
+  for (const machine of members) await stopAndDisableNode(job, machine);
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
   // Once a majority is back, the other hosts may heal before their volumes return.
   const late = members.slice(Math.floor(members.length / 2) + 1);
@@ -146,7 +146,7 @@ async function startWithoutVolumes(job: ProcedureRun): Promise<number> {
   await job.pause(4_000, 12_000);
   for (const [machine, volume] of volumes) {
     if (late.includes(machine)) continue;
-    await shutDown(job, machine);
+    await stopAndDisableNode(job, machine);
     machine.mount(volume);
     machine.start();
     await job.pause(10, 4_000);
@@ -159,11 +159,11 @@ async function startWithoutVolumes(job: ProcedureRun): Promise<number> {
   if (!site.plan.hasBackups) return Infinity;
   await job.pause(BACKUP_ROTATION_MS / 2, 1.5 * BACKUP_ROTATION_MS);
   const advised = advisedBackupPath(await runHealth(operator, members));
-  if (advised !== undefined && recordsHistory && !mayMisdateStores(job)) {
+  if (advised !== undefined && recordsHistory && !hasAnyClockBeenWrong(job)) {
     site.world.fail(
       "health",
       `The store has all its data, and health advises to restore ${advised}`,
     );
   }
-  return prng.chance(0.5) ? await restore(job) : Infinity;
+  return prng.chance(0.5) ? await restoreAllFromRandomBackup(job) : Infinity;
 }

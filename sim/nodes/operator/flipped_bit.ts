@@ -20,7 +20,7 @@ import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import type { Machine } from "../site/machine.ts";
 import { runHealth } from "./health.ts";
 import type { Procedure, ProcedureRun } from "./operator.ts";
-import { shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
+import { stopAndDisableNode, troubleshootUntilVoter, wipeAndRestart } from "./repair.ts";
 
 /**
  * The time within which the members of a small store must detect that their contents differ. It
@@ -53,25 +53,27 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
     const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
     // Without these members, the victim belongs to a bare majority, which cannot outvote it.
     const absent = prng.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
-    for (const member of absent) await shutDown(job, member);
+    for (const member of absent) await stopAndDisableNode(job, member);
 
     site.begun.add("flipped-bit");
     victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
     await flipBit(victim);
     if (absent.length > 0) {
       await site.world.sleep(DETECTION_MS_MAX);
-      if (victim.hasFailed) fail(job, `${victim.name} stops without a majority against it`);
+      if (victim.hasFailed) {
+        failContentsInvariant(job, `${victim.name} stops without a majority against it`);
+      }
       await checkHealthDivergenceFinding(job, true);
       for (const member of absent) member.start();
     }
-    await checkExit(job, victim, "serves a changed value");
+    await checkDivergedNodeExits(job, victim, "serves a changed value");
     victim.start();
-    await checkExit(job, victim, "starts again after it was outvoted");
+    await checkDivergedNodeExits(job, victim, "starts again after it was outvoted");
     if (site.plan.hasBackups) await checkEarlierBackupsKept(job, others, backups);
     await checkHealthDivergenceFinding(job, true);
 
     await wipeAndRestart(job, victim);
-    await untilVoter(job, victim);
+    await troubleshootUntilVoter(job, victim);
     await site.world.sleep(DETECTION_MS_MAX / 3);
     await checkHealthDivergenceFinding(job, false);
     site.world.hit("an outvoted member is replaced");
@@ -85,9 +87,13 @@ async function flipBit({ run }: Machine): Promise<void> {
   store.range({ ...range, asViews: true }).records[0]!.value[0]! ^= 8;
 }
 
-async function checkExit(job: ProcedureRun, machine: Machine, otherwise: string): Promise<void> {
+async function checkDivergedNodeExits(
+  job: ProcedureRun,
+  machine: Machine,
+  otherwise: string,
+): Promise<void> {
   if (await job.site.world.until(() => machine.hasFailed, DETECTION_MS_MAX)) return;
-  fail(job, `${machine.name} ${otherwise}`);
+  failContentsInvariant(job, `${machine.name} ${otherwise}`);
 }
 
 async function checkHealthDivergenceFinding(job: ProcedureRun, isExpected: boolean): Promise<void> {
@@ -95,7 +101,9 @@ async function checkHealthDivergenceFinding(job: ProcedureRun, isExpected: boole
   const isFound = findings.some(({ level, problem }) =>
     level === "critical" && problem.includes("contents")
   );
-  if (isFound !== isExpected) fail(job, `health finds ${JSON.stringify(findings)}`);
+  if (isFound !== isExpected) {
+    failContentsInvariant(job, `health finds ${JSON.stringify(findings)}`);
+  }
 }
 
 /**
@@ -111,10 +119,10 @@ async function checkEarlierBackupsKept(
   for (const [at, { name, backups }] of machines.entries()) {
     // The node's first backup of its store may stay for another reason.
     if (earlier[at]!.slice(-2).some((backup) => backups.good.includes(backup))) continue;
-    fail(job, `${name} keeps no backup from before the last agreement`);
+    failContentsInvariant(job, `${name} keeps no backup from before the last agreement`);
   }
 }
 
-function fail({ site }: ProcedureRun, evidence: string): void {
+function failContentsInvariant({ site }: ProcedureRun, evidence: string): void {
   site.world.fail("contents", `${evidence}\n${site.describe()}`);
 }

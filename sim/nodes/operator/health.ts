@@ -6,7 +6,7 @@ import type { Finding } from "@raftkv/core/api/findings";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { Failure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
-import { type Operator, orFailure } from "./operator.ts";
+import { type Operator, resultOrFailure } from "./operator.ts";
 
 /** Returns the findings that the command prints for these endpoints. */
 export async function runHealth(
@@ -16,7 +16,7 @@ export async function runHealth(
   const requestEach: RequestEachEndpoint = (endpoints, request) =>
     Promise.all(endpoints.map(async (endpoint) => {
       await using kv = connect(connectOptionsOf(operator.programFor([endpoint])));
-      const view = await orFailure(request(kv));
+      const view = await resultOrFailure(request(kv));
       return view instanceof Failure ? { endpoint, error: view.message } : { endpoint, ...view };
     }));
   const { findings } = buildHealthReport(

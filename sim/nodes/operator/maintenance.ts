@@ -16,8 +16,8 @@
 
 import { loadBackupFrom } from "@raftkv/cli/internal";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
-import { shutDown, untilVoter, wipeAndRestart } from "./repair.ts";
-import { type Backup, orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
+import { stopAndDisableNode, troubleshootUntilVoter, wipeAndRestart } from "./repair.ts";
+import { type Backup, type Procedure, type ProcedureRun, resultOrFailure } from "./operator.ts";
 
 /**
  * The operator's routine procedures: a rolling restart, a leadership transfer, a backup, and
@@ -35,11 +35,11 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
       if (prng.chance(0.5)) site.flags = upgraded;
       for (const member of prng.shuffled(site.members)) {
         if (prng.chance(0.7)) {
-          await orFailure(operator.curl(member).request("POST", "/v1/snapshot"));
+          await resultOrFailure(operator.curl(member).request("POST", "/v1/snapshot"));
         }
         await site.untilReleased();
         if (job.take("restart", [member]) === undefined) continue;
-        await shutDown(job, member);
+        await stopAndDisableNode(job, member);
         await job.pause(10, 1_500);
         member.start();
         await job.ready(member);
@@ -63,7 +63,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
     name: "backup",
     what: "a backup is saved",
     share: 0.4,
-    run: async (job) => void await saveBackup(job),
+    run: async (job) => void await downloadAndCheckBackup(job),
   },
   {
     name: "quota",
@@ -90,7 +90,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
  * Downloads a backup as the operator, and checks that it has every write that was acknowledged
  * before.
  */
-export async function saveBackup(job: ProcedureRun): Promise<Backup> {
+export async function downloadAndCheckBackup(job: ProcedureRun): Promise<Backup> {
   const { operator, site } = job;
   const least = operator.acknowledgedRevision();
   const bytes = await job.retry("a backup", () =>
@@ -163,7 +163,7 @@ async function rejoinWithSmallQuota(job: ProcedureRun): Promise<void> {
   const machine = job.take("lose");
   if (machine === undefined) return;
   await wipeAndRestart(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
-  await untilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
+  await troubleshootUntilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
   const hasRoom = await maybePutWithinQuota(job, { key: "small", value: 1 });
   if (site.store.configurations.isSettledVoter(machine.nodeId) || !hasRoom) {
     site.world.fail(
@@ -173,10 +173,10 @@ async function rejoinWithSmallQuota(job: ProcedureRun): Promise<void> {
   }
   site.world.hit("a small host stays a learner");
   await site.untilReleased();
-  await shutDown(job, machine);
+  await stopAndDisableNode(job, machine);
   const { "quota-bytes": _small, ...flags } = machine.flags;
   machine.flags = flags;
   machine.start();
-  await untilVoter(job, machine);
+  await troubleshootUntilVoter(job, machine);
   job.machines.delete(machine);
 }

@@ -28,8 +28,8 @@ import {
   killAndWipeNode,
   remove,
   restartIfPeerUrlsOutdated,
-  shutDown,
-  untilVoter,
+  stopAndDisableNode,
+  troubleshootUntilVoter,
   wipeAndRestart,
 } from "./repair.ts";
 
@@ -50,7 +50,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
         await job.pause(10, 2_000);
         await wipeAndRestart(job, machine);
       }
-      await untilVoter(job, machine);
+      await troubleshootUntilVoter(job, machine);
       job.site.world.hit(job.site.plan.heals ? "a member heals" : "a member is replaced");
       if (former === null) return;
       job.machines.delete(machine);
@@ -68,7 +68,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (machine === undefined) return;
       if (machine.run?.status) await deleteDataOfRunningNode(job, machine);
       await wipeAndRestart(job, machine);
-      await untilVoter(job, machine);
+      await troubleshootUntilVoter(job, machine);
     },
   },
   {
@@ -77,7 +77,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     share: 0.7,
     async run(job) {
       const old = job.take("lose");
-      if (old !== undefined) await replace(job, old);
+      if (old !== undefined) await replaceMemberWithNewMachine(job, old);
     },
   },
   {
@@ -86,7 +86,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     share: 0.5,
     async run(job) {
       if (job.site.machines.size >= MEMBERS_MAX) return;
-      job.site.members.add(await join(job, {}));
+      job.site.members.add(await joinNewMachineAsVoter(job, {}));
       job.site.world.hit("a member is added");
     },
   },
@@ -115,12 +115,12 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       const { site } = job;
       const machine = job.take("restart");
       if (machine === undefined) return;
-      await shutDown(job, machine);
+      await stopAndDisableNode(job, machine);
       const former = machine.address;
       site.network.silent.add(former);
       changeAddress(machine, site.newAddress());
       machine.start();
-      await untilVoter(job, machine);
+      await troubleshootUntilVoter(job, machine);
       site.freeAddresses.push(former);
       site.world.hit("a member moves");
     },
@@ -133,15 +133,15 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       const one = job.take("restart");
       const other = job.take("restart");
       if (one === undefined || other === undefined) return;
-      await shutDown(job, one);
-      await shutDown(job, other);
+      await stopAndDisableNode(job, one);
+      await stopAndDisableNode(job, other);
       const { address } = one;
       changeAddress(one, other.address);
       changeAddress(other, address);
       one.start();
       await job.pause(1, 3_000);
       other.start();
-      await Promise.all([untilVoter(job, one), untilVoter(job, other)]);
+      await Promise.all([troubleshootUntilVoter(job, one), troubleshootUntilVoter(job, other)]);
       job.site.world.hit("two members swap their addresses");
     },
   },
@@ -172,17 +172,19 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
  */
 export async function joinPlannedMembers(job: ProcedureRun): Promise<void> {
   const { members, plan } = job.site;
-  for (let count = 0; count < plan.joiners; count++) members.add(await join(job, {}));
+  for (let count = 0; count < plan.joiners; count++) {
+    members.add(await joinNewMachineAsVoter(job, {}));
+  }
 }
 
 /** Replaces a member by a new machine. */
-export async function replace(job: ProcedureRun, old: Machine): Promise<void> {
+export async function replaceMemberWithNewMachine(job: ProcedureRun, old: Machine): Promise<void> {
   expectRemoval(job, old);
   if (job.prng.chance(0.25)) {
     old.isEnabled = false;
     old.cutPower();
   }
-  const machine = await join(job, { replaces: old.nodeId! });
+  const machine = await joinNewMachineAsVoter(job, { replaces: old.nodeId! });
   job.site.members.delete(old);
   job.site.members.add(machine);
   job.machines.delete(machine);
@@ -227,14 +229,14 @@ function copyDiskToSpareMachine({ site }: ProcedureRun, machine: Machine): Machi
 }
 
 /** Starts a new machine with `--join`, and waits until it votes. */
-async function join(job: ProcedureRun, flags: Flags): Promise<Machine> {
+async function joinNewMachineAsVoter(job: ProcedureRun, flags: Flags): Promise<Machine> {
   const { site } = job;
   const machine = site.addMachine();
   job.machines.set(machine, "restart");
   killAndWipeNode(job, machine);
   machine.flags = { ...joinFlags(job, machine), ...flags };
   machine.start();
-  await untilVoter(job, machine);
+  await troubleshootUntilVoter(job, machine);
   return machine;
 }
 

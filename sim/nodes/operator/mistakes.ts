@@ -18,7 +18,7 @@
 //   store, and must exit later (`../checks/strays.ts`).
 
 import { checkBareMajorityServes } from "../checks/majority.ts";
-import { allServe, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
+import { doAllServeLinearizableRead, TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
 import {
   checkHealthReportsTwoStores,
   checkNewClientUsesOneStore,
@@ -26,16 +26,16 @@ import {
 } from "../checks/strays.ts";
 import type { DataDirectoryCopy, Machine } from "../site/machine.ts";
 import type { PartitionPredicate } from "../world/network.ts";
-import { saveBackup } from "./maintenance.ts";
+import { downloadAndCheckBackup } from "./maintenance.ts";
 import type { Procedure, ProcedureRun } from "./operator.ts";
 import {
   isVoterIn,
   killAndWipeNode,
   restartIfPeerUrlsOutdated,
-  shutDown,
-  untilVoter,
+  stopAndDisableNode,
+  troubleshootUntilVoter,
 } from "./repair.ts";
-import { maybeRestore } from "./restore.ts";
+import { maybeRestoreOnMachine } from "./restore.ts";
 
 /** The operator's mistakes that affect only one member, such as starting it without its volume. */
 export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
@@ -46,10 +46,10 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
-      await shutDown(job, machine);
+      await stopAndDisableNode(job, machine);
       const volume = machine.copyVolume();
-      startWithOldSettings(job, machine);
-      await letMisstartedNodeRun(job, machine);
+      wipeAndStartWithOldSettings(job, machine);
+      await pauseAndCheckMajorityIfStray(job, machine);
       await remountVolume(job, { machine, volume });
       job.site.world.hit("a forgotten volume returns");
     },
@@ -60,26 +60,26 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
     share: 0.3,
     async run(job) {
       const { site, prng } = job;
-      const backup = await saveBackup(job);
+      const backup = await downloadAndCheckBackup(job);
       await site.untilReleased();
       const isFounded = () => ![...site.members].some(isAwaitingFirstEntries);
       if (!isFounded()) await job.until("the first entries at each founder", isFounded);
       const machine = job.take("lose");
       if (machine === undefined) return;
-      await shutDown(job, machine);
+      await stopAndDisableNode(job, machine);
       const id = machine.nodeId!.split(".")[0]!;
       if (prng.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
       killAndWipeNode(job, machine);
-      const isRestored = await maybeRestore(machine, backup);
+      const isRestored = await maybeRestoreOnMachine(machine, backup);
       machine.hasOldSettings = !isRestored && !site.plan.heals;
       machine.start();
-      await letMisstartedNodeRun(job, machine);
+      await pauseAndCheckMajorityIfStray(job, machine);
       // A node that has joined the restored store may have replaced it.
       const isListed = machine.configuration?.voters.includes(machine.nodeId!) ?? true;
       if (isRestored && machine.hasFailed && isListed) {
         site.world.fail("founder", `${machine.name} was restored, and has exited`);
       }
-      await untilVoter(job, machine);
+      await troubleshootUntilVoter(job, machine);
       if (isRestored) site.world.hit("a member that was restored alone joins again");
     },
   },
@@ -94,14 +94,14 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
       );
       const founder = job.take("lose", founders);
       if (founder === undefined) return;
-      if (site.plan.heals && prng.chance(0.3)) await checkWipedFirstMemberHeals(job, founder);
-      else await startBehindFirewall(job, founder);
-      await untilVoter(job, founder);
+      if (site.plan.heals && prng.chance(0.3)) await wipeFounderAndCheckItHeals(job, founder);
+      else await wipeFounderBehindFirewall(job, founder);
+      await troubleshootUntilVoter(job, founder);
     },
   },
 ];
 
-function startWithOldSettings(job: ProcedureRun, machine: Machine): void {
+function wipeAndStartWithOldSettings(job: ProcedureRun, machine: Machine): void {
   killAndWipeNode(job, machine);
   machine.hasOldSettings = !job.site.plan.heals;
   machine.start();
@@ -111,7 +111,7 @@ function startWithOldSettings(job: ProcedureRun, machine: Machine): void {
  * Lets a wrongly started node run for a while. If it runs as a separate store, this checks that a
  * majority of the real store still serves.
  */
-async function letMisstartedNodeRun(job: ProcedureRun, machine: Machine): Promise<void> {
+async function pauseAndCheckMajorityIfStray(job: ProcedureRun, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
   if (machine.isStray && machine.run !== null) {
     await checkBareMajorityServes(job.operator, job.prng);
@@ -139,7 +139,7 @@ export async function remountVolume(
     const atUrl = list.members.filter(({ url }) => url === machine.url);
     const successor = atUrl.find(({ id }) => id !== volume.nodeId);
     if (!isVoterIn(list, machine)) {
-      if (hasFailed) return await untilVoter(job, machine);
+      if (hasFailed) return await troubleshootUntilVoter(job, machine);
       await restartIfPeerUrlsOutdated(job, machine);
     } else if (hasFailed) {
       job.site.world.fail("place", `${machine.name} is a voter, and has exited`);
@@ -160,13 +160,13 @@ export async function remountVolume(
  * Restarts the node that bootstrapped the cluster on an empty directory, while there are no faults.
  * If its peers serve, it must heal, and not bootstrap a second store.
  */
-async function checkWipedFirstMemberHeals(job: ProcedureRun, founder: Machine): Promise<void> {
+async function wipeFounderAndCheckItHeals(job: ProcedureRun, founder: Machine): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
   await site.holdRunning(async () => {
     await world.until(() => !site.network.mayBeStalled);
-    const havePeersServed = await allServe(operator, operator.trusted);
-    startWithOldSettings(job, founder);
+    const havePeersServed = await doAllServeLinearizableRead(operator, operator.trusted);
+    wipeAndStartWithOldSettings(job, founder);
     await world.until(() => founder.nodeId !== null, TIME_TO_SERVE_MS_MAX);
     if (!havePeersServed || founder.nodeId === null) return;
     if (!founder.isStray) return world.hit("an emptied founder heals");
@@ -178,7 +178,7 @@ async function checkWipedFirstMemberHeals(job: ProcedureRun, founder: Machine): 
  * Restarts the node that bootstrapped the cluster on an empty directory, behind a firewall. Its
  * peers can reach it only after it has had time to bootstrap a second store.
  */
-async function startBehindFirewall(job: ProcedureRun, founder: Machine): Promise<void> {
+async function wipeFounderBehindFirewall(job: ProcedureRun, founder: Machine): Promise<void> {
   const { site, operator, prng } = job;
   const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
     address
@@ -186,7 +186,7 @@ async function startBehindFirewall(job: ProcedureRun, founder: Machine): Promise
   const firewall: PartitionPredicate = (from, to) =>
     to === founder.address && others.includes(from);
   site.network.cuts.add(firewall);
-  startWithOldSettings(job, founder);
+  wipeAndStartWithOldSettings(job, founder);
   await site.world.until(() => founder.nodeId !== null, TIME_TO_SERVE_MS_MAX);
   await job.pause(100, 3_000);
   await site.holdRunning(async () => {

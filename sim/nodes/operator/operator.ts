@@ -105,14 +105,14 @@ export class Operator {
     const endpoints = this.trusted.map(({ url }) => url);
     const program = { ...this.programFor(endpoints), process: this.#commands };
     await using kv = connect({ ...connectOptionsOf(program), discover: false });
-    return await orFailure(work(kv));
+    return await resultOrFailure(work(kv));
   }
 }
 
 const COMMAND_TIMEOUT_MS = 3_000;
 
 /** Returns the result of a request, or its failure. */
-export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
+export async function resultOrFailure<T>(request: Promise<T>): Promise<T | Failure> {
   try {
     return await request;
   } catch (error) {
@@ -185,7 +185,7 @@ export class ProcedureRun {
   /** Repeats a request until it succeeds. */
   async retry<T>(what: string, request: () => Promise<T | Failure>): Promise<T> {
     for (;;) {
-      const result = await orFailure(request());
+      const result = await resultOrFailure(request());
       if (!(result instanceof Failure)) return result;
       this.waitsFor = `${what}, which fails with ${result.code}: ${result.message}`;
       if (result.code === "internal") this.site.world.fail("exception", this.waitsFor);

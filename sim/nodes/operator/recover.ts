@@ -17,7 +17,7 @@
 // - Without healing, empty nodes may bootstrap a second store while the survivor is down. They must
 //   exit when it returns.
 
-import { rebuildFrom } from "@raftkv/cli/internal";
+import { buildInitialDataFromStorage } from "@raftkv/cli/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf, type Member } from "@raftkv/core/raft";
 import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
@@ -29,8 +29,13 @@ import { RequiredRevisionTracker } from "../site/past_state.ts";
 import { Store } from "../site/store.ts";
 import type { Drive } from "../world/drive.ts";
 import { inspectBackup } from "./maintenance.ts";
-import { orFailure, type ProcedureRun } from "./operator.ts";
-import { killAndWipeNode, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
+import { type ProcedureRun, resultOrFailure } from "./operator.ts";
+import {
+  killAndWipeNode,
+  stopAndDisableNode,
+  troubleshootUntilVoter,
+  urlsInSettingsOf,
+} from "./repair.ts";
 
 /** The only member that still has its data, and the members that have lost theirs. */
 interface SurvivorAndLostMembers {
@@ -46,20 +51,20 @@ export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number>
     killAndWipeNode(job, machine);
     machine.hasOldSettings = true;
   }
-  if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
+  if (prng.chance(0.5)) await downloadAndCheckStaleBackup(job, survivor);
   // Nodes that list the survivor can form a second store only with `--heal off`. Few runs have that,
   // so most of those try this.
   if (prng.chance(site.plan.heals ? 0.5 : 0.9)) {
     await startWhileSurvivorIsDown(job, { survivor, lost });
   }
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
-  await shutDown(job, survivor);
+  await stopAndDisableNode(job, survivor);
   const member = { id: survivor.nodeId!, url: survivor.url };
   const { revision } = await forceNewClusterOnDrive(job, { ...member, drive: survivor.drive });
   site.store = new Store(site.world, configurationOf([member]));
   survivor.past = new RequiredRevisionTracker(revision);
   survivor.start();
-  await Promise.all(lost.map((machine) => untilVoter(job, machine)));
+  await Promise.all(lost.map((machine) => troubleshootUntilVoter(job, machine)));
   site.world.hit("a cluster is recovered from one member");
   return revision;
 }
@@ -78,7 +83,7 @@ export async function forceNewClusterOnDrive(
     vfs: drive.files,
     verifier: () => new KvStateMachine().verifier(),
     async rebuild(store) {
-      const rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
+      const rebuilt = await buildInitialDataFromStorage(store, { clusterId, member, nowMs });
       kept = { state: rebuilt.machine, revision: rebuilt.lastRevision };
       return rebuilt.initialData;
     },
@@ -90,7 +95,7 @@ export async function forceNewClusterOnDrive(
  * Downloads a stale backup from the only member that still has its data, and checks the backup's
  * revision and stale flag. That member was up to date before the others lost their data.
  */
-async function saveStaleBackup(job: ProcedureRun, survivor: Machine): Promise<void> {
+async function downloadAndCheckStaleBackup(job: ProcedureRun, survivor: Machine): Promise<void> {
   const { site: { world, store }, operator } = job;
   const { run } = survivor;
   const agreed = run!.status!.revision;
@@ -133,7 +138,7 @@ async function startWhileSurvivorIsDown(
   const { world, plan } = site;
   const { survivor, lost } = remains;
   const empty = emptyNodesThatListSurvivor(job, remains);
-  await shutDown(job, survivor);
+  await stopAndDisableNode(job, survivor);
   for (const machine of lost) machine.start();
   await job.pause(2_000, 6_000);
   const founder = empty.find(({ run }) => run?.status?.role === "leader");
@@ -164,7 +169,7 @@ async function checkNoSecondStore(
   const empty = emptyNodesThatListSurvivor(job, remains);
   while (empty.some(({ hasFailed, run }) => !hasFailed && !run?.waitsFor)) {
     await Promise.all(empty.map(async (machine) => {
-      const result = await orFailure(operator.curl(machine).count("", "linearizable"));
+      const result = await resultOrFailure(operator.curl(machine).count("", "linearizable"));
       if (result instanceof Failure) return;
       world.fail("secondStore", `${machine.name} is empty, and serves ${JSON.stringify(result)}`);
     }));

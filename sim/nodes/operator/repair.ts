@@ -8,10 +8,10 @@ import type { NodeId } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
 import type { Flags, Machine } from "../site/machine.ts";
 import { advisesStoppingNode, runHealth } from "./health.ts";
-import { orFailure, type ProcedureRun } from "./operator.ts";
+import { type ProcedureRun, resultOrFailure } from "./operator.ts";
 
 /** Stops a node and disables its service. */
-export async function shutDown(job: ProcedureRun, machine: Machine): Promise<void> {
+export async function stopAndDisableNode(job: ProcedureRun, machine: Machine): Promise<void> {
   machine.isEnabled = false;
   job.waitsFor = `the stop of ${machine.name}`;
   await machine.stop();
@@ -55,7 +55,7 @@ export async function wipeAndRestart(
 
 /** Returns the `--join` flag for a machine. It lists all other members, or sometimes only one. */
 export function joinFlags({ site, prng }: ProcedureRun, machine: Machine): Flags {
-  const urls = otherUrls(prng.shuffled(site.members), machine);
+  const urls = urlsOfOtherMachines(prng.shuffled(site.members), machine);
   return { join: urls.slice(0, prng.chance(0.2) ? 1 : undefined).join() };
 }
 
@@ -64,7 +64,7 @@ export function joinFlags({ site, prng }: ProcedureRun, machine: Machine): Flags
  * because the node rightly stays a learner. Every few seconds, the operator tries the manual's
  * remedies.
  */
-export async function untilVoter(
+export async function troubleshootUntilVoter(
   job: ProcedureRun,
   machine: Machine,
   hasReason = () => false,
@@ -83,7 +83,7 @@ export async function untilVoter(
     }
     job.waitsFor = `the vote of ${machine.name}`;
     if (world.nowMs < dueMs) continue;
-    await troubleshoot(job, machine);
+    await rejoinOrRestartStuckNode(job, machine);
     dueMs = world.nowMs + patienceMs;
   }
   await job.site.untilReleased();
@@ -111,7 +111,7 @@ export async function remove(job: ProcedureRun, id: string): Promise<void> {
     }));
 }
 
-async function troubleshoot(job: ProcedureRun, machine: Machine): Promise<void> {
+async function rejoinOrRestartStuckNode(job: ProcedureRun, machine: Machine): Promise<void> {
   const { operator, site } = job;
   if (machine.hasFailed) return await wipeAndRejoin(job, machine);
   if (machine.run?.node && operator.inRepair.has(machine)) {
@@ -158,7 +158,7 @@ export async function restartIfPeerUrlsOutdated(
   await site.untilReleased();
   if (known === null || run === null || machine.run !== run) return;
   const staying = operator.trusted.filter(({ nodeId }) => !site.store.dismissed.has(nodeId));
-  const present = otherUrls(staying, machine);
+  const present = urlsOfOtherMachines(staying, machine);
   if (present.length === 0 || present.some((url) => known.includes(url))) return;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
   machine.flags = { ...kept, ...joinFlagsForTrustedPeers(job, machine) };
@@ -172,7 +172,7 @@ export async function restartIfPeerUrlsOutdated(
  */
 async function urlsKnownTo({ operator }: ProcedureRun, machine: Machine): Promise<string[] | null> {
   if (!machine.run?.node) return machine.run?.waitsFor ? urlsInSettingsOf(machine) : null;
-  const list = await orFailure(
+  const list = await resultOrFailure(
     operator.curl(machine).request<MembersAnswer>("GET", "/cluster/members?consistency=stale"),
   );
   if (list instanceof Failure) return null;
@@ -187,9 +187,9 @@ export function urlsInSettingsOf({ flags: { id, cluster, join } }: Machine): str
 }
 
 function joinFlagsForTrustedPeers({ operator, prng }: ProcedureRun, machine: Machine): Flags {
-  return { join: otherUrls(prng.shuffled(operator.trusted), machine).join() };
+  return { join: urlsOfOtherMachines(prng.shuffled(operator.trusted), machine).join() };
 }
 
-function otherUrls(machines: readonly Machine[], own: Machine): string[] {
+function urlsOfOtherMachines(machines: readonly Machine[], own: Machine): string[] {
   return machines.filter((each) => each !== own).map(({ url }) => url);
 }

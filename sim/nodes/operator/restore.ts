@@ -12,7 +12,7 @@
 // - A host without a good backup of the real store is not checked. It offers no right choice.
 
 import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
-import { storeToRestore } from "@raftkv/core/identity/internal";
+import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity/internal";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { parseClusterList } from "@raftkv/server";
 import { storesOf } from "@raftkv/server/backup-files";
@@ -25,14 +25,14 @@ import { DATA_DIRECTORY, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";
 import { inspectBackup } from "./maintenance.ts";
 import type { Backup, ProcedureRun } from "./operator.ts";
-import { remove, shutDown, untilVoter } from "./repair.ts";
+import { remove, stopAndDisableNode, troubleshootUntilVoter } from "./repair.ts";
 
 /**
  * Returns the backup that `snapshot list --latest` names on a host. Returns null if it names none,
  * or if the host has no good backup of the current store. Among several stores, the operator chooses
  * the id that `member list` has printed.
  */
-export async function chooseScheduledBackup(
+export async function chooseAndCheckLatestBackup(
   job: ProcedureRun,
   host: Machine,
 ): Promise<Backup | null> {
@@ -42,7 +42,7 @@ export async function chooseScheduledBackup(
   const stores = storesOf(
     parseScheduledBackupNames(files.fileNames(BACKUP_DIRECTORY), BACKUP_DIRECTORY),
   );
-  const store = storeToRestore(stores) ?? stores.find(({ name }) => name === storeId);
+  const store = storeToRestoreIfOnlyOne(stores) ?? stores.find(({ name }) => name === storeId);
   const good = backups.goodOf(storeName);
   for (const { path } of store?.backups.toReversed() ?? []) {
     const name = basename(path);
@@ -65,7 +65,10 @@ function nullIfCorrupt(error: unknown): null {
 }
 
 /** Restores a backup with the settings of a host. Returns false if they lack `--id` or `--cluster`. */
-export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup): Promise<boolean> {
+export async function maybeRestoreOnMachine(
+  { flags, drive }: Machine,
+  { bytes }: Backup,
+): Promise<boolean> {
   const { id, cluster } = flags;
   if (id === undefined || cluster === undefined) return false;
   drive.clearFaults();
@@ -109,13 +112,13 @@ async function maybeRestoreWithOldSettings(job: ProcedureRun, backup: Backup): P
   if (await operator.command((kv) => kv.members()) instanceof Failure) return false;
   // `health` advises to remove a member that does not respond.
   for (const { id } of absent) await remove(job, id);
-  await Promise.all([...site.members].map((machine) => untilVoter(job, machine)));
+  await Promise.all([...site.members].map((machine) => troubleshootUntilVoter(job, machine)));
   site.world.hit("a restore with old settings serves");
   return true;
 }
 
 async function stopAndWipeAllMembers(job: ProcedureRun, { revision }: Backup): Promise<void> {
-  for (const machine of job.site.members) await shutDown(job, machine);
+  for (const machine of job.site.members) await stopAndDisableNode(job, machine);
   for (const machine of job.site.members) machine.wipe(revision);
   job.operator.inRepair.clear();
 }
@@ -123,7 +126,7 @@ async function stopAndWipeAllMembers(job: ProcedureRun, { revision }: Backup): P
 async function restoreAndStart(job: ProcedureRun, backup: Backup): Promise<void> {
   const { site, operator, prng } = job;
   for (const machine of site.members) {
-    if (await maybeRestore(machine, backup)) continue;
+    if (await maybeRestoreOnMachine(machine, backup)) continue;
     machine.hasOldSettings = true;
     operator.inRepair.add(machine);
   }

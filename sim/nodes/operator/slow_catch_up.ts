@@ -14,19 +14,19 @@ import { LIMITS } from "@raftkv/core";
 import { Failure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
 import { QUOTA_BYTES } from "../site/virtual_cluster.ts";
-import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
-import { joinFlags, killAndWipeNode, shutDown } from "./repair.ts";
+import { type Procedure, type ProcedureRun, resultOrFailure } from "./operator.ts";
+import { joinFlags, killAndWipeNode, stopAndDisableNode } from "./repair.ts";
 
-const BITS_PER_SECOND = 1_000_000;
+const SLOW_LINK_BITS_PER_SECOND = 1_000_000;
 
 /** The longest text that fits in a value, between its quotes. */
-export const TEXT_BYTES_MAX = LIMITS.valueBytesMax - 2;
+export const VALUE_TEXT_BYTES_MAX = LIMITS.valueBytesMax - 2;
 
 /**
  * The time that catching up over a slow link may take in addition to the usual limit of a
  * procedure.
  */
-export const CATCH_UP_MS_MAX = 120_000;
+export const CATCH_UP_EXTRA_MS_MAX = 120_000;
 
 /**
  * The value that the client writes while the member catches up, and the pause between its writes.
@@ -60,7 +60,7 @@ export const SLOW_CATCH_UP_PROCEDURE: Procedure = {
   share: 0.1,
   async run(job) {
     const { site, prng } = job;
-    const textBytes = prng.pick([30_000, 300_000, TEXT_BYTES_MAX])!;
+    const textBytes = prng.pick([30_000, 300_000, VALUE_TEXT_BYTES_MAX])!;
     await catchUpSlowly(job, {
       count: Math.ceil(prng.between(2_000_000, 3_000_000) / textBytes),
       textBytes,
@@ -77,8 +77,8 @@ export async function catchUpSlowly(job: ProcedureRun, backlog: CatchUpScenario)
   await restartWithLargeQuota(job, backlog);
   const leader = site.leader!;
   const followers = prng.shuffled(site.members).filter((each) => each !== leader);
-  const member = backlog.member === "new" ? prepareJoin(job) : followers.pop()!;
-  await shutDown(job, member);
+  const member = backlog.member === "new" ? addMachineWithJoinFlags(job) : followers.pop()!;
+  await stopAndDisableNode(job, member);
   const text = "x".repeat(backlog.textBytes);
   for (let at = 0; at < backlog.count; at++) {
     await job.retry("a large write", () => operator.curl(leader).put(`missed/${at}`, text));
@@ -86,12 +86,12 @@ export async function catchUpSlowly(job: ProcedureRun, backlog: CatchUpScenario)
   // The leader deletes the entries only once its snapshots are on disk.
   if (backlog.form === "snapshot") await job.pause(1_000, 2_000);
 
-  const link = site.network.throttle(member.address, BITS_PER_SECOND);
+  const link = site.network.throttle(member.address, SLOW_LINK_BITS_PER_SECOND);
   member.start();
   const isNeeded = backlog.member === "needed";
   const absent = isNeeded ? followers.slice(Math.floor(site.members.size / 2) - 1) : [];
   await job.until("the slow link", () => member.run?.peers.has(leader.nodeId!) === true);
-  for (const machine of absent) await shutDown(job, machine);
+  for (const machine of absent) await stopAndDisableNode(job, machine);
   // The store may have been full before, and the member may be sent all of it.
   const missedBytes = QUOTA_BYTES + backlog.count * backlog.textBytes;
   await checkCatchUp(job, {
@@ -119,14 +119,14 @@ async function restartWithLargeQuota(job: ProcedureRun, { form }: CatchUpScenari
     "snapshot-log-bytes-min": `${form === "entries" ? 32 * 2 ** 20 : 100_000}`,
   };
   for (const member of job.prng.shuffled(site.members)) {
-    await shutDown(job, member);
+    await stopAndDisableNode(job, member);
     member.start();
     await job.ready(member);
   }
   for (const member of site.members) await job.ready(member);
 }
 
-function prepareJoin(job: ProcedureRun): Machine {
+function addMachineWithJoinFlags(job: ProcedureRun): Machine {
   const machine = job.site.addMachine();
   killAndWipeNode(job, machine);
   machine.flags = joinFlags(job, machine);
@@ -156,7 +156,7 @@ async function checkCatchUp(
   const curl = operator.curl(leader);
   let hasFollowed = false;
   for (;;) {
-    const written = await orFailure(curl.put("meanwhile", BACKGROUND_WRITE.text));
+    const written = await resultOrFailure(curl.put("meanwhile", BACKGROUND_WRITE.text));
     await world.sleep(BACKGROUND_WRITE.pauseMs);
     const { status, waitsFor } = member.run!;
     if (site.leader !== leader || store.term !== term) fail(`${leader.name} was deposed`);

@@ -13,10 +13,10 @@
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
 import { HttpClient } from "../world/fetch.ts";
-import { orFailure, type Procedure, type ProcedureRun } from "./operator.ts";
+import { type Procedure, type ProcedureRun, resultOrFailure } from "./operator.ts";
 
 const KEY = "slow/value";
-const VALUE = "x".repeat(200_000);
+const LARGE_TEXT_VALUE = "x".repeat(200_000);
 /** The number of copies of the value in a long response. */
 const VALUE_COPIES_PER_RESPONSE = 20;
 
@@ -32,13 +32,13 @@ export const SLOW_READERS_PROCEDURE: Procedure = {
     const { site, operator, prng } = job;
     const member = prng.pick([...site.members])!;
     const curl = operator.curl(member);
-    await job.retry("a large write", () => curl.put(KEY, VALUE));
+    await job.retry("a large write", () => curl.put(KEY, LARGE_TEXT_VALUE));
     const bodies: ReadableStream<Uint8Array>[] = [];
     while (bodies.length < 2) {
       bodies.push(await job.retry("a long read", () => requestLongResponse(job, member)));
     }
     // A stale read needs no leader, so only the slow readers could delay it.
-    const read = await orFailure(curl.request("GET", `/v1/kv/${KEY}?consistency=stale`));
+    const read = await resultOrFailure(curl.request("GET", `/v1/kv/${KEY}?consistency=stale`));
     if (read instanceof Failure) {
       site.world.fail("majority", `Slow readers delay a read at ${member.name}: ${read.message}`);
     }
@@ -73,7 +73,7 @@ async function readSlowlyAndCheck(
     text += new TextDecoder().decode(piece);
     await world.sleep(prng.logUniform(1, 100));
   }
-  const count = text.split(`"${btoa(VALUE)}"`).length - 1;
+  const count = text.split(`"${btoa(LARGE_TEXT_VALUE)}"`).length - 1;
   if (count !== VALUE_COPIES_PER_RESPONSE) {
     world.fail("serializable", `A slow reader got ${count} of ${VALUE_COPIES_PER_RESPONSE} values`);
   }

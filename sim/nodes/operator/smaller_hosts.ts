@@ -12,7 +12,7 @@
 import { findingsOf } from "@raftkv/core/api/findings";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
-import { shutDown } from "./repair.ts";
+import { stopAndDisableNode } from "./repair.ts";
 import type { Procedure, ProcedureRun } from "./operator.ts";
 
 /** A machine with this much memory gives its node the smallest default quota, 8 MiB. */
@@ -58,7 +58,7 @@ export const SMALLER_HOSTS_PROCEDURE: Procedure = {
 };
 
 async function restart(job: ProcedureRun, member: Machine): Promise<void> {
-  if (job.prng.chance(0.5)) await shutDown(job, member);
+  if (job.prng.chance(0.5)) await stopAndDisableNode(job, member);
   else member.cutPower();
   member.start();
   await job.ready(member);

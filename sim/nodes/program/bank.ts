@@ -22,7 +22,7 @@ import {
  * The newest release of the simulated bank program. Release N supports state machine versions 1 to
  * N.
  */
-export const RELEASE_MAX = 3;
+export const NEWEST_BANK_RELEASE = 3;
 
 /** The command of the state machine. Each payment has a unique id. */
 export interface Payment {

@@ -26,7 +26,7 @@ import { startMachineOnHost, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
-import { type Machine, SECRET } from "../site/machine.ts";
+import { CLUSTER_PEER_SECRET, type Machine } from "../site/machine.ts";
 import type { NodeRun, NodeStartOptions } from "../site/node_run.ts";
 import type { RequiredRevisionTracker } from "../site/past_state.ts";
 import type { World } from "../world/world.ts";
@@ -49,7 +49,7 @@ export interface BankProcess {
 
 /** Starts the bank program on the hosts of a cluster, and makes calls inside its processes. */
 export class BankProgram implements Application {
-  readonly token = SECRET;
+  readonly token = CLUSTER_PEER_SECRET;
   /** The release that is installed on a new host. */
   release: number;
   /** The release that is installed on each host, and that its next start runs. */

@@ -25,7 +25,7 @@ import type { Outcome } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { hasStayedUp } from "../clients/node_checks.ts";
 import { Failure } from "../clients/store_client.ts";
-import { orFailure } from "../operator/operator.ts";
+import { resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -41,7 +41,7 @@ const CALL_TIMEOUT_MS = 3_000;
 const EARLY_TIMEOUT_MARGIN_MS = 250;
 
 /** The amount of a payment, and its receipt or the outcome of its failure. */
-interface Attempt {
+interface PaymentAmountAndOutcome {
   readonly amount: number;
   end: Receipt | Outcome;
 }
@@ -60,7 +60,7 @@ export class PaymentLoad implements Load {
   readonly #program: BankProgram;
   readonly #name: string;
   readonly #prng: Prng;
-  readonly #attempts = new Map<string, Attempt>();
+  readonly #attempts = new Map<string, PaymentAmountAndOutcome>();
   #lastAcknowledged: string | null = null;
   #isRacing = false;
 
@@ -144,7 +144,7 @@ export class PaymentLoad implements Load {
   async #pay(machine: Machine): Promise<void> {
     const id = `${this.#name} ${this.#attempts.size + 1}`;
     const amount = Math.ceil(this.#prng.between(this.hasRefunds ? -10 : 0, 100));
-    const attempt: Attempt = { amount, end: "unknown" };
+    const attempt: PaymentAmountAndOutcome = { amount, end: "unknown" };
     this.#attempts.set(id, attempt);
     const process = this.#program.processOf(machine);
     const before = process?.machine.version ?? 0;
@@ -186,7 +186,7 @@ export class PaymentLoad implements Load {
     const { world } = this.#site;
     const request = { what };
     this.open.add(request);
-    const result = await orFailure(call);
+    const result = await resultOrFailure(call);
     this.open.delete(request);
     world.note(`${what}: ${result instanceof Failure ? result.code : JSON.stringify(result)}`);
     if (!(result instanceof Failure)) this.answered++;

@@ -2,10 +2,10 @@
 // `run.ts` adds them to the usual procedures. They follow "Upgrade a state machine" in
 // docs/guides/state-machines.md. Release N supports versions 1 to N of the state machine.
 
-import { shutDown } from "../operator/repair.ts";
+import { stopAndDisableNode } from "../operator/repair.ts";
 import type { Procedure, ProcedureRun } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
-import { RELEASE_MAX } from "./bank.ts";
+import { NEWEST_BANK_RELEASE } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
 /** A procedure that also takes the program whose release it changes. */
@@ -26,7 +26,8 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
       // The upgrade does not begin while a host is outside the members. If that host joined with
       // the old release, its node would stop once the others use the new version.
       if (
-        program.release === RELEASE_MAX || !isOnlyReleaseJob(job) || machines.size > members.size
+        program.release === NEWEST_BANK_RELEASE || !hasNoOtherReleaseJobRunning(job) ||
+        machines.size > members.size
       ) return;
       await upgrade(job, program);
     },
@@ -36,7 +37,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
     what: "a member starts with a release that lacks the cluster's version",
     share: 0.5,
     async run(job, program) {
-      if (program.version === 1 || !isOnlyReleaseJob(job)) return;
+      if (program.version === 1 || !hasNoOtherReleaseJobRunning(job)) return;
       const machine = job.take("restart");
       if (machine === undefined) return;
       const release = program.installed.get(machine)!;
@@ -65,7 +66,7 @@ async function upgrade(job: ProcedureRun, program: BankProgram): Promise<void> {
       await job.pause(100, 500);
       continue;
     }
-    if (prng.chance(0.8)) await shutDown(job, machine);
+    if (prng.chance(0.8)) await stopAndDisableNode(job, machine);
     else machine.kill();
     program.installed.set(machine, release);
     await job.pause(10, 1_500);
@@ -85,7 +86,7 @@ async function startOldRelease(
   { machine, program }: { readonly machine: Machine; readonly program: BankProgram },
 ): Promise<void> {
   const { site } = job;
-  await shutDown(job, machine);
+  await stopAndDisableNode(job, machine);
   program.installed.set(machine, program.version - 1);
   machine.expectedErrors = ["MachineVersionError"];
   await job.until(`the exit of ${machine.name}`, () => {
@@ -98,7 +99,7 @@ async function startOldRelease(
   site.world.hit("a release without the cluster's version stops");
 }
 
-function isOnlyReleaseJob(job: ProcedureRun): boolean {
+function hasNoOtherReleaseJobRunning(job: ProcedureRun): boolean {
   return [...job.operator.jobs].every((other) =>
     other === job || !RELEASE_PROCEDURES.some(({ name }) => other.name.startsWith(`${name} `))
   );

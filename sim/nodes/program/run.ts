@@ -10,13 +10,13 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkAgreement } from "../checks/agreement.ts";
+import { checkRevisionAndVotersAgree } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
 import { CORRUPT_DISK_PROCEDURE } from "../operator/damage.ts";
-import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
+import { downloadAndCheckBackup, MAINTENANCE_PROCEDURES } from "../operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { ProcedureRun } from "../operator/operator.ts";
-import { shutDown } from "../operator/repair.ts";
+import { stopAndDisableNode } from "../operator/repair.ts";
 import { restoreAll } from "../operator/restore.ts";
 import { drawPlan, type OptionalRunFeature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -31,7 +31,11 @@ import { RELEASE_PROCEDURES } from "./releases.ts";
  * The key-value store's procedures for members, maintenance and a corrupt disk, except `quota`: a
  * custom state machine has no quota.
  */
-const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, CORRUPT_DISK_PROCEDURE]
+const PROCEDURES_SHARED_WITH_KV = [
+  ...MEMBER_PROCEDURES,
+  ...MAINTENANCE_PROCEDURES,
+  CORRUPT_DISK_PROCEDURE,
+]
   .filter(({ name }) => name !== "quota");
 
 const RESTORE_FEATURE: OptionalRunFeature = {
@@ -49,7 +53,7 @@ const LOST_STATE_FEATURE: OptionalRunFeature = {
 /** The faults, procedures and other optional parts that the plan of a run may enable. */
 export const FEATURES: readonly OptionalRunFeature[] = [
   ...FAULTS,
-  ...SHARED_PROCEDURES,
+  ...PROCEDURES_SHARED_WITH_KV,
   ...RELEASE_PROCEDURES,
   RESTORE_FEATURE,
   LOST_STATE_FEATURE,
@@ -87,7 +91,7 @@ class Run {
         site.store.configurations.committed.members.some(({ id }) => id === nodeId)
       );
     this.#storm = new Storm(site, [
-      ...SHARED_PROCEDURES,
+      ...PROCEDURES_SHARED_WITH_KV,
       ...RELEASE_PROCEDURES.map((each) => ({
         ...each,
         run: (job: ProcedureRun) => each.run(job, program),
@@ -101,7 +105,7 @@ class Run {
     const before = await this.#runStorm("first", site.plan.stormMs);
     if (!site.plan.faults.includes(RESTORE_FEATURE.name)) return;
     await this.#storm.finish(RESTORE_FEATURE.name, async (job) => {
-      await restore(job);
+      await backUpAndRestoreAllMembers(job);
       if (isDeepStrictEqual(await this.#read(job), before)) return;
       site.world.fail("backup", "The restored state differs from that of the backup");
     });
@@ -112,7 +116,7 @@ class Run {
   async #runStorm(name: string, stormMs: number): Promise<BankState> {
     const payments = new PaymentLoad(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
-    await checkAgreement(this.#site);
+    await checkRevisionAndVotersAgree(this.#site);
     if (this.#site.plan.faults.includes(LOST_STATE_FEATURE.name) && !this.#program.isCorrected) {
       await this.#loseStateAndCorrect(payments, stormMs / 2);
     }
@@ -139,12 +143,12 @@ class Run {
     payments.hasRefunds = true;
     await new Storm(site, []).run(payments, { name: LOST_STATE_FEATURE.name, stormMs });
     await this.#storm.finish("correction", async (job) => {
-      for (const machine of site.members) await shutDown(job, machine);
+      for (const machine of site.members) await stopAndDisableNode(job, machine);
       this.#program.isCorrected = true;
       for (const machine of site.members) machine.start();
       for (const machine of site.members) await job.ready(machine);
     });
-    await checkAgreement(site);
+    await checkRevisionAndVotersAgree(site);
   }
 
   /**
@@ -179,8 +183,8 @@ class Run {
 
 const READ_TIMEOUT_MS = 3_000;
 
-async function restore(job: ProcedureRun): Promise<void> {
+async function backUpAndRestoreAllMembers(job: ProcedureRun): Promise<void> {
   const { site } = job;
-  await restoreAll(job, await saveBackup(job));
+  await restoreAll(job, await downloadAndCheckBackup(job));
   site.world.hit("a saved backup is restored");
 }

@@ -5,7 +5,7 @@
 import { type Configuration, isJoint, type NodeId } from "@raftkv/core/raft";
 
 /** The current configuration of one node, with the log index from which it applies. */
-export interface Membership {
+export interface ObservedConfiguration {
   readonly index: number;
   readonly isCommitted: boolean;
   readonly configuration: Configuration;
@@ -13,7 +13,7 @@ export interface Membership {
 
 /** The newest committed configuration, and the later ones that some log has held. */
 export class ConfigurationTracker {
-  #committed: Membership;
+  #committed: ObservedConfiguration;
   readonly #uncommitted = new Map<Configuration, number>();
 
   constructor(first: Configuration) {
@@ -29,7 +29,7 @@ export class ConfigurationTracker {
    * Records the configuration that a node uses. Returns whether it is committed, and newer than the
    * last committed configuration that was recorded.
    */
-  observe(membership: Membership): boolean {
+  observe(membership: ObservedConfiguration): boolean {
     const { index, isCommitted, configuration } = membership;
     if (index <= this.#committed.index || configuration.members.length === 0) return false;
     if (!isCommitted) {

@@ -54,7 +54,7 @@ export type Flags = Readonly<Record<string, string>>;
 export const DATA_DIRECTORY = "/var/lib/raftkv";
 
 /** The secret with which the nodes of every simulated cluster authenticate each other. */
-export const SECRET = "the-secret-of-a-simulated-cluster";
+export const CLUSTER_PEER_SECRET = "the-secret-of-a-simulated-cluster";
 
 /** The parts of its `VirtualCluster` that a machine needs. */
 export interface MachineContext {
@@ -197,7 +197,7 @@ export class Machine {
       }),
       config: loadNodeConfig({
         flags: { ...flags, data: DATA_DIRECTORY },
-        env: ENVIRONMENT,
+        env: NODE_ENV_VARIABLES,
         file: null,
       }),
       segmentBytesMax: this.#site.plan.segmentBytes,
@@ -395,4 +395,4 @@ const RESTART_DELAY_MS = 1_000;
 
 const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;
-const ENVIRONMENT = { RAFTKV_SECRET: SECRET };
+const NODE_ENV_VARIABLES = { RAFTKV_SECRET: CLUSTER_PEER_SECRET };

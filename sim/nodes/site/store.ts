@@ -27,7 +27,7 @@ import {
 } from "@raftkv/core/raft";
 import { SharedInvariantChecker } from "../checks/raft_history.ts";
 import type { World } from "../world/world.ts";
-import { ConfigurationTracker, type Membership } from "./configurations.ts";
+import { ConfigurationTracker, type ObservedConfiguration } from "./configurations.ts";
 
 /**
  * What the simulator knows about one replicated store, from its start until a disaster destroys it.
@@ -125,7 +125,7 @@ export class Store {
    */
   observe(
     { id, role, term, revision, appliedIndex }: NodeStatus,
-    membership: Membership,
+    membership: ObservedConfiguration,
     run: unknown = id,
   ): void {
     this.#claimed.add(id);

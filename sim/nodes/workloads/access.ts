@@ -17,7 +17,7 @@ import { connect, type ConnectOptions, KvError } from "@raftkv/client";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
-const KEY = "own/guarded";
+const GUARDED_KEY = "own/guarded";
 const KEPT_CREDENTIALS_MAX = 6;
 
 /**
@@ -49,7 +49,7 @@ export const ACCESS_CONTROL_WORKLOAD: Workload = {
           { length: draw.size(63) },
           () => draw.word().padEnd(draw.size(2_048), "k"),
         );
-        await auth.putRole(name, { read: [KEY, ...others], write: others });
+        await auth.putRole(name, { read: [GUARDED_KEY, ...others], write: others });
         const roles = [name];
         const created = certify === undefined || draw.chance(0.5)
           ? auth.createToken(name, { roles }).then(({ token }) => ({ token }))
@@ -98,7 +98,7 @@ async function checkReadWithCredential(
   // The user's own `fetch` presents no certificate, so a read with a certificate cannot use it.
   const transport = send === undefined || credentials.tls !== undefined ? {} : { fetch: send };
   await using kv = connect({ ...common, ...transport, ...credentials });
-  const got = await kv.get(KEY).then(() => "allowed", (error) => {
+  const got = await kv.get(GUARDED_KEY).then(() => "allowed", (error) => {
     if (error instanceof KvError && !error.retryable) return error.code;
     throw error;
   });

@@ -59,7 +59,9 @@ export async function runWatchWriteListStep(
   const next = async () => {
     const { done, value: entries } = await watch.next();
     if (done) throw new AssertionError("A watch ended by itself");
-    for (const [key, version] of contentsOf(entries)) ledger.checkSeen(key, version);
+    for (const [key, version] of denoEntriesToObservedValues(entries)) {
+      ledger.checkSeen(key, version);
+    }
     return entries[0];
   };
   try {
@@ -81,7 +83,10 @@ export async function runWatchWriteListStep(
     await watch.return?.();
   }
   const list = kv.list<Value>({ prefix: [folder] });
-  await ledger.read({ prefix: storeKeyOf([folder]) }, () => Array.fromAsync(list).then(contentsOf));
+  await ledger.read(
+    { prefix: storeKeyOf([folder]) },
+    () => Array.fromAsync(list).then(denoEntriesToObservedValues),
+  );
 }
 
 /**
@@ -93,7 +98,7 @@ function drawValue(draw: RandomDataSource, bytesMax: number): Value {
   return new TextEncoder().encode(draw.text(draw.size(bytesMax)));
 }
 
-function contentsOf(entries: readonly KvEntryMaybe<Value>[]): ObservedValuesByKey {
+function denoEntriesToObservedValues(entries: readonly KvEntryMaybe<Value>[]): ObservedValuesByKey {
   return new Map(
     entries.filter((entry) => entry.versionstamp !== null).map((entry) => [
       storeKeyOf(entry.key),

@@ -6,7 +6,7 @@
 // so the workload stops making progress. `workload.ts` explains how workloads run.
 
 import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
-import { contentsOf } from "./checkers/ledger.ts";
+import { toObservedValuesByKey } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /** The workload that tests that keys with a time to live expire, and not too early. */
@@ -34,7 +34,7 @@ export const EXPIRY_WORKLOAD: Workload = {
         await using database = await user.openKv("data");
         return revisionOf(await database.set(["expiring", name], value, { expireIn: ttlMs }));
       });
-      const read = () => ledger.read([key], async () => contentsOf([await kv.get(key)]));
+      const read = () => ledger.read([key], async () => toObservedValuesByKey([await kv.get(key)]));
       while ((await read()).has(key) && !isLongLived) await user.sleep(300);
     },
   }),

@@ -67,7 +67,7 @@ export const LOST_LOCKS_WORKLOAD: Workload = {
  * The timing of a `LockedCounter`. `ttl` is the lock's time to live, in seconds. `holdMsMax` is the
  * longest pause between a holder's two writes.
  */
-export interface LockTimes {
+export interface LockTtlAndHoldTime {
   readonly ttl: number;
   readonly holdMsMax: number;
 }
@@ -81,11 +81,11 @@ export class LockedCounter implements Scenario {
   holders = 0;
   lastHolder: User | null = null;
   readonly #key: string;
-  readonly #times: LockTimes;
+  readonly #times: LockTtlAndHoldTime;
   readonly #tally = new CounterBoundsChecker("fencing");
   #lastHold: HeldLock | null = null;
 
-  constructor(key: string, times: LockTimes) {
+  constructor(key: string, times: LockTtlAndHoldTime) {
     this.#key = key;
     this.#times = times;
   }

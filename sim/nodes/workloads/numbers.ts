@@ -17,7 +17,7 @@
 import { put } from "@raftkv/client";
 import type { Consistency, KeyCountAtRevision } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
-import { contentsOf, digestOf, type WriteLedger } from "./checkers/ledger.ts";
+import { digestOf, toObservedValuesByKey, type WriteLedger } from "./checkers/ledger.ts";
 import { WatchChecker } from "./checkers/watch_checker.ts";
 import type { User } from "./user.ts";
 import type { Scenario, Workload } from "./workload.ts";
@@ -55,7 +55,7 @@ export class UniqueNumbersScenario implements Scenario {
     const { draw } = user;
     return draw.weighted([
       [8, () => this.write(user)],
-      [3, () => this.#read(user, keyOf(this.#keys - draw.between(0, 3)))],
+      [3, () => this.#read(user, writeOnceKeyOf(this.#keys - draw.between(0, 3)))],
       [2, () => this.write(user, SHARED_KEY)],
       [2, () => this.#read(user, SHARED_KEY)],
       [1, () => this.#writePair(user)],
@@ -75,7 +75,7 @@ export class UniqueNumbersScenario implements Scenario {
   }
 
   /** Writes a new number, by default to a new key. */
-  async write({ client }: User, key: string = keyOf(++this.#keys)): Promise<void> {
+  async write({ client }: User, key: string = writeOnceKeyOf(++this.#keys)): Promise<void> {
     const value = ++this.#values;
     const change = { key: client.storeKeyOf?.(key) ?? key, value };
     await this.#ledger.write([change], () => client.put(key, value));
@@ -98,7 +98,7 @@ export class UniqueNumbersScenario implements Scenario {
   async #count({ client }: User, consistency: Consistency): Promise<void> {
     if (client.count === undefined) return;
     const least = consistency === "stale" ? 0 : this.#ledger.revision;
-    const prefix = folderOf(this.#keys);
+    const prefix = writeOnceFolderOf(this.#keys);
     const { count, revision } = await client.count(prefix, consistency);
     check.fresh(revision >= least, `A read had revision ${revision} after ${least} was known`);
     this.#ledger.revision = Math.max(this.#ledger.revision, revision);
@@ -126,7 +126,9 @@ export class UniqueNumbersScenario implements Scenario {
       if (message.kind === "start") {
         checker = new WatchChecker(ledger, { matches, after: reached });
         const { entries, revision } = message;
-        if (entries !== undefined) ledger.checkAllSeen(contentsOf(entries), { matches, revision });
+        if (entries !== undefined) {
+          ledger.checkAllSeen(toObservedValuesByKey(entries), { matches, revision });
+        }
       } else checker!.onMessage(message);
       if (message.kind === "change") user.options.hit?.("a watch delivers events");
       if (reached >= due) break;
@@ -134,10 +136,10 @@ export class UniqueNumbersScenario implements Scenario {
   }
 }
 
-function folderOf(number: number): string {
+function writeOnceFolderOf(number: number): string {
   return `${WRITE_ONCE_PREFIX}${Math.floor(number / KEYS_PER_FOLDER)}/`;
 }
 
-function keyOf(number: number): string {
-  return folderOf(number) + number;
+function writeOnceKeyOf(number: number): string {
+  return writeOnceFolderOf(number) + number;
 }

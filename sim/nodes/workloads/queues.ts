@@ -9,7 +9,12 @@ import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
 import { type DenoKv, type KvDelivery, openKv } from "@raftkv/denokv";
 import { awaitAllAndThrowWorst } from "./checkers/failures.ts";
-import { type Listener, type Message, QueueChecker, type Span } from "./checkers/queue_checker.ts";
+import {
+  type Listener,
+  type Message,
+  QueueChecker,
+  type TimeSpan,
+} from "./checkers/queue_checker.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
@@ -46,9 +51,12 @@ export const QUEUES_WORKLOAD: Workload = {
         await using kv = await user.openKv("own");
         const isHurried = isUnfinished() && (await kv.queueStats()).ready < BACKLOG_MAX;
         const length = isHurried ? WRITES_PER_STEP.many : WRITES_PER_STEP.few;
-        const writes = Array.from({ length }, () => enqueue(kv, { user, checker }));
+        const writes = Array.from({ length }, () => enqueueRandomMessages(kv, { user, checker }));
         const end = user.sleep(user.draw.between(200, LEASE_MS));
-        await awaitAllAndThrowWorst([...writes, listen(user, { checker, end, isFaulty: true })]);
+        await awaitAllAndThrowWorst([
+          ...writes,
+          runListenerWithFaults(user, { checker, end, isFaulty: true }),
+        ]);
       },
       async verify(user) {
         await using kv = await user.openKv("own");
@@ -58,7 +66,7 @@ export const QUEUES_WORKLOAD: Workload = {
           const end = waitForEmpty(kv, user);
           await awaitAllAndThrowWorst([
             end,
-            listen(user, { checker, end, isFaulty: false, aheadMs }),
+            runListenerWithFaults(user, { checker, end, isFaulty: false, aheadMs }),
           ]);
         }
         const failed = await checkAndListFailedMessages(kv, { mayHaveExpired: hasDateJumped() });
@@ -69,7 +77,10 @@ export const QUEUES_WORKLOAD: Workload = {
   },
 };
 
-function enqueue(kv: DenoKv, { user: { draw }, checker }: { user: User; checker: QueueChecker }) {
+function enqueueRandomMessages(
+  kv: DenoKv,
+  { user: { draw }, checker }: { user: User; checker: QueueChecker },
+) {
   const length = draw.size(MESSAGES_PER_WRITE_MAX);
   const delay = draw.pick([0, 0, 200, 2_000]);
   return checker.enqueue(Array.from({ length }, () => draw.chance(0.3 / length)), (messages) => {
@@ -94,7 +105,7 @@ interface ListenOptions {
   readonly aheadMs?: number;
 }
 
-async function listen(
+async function runListenerWithFaults(
   user: User,
   { checker, end, isFaulty, aheadMs = 0 }: ListenOptions,
 ): Promise<void> {
@@ -127,7 +138,11 @@ async function listen(
     }
     if (fault === "slow" || fault === "cut") {
       isCutOff = fault === "cut";
-      rival = listen(user, { checker, end: user.sleep(SLOW_HANDLER_MS), isFaulty: false });
+      rival = runListenerWithFaults(user, {
+        checker,
+        end: user.sleep(SLOW_HANDLER_MS),
+        isFaulty: false,
+      });
       rival.catch(() => {});
       for (; user.nowMs() < delivery.atMs + SLOW_HANDLER_MS; await user.sleep(200)) {
         if (!claim.signal.aborted) delivery.heldMs = user.nowMs();
@@ -172,7 +187,7 @@ function withOutageRecording(
   send: Fetch,
   { user, listener }: { user: User; listener: Listener },
 ): Fetch {
-  let outage: Span | undefined;
+  let outage: TimeSpan | undefined;
   return async (url, init) => {
     try {
       const response = await send(url, init);

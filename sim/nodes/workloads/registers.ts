@@ -5,7 +5,7 @@
 // `checkers/ledger.ts` checks the reads, and `workload.ts` explains how workloads run.
 
 import { LIMITS } from "@raftkv/core";
-import { contentsOf } from "./checkers/ledger.ts";
+import { toObservedValuesByKey } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /** A workload that often writes and reads a few shared keys, with values of up to 1 KiB. */
@@ -13,7 +13,7 @@ export const SMALL_VALUES_WORKLOAD: Workload = {
   rule: "serializable",
   users: 6,
   pauseMs: 120,
-  create: registerScenarioFactory("data/small/", 1_024),
+  create: sharedKeysScenarioFactory("data/small/", 1_024),
 };
 
 /**
@@ -24,10 +24,10 @@ export const LARGE_VALUES_WORKLOAD: Workload = {
   rule: "serializable",
   users: 3,
   pauseMs: 600,
-  create: registerScenarioFactory("data/large/", LIMITS.valueBytesMax),
+  create: sharedKeysScenarioFactory("data/large/", LIMITS.valueBytesMax),
 };
 
-function registerScenarioFactory(prefix: string, valueBytesMax: number): Workload["create"] {
+function sharedKeysScenarioFactory(prefix: string, valueBytesMax: number): Workload["create"] {
   const keys = [
     prefix.padEnd(LIMITS.keyBytesMax, "k"),
     `${prefix}../é ?#%2F`,
@@ -45,7 +45,7 @@ function registerScenarioFactory(prefix: string, valueBytesMax: number): Workloa
         const value = draw.value(valueBytesMax);
         await ledger.write([{ key, value }], async () => (await kv.put(key, value)).revision);
       }
-      await ledger.read([other], async () => contentsOf([await kv.get(other)]));
+      await ledger.read([other], async () => toObservedValuesByKey([await kv.get(other)]));
     },
   });
 }

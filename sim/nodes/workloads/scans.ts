@@ -23,7 +23,7 @@ import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
 const PREFIX = "data/";
-const LIMIT = 50;
+const BROWSE_PAGE_SIZE = 50;
 
 /**
  * The workload that tests that the routes for browsing the store agree at one revision. It only
@@ -39,7 +39,7 @@ export const SCANS_WORKLOAD: Workload = {
       const at = `prefix=${PREFIX}&revision=${revision}`;
       const keys = await listKeysViaNdjson(user, at);
       const browse = <T>(route: string, query = "") =>
-        user.plain().request<T>("GET", `/v1/${route}?${at}&limit=${LIMIT}${query}`);
+        user.plain().request<T>("GET", `/v1/${route}?${at}&limit=${BROWSE_PAGE_SIZE}${query}`);
 
       for (const { prefix, count } of (await browse<FolderAnswer>("folder")).folders) {
         assertEquals(count, keys.filter(({ key }) => key.startsWith(prefix)).length, prefix);
@@ -57,7 +57,7 @@ export const SCANS_WORKLOAD: Workload = {
       );
       const matches = keys.filter(({ key }) => key.includes(text.toLowerCase(), start)).slice(
         0,
-        LIMIT,
+        BROWSE_PAGE_SIZE,
       );
       assertEquals(items.map(({ key }) => key), matches.map(({ key }) => key));
 

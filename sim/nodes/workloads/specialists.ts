@@ -9,7 +9,7 @@
 // A violation:
 // 1. A program only watches a key, through node A.
 // 2. A is shut down for good, while a majority keeps serving.
-// 3. The program does not report the next round within `PROGRESS_MS_MAX`.
+// 3. The program does not report the next round within `FAILOVER_PROGRESS_WAIT_MS_MAX`.
 //
 // Exceptions:
 // - A program that the caller has deleted from `users` need not make progress.
@@ -17,14 +17,14 @@
 import { check, isExpected } from "./checkers/failures.ts";
 import type { User } from "./user.ts";
 
-const KEY = "own/round";
+const PROBE_ROUND_KEY = "own/round";
 const TTL_SECONDS = 3;
 
 /**
  * The time within which a client must find a serving node. It allows for the 15 s that a watch
  * waits at a silent node.
  */
-const PROGRESS_MS_MAX = 30_000;
+const FAILOVER_PROGRESS_WAIT_MS_MAX = 30_000;
 
 /**
  * The time within which a client that is making progress must learn of a new member of the cluster.
@@ -43,13 +43,13 @@ interface ProgressReporter {
  */
 const CALLS_BY_CLIENT_KIND = {
   async "watch"({ kv }, { report }) {
-    for await (const event of kv.watch<number>({ key: KEY })) {
+    for await (const event of kv.watch<number>({ key: PROBE_ROUND_KEY })) {
       if (event.type === "put") report(event.entry.value);
       if (event.type === "reset") report(event.entries[0]?.value);
     }
   },
   async "read"({ kv }, { report }) {
-    report((await kv.get<number>(KEY))?.value);
+    report((await kv.get<number>(PROBE_ROUND_KEY))?.value);
   },
   async "lock"(user, rounds) {
     await using lock = await user.kv.lock(user.draw.word(), { ttl: TTL_SECONDS });
@@ -61,7 +61,7 @@ const CALLS_BY_CLIENT_KIND = {
   },
   async "watch of Deno KV"(user, { report }) {
     const kv = user.resources.use(await user.openKv("rounds"));
-    for await (const [entry] of kv.watch<[number]>([[KEY]])) report(entry.value);
+    for await (const [entry] of kv.watch<[number]>([[PROBE_ROUND_KEY]])) report(entry.value);
   },
   async "listenQueue"(user, { report }) {
     const kv = user.resources.use(await user.openKv("rounds"));
@@ -102,14 +102,14 @@ export class SingleCallClients<U extends User> implements AsyncDisposable {
   async probe(user: User): Promise<void> {
     await using database = await user.openKv("rounds");
     const round = ++this.#round;
-    const endMs = user.nowMs() + PROGRESS_MS_MAX;
+    const endMs = user.nowMs() + FAILOVER_PROGRESS_WAIT_MS_MAX;
     for (;;) {
       const behind = [...this.users.keys()].filter((name) => this.#roundOf(name) < round);
       if (behind.length === 0) return;
       check.failover(user.nowMs() < endMs, `No progress of: ${behind.join(", ")}`);
       // Write on every iteration, because a watch that is not yet established misses a write.
-      await user.kv.put(KEY, round);
-      await database.atomic().set([KEY], round).enqueue(round).commit();
+      await user.kv.put(PROBE_ROUND_KEY, round);
+      await database.atomic().set([PROBE_ROUND_KEY], round).enqueue(round).commit();
       await user.sleep(1_000);
     }
   }

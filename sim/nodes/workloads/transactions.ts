@@ -14,7 +14,7 @@
 import { assert } from "@std/assert";
 import { put, range, type StoredEntry } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { contentsOf, type ObservedValuesByKey } from "./checkers/ledger.ts";
+import { type ObservedValuesByKey, toObservedValuesByKey } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /**
@@ -46,24 +46,24 @@ export const TRANSACTIONS_WORKLOAD: Workload = {
         const { revision, results } = await kv.txn().then(...puts, ...reads).commit();
         for (const result of results) {
           const shown = "items" in result
-            ? assertOneRevision(result.items)
-            : contentsOf([result.prevKv ?? null]);
+            ? toValuesAssertingOneRevision(result.items)
+            : toObservedValuesByKey([result.prevKv ?? null]);
           for (const [key, version] of shown) ledger.checkSeen(key, version);
         }
         return revision;
       });
       const list = kv.list({ prefix, pageSize: draw.between(10, 200), reverse: draw.chance(0.5) });
-      await ledger.read({ prefix }, () => Array.fromAsync(list).then(assertOneRevision));
+      await ledger.read({ prefix }, () => Array.fromAsync(list).then(toValuesAssertingOneRevision));
     },
   }),
 };
 
 /** Asserts that one transaction wrote all the entries, and returns them as `ObservedValuesByKey`. */
-function assertOneRevision(entries: readonly StoredEntry[]): ObservedValuesByKey {
+function toValuesAssertingOneRevision(entries: readonly StoredEntry[]): ObservedValuesByKey {
   const revisions = new Set(entries.map(({ modRevision }) => modRevision));
   assert(
     revisions.size <= 1,
     `The folder of ${entries[0]?.key} shows the transactions ${[...revisions]}`,
   );
-  return contentsOf(entries);
+  return toObservedValuesByKey(entries);
 }

@@ -11,7 +11,7 @@
 
 import type { Client, TlsOptions } from "@raftkv/client";
 import type { InvariantKey } from "../rules.ts";
-import { contentsOf, type WriteLedger } from "./checkers/ledger.ts";
+import { toObservedValuesByKey, type WriteLedger } from "./checkers/ledger.ts";
 import type { User } from "./user.ts";
 
 /**
@@ -76,7 +76,7 @@ export interface Scenario {
 }
 
 /** Turns the audit on, and returns a new token whose role covers the keys of the workloads. */
-export async function createToken({ kv: { auth }, draw }: User): Promise<string> {
+export async function enableAuditAndCreateToken({ kv: { auth }, draw }: User): Promise<string> {
   const prefixes = [...LEDGER_PREFIXES, ...SELF_CHECKED_PREFIXES];
   await auth.configure({ audit: true });
   await auth.putRole("programs", { read: prefixes, write: prefixes });
@@ -95,6 +95,6 @@ export function compareWithLedger(
   return ledger.read({ prefix: "" }, async () => {
     const entries = await Array.fromAsync(kv.list({ pageSize: 1_000 }));
     const isOwn = (key: string) => SELF_CHECKED_PREFIXES.some((prefix) => key.startsWith(prefix));
-    return contentsOf(entries.filter(({ key }) => !isOwn(key) && !isForeign?.(key)));
+    return toObservedValuesByKey(entries.filter(({ key }) => !isOwn(key) && !isForeign?.(key)));
   });
 }

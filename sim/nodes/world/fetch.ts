@@ -97,14 +97,17 @@ function encodeRequest(url: URL, { method = "GET", headers, body }: RequestInit)
 }
 
 /** An HTTP request whose response has begun to arrive, with the connection that carries it. */
-interface Exchange {
+interface InFlightResponseContext {
   readonly reader: SocketReader;
   readonly signal: AbortSignal;
   /** Returns the connection to the pool, or closes it. */
   readonly finish: (isReusable: boolean) => void;
 }
 
-async function readResponse(head: ResponseHead, exchange: Exchange): Promise<Response> {
+async function readResponse(
+  head: ResponseHead,
+  exchange: InFlightResponseContext,
+): Promise<Response> {
   const { headers } = head;
   const isKept = headers.get("connection") !== "close";
   if (headers.has("transfer-encoding")) {
@@ -116,7 +119,7 @@ async function readResponse(head: ResponseHead, exchange: Exchange): Promise<Res
 }
 
 function chunkedBodyStream(
-  { reader, signal, finish }: Exchange,
+  { reader, signal, finish }: InFlightResponseContext,
   isKept: boolean,
 ): ReadableStream<Uint8Array> {
   return new ReadableStream({

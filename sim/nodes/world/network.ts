@@ -4,7 +4,7 @@
 
 import { BandwidthLimitedLink } from "./bottleneck.ts";
 import type { Prng } from "./prng.ts";
-import type { Process, Resource } from "./process.ts";
+import type { Process, SocketOrPortResource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
 
@@ -15,7 +15,7 @@ import type { World } from "./world.ts";
 export type PartitionPredicate = (from: string, to: string) => boolean;
 
 /** A listening port. Like a kernel, it queues new connections even while its process is paused. */
-export class Port implements Resource {
+export class Port implements SocketOrPortResource {
   readonly process: Process;
   readonly #onClose: () => void;
   readonly #backlog: Socket[] = [];

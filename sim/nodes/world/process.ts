@@ -9,7 +9,7 @@ import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
 /** A socket or a listening port, which the operating system closes when its process ends. */
-export interface Resource {
+export interface SocketOrPortResource {
   /** Closes the resource. After a power cut, the other end of a connection is not notified. */
   release(isPowerCut: boolean): void;
 }
@@ -19,7 +19,7 @@ export class Process {
   /** The IP address of the machine on which the process runs. */
   readonly address: string;
   /** The open sockets and ports. */
-  readonly resources = new Set<Resource>();
+  readonly resources = new Set<SocketOrPortResource>();
   /**
    * The CPU time that each reading of the clock costs. Without it, code that splits long work into
    * time slices would never reach the end of a slice.

@@ -5,7 +5,7 @@
 // with exponential backoff. The window limits the bytes that were sent and not yet read.
 
 import { type BandwidthLimitedLink, CHUNK_BYTES_MAX } from "./bottleneck.ts";
-import type { Process, Resource } from "./process.ts";
+import type { Process, SocketOrPortResource } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** The network path from one end of a connection to the other, in one direction. */
@@ -26,7 +26,7 @@ export interface Route {
 type Packet = Uint8Array | "fin" | "reset";
 
 /** A socket of a process. It has the methods of a `Deno.Conn` that a listener uses. */
-export class Socket implements Resource {
+export class Socket implements SocketOrPortResource {
   readonly process: Process;
   readonly #world: World;
   readonly #route: Route;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
-import { checkUntil } from "../../../cli/commands/register/check.ts";
+import { runHealthCheckLoop } from "../../../cli/commands/register/check.ts";
 import { RegisteredKey } from "../../../cli/commands/register/registered_key.ts";
 import { waitForAnyAbort } from "../../../cli/stop_signal.ts";
 import { Ports } from "../../support/harness/ports.ts";
@@ -76,7 +76,7 @@ async function verdictsOf(url: string, goesOn: (checks: number) => boolean): Pro
   const end = new AbortController();
   const verdicts: boolean[] = [];
   let isServing = false;
-  await checkUntil(end.signal, {
+  await runHealthCheckLoop(end.signal, {
     url: new URL(url),
     registeredKey: { setServing: (verdict) => isServing = verdict },
     tell() {},

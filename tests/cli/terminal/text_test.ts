@@ -7,7 +7,7 @@ import { parseDurationMs } from "../../../cli/parse/units.ts";
 import { formatPairForPipe, printable, printableValue } from "../../../cli/terminal/printable.ts";
 import { progressLine } from "../../../cli/terminal/progress.ts";
 import { styleOf } from "../../../cli/terminal/style.ts";
-import { closestString, levenshteinDistance } from "../../../core/closest_string.ts";
+import { closestString, damerauLevenshteinDistance } from "../../../core/closest_string.ts";
 import { tableLines, textTable } from "../../../cli/terminal/table.ts";
 import { FakeSink } from "../fake_surroundings.ts";
 
@@ -66,7 +66,7 @@ Deno.test("printable leaves text unchanged unless it contains newlines or termin
   assertEquals(printableValue(rawJson('"\\ud800x"')), '"\\ud800x"');
 });
 
-Deno.test("levenshteinDistance counts substitutions, insertions, deletions and transpositions", () => {
+Deno.test("damerauLevenshteinDistance counts substitutions, insertions, deletions and transpositions", () => {
   const cases: readonly (readonly [string, string, number])[] = [
     ["", "", 0],
     ["", "abc", 3],
@@ -79,8 +79,8 @@ Deno.test("levenshteinDistance counts substitutions, insertions, deletions and t
     ["import", "export", 2],
   ];
   for (const [a, b, distance] of cases) {
-    assertEquals(levenshteinDistance(a, b), distance, `${a} ${b}`);
-    assertEquals(levenshteinDistance(b, a), distance, `${b} ${a}`);
+    assertEquals(damerauLevenshteinDistance(a, b), distance, `${a} ${b}`);
+    assertEquals(damerauLevenshteinDistance(b, a), distance, `${b} ${a}`);
   }
 });
 

@@ -118,7 +118,7 @@ Deno.test("NodeConnection.send does not resend a request whose connection breaks
   assertEquals(await outcomeOf(connection.send("deleteRole", { name: "a" })), "not_applied");
 });
 
-Deno.test("sendingOnce provides a fetch that never resends only in Deno and Node", () => {
+Deno.test("withoutFetchResends provides a fetch that never resends only in Deno and Node", () => {
   const process = { versions: { node: "22.0.0" } };
   const sendsOnce = (scope: object) => nonResendingFetch(fetch, scope) !== null;
   const named = (userAgent: string) => sendsOnce({ process, navigator: { userAgent } });

@@ -319,8 +319,8 @@ const SOCKETS = import.meta.resolve("@raftkv/client/runtime/internal");
 
 /** Runs a script in which `open(url)` dials as a client does, and returns its output. */
 async function evaluate(script: string): Promise<string> {
-  const start = `import { denoSockets } from "${SOCKETS}";
-    const open = (url) => denoSockets(undefined, () => ({}))(url, "raftkv.v1");`;
+  const start = `import { denoSocketOpener } from "${SOCKETS}";
+    const open = (url) => denoSocketOpener(undefined, () => ({}))(url, "raftkv.v1");`;
   await using program = new Program(Deno.execPath(), ["eval", start + script], { env: NO_PROXIES });
   assertEquals((await program.ended).code, 0, program.stderr);
   return program.stdout.trim();

@@ -2,7 +2,11 @@
 
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { decodeValue, type Encoded, encodeValue } from "../../../client/denokv/value_codec.ts";
+import {
+  decodeValue,
+  type EncodedValueOrPromise,
+  encodeValue,
+} from "../../../client/denokv/value_codec.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 const { buffer: POOL } = new TextEncoder().encode("password--shown-password");
@@ -10,7 +14,7 @@ const VIEW = new Uint8Array(POOL, 8, 8);
 
 /** Returns a value as a reader gets it, after a check of the stored bytes. */
 function stored<Value>(value: Value): Value {
-  const { data, encoding } = encodeValue(value) as Awaited<Encoded>;
+  const { data, encoding } = encodeValue(value) as Awaited<EncodedValueOrPromise>;
   assert(!Buffer.from(data).includes("password"), Deno.inspect(value));
   return decodeValue(data, encoding) as Value;
 }

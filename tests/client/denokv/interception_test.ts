@@ -22,8 +22,8 @@ Deno.test(
     const choice = new URL("../../../client/runtime/choice.ts", import.meta.url);
     directory.write("choice.mjs", await bundle(choice));
     const keptBy = async ([runtime, ...args]: readonly string[], { env = {}, setUp = "" } = {}) => {
-      const script = `import { interceptionOf } from "./choice.mjs";
-      const needsFetch = interceptionOf(undefined);
+      const script = `import { createInterceptionCheck } from "./choice.mjs";
+      const needsFetch = createInterceptionCheck(undefined);
       ${setUp};
       console.log(JSON.stringify(${JSON.stringify(ENDPOINTS)}.filter(needsFetch)));`;
       await using program = new Program(runtime!, [...args, directory.write("main.mjs", script)], {

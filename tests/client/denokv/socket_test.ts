@@ -10,14 +10,14 @@ import { runOrThrow } from "../../../tools/run.ts";
 import { compareDatabases } from "../../server/kv_connect/differential.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { heavy } from "../../support/heavy.ts";
-import { denoSockets } from "@raftkv/client/runtime/internal";
+import { denoSocketOpener } from "@raftkv/client/runtime/internal";
 
 const NODE = { listen: "127.0.0.1:0", timeoutMs: 600_000 };
 
 /** Opens a database. `edit` sees each frame of the node, and breaks the socket by returning null. */
 async function clientOf(url: string, edit = (frame: string): string | null => frame) {
   const overHttp: string[] = [];
-  const open = denoSockets(undefined, () => ({}));
+  const open = denoSocketOpener(undefined, () => ({}));
   const kv = await openKv({
     endpoints: [url],
     discover: false,
@@ -98,7 +98,7 @@ Deno.test("reads and writes over a WebSocket are subject to the token's permissi
   await using store = await RaftKV.open({ ...NODE, rootToken: "r".repeat(40) });
   await store.auth.putRole("reader", { read: ["deno/a/"] });
   const { token } = await store.auth.createToken("reader", { roles: ["reader"] });
-  const webSocket = denoSockets(undefined, () => ({}));
+  const webSocket = denoSocketOpener(undefined, () => ({}));
   const options = { endpoints: [store.node.url], timeoutMs: 60_000, token, webSocket };
   await using own = await openKv({ ...options, database: "a" });
   await using other = await openKv({ ...options, database: "b" });

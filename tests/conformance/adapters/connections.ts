@@ -2,7 +2,7 @@
 
 import { context, propagation } from "@opentelemetry/api";
 import type { ConnectOptions, SocketLike, TokenSource } from "@raftkv/client";
-import { denoSockets } from "@raftkv/client/runtime/internal";
+import { denoSocketOpener } from "@raftkv/client/runtime/internal";
 import { RaftKV } from "@raftkv/embed";
 import type { RunningNode } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
@@ -94,7 +94,7 @@ async function maybeLose(wire: Wire, url: string, response: Response): Promise<R
 
 /** Opens sockets that break instead of delivering the result of a write. */
 function lossySockets(wire: Wire): (url: string, protocol: string) => SocketLike {
-  const open = denoSockets(undefined, () => ({}));
+  const open = denoSocketOpener(undefined, () => ({}));
   return (url, protocol) => {
     const socket = open(url, protocol);
     let hasPendingWrite = false;

@@ -1,6 +1,6 @@
 // Deno KV over HTTP, over a WebSocket and in process, through `@raftkv/denokv`.
 
-import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { KV_LIMITS } from "../../../client/denokv/refusal.ts";
@@ -35,7 +35,9 @@ export const DENO_KV_WEBSOCKET: Transport = {
   exceptions: { writeOrder: REASONS.remoteDenoKv, joinsTrace: REASONS.noTraceOnSocket },
   pathOf(call, valueBytes) {
     if (call !== "get") {
-      return { routes: [valueBytes > MESSAGE_BYTES_MAX ? HTTP_WRITE : "WebSocket atomicWrite"] };
+      return {
+        routes: [valueBytes > WEBSOCKET_REQUEST_BYTES_MAX ? HTTP_WRITE : "WebSocket atomicWrite"],
+      };
     }
     const first = "WebSocket snapshotRead";
     return { routes: valueBytes > RESPONSE_MEMORY_WINDOW_BYTES ? [first, HTTP_READ] : [first] };
@@ -82,7 +84,7 @@ function clientOf(kv: DenoKv, reopen: () => Promise<DenoKv>): Client {
   return {
     async get(key) {
       const { value } = await reader.get<string>(key.split("/"));
-      if (value !== null && value.length > MESSAGE_BYTES_MAX) reader = await reopen();
+      if (value !== null && value.length > WEBSOCKET_REQUEST_BYTES_MAX) reader = await reopen();
       return value;
     },
     put: (key, value) => withCode(async () => void await kv.set(key.split("/"), value)),

@@ -3,7 +3,14 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { ByteReader, ByteWriter } from "@raftkv/core/codec";
-import { flag, nullable, oneOf, struct, union, varint } from "../../../core/codec/layout.ts";
+import {
+  flag,
+  nullable,
+  stringEnumLayout,
+  struct,
+  union,
+  varint,
+} from "../../../core/codec/layout.ts";
 
 type Shape =
   | { readonly kind: "dot" }
@@ -39,5 +46,5 @@ export function incompleteLayouts(): void {
   // @ts-expect-error The layout cannot write null.
   struct<{ a: number | null }>({ a: varint });
   // @ts-expect-error A name is missing.
-  struct<{ side: "left" | "right" }>({ side: oneOf("Side is unknown", { left: 1 }) });
+  struct<{ side: "left" | "right" }>({ side: stringEnumLayout("Side is unknown", { left: 1 }) });
 }

@@ -1,12 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { allocateTransientBytes, freeBytes } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
 
 Deno.test("freeBytes makes all views of the buffer unreadable, and a second call does nothing", () => {
   const bytes = allocateTransientBytes(100).fill(7);
   const view = bytes.subarray(10, 20);
-  freeBytes(bytes.subarray(50));
-  freeBytes(bytes);
+  freeIfTransient(bytes.subarray(50));
+  freeIfTransient(bytes);
   assertEquals([view.length, view[0]], [0, undefined]);
   assertThrows(() => new ByteWriter().bytes(view), TypeError);
 });
@@ -18,6 +18,6 @@ Deno.test("freeBytes frees a slab's dedicated large buffer, but not a shared sla
     new Uint8Array(100_000),
     slab.copy(new Uint8Array(8_193)),
   ];
-  arrays.forEach(freeBytes);
+  arrays.forEach(freeIfTransient);
   assertEquals(arrays.map(({ length }) => length), [8_192, 100_000, 0]);
 });

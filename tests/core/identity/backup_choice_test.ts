@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import {
   backupGroupsForRollback,
   backupsOfPreviousStore,
-  storeToRestore,
+  storeToRestoreIfOnlyOne,
 } from "@raftkv/core/identity/internal";
 
 /** Returns a store with one backup, from `REVISION-CLUSTER` or `REVISION-CLUSTER-STORE`. */
@@ -12,10 +12,10 @@ function storeOf(name: string) {
   return { name, latest, backups: [latest] };
 }
 
-Deno.test("storeToRestore picks a store only if all backups come from a single store", () => {
-  assertEquals(storeToRestore([storeOf("9-c-a")])?.name, "9-c-a");
+Deno.test("storeToRestoreIfOnlyOne picks a store only if all backups come from a single store", () => {
+  assertEquals(storeToRestoreIfOnlyOne([storeOf("9-c-a")])?.name, "9-c-a");
   for (const other of ["2-c-b", "1000000009-d-b", "5-c"]) {
-    assertEquals(storeToRestore(["9-c-a", other].map(storeOf)), null, other);
+    assertEquals(storeToRestoreIfOnlyOne(["9-c-a", other].map(storeOf)), null, other);
   }
 });
 

@@ -3,12 +3,12 @@
 import { assertEquals } from "@std/assert";
 import { compareStores } from "@raftkv/core/identity/internal";
 import {
-  checkNodeIdentity,
   ContentsOutvotedError,
+  decideWhetherNodeMustStop,
   type IdentityObservation,
-  type MemberList,
   type NodeWithClusterSetting,
   type OwnMembership,
+  type QuorumConfirmedMemberList,
 } from "@raftkv/core/internal";
 import {
   configurationOf,
@@ -48,7 +48,10 @@ function own(logged: string, fields: Partial<OwnMembership> = {}): OwnMembership
   };
 }
 
-function list(text: string, fields: Partial<MemberList> = {}): MemberList {
+function list(
+  text: string,
+  fields: Partial<QuorumConfirmedMemberList> = {},
+): QuorumConfirmedMemberList {
   return {
     clusterId: "c",
     storeId: "s",
@@ -62,11 +65,11 @@ function list(text: string, fields: Partial<MemberList> = {}): MemberList {
 
 /** Returns the reason to continue, or else the action with its reason. */
 function verdictOn(facts: IdentityObservation): string {
-  const { action, reason } = checkNodeIdentity(facts);
+  const { action, reason } = decideWhetherNodeMustStop(facts);
   return action === "continue" ? reason : `${action} ${reason.kind}`;
 }
 
-function standingIn(list: MemberList, own: OwnMembership): string {
+function standingIn(list: QuorumConfirmedMemberList, own: OwnMembership): string {
   return verdictOn({ kind: "member_list", own, list });
 }
 
@@ -149,7 +152,7 @@ Deno.test("a wiped founder is fenced only if it is a sole voter and peers know i
     "old disks of its own store": [own("n1=A"), { ...grown, index: 5 }, false],
   } as const;
   for (const [name, [node, shown, yields]] of Object.entries(cases)) {
-    const { action } = checkNodeIdentity({
+    const { action } = decideWhetherNodeMustStop({
       kind: "conflicting_membership",
       own: node,
       witness: N2,
@@ -192,7 +195,10 @@ Deno.test("an empty node waits if a listed member follows another cluster, and e
   const own = { ...members("n1")[0]!, clusterId: "c" };
   const surveys = [{ member, answer: { clusterId: "d", nodeId: N2, members: [member], index: 1 } }];
   const leaders = [{ url: member.url, clusterId: "d" }];
-  assertEquals(checkNodeIdentity({ kind: "survey", own, surveys, leaders: [] }).action, "wait");
+  assertEquals(
+    decideWhetherNodeMustStop({ kind: "survey", own, surveys, leaders: [] }).action,
+    "wait",
+  );
   assertEquals(verdictOn({ kind: "survey", own, surveys, leaders }), "exit other_leader");
 });
 

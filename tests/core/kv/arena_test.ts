@@ -1,6 +1,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../core/assert.ts";
-import { type Address, Arena, type ArenaReader, offsetOf } from "../../../core/kv/records/arena.ts";
+import {
+  type Address,
+  Arena,
+  type ArenaReader,
+  offsetInBlockOf,
+} from "../../../core/kv/records/arena.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -66,7 +71,7 @@ Deno.test("a large record gets a block of its exact size, which is released when
   const large = new Uint8Array(700_000).fill(7);
   const address = arena.add(large);
   assertEquals(arena.blockOf(address).length, large.length);
-  assertEquals(offsetOf(address), 0);
+  assertEquals(offsetInBlockOf(address), 0);
   arena.free(address, large.length);
   assertEquals(arena.capacityBytes, 0);
   assert(!arena.has(address));
@@ -94,7 +99,7 @@ function free(arena: Arena, { address, bytes }: Written): void {
 }
 
 function assertHeld(arena: ArenaReader, { address, bytes }: Written): void {
-  const at = offsetOf(address);
+  const at = offsetInBlockOf(address);
   const held = arena.blockOf(address).subarray(at, at + bytes.length);
   assert(held.every((byte, i) => byte === bytes[i]), `other bytes at ${address}`);
 }

@@ -9,7 +9,7 @@ import {
   requiredStateVersion,
   STATE_VERSIONS,
 } from "@raftkv/core/kv";
-import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
+import { COMMAND_DEFINITIONS } from "../../../core/kv/commands/command_table.ts";
 import { FIRST_VERSIONS_OF_COMMAND_PARTS } from "../../../core/kv/commands/part_versions.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
 import { clusterVersionOf, RELEASES } from "../../compat/release.ts";
@@ -47,7 +47,7 @@ Deno.test("the command and operation kinds of each released state version never 
     clusterVersionOf(RELEASES.at(-1)!),
     "Add the versions of the new release to RELEASED",
   );
-  const rows = Object.entries(COMMANDS);
+  const rows = Object.entries(COMMAND_DEFINITIONS);
   const command = Object.fromEntries(
     rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
   );
@@ -62,10 +62,10 @@ Deno.test("the command and operation kinds of each released state version never 
 });
 
 // @ts-expect-error The next version would change it, and a node would refuse its own old entries.
-"latest" satisfies typeof COMMANDS.commit.firstVersion;
+"latest" satisfies typeof COMMAND_DEFINITIONS.commit.firstVersion;
 
 Deno.test("each kind of command has a tag of its own", () => {
-  const tags = Object.values(COMMANDS).map(({ tag }) => tag);
+  const tags = Object.values(COMMAND_DEFINITIONS).map(({ tag }) => tag);
   assertEquals(tags, tags.map((_, at) => at + 1));
 });
 

@@ -2,7 +2,7 @@ import { assertEquals, assertLess, assertThrows } from "@std/assert";
 import { DecodeError } from "@raftkv/core/codec";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { FRAME_TARGET_BYTES, REPLY_BYTES_MAX } from "../../../core/kv/snapshot/frame_bounds.ts";
-import { snapshotOf } from "../../../core/kv/snapshot/snapshot.ts";
+import { captureSnapshotFrames } from "../../../core/kv/snapshot/snapshot.ts";
 import { emptyState } from "../../../core/kv/state.ts";
 import { joined, put, restored, snapshotBytes } from "./apply.ts";
 import {
@@ -38,7 +38,7 @@ Deno.test("a snapshot frame holds at most one of a session's large cached replie
 Deno.test("a snapshot splits a long history's revision timestamps into normal-sized frames", () => {
   const marks = Array.from({ length: 50_000 }, (_, at) => ({ revision: at, timeMs: at * 60_000 }));
   const state = { ...emptyState(), version: STATE_VERSIONS.latest, resumeFloor: 1, marks };
-  const frames = [...snapshotOf(state)];
+  const frames = [...captureSnapshotFrames(state)];
   for (const { length } of frames) assertLess(length, FRAME_TARGET_BYTES + 16);
   assertEquals(snapshotBytes(restored(joined(frames))), joined(frames));
 });

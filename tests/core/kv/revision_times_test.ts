@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { RevisionTimes } from "../../../core/kv/mvcc/revision_times.ts";
-import { snapshotOf } from "../../../core/kv/snapshot/snapshot.ts";
+import { captureSnapshotFrames } from "../../../core/kv/snapshot/snapshot.ts";
 import { emptyState } from "../../../core/kv/state.ts";
 import { del, keyOf, Log, put } from "./apply.ts";
 
@@ -97,7 +97,7 @@ Deno.test("a snapshot with more revision timestamps than revisions is rejected",
   const times = RevisionTimes.upTo(2, [1, 2]);
   const state = { ...emptyState(), version: STATE_VERSIONS.etcd, times };
   assertThrows(
-    () => restored(snapshotOf(state)),
+    () => restored(captureSnapshotFrames(state)),
     DecodeError,
     "More revision dates than readable revisions",
   );

@@ -77,7 +77,11 @@ const UNSAVABLE: readonly (readonly [unknown, string])[] = [
 
 Deno.test("writeState throws UnsavableValueError with the path of a value that cannot round-trip", () => {
   for (const [state, message] of UNSAVABLE) {
-    assertThrows(() => writeState(state, { isJsonOnly: false }), UnsavableValueError, message);
+    assertThrows(
+      () => writeState(state, { isJsonOnly: false }),
+      UnsavableValueError,
+      message,
+    );
   }
 });
 
@@ -85,7 +89,11 @@ Deno.test("with isJsonOnly, writeState rejects values that plain JSON cannot pre
   const shared = { $: 1 };
   assertEquals(writeState([shared], { isJsonOnly: true }), '[{"$":1}]');
   for (const value of [[shared, shared], new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
-    assertThrows(() => writeState({ value }, { isJsonOnly: true }), UnsavableValueError, ".value");
+    assertThrows(
+      () => writeState({ value }, { isJsonOnly: true }),
+      UnsavableValueError,
+      ".value",
+    );
   }
 });
 

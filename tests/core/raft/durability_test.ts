@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import type { BatchId, HardState, LogIndex, NodeId, Term } from "@raftkv/core/raft";
-import { Durability } from "../../../core/raft/durability.ts";
+import { DurabilityTracker } from "../../../core/raft/durability.ts";
 import { RaftLog } from "../../../core/raft/log/log.ts";
 import { entries, position } from "../../support/harness/raft_messages.ts";
 
@@ -14,7 +14,7 @@ const state = (term: number, votedFor: string | null = null): HardState => ({
 function setUp(terms: readonly number[], durable: number) {
   const log = new RaftLog(position([0, 0]), entries(0, terms));
   const stored = new RaftLog(position([0, 0]), entries(0, terms.slice(0, durable)));
-  const subject = new Durability(state(1), stored);
+  const subject = new DurabilityTracker(state(1), stored);
   const batch = (hardState = state(1), nowMs = 0) => subject.nextBatch(log, { hardState, nowMs });
   const replaceFrom = (index: number, replacement: readonly number[]) => {
     log.truncateFrom(at(index));
@@ -126,7 +126,7 @@ function damaged(lost: readonly number[]) {
       return lost.includes(index) ? { kind: "lost" as const, index, term } : entry;
     }),
   );
-  const subject = new Durability(state(1), log);
+  const subject = new DurabilityTracker(state(1), log);
   const batch = () => subject.nextBatch(log, { hardState: state(1), nowMs: 0 });
   return { log, subject, batch, held };
 }

@@ -1,7 +1,7 @@
 // The code in core/raft/timing/ may set timers, but cannot grant a vote, append or commit.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import type { LeaderView, TimingState } from "../../../core/raft/timing/timing_state.ts";
+import type { LeaderStateForTiming, TimingState } from "../../../core/raft/timing/timing_state.ts";
 
 const FOLDER = new URL("../../../core/raft/timing/", import.meta.url);
 
@@ -38,7 +38,7 @@ Deno.test("the timing code of Raft reaches a node only through TimingState", () 
 });
 
 /** Never called. `deno task check` fails if the type checker accepts one of these lines. */
-export function forbiddenChanges(state: TimingState, leader: LeaderView): void {
+export function forbiddenChanges(state: TimingState, leader: LeaderStateForTiming): void {
   // @ts-expect-error: the term is read-only
   state.term++;
   // @ts-expect-error: the vote is read-only

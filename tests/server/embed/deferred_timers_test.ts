@@ -1,25 +1,34 @@
 import { assertEquals } from "@std/assert";
-import { DEFERRAL_MS, deferredTimers } from "../../../server/embed/deferred_timers.ts";
+import {
+  deferredTimers,
+  REAL_TIMER_CREATION_DELAY_MS,
+} from "../../../server/embed/deferred_timers.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 Deno.test("deferred timers fire on time, whenever they are set", async () => {
   const time = new VirtualTime();
   const timers = deferredTimers(time);
   const lateMs: number[] = [];
-  const delaysMs = [0, DEFERRAL_MS, DEFERRAL_MS + 1, 1_000, Infinity];
+  const delaysMs = [
+    0,
+    REAL_TIMER_CREATION_DELAY_MS,
+    REAL_TIMER_CREATION_DELAY_MS + 1,
+    1_000,
+    Infinity,
+  ];
   for (let round = 0; round < 4; round++) {
     for (const delayMs of delaysMs) {
       const dueMs = time.nowMs() + delayMs;
       timers.after(delayMs, () => lateMs.push(time.nowMs() - dueMs));
     }
-    await time.pass(DEFERRAL_MS - 20);
+    await time.pass(REAL_TIMER_CREATION_DELAY_MS - 20);
   }
   await time.pass(2_000);
   assertEquals([lateMs, time.pending], [Array(16).fill(0), 0]);
 });
 
 Deno.test("deferred timers share one timer at first, and leave none when they are cancelled", async () => {
-  for (const [waitMs, timersSet] of [[0, 1], [DEFERRAL_MS, 3]] as const) {
+  for (const [waitMs, timersSet] of [[0, 1], [REAL_TIMER_CREATION_DELAY_MS, 3]] as const) {
     const time = new VirtualTime();
     const timers = deferredTimers(time);
     const cancels = [1, 2, 3].map(() => timers.after(1_000, () => {}));

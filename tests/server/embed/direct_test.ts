@@ -5,7 +5,7 @@ import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import type { StoreNode } from "@raftkv/server/internal";
 import type { NodeEvent } from "@raftkv/server";
-import { BUSY_MS_MAX, YieldTimer } from "../../../server/flow/yield_timer.ts";
+import { BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
@@ -101,11 +101,15 @@ Deno.test("a busy loop of embedded reads does not starve requests on the node's 
   assertEquals((await writing).version, 1);
 });
 
-Deno.test("YieldTimer pauses a caller only if it has stayed busy without yielding to the event loop", async () => {
+Deno.test("EventLoopYielder pauses a caller only if it has stayed busy without yielding to the event loop", async () => {
   let nowMs = 0;
   const later: (() => void)[] = [];
   const queue = (callback: () => void) => void later.push(callback);
-  const breaks = new YieldTimer({ nowMs: () => nowMs, afterMicrotasks: queue, afterTurn: queue });
+  const breaks = new EventLoopYielder({
+    nowMs: () => nowMs,
+    afterMicrotasks: queue,
+    afterTurn: queue,
+  });
   const waits = [true, true, false].map((hasYielded) => {
     if (hasYielded) later.splice(0).forEach((callback) => callback());
     nowMs += BUSY_MS_MAX;

@@ -5,7 +5,7 @@ import { connect, KvError } from "@raftkv/client";
 import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
 import { ConfigError, loadNodeConfig } from "@raftkv/server";
 import { optionNameOfSetting, SETTINGS } from "../../../server/embed/option_names.ts";
-import { readOptions } from "../../../server/embed/read_options.ts";
+import { nodeSetupFromOptions } from "../../../server/embed/read_options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -70,7 +70,7 @@ function warningsOf(options: object): string[] {
   const warnings: string[] = [];
   console.warn = (text) => warnings.push(text);
   try {
-    readOptions(options);
+    nodeSetupFromOptions(options);
     return warnings;
   } finally {
     console.warn = warn;
@@ -78,7 +78,7 @@ function warningsOf(options: object): string[] {
 }
 
 function refusalOf(options: object): string {
-  const { message, source } = assertThrows(() => readOptions(options), ConfigError);
+  const { message, source } = assertThrows(() => nodeSetupFromOptions(options), ConfigError);
   assert(message.startsWith(`${source}: `), message);
   return message;
 }
@@ -113,7 +113,7 @@ Deno.test("each option gives the same config as its flag, whether passed directl
         { [option]: value, settings: { ...others, [name]: text } },
       ]
     ) {
-      assertEquals(readOptions(options).config, expected, name);
+      assertEquals(nodeSetupFromOptions(options).config, expected, name);
       assertEquals(warningsOf(options), [], name);
     }
   }
@@ -124,7 +124,7 @@ Deno.test("the cluster secret can be given as secret, settings.secret or secretF
   const secretFile = `${directory.path}/secret`;
   Deno.writeTextFileSync(secretFile, SECRET);
   for (const options of [{ secret: SECRET }, { settings: { secret: SECRET } }, { secretFile }]) {
-    assertEquals(readOptions(options).config.secret, SECRET);
+    assertEquals(nodeSetupFromOptions(options).config.secret, SECRET);
   }
 });
 
@@ -150,11 +150,16 @@ Deno.test(
 );
 
 Deno.test("heal: false and an empty corsOrigin list give the default configuration", () => {
-  assertEquals(readOptions({ heal: false, corsOrigin: [] }).config, readOptions({}).config);
+  assertEquals(
+    nodeSetupFromOptions({ heal: false, corsOrigin: [] }).config,
+    nodeSetupFromOptions({}).config,
+  );
 });
 
 Deno.test("settings.data is the directory, and settings.listen opens a port", () => {
-  const { config, opensPort } = readOptions({ settings: { data: "kept", listen: "127.0.0.1:0" } });
+  const { config, opensPort } = nodeSetupFromOptions({
+    settings: { data: "kept", listen: "127.0.0.1:0" },
+  });
   assertEquals([config.dataDirectory, opensPort], ["kept", true]);
 });
 
@@ -169,7 +174,7 @@ Deno.test("RaftKV.open, openKv and openMachine throw a TypeError for a path inst
     await assertRejects(() => RaftKV.open(options), TypeError, "{ directory: ");
     await assertRejects(() => RaftKV.openKv(options), TypeError, "{ directory: ");
     await assertRejects(() => RaftKV.openMachine(machine, options), TypeError, "{ directory: ");
-    assertThrows(() => readOptions({ settings: path } as object), TypeError, "`settings`");
+    assertThrows(() => nodeSetupFromOptions({ settings: path } as object), TypeError, "`settings`");
   }
 });
 

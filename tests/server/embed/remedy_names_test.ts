@@ -1,7 +1,7 @@
 // The remedies of `raftkv health` and the dashboard serve embedded nodes, too.
 
 import { assertEquals } from "@std/assert";
-import { describeSettingNames } from "@raftkv/core/api/setting-names/internal";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names/internal";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 
@@ -14,7 +14,7 @@ Deno.test("a remedy names a setting as the command line, the environment and an 
   for (const setting of settings) {
     const { name } = setting;
     assertEquals(
-      describeSettingNames(`--${name}`),
+      describeFlagEnvAndOption(`--${name}`),
       `--${name} (${variableOf(name)}, or the option ${optionNameOfSetting(setting)})`,
     );
   }

@@ -11,7 +11,7 @@ import { RaftKV } from "@raftkv/embed";
 import type { RunningNode } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
 import { systemTimers } from "../../../client/time/timers.ts";
-import { inProcessTransport } from "../../../server/embed/in_process_transport.ts";
+import { inProcessClientOptions } from "../../../server/embed/in_process_transport.ts";
 import type { FlagRewriter } from "../../../server/embed/wording.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -167,7 +167,7 @@ Deno.test("concurrent writes all complete in call order if the client's session 
     discover: false,
     timeoutMs: 60_000,
     timers: { ...systemTimers, dateMs: () => Date.now() + skippedMs },
-    ...inProcessTransport(store.node as StoreNode, {} as FlagRewriter),
+    ...inProcessClientOptions(store.node as StoreNode, {} as FlagRewriter),
   });
   await kv.put("key", "first");
   const writes = Array.from({ length: 200 }, (_, at) => kv.put("key", at));
@@ -184,7 +184,7 @@ function handleOf(node: RunningNode, time: VirtualTime): Kv {
     discover: false,
     timers: time,
     ...PATIENT,
-    ...inProcessTransport(node as StoreNode, {} as FlagRewriter, time),
+    ...inProcessClientOptions(node as StoreNode, {} as FlagRewriter, time),
   });
 }
 

@@ -1,5 +1,10 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { POLL_COST, READ_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import {
+  ADMITTED_COST_PER_SLICE_MAX,
+  REQUEST_COST,
+  SOCKET_READ_COST,
+  UNQUEUED_COST_PER_POLL_MAX,
+} from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -16,13 +21,16 @@ class Subject {
   });
 
   fillRound(): this {
-    for (let cost = 0; cost < POLL_COST; cost += SLICE_COST) {
-      assertEquals(this.admission.admit(APP, SLICE_COST), null);
+    for (let cost = 0; cost < UNQUEUED_COST_PER_POLL_MAX; cost += ADMITTED_COST_PER_SLICE_MAX) {
+      assertEquals(this.admission.admit(APP, ADMITTED_COST_PER_SLICE_MAX), null);
     }
     return this;
   }
 
-  ask(name: string, { cost = SLICE_COST / 2, ...sender }: Partial<typeof APP & { cost: number }>) {
+  ask(
+    name: string,
+    { cost = ADMITTED_COST_PER_SLICE_MAX / 2, ...sender }: Partial<typeof APP & { cost: number }>,
+  ) {
     void this.admission.admit({ ...APP, ...sender }, cost)!.then(() => this.#admitted.push(name));
   }
 
@@ -50,7 +58,7 @@ Deno.test("Admission queues work above its per-round budget and alternates betwe
 
 Deno.test("Admission admits queued cheap work before costly work from the same token", async () => {
   const subject = new Subject().fillRound();
-  subject.ask("large", { cost: SLICE_COST });
+  subject.ask("large", { cost: ADMITTED_COST_PER_SLICE_MAX });
   subject.ask("small", { cost: 1 });
   assertEquals(await subject.slices(), ["small large"]);
 });
@@ -58,7 +66,7 @@ Deno.test("Admission admits queued cheap work before costly work from the same t
 Deno.test("Admission serves an idle connection before one of the same token that already has queued requests", async () => {
   const subject = new Subject().fillRound();
   const [busy, idle, order] = [{ ...APP }, { ...APP }, [] as string[]];
-  void subject.admission.admit(busy, SLICE_COST);
+  void subject.admission.admit(busy, ADMITTED_COST_PER_SLICE_MAX);
   void subject.admission.admit(busy, 1)!.then(() => order.push("busy"));
   void subject.admission.admit(idle, 1)!.then(() => order.push("idle"));
   await subject.slices();
@@ -72,7 +80,7 @@ Deno.test("Admission reads a connection with one queued request before the queue
   for (const client of crowd) {
     void subject.admission.admit(client, REQUEST_COST)!.then(() => order.push("watch"));
   }
-  void subject.admission.admit(crowd.at(-1)!, READ_COST)!.then(() => order.push("renewal"));
+  void subject.admission.admit(crowd.at(-1)!, SOCKET_READ_COST)!.then(() => order.push("renewal"));
   await subject.slices();
   assertEquals(order.indexOf("renewal"), 0);
 });
@@ -88,14 +96,14 @@ Deno.test("Admission queues new work behind waiting work, even after a new round
 
 Deno.test("Admission defers work that costs more than one scheduler slice, even on an idle node", async () => {
   const subject = new Subject();
-  subject.ask("large", { cost: SLICE_COST + 1 });
+  subject.ask("large", { cost: ADMITTED_COST_PER_SLICE_MAX + 1 });
   assertEquals(await subject.slices(), ["large"]);
 });
 
 Deno.test("Admission admits a light load immediately and leaves no timer running", () => {
   const { clock, admission } = new Subject();
   for (let count = 0; count < 100; count++) {
-    assertEquals(admission.admit(APP, POLL_COST / 8), null);
+    assertEquals(admission.admit(APP, UNQUEUED_COST_PER_POLL_MAX / 8), null);
     clock.advance(1);
     assertEquals(clock.timerCount, 0);
   }

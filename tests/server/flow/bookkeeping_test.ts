@@ -8,11 +8,11 @@ import {
   Admission,
   ByteBudget,
   type QueuedWrite,
-  type ResponseWindow,
+  type ResponseMemoryGrant,
   Semaphore,
   WriteQueue,
 } from "../../../server/flow/mod.ts";
-import { ResponseWindows } from "../../../server/flow/response_windows.ts";
+import { ResponseMemoryAllocator } from "../../../server/flow/response_windows.ts";
 import { hostWithClock, ManualClock } from "../../support/host.ts";
 
 const CLIENTS = [0, 1, 2];
@@ -68,8 +68,12 @@ Deno.test("Admission's per-connection cost accounting returns to zero once all q
     admission.close();
     assertEquals(clock.timerCount, 0);
 
-    for (let cost = 0; cost < limits.POLL_COST; cost += limits.SLICE_COST) {
-      assertEquals(admission.admit(senders[0]!, limits.SLICE_COST), null);
+    for (
+      let cost = 0;
+      cost < limits.UNQUEUED_COST_PER_POLL_MAX;
+      cost += limits.ADMITTED_COST_PER_SLICE_MAX
+    ) {
+      assertEquals(admission.admit(senders[0]!, limits.ADMITTED_COST_PER_SLICE_MAX), null);
     }
     for (const sender of senders) {
       const slicesForTwo = (cost: number) => {
@@ -77,8 +81,16 @@ Deno.test("Admission's per-connection cost accounting returns to zero once all q
         admission.admit({ ...sender }, 2 * cost);
         return runSlices();
       };
-      assertEquals(slicesForTwo(limits.SLICE_COST), 2, "the first fills its slice");
-      assertEquals(slicesForTwo(limits.SLICE_COST - 1 / 64), 1, "the first leaves room");
+      assertEquals(
+        slicesForTwo(limits.ADMITTED_COST_PER_SLICE_MAX),
+        2,
+        "the first fills its slice",
+      );
+      assertEquals(
+        slicesForTwo(limits.ADMITTED_COST_PER_SLICE_MAX - 1 / 64),
+        1,
+        "the first leaves room",
+      );
     }
   }));
 
@@ -86,10 +98,10 @@ Deno.test("Admission's per-connection cost accounting returns to zero once all q
 const WRITES = {
   small: { cost: 1 },
   renewal: { cost: 1, isRenewal: true },
-  costly: { cost: limits.PROPOSED_COST_MAX / 2 - limits.ENTRY_COST },
+  costly: { cost: limits.COSTLY_WRITES_IN_FLIGHT_COST_MAX / 2 - limits.LOG_ENTRY_FIXED_COST },
 };
 
-const SMALLEST = new Uint8Array(limits.WAITING_BYTES_MIN);
+const SMALLEST = new Uint8Array(limits.QUEUED_WRITE_CHARGE_BYTES_MIN);
 
 /** A queue with two writes under way in each class, and room for 48 of the smallest to wait. */
 class Writes {
@@ -214,10 +226,10 @@ Deno.test("Semaphore regains all its units after any sequence of acquisitions an
     assertEquals(semaphore.free, 100);
   }));
 
-Deno.test("ResponseWindows regains all its memory whether responses finish, time out or are evicted", () =>
+Deno.test("ResponseMemoryAllocator regains all its memory whether responses finish, time out or are evicted", () =>
   forAnySteps(["send", "stall", "overdraw", "pin", "end", "wait"], async (steps) => {
     const clock = new ManualClock();
-    const windows = new ResponseWindows(400, clock);
+    const windows = new ResponseMemoryAllocator(400, clock);
     const connections = CLIENTS.map(() => ({}));
     const ends: (() => void)[] = [];
     const onEvicted = () => {};
@@ -226,7 +238,7 @@ Deno.test("ResponseWindows regains all its memory whether responses finish, time
       else if (kind === "wait") clock.advance(100 * size);
       else {
         const call = new AbortController();
-        const onGranted = (window: ResponseWindow) => {
+        const onGranted = (window: ResponseMemoryGrant) => {
           if (kind === "stall") window.onBlocked();
           ends.push(window.release);
         };

@@ -2,7 +2,7 @@
 // one that never ends, and how many once they have expired.
 
 import { setImmediate } from "node:timers/promises";
-import { PROPOSED_COST_MAX } from "../../../server/flow/limits.ts";
+import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../../server/flow/limits.ts";
 import { WriteQueue } from "../../../server/flow/mod.ts";
 import { hostWithClock } from "../../support/host.ts";
 
@@ -28,7 +28,14 @@ console.log(`${waiting} ${await countAlive()}`);
 
 function add(id: number, write: { connection: object; deadlineMs: number }): WeakRef<Uint8Array> {
   const payload = Uint8Array.of(id);
-  queue.add({ ...write, payload, cost: PROPOSED_COST_MAX, owner: "", propose() {}, reject() {} });
+  queue.add({
+    ...write,
+    payload,
+    cost: COSTLY_WRITES_IN_FLIGHT_COST_MAX,
+    owner: "",
+    propose() {},
+    reject() {},
+  });
   return new WeakRef(payload);
 }
 

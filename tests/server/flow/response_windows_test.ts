@@ -4,10 +4,10 @@ import { assert, assertEquals } from "@std/assert";
 import { setImmediate } from "node:timers/promises";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import {
-  type ResponseWindow,
+  RESPONSE_MEMORY_WAIT_SECONDS_MAX,
+  type ResponseMemoryGrant,
+  type ResponseMemoryRequest,
   SLOW_CLIENT_GRACE_SECONDS,
-  WINDOW_WAIT_SECONDS_MAX,
-  type WindowRequest,
 } from "../../../server/flow/response_windows.ts";
 import type { PinnedMemory } from "../../../server/flow/pins.ts";
 import { hasNoWindows } from "./take_windows.ts";
@@ -17,9 +17,9 @@ import { ManualClock } from "../../support/host.ts";
 function subject() {
   const clock = new ManualClock();
   const budget = new ByteBudget(100, clock);
-  const windows = new Map<string, ResponseWindow>();
+  const windows = new Map<string, ResponseMemoryGrant>();
   const trace: string[] = [];
-  const ask = (name: string, sizeBytes: number, more: Partial<WindowRequest> = {}) => {
+  const ask = (name: string, sizeBytes: number, more: Partial<ResponseMemoryRequest> = {}) => {
     const onEvicted = () => trace.push(`${name} evicted`);
     budget.responses.acquire({ sizeBytes, onEvicted, ...more }).then(
       (window) => windows.set(name, window) && trace.push(name),
@@ -133,6 +133,6 @@ Deno.test("waiting for response buffer memory ends on timeout or when the call i
   call.abort(new Error("canceled"));
   clock.advance(2_000);
   assertEquals((await news()).sort(), ["hurried timeout", "left canceled"]);
-  clock.advance(1_000 * WINDOW_WAIT_SECONDS_MAX - 2_000);
+  clock.advance(1_000 * RESPONSE_MEMORY_WAIT_SECONDS_MAX - 2_000);
   assertEquals([await news(), clock.timerCount], [["patient timeout"], 0]);
 });

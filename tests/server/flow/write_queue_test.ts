@@ -1,6 +1,6 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { until } from "../../support/harness/until.ts";
-import { PROPOSED_COST_MAX } from "../../../server/flow/limits.ts";
+import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../../server/flow/limits.ts";
 import { type QueuedWrite, WriteQueue } from "../../../server/flow/mod.ts";
 import { heavy } from "../../support/heavy.ts";
 import { hostWithClock } from "../../support/host.ts";
@@ -26,7 +26,7 @@ class Subject {
     for (const id of ids) {
       this.queue.add({
         payload: Uint8Array.of(id),
-        cost: PROPOSED_COST_MAX,
+        cost: COSTLY_WRITES_IN_FLIGHT_COST_MAX,
         connection: undefined,
         owner: "",
         deadlineMs: 100,

@@ -1,7 +1,7 @@
 // The memory limit in the files of cgroups, as hosts and containers show them.
 
 import { assertEquals } from "@std/assert";
-import { cgroupLimitBytes } from "../../../server/host/cgroup.ts";
+import { cgroupMemoryLimitBytes } from "../../../server/host/cgroup.ts";
 
 const NONE_V1 = "9223372036854771712\n";
 
@@ -11,14 +11,14 @@ function limitOf(groups: string, mounts: readonly string[], files: Record<string
     "/proc/self/mountinfo": ["26 32 0:24 / /proc rw - proc proc rw", ...mounts, ""].join("\n"),
     ...files,
   };
-  return cgroupLimitBytes((path) => all[path] ?? "");
+  return cgroupMemoryLimitBytes((path) => all[path] ?? "");
 }
 
 const v2 = (group = "/", point = "/sys/fs/cgroup") =>
   `35 24 0:30 ${group} ${point} rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate`;
 const v1 = (group = "/") => `40 36 0:36 ${group} /sys/fs/cgroup/memory rw - cgroup none rw,memory`;
 
-Deno.test("cgroupLimitBytes uses the smallest memory limit of a systemd unit and its parent slices", () => {
+Deno.test("cgroupMemoryLimitBytes uses the smallest memory limit of a systemd unit and its parent slices", () => {
   const limit = (unit: string, slice: string, high = "max\n") =>
     limitOf("0::/db.slice/raftkv.service", [v2()], {
       "/sys/fs/cgroup/db.slice/raftkv.service/memory.max": unit,
@@ -32,7 +32,7 @@ Deno.test("cgroupLimitBytes uses the smallest memory limit of a systemd unit and
   assertEquals(limit("max\n", "max\n"), Infinity);
 });
 
-Deno.test("cgroupLimitBytes reads a container's limit at the cgroup mount point, whatever its cgroup path is", () => {
+Deno.test("cgroupMemoryLimitBytes reads a container's limit at the cgroup mount point, whatever its cgroup path is", () => {
   const files = { "/sys/fs/cgroup/memory.max": "700\n" };
   assertEquals(limitOf("0::/", [v2()], files), 700);
   assertEquals(limitOf("0::/docker/a1", [v2("/docker/a1")], files), 700);
@@ -42,13 +42,13 @@ Deno.test("cgroupLimitBytes reads a container's limit at the cgroup mount point,
   assertEquals(limitOf("0::/", [], files), 700);
 });
 
-Deno.test("cgroupLimitBytes resolves the cgroup path relative to the mounted root, at any mount point", () => {
+Deno.test("cgroupMemoryLimitBytes resolves the cgroup path relative to the mounted root, at any mount point", () => {
   const mounts = [v2("/pod", "/my\\040groups")];
   assertEquals(limitOf("0::/pod/a:b", mounts, { "/my groups/a:b/memory.max": "300\n" }), 300);
   assertEquals(limitOf("0::/other/a", mounts, { "/my groups/a/memory.max": "300\n" }), Infinity);
 });
 
-Deno.test("cgroupLimitBytes reads cgroup v1 limits on hybrid hosts, including parent limits hidden in a container", () => {
+Deno.test("cgroupMemoryLimitBytes reads cgroup v1 limits on hybrid hosts, including parent limits hidden in a container", () => {
   const groups = "5:cpu,cpuacct:/x\n4:memory:/docker/a1\n0::/";
   const unified = v2("/", "/sys/fs/cgroup/unified");
   const onHost = {
@@ -63,6 +63,6 @@ Deno.test("cgroupLimitBytes reads cgroup v1 limits on hybrid hosts, including pa
   assertEquals(limitOf(groups, [v1("/docker/a1")], inContainer), 800);
 });
 
-Deno.test("cgroupLimitBytes returns Infinity on a system without cgroups", () => {
-  assertEquals(cgroupLimitBytes(() => ""), Infinity);
+Deno.test("cgroupMemoryLimitBytes returns Infinity on a system without cgroups", () => {
+  assertEquals(cgroupMemoryLimitBytes(() => ""), Infinity);
 });

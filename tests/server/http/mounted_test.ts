@@ -17,7 +17,11 @@ import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
-import { BUDGET_WAIT_MS_MAX, ByteBudget, UNRESERVED_BYTES } from "../../../server/flow/mod.ts";
+import {
+  BUDGET_WAIT_MS_MAX,
+  ByteBudget,
+  READ_BEFORE_RESERVING_BYTES_MAX,
+} from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";
@@ -219,7 +223,7 @@ for (const length of [30_000, 300_000]) {
     budget.take(budget.sizeBytes - 25_000);
     assertEquals(await statusOf(put("/kv/a", bodyOf(20_000))), 200);
     const late = put("/kv/a", bodyOf(length));
-    for (let waits = length > UNRESERVED_BYTES ? 2 : 1; waits > 0; waits--) {
+    for (let waits = length > READ_BEFORE_RESERVING_BYTES_MAX ? 2 : 1; waits > 0; waits--) {
       await until("the body to wait", () => clock.timerCount > 0);
       clock.advance(BUDGET_WAIT_MS_MAX);
     }

@@ -5,7 +5,7 @@ import { ExactNumber, RawJson } from "../../../server/json/raw_json.ts";
 import { JsonBuilder, REQUEST_JSON_ITEMS_MAX } from "../../../server/json/json_builder.ts";
 import { IncrementalJsonParser, PARSE_SLICE_CHARACTERS } from "../../../server/json/json_input.ts";
 import { BODY_DEPTH_MAX, JsonReader } from "../../../server/json/json_reader.ts";
-import { storedValueOf } from "../../../server/json/stored_value.ts";
+import { toStoredValueOrRejection } from "../../../server/json/stored_value.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -300,11 +300,11 @@ Deno.test(
   },
 );
 
-Deno.test("storedValueOf strips whitespace between JSON tokens but keeps whitespace inside strings", () => {
+Deno.test("toStoredValueOrRejection strips whitespace between JSON tokens but keeps whitespace inside strings", () => {
   fc.assert(fc.property(someJson, (text) => {
     const { value } = read(`{"value":[${text}]}`).result as { readonly value: unknown };
     const compact = `[${text}]`.replace(/("(?:[^"\\]|\\.)*")|[ \t\n\r]/g, "$1");
-    assertEquals(storedValueOf(value, { isBase64: false }), {
+    assertEquals(toStoredValueOrRejection(value, { isBase64: false }), {
       value: new TextEncoder().encode(compact),
       encoding: "json",
     });

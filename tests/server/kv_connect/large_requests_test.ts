@@ -15,7 +15,7 @@ import fc from "fast-check";
 import { deserialize, serialize } from "node:v8";
 import { Semaphore } from "../../../server/flow/mod.ts";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
-import type { DatabaseCall, DatabaseNode } from "../../../server/kv_connect/call.ts";
+import type { DatabaseCall, DatabaseServingNode } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
@@ -134,12 +134,12 @@ Deno.test("a getMany that yields partway still returns all entries from one revi
 });
 
 /** The writes of a node whose proposals end when the test says so. */
-function heldWrites(changes: Partial<DatabaseNode> = {}) {
+function heldWrites(changes: Partial<DatabaseServingNode> = {}) {
   const proposals: (() => void)[] = [];
   const service = new FakeService();
   service.proposeThen = (_command, _options, { resolve }) =>
     proposals.push(() => resolve({ kind: "committed", succeeded: true, revision: 2, results: [] }));
-  const node: DatabaseNode = {
+  const node: DatabaseServingNode = {
     service,
     machine: new KvStateMachine(),
     outdatedFailure: () => null,

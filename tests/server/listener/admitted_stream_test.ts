@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { BYTES_PER_COST, READ_COST } from "../../../server/flow/limits.ts";
+import { BYTES_PER_COST, SOCKET_READ_COST } from "../../../server/flow/limits.ts";
 import { AdmissionControlledStream } from "../../../server/listener/admitted_stream.ts";
 
 const ENDLESS = {
@@ -13,7 +13,7 @@ Deno.test("AdmissionControlledStream charges each read a base cost plus a cost p
   const costs: number[] = [];
   const stream = new AdmissionControlledStream(ENDLESS, (cost) => (costs.push(cost), null));
   for (const units of [1, 100]) await stream.read(new Uint8Array(units * BYTES_PER_COST));
-  assertEquals(costs, [READ_COST + 1, READ_COST + 100]);
+  assertEquals(costs, [SOCKET_READ_COST + 1, SOCKET_READ_COST + 100]);
 });
 
 Deno.test("an AdmissionControlledStream read rejects if the stream is closed while the read waits for admission", async () => {

@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { PEER_PATH } from "@raftkv/transport";
 import { Credentials } from "../../../server/auth/credentials.ts";
-import { HANDSHAKE_COST, POLL_COST } from "../../../server/flow/limits.ts";
+import { HANDSHAKE_COST, UNQUEUED_COST_PER_POLL_MAX } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import type { IncomingConnection, Resources } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -245,7 +245,7 @@ Deno.test("TLS handshakes start in limited batches per round and alternate betwe
   await until("the first round", () => events.length > 0);
   assertEquals(
     events.splice(0),
-    Array(Math.ceil(POLL_COST / HANDSHAKE_COST)).fill("crowd begins"),
+    Array(Math.ceil(UNQUEUED_COST_PER_POLL_MAX / HANDSHAKE_COST)).fill("crowd begins"),
   );
   runSlice();
   await until("the second round", () => events.length > 0);
@@ -270,7 +270,7 @@ Deno.test("a plain HTTP request does not wait behind queued TLS handshakes", asy
   await using tls = await withCertificates();
   const { host, runSlice } = hostAtRest();
   await using port = serve({ host, credentials: tls.credentials });
-  for (let count = 0; count < 2 * POLL_COST / HANDSHAKE_COST; count++) {
+  for (let count = 0; count < 2 * UNQUEUED_COST_PER_POLL_MAX / HANDSHAKE_COST; count++) {
     const client = port.clients.use(await rawConnect(port.listener.port));
     await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD_TYPE));
   }
@@ -349,19 +349,23 @@ Deno.test("under overload, client requests wait for admission and are dropped if
   await client.read(new Uint8Array(1_024));
   const get = (at: number, path: string) =>
     frame(HEADERS, END_STREAM | END_HEADERS, 2 * at + 1, fieldsOf("GET", path));
-  const burst = Array.from({ length: POLL_COST }, (_, at) => get(at, "/"));
+  const burst = Array.from({ length: UNQUEUED_COST_PER_POLL_MAX }, (_, at) => get(at, "/"));
   await writeAll(client, Uint8Array.from(burst.flat()));
   await until("the burst to fill the round", runSlice);
-  await until("its end", () => (runSlice(), port.seen.paths.length === POLL_COST));
+  await until("its end", () => (runSlice(), port.seen.paths.length === UNQUEUED_COST_PER_POLL_MAX));
 
-  const reset = frame(RST_STREAM, 0, 2 * POLL_COST + 1, [0, 0, 0, CANCEL]);
-  const frames = [get(POLL_COST, "/cancelled"), reset, get(POLL_COST + 1, "/late")];
+  const reset = frame(RST_STREAM, 0, 2 * UNQUEUED_COST_PER_POLL_MAX + 1, [0, 0, 0, CANCEL]);
+  const frames = [
+    get(UNQUEUED_COST_PER_POLL_MAX, "/cancelled"),
+    reset,
+    get(UNQUEUED_COST_PER_POLL_MAX + 1, "/late"),
+  ];
   await writeAll(client, Uint8Array.from(frames.flat()));
   peer.send(Uint8Array.of(1));
   await until("the peer's message", () => port.seen.messages === 1);
   await until("the read's turn", runSlice);
-  assertEquals(port.seen.paths.length, POLL_COST);
+  assertEquals(port.seen.paths.length, UNQUEUED_COST_PER_POLL_MAX);
   await until("the request's turn", runSlice);
-  await until("the request", () => port.seen.paths.length > POLL_COST);
-  assertEquals(port.seen.paths.slice(POLL_COST), ["/late"]);
+  await until("the request", () => port.seen.paths.length > UNQUEUED_COST_PER_POLL_MAX);
+  assertEquals(port.seen.paths.slice(UNQUEUED_COST_PER_POLL_MAX), ["/late"]);
 });

@@ -5,7 +5,11 @@ import type { HttpHandler } from "../../../server/listener/message.ts";
 import { OpenConnections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { POLL_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import {
+  ADMITTED_COST_PER_SLICE_MAX,
+  REQUEST_COST,
+  UNQUEUED_COST_PER_POLL_MAX,
+} from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { AdmissionControlledStream } from "../../../server/listener/admitted_stream.ts";
 import { until } from "../../support/harness/until.ts";
@@ -45,7 +49,7 @@ Deno.test("a client that pipelines requests without pause does not starve other 
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter(Array(20).fill(request("GET /").repeat(100)), () => ok(`${handled++}`));
-  assert(handledBefore <= POLL_COST / REQUEST_COST, `${handledBefore}`);
+  assert(handledBefore <= UNQUEUED_COST_PER_POLL_MAX / REQUEST_COST, `${handledBefore}`);
 });
 
 Deno.test("headers of one response do not leak into the next response on the connection", async () => {
@@ -124,5 +128,8 @@ Deno.test("pipelined large responses yield to other scheduled work after one adm
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter([request("GET /").repeat(20)], () => ok(`${handled++}`.repeat(70_000)));
-  assertEquals([handledBefore, handled], [1 + POLL_COST / SLICE_COST, 20]);
+  assertEquals([handledBefore, handled], [
+    1 + UNQUEUED_COST_PER_POLL_MAX / ADMITTED_COST_PER_SLICE_MAX,
+    20,
+  ]);
 });

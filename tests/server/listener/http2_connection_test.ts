@@ -8,7 +8,7 @@ import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { POLL_COST, REQUEST_COST } from "../../../server/flow/limits.ts";
+import { REQUEST_COST, UNQUEUED_COST_PER_POLL_MAX } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
 import { Http2Connection } from "../../../server/listener/http2/connection.ts";
@@ -163,7 +163,7 @@ Deno.test("a burst of 300 requests all get responses, spread over several event 
     return echo(request);
   };
   assertEquals((await answersTo([times(300, get)], counting, () => handled === 300)).length, 600);
-  assertEquals(await inFirstTurn.promise, POLL_COST / REQUEST_COST);
+  assertEquals(await inFirstTurn.promise, UNQUEUED_COST_PER_POLL_MAX / REQUEST_COST);
 });
 
 Deno.test("awaitRoom lets four large responses be built at a time, and the next once one has been sent", async () => {

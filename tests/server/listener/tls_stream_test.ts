@@ -5,7 +5,10 @@ import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
-import { type HandshakeCheck, TlsStream } from "../../../server/listener/tls_stream.ts";
+import {
+  type ChooseHandshakeRestartOptions,
+  TlsStream,
+} from "../../../server/listener/tls_stream.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
@@ -14,7 +17,11 @@ import type { ByteStream } from "../../../server/host/host.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
-async function connected(site: InProcessCluster, pieceBytes: number, review?: HandshakeCheck) {
+async function connected(
+  site: InProcessCluster,
+  pieceBytes: number,
+  review?: ChooseHandshakeRestartOptions,
+) {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const client = await Deno.connectTls({
@@ -71,7 +78,7 @@ Deno.test("handshake rejects a malformed ClientHello that is already buffered", 
 Deno.test("a handshake can restart with another TLS context when the ClientHello arrives byte by byte", async () => {
   await using site = new InProcessCluster();
   const secureContext = createSecureContext({ ...site.certificates("n1"), maxVersion: "TLSv1.2" });
-  const review: HandshakeCheck = (first) =>
+  const review: ChooseHandshakeRestartOptions = (first) =>
     first.getProtocol() === "TLSv1.3" ? [{ secureContext }] : [];
   const { client, stream, socket } = await connected(site, 1, review);
   const protocol = socket.getProtocol();

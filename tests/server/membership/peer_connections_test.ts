@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import type { Transport } from "@raftkv/core";
 import { type Configuration, configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
-import { PeerConnections } from "../../../server/membership/peer_connections.ts";
+import { PeerSelector } from "../../../server/membership/peer_connections.ts";
 import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
@@ -32,7 +32,7 @@ function setUp(ids: readonly string[], known: readonly string[], removed: readon
   };
   const dropped: string[] = [];
   const stop = new AbortController();
-  const connections = new PeerConnections({
+  const connections = new PeerSelector({
     clock: systemHost.clock,
     replica: log,
     transport,

@@ -18,7 +18,7 @@ import {
 import { Replica } from "@raftkv/core/replica";
 import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
 import { PeerDiscovery } from "../../../server/membership/peer_discovery.ts";
-import { PeerConnections } from "../../../server/membership/peer_connections.ts";
+import { PeerSelector } from "../../../server/membership/peer_connections.ts";
 import { position, snapshot } from "../../support/harness/raft_messages.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -54,7 +54,7 @@ class Started implements Disposable {
   readonly introductions: PeerDiscovery;
   readonly up = new Set<string>();
   readonly #replica: Replica<unknown>;
-  readonly #connections: PeerConnections;
+  readonly #connections: PeerSelector;
   readonly #stop = new AbortController();
   readonly #clock = new ManualClock();
   #peers: readonly Peer[] = [];
@@ -80,7 +80,7 @@ class Started implements Disposable {
       close: () => Promise.resolve(),
     };
     const shared = { replica, transport, url: urlOf(id) };
-    const connections = this.#connections = new PeerConnections({
+    const connections = this.#connections = new PeerSelector({
       ...shared,
       clock: this.#clock,
       listed: [],

@@ -4,7 +4,7 @@ import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { LostLogError } from "@raftkv/server";
-import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
+import { APPLIED_RECORD_FILE_NAME } from "../../../storage/directory/applied_record.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { unlessWindows } from "../../support/windows.ts";
@@ -15,7 +15,7 @@ function namesIn(directory: string): string[] {
 
 /** Waits for the last file of a new node. A directory whose names change cannot be deleted or copied. */
 async function untilComplete(directory: string): Promise<void> {
-  await until("the applied record", () => namesIn(directory).includes(APPLIED_RECORD_NAME));
+  await until("the applied record", () => namesIn(directory).includes(APPLIED_RECORD_FILE_NAME));
 }
 
 function removeAll(directory: string, pattern: RegExp): void {

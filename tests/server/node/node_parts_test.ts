@@ -4,16 +4,16 @@ import type { Replica } from "@raftkv/core/replica";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { createStoreApi } from "../../../server/node/store_api.ts";
-import { NodeParts, NodeStateChangeDetector } from "../../../server/node/node_parts.ts";
+import { NodePartHookRunner, NodeStateChangeDetector } from "../../../server/node/node_parts.ts";
 import { startNodeWithMachine } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
 
-Deno.test("NodeParts.close stops all parts first, then closes them one at a time in order", async () => {
+Deno.test("NodePartHookRunner.close stops all parts first, then closes them one at a time in order", async () => {
   const calls: string[] = [];
   const note = (call: string) => () => void calls.push(call);
   const slow = Promise.withResolvers<void>();
-  const closing = new NodeParts([
+  const closing = new NodePartHookRunner([
     { stop: note("stop a"), close: note("close a") },
     { close: note("close b") },
     { close: () => slow.promise.then(note("close c")) },
@@ -25,10 +25,10 @@ Deno.test("NodeParts.close stops all parts first, then closes them one at a time
   assertEquals(calls, ["close c", "close d"]);
 });
 
-Deno.test("NodeParts.onCycle calls review hooks in order, at once after a change and otherwise periodically", () => {
+Deno.test("NodePartHookRunner.onCycle calls review hooks in order, at once after a change and otherwise periodically", () => {
   const calls: string[] = [];
   const note = (call: string) => () => void calls.push(call);
-  const parts = new NodeParts([
+  const parts = new NodePartHookRunner([
     { review: note("rare") },
     { onCycle: note("always") },
     { review: note("state"), readsState: true },
@@ -80,9 +80,11 @@ Deno.test("KeyFactsTracker.maybeUpdate returns true once for each change of lead
   }
 });
 
-Deno.test("NodeParts.drain calls every part, even while an earlier part still has work", () => {
+Deno.test("NodePartHookRunner.drain calls every part, even while an earlier part still has work", () => {
   let [isIdle, drains] = [false, 0];
-  const parts = new NodeParts([{ drain: () => isIdle }, {}, { drain: () => ++drains > 0 }]);
+  const parts = new NodePartHookRunner([{ drain: () => isIdle }, {}, {
+    drain: () => ++drains > 0,
+  }]);
   assertEquals([parts.drain(), drains], [false, 1]);
   isIdle = true;
   assertEquals(parts.drain(), true);

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
-import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
+import { APPLIED_RECORD_FILE_NAME } from "../../../storage/directory/applied_record.ts";
 import {
   electionTimeout,
   IDS,
@@ -62,7 +62,7 @@ Deno.test(
     await using site = new InProcessCluster(STEADY);
     await startSteady(site);
     await writeAndStop(site);
-    await Deno.remove(`${site.path("n1")}/${APPLIED_RECORD_NAME}`);
+    await Deno.remove(`${site.path("n1")}/${APPLIED_RECORD_FILE_NAME}`);
     await site.startMember("n1");
     const stale = "consistency=stale";
     for (const path of [`/v1/kv/a?${stale}`, `/v1/leases?${stale}`, "/v1/watch?key=a&revision=1"]) {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { waitForNewLeader } from "../../../server/node/wait_for_leader.ts";
+import { waitUntilNoLongerFollowed } from "../../../server/node/wait_for_leader.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const ROUND_MS = 1;
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 1_000;
 async function wait(knownAtMs: number): Promise<{ requests: number; endMs: number }> {
   let nowMs = 0;
   let requests = 0;
-  await waitForNewLeader({
+  await waitUntilNoLongerFollowed({
     isStillFollowed: (timeoutMs) => {
       requests++;
       assertEquals(timeoutMs, TIMEOUT_MS - nowMs);
@@ -31,13 +31,13 @@ async function wait(knownAtMs: number): Promise<{ requests: number; endMs: numbe
 }
 
 // [T-4]
-Deno.test("waitForNewLeader polls the members at once, and again after a pause if one still follows the old leader", async () => {
+Deno.test("waitUntilNoLongerFollowed polls the members at once, and again after a pause if one still follows the old leader", async () => {
   assertEquals(await wait(0), { requests: 1, endMs: ROUND_MS });
   assertEquals(await wait(PAUSE_MS), { requests: 2, endMs: PAUSE_MS + 2 * ROUND_MS });
 });
 
 // [T-4]
-Deno.test("waitForNewLeader polls until its deadline if a member never learns of the new leader", async () => {
+Deno.test("waitUntilNoLongerFollowed polls until its deadline if a member never learns of the new leader", async () => {
   const { requests, endMs } = await wait(Infinity);
   assertEquals(endMs, TIMEOUT_MS);
   assertEquals(requests, Math.ceil(TIMEOUT_MS / (PAUSE_MS + ROUND_MS)));

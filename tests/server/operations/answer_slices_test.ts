@@ -7,7 +7,7 @@ import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/k
 import { keyResponseJson, listJson } from "../../../server/json/kv_json.ts";
 import {
   type ChunkedText,
-  runFirstTextStep,
+  finishTextIfOneStep,
   type TextSteps,
 } from "../../../server/json/chunked_text.ts";
 import { deleteRangeResponseJson, txnJson } from "../../../server/json/txn_json.ts";
@@ -92,7 +92,7 @@ Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk bound
       9,
     );
     let pieces = 0;
-    for (; typeof json !== "string"; pieces++) json = runFirstTextStep(json);
+    for (; typeof json !== "string"; pieces++) json = finishTextIfOneStep(json);
     assert(pieces >= 5 && JSON.parse(json).value === text);
   }
 });
@@ -100,9 +100,9 @@ Deno.test("a long string is JSON-escaped in chunks, correctly at any chunk bound
 Deno.test("startText returns a small response synchronously and a large one in chunks", () => {
   const isThere = (text: ChunkedText) => typeof text === "string";
   const page = { cursor: null, revision: 9 };
-  assertEquals(isThere(runFirstTextStep(listJson(new Pen().records(100, 1_000), page))), true);
+  assertEquals(isThere(finishTextIfOneStep(listJson(new Pen().records(100, 1_000), page))), true);
   assertEquals(
-    isThere(runFirstTextStep(listJson(new Pen().records(1, LIMITS.valueBytesMax), page))),
+    isThere(finishTextIfOneStep(listJson(new Pen().records(1, LIMITS.valueBytesMax), page))),
     false,
   );
 });

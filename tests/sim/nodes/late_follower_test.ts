@@ -2,7 +2,7 @@
 
 import { assertEquals, assertInstanceOf, assertLess, assertStringIncludes } from "@std/assert";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
-import { orFailure } from "../../../sim/nodes/operator/operator.ts";
+import { resultOrFailure } from "../../../sim/nodes/operator/operator.ts";
 import type { PartitionPredicate } from "../../../sim/nodes/world/network.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -20,7 +20,7 @@ Deno.test(
       for (const [method, bodyOf] of Object.entries(reads)) {
         const readAt = (revision: number) => {
           const body = bodyOf({ key: btoa("k"), revision, serializable: true });
-          return orFailure(operator.curl(follower).request("POST", `/v3/kv/${method}`, body));
+          return resultOrFailure(operator.curl(follower).request("POST", `/v3/kv/${method}`, body));
         };
         const cut: PartitionPredicate = (from, to) =>
           from === leader!.address && to === follower.address;

@@ -2,9 +2,9 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { VirtualLoad } from "../../../sim/nodes/clients/load.ts";
-import { READ_PATHS } from "../../../sim/nodes/clients/node_reads.ts";
+import { READ_PROTOCOLS_AND_TRANSPORTS } from "../../../sim/nodes/clients/node_reads.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
-import { orFailure } from "../../../sim/nodes/operator/operator.ts";
+import { resultOrFailure } from "../../../sim/nodes/operator/operator.ts";
 import { UNAVAILABLE_ERROR_CODES } from "../../../sim/nodes/workloads/checkers/failures.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withThreeNodes } from "./three_nodes.ts";
@@ -25,14 +25,14 @@ for (const role of ["follower", "leader"]) {
         const writers = (["native", "denoKv"] as const).map((protocol) =>
           load.createUser({ ...options, protocol, endpoints: others.map(({ url }) => url) })
         );
-        const readers = READ_PATHS.map((path) =>
+        const readers = READ_PROTOCOLS_AND_TRANSPORTS.map((path) =>
           load.createUser({ ...options, ...path, endpoints: [alone.url] })
         );
         const write = (value: number) =>
           Promise.all(writers.map(({ client }) => client.put(KEY, value)));
         const assertAllRead = async (expected: number | "unavailable") => {
           const seen = await Promise.all(readers.map(async ({ name, client }) => {
-            const found = await orFailure(client.get(KEY));
+            const found = await resultOrFailure(client.get(KEY));
             if (!(found instanceof Failure)) return [name, found?.value];
             return [name, UNAVAILABLE_ERROR_CODES.has(found.code) ? "unavailable" : found.code];
           }));

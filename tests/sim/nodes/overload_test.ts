@@ -3,7 +3,7 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
-import { checkFlood } from "../../../sim/nodes/liveness/flood.ts";
+import { floodAndCheckStability } from "../../../sim/nodes/liveness/flood.ts";
 import { slow } from "../../support/needs.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
@@ -14,7 +14,7 @@ Deno.test(
   slow,
   () =>
     withThreeNodes(async (_, { operator }) => {
-      const outcomes = await checkFlood(operator);
+      const outcomes = await floodAndCheckStability(operator);
       assertGreater(outcomes.applied, 0);
     }, USUAL_SIZES),
 );

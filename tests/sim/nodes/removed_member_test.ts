@@ -4,7 +4,7 @@ import { assert } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { TIME_TO_SERVE_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
-import { remove, shutDown } from "../../../sim/nodes/operator/repair.ts";
+import { remove, stopAndDisableNode } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -25,7 +25,7 @@ Deno.test(
         const clone = site.addMachine();
         clone.flags = original.flags;
         clone.mount(original.copyVolume());
-        await shutDown(job, removed);
+        await stopAndDisableNode(job, removed);
         await remove(job, removed.nodeId!);
         site.store.isBreached = true;
         removed.expectedErrors = ["NotAMemberError"];

@@ -6,7 +6,7 @@ import { connect, type ConnectedClient } from "@raftkv/client";
 import { configurationOf } from "@raftkv/core/raft";
 import { ServiceFleet } from "../../../sim/nodes/clients/fleet.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
-import { saveBackup } from "../../../sim/nodes/operator/maintenance.ts";
+import { downloadAndCheckBackup } from "../../../sim/nodes/operator/maintenance.ts";
 import type { ProcedureRun } from "../../../sim/nodes/operator/operator.ts";
 import { restoreAll } from "../../../sim/nodes/operator/restore.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
@@ -57,7 +57,7 @@ for (const { event, versionMax, cluster, follows } of CASES) {
     () =>
       withThreeNodes(async (site, storm) => {
         const lost = site.store;
-        const backup = await storm.finish("backup", saveBackup);
+        const backup = await storm.finish("backup", downloadAndCheckBackup);
         await putOften(clientOf(site, "first writer"), "app/old", 5);
         const mirrors = [
           await clientOf(site, "first reader", "HTTP").mirror("app/"),

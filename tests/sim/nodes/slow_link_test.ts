@@ -5,7 +5,7 @@ import { Operator } from "../../../sim/nodes/operator/operator.ts";
 import {
   type CatchUpScenario,
   catchUpSlowly,
-  TEXT_BYTES_MAX,
+  VALUE_TEXT_BYTES_MAX,
 } from "../../../sim/nodes/operator/slow_catch_up.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
@@ -25,7 +25,7 @@ async function catchUp(
     versionMax: null,
     hasBackups: false,
   });
-  const backlog = { ...way, count: COUNT, textBytes: TEXT_BYTES_MAX };
+  const backlog = { ...way, count: COUNT, textBytes: VALUE_TEXT_BYTES_MAX };
   let sentBytes = 0;
   await world.run(async () => {
     for (const machine of site.members) machine.start();
@@ -33,7 +33,7 @@ async function catchUp(
     sentBytes = await new Operator(site).carryOut("test", (job) => catchUpSlowly(job, backlog));
   });
   assertEquals(world.violation, null);
-  assertAlmostEquals(sentBytes / TEXT_BYTES_MAX, COUNT + 0.5, 0.5, "Each value is sent once");
+  assertAlmostEquals(sentBytes / VALUE_TEXT_BYTES_MAX, COUNT + 0.5, 0.5, "Each value is sent once");
   assertEquals([...site.members].some(({ run }) => run!.installs > 0), way.form === "snapshot");
 }
 

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
-import { type Operator, orFailure } from "../../../sim/nodes/operator/operator.ts";
+import { type Operator, resultOrFailure } from "../../../sim/nodes/operator/operator.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withThreeNodes } from "./three_nodes.ts";
@@ -81,7 +81,7 @@ async function hold(
   world.spawn(async () => {
     for (;;) {
       const sentMs = world.nowMs;
-      const result = await orFailure(curl.request("POST", `/v1/leases/${lease}/keepalive`));
+      const result = await resultOrFailure(curl.request("POST", `/v1/leases/${lease}/keepalive`));
       if (result instanceof Failure) lost.add(ttl);
       const spentMs = after === "request" ? world.nowMs - sentMs : 0;
       await world.sleep(Math.max(0, ttl * 333 - spentMs));

@@ -1,7 +1,7 @@
 // A cluster of real nodes in virtual time, without random faults.
 
 import { assertEquals } from "@std/assert";
-import { inProcessTransport } from "../../../server/embed/in_process_transport.ts";
+import { inProcessClientOptions } from "../../../server/embed/in_process_transport.ts";
 import { FlagRewriter } from "../../../server/embed/wording.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
@@ -52,6 +52,6 @@ export function embeddedOptionsOf(
 ): ReturnType<typeof connectOptionsOf> {
   const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
   const options = connectOptionsOf(program);
-  const transport = inProcessTransport(run!.node!, new FlagRewriter(new Map()), options.timers);
+  const transport = inProcessClientOptions(run!.node!, new FlagRewriter(new Map()), options.timers);
   return { ...options, discover: false, ...transport };
 }

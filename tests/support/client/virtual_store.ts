@@ -3,7 +3,7 @@
 import { assert } from "@std/assert";
 import { connect, type ConnectedClient, type ConnectOptions } from "@raftkv/client";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
-import { saveBackup } from "../../../sim/nodes/operator/maintenance.ts";
+import { downloadAndCheckBackup } from "../../../sim/nodes/operator/maintenance.ts";
 import type { Backup } from "../../../sim/nodes/operator/operator.ts";
 import { restoreAll } from "../../../sim/nodes/operator/restore.ts";
 import type { Plan } from "../../../sim/nodes/plan.ts";
@@ -121,7 +121,7 @@ export class VirtualStore {
 
   /** Saves a backup. */
   backUp(): Promise<Backup> {
-    return this.#storm.finish("backup", saveBackup);
+    return this.#storm.finish("backup", downloadAndCheckBackup);
   }
 
   /** Replaces the store by a backup. */

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sign } from "node:crypto";
-import { encodeTagged, sequence, utf8 } from "../../../cli/commands/certs/der.ts";
+import { encodeSequence, encodeTagged, encodeUtf8 } from "../../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
 import { decodePem, parseCertificate } from "../../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../../transport/tls/der.ts";
@@ -31,8 +31,8 @@ function partsOf(der: Uint8Array): Uint8Array[] {
 /** Returns a certificate with other fields, signed with a key. */
 function edited(der: Uint8Array, edit: (fields: Uint8Array[]) => Uint8Array[], key = ca.key) {
   const [signed, algorithm] = partsOf(der);
-  const content = sequence(...edit(partsOf(signed!)));
-  return sequence(content, algorithm!, encodeTagged(0x03, [0], sign("sha256", content, key)));
+  const content = encodeSequence(...edit(partsOf(signed!)));
+  return encodeSequence(content, algorithm!, encodeTagged(0x03, [0], sign("sha256", content, key)));
 }
 
 const [SERIAL, ISSUER, SUBJECT, EXTENSIONS] = [1, 3, 5, 7];
@@ -65,7 +65,7 @@ Deno.test(
     const trust = new CertificateVerifier(cert);
     reasonOf(trust, [root]);
     assertEquals(trust.counts.decisions, 0);
-    for (let at = 0; at <= CACHED_DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
+    for (let at = 0; at <= CACHED_DECISIONS_MAX; at++) reasonOf(trust, [leaf, encodeUtf8(`${at}`)]);
     assertEquals(trust.counts.decisions, CACHED_DECISIONS_MAX);
   },
 );
@@ -95,15 +95,15 @@ Deno.test("a validly signed certificate is rejected if its DER is non-canonical 
   const [signed, algorithm, signature] = partsOf(leaf) as [Uint8Array, Uint8Array, Uint8Array];
   const variants = {
     "a length with a leading zero": Uint8Array.of(0x30, 0x83, 0, ...leaf.subarray(2)),
-    "a short length in the long form": sequence(
+    "a short length in the long form": encodeSequence(
       ...[signed, algorithm, [0x03, 0x81], signature.subarray(1)],
     ),
     "an open length": Uint8Array.of(0x30, 0x80, ...leaf.subarray(4), 0, 0),
     "a byte after the end": Uint8Array.of(...leaf, 0),
-    "a further field": sequence(signed, algorithm, signature, [5, 0]),
-    "unused bits": sequence(signed, algorithm, signature.with(2, 1)),
-    "another form of the algorithm": sequence(
-      ...[signed, sequence(algorithm.subarray(2), [5, 0]), signature],
+    "a further field": encodeSequence(signed, algorithm, signature, [5, 0]),
+    "unused bits": encodeSequence(signed, algorithm, signature.with(2, 1)),
+    "another form of the algorithm": encodeSequence(
+      ...[signed, encodeSequence(algorithm.subarray(2), [5, 0]), signature],
     ),
     "a padded version": edited(
       leaf,
@@ -121,8 +121,11 @@ Deno.test("a validly signed certificate is rejected if its DER is non-canonical 
 Deno.test("a certificate chain with very many candidate paths is rejected after a bounded number of signature checks", () => {
   const stranger = createAuthority().key;
   const nameOf = (level: number) =>
-    level === 0 ? partsOf(partsOf(root)[0]!)[SUBJECT]! : sequence(
-      encodeTagged(0x31, sequence([6, 3, 0x55, 4, 3], encodeTagged(0x0c, utf8(`${level}`)))),
+    level === 0 ? partsOf(partsOf(root)[0]!)[SUBJECT]! : encodeSequence(
+      encodeTagged(
+        0x31,
+        encodeSequence([6, 3, 0x55, 4, 3], encodeTagged(0x0c, encodeUtf8(`${level}`))),
+      ),
     );
   const forge = (serial: number, subject: number, issuer: number) =>
     edited(root, (all) =>
@@ -143,8 +146,8 @@ Deno.test("a certificate chain with very many candidate paths is rejected after 
 });
 
 Deno.test("with an expired and a valid certificate for the same CA, the valid one is used, in either order", () => {
-  const past = sequence(
-    ...["200101000000Z", "210101000000Z"].map((it) => encodeTagged(0x17, utf8(it))),
+  const past = encodeSequence(
+    ...["200101000000Z", "210101000000Z"].map((it) => encodeTagged(0x17, encodeUtf8(it))),
   );
   const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
     parseCertificate(der)!

@@ -2,14 +2,17 @@
 
 import { assertEquals } from "@std/assert";
 import type { EventJson } from "@raftkv/core/api";
-import { describePreviousLeader, withoutTentative } from "../../../web/dashboard/cluster/events.ts";
+import {
+  describePreviousLeader,
+  withoutTentativePeerDowns,
+} from "../../../web/dashboard/cluster/events.ts";
 
 const FAILURE = { kind: "peer_down", timeMs: 1, peer: "n2", reason: "Refused" } as const;
 const TENTATIVE = { ...FAILURE, isTentative: true };
 
 Deno.test("the dashboard shows a failed attempt only once it has lasted", () => {
   const started = { kind: "started", timeMs: 0 } as const;
-  assertEquals(withoutTentative([started, TENTATIVE, FAILURE]), [started, FAILURE]);
+  assertEquals(withoutTentativePeerDowns([started, TENTATIVE, FAILURE]), [started, FAILURE]);
 });
 
 Deno.test("the dashboard does not take a tentative failure for the end of a leader", () => {

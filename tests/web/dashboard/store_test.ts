@@ -11,7 +11,7 @@ import {
   parseDraft,
   valueFields,
 } from "../../../web/dashboard/keys/value.ts";
-import { convert } from "../../../web/dashboard/keys/conversion.ts";
+import { convertDraftToForm } from "../../../web/dashboard/keys/conversion.ts";
 import { displayNameInFolder } from "../../../web/dashboard/keys/names.ts";
 import { locksAndElectionsOf } from "../../../web/dashboard/leases/queues.ts";
 import { permittedPrefixesWithin } from "../../../web/dashboard/permissions.ts";
@@ -66,7 +66,10 @@ Deno.test("convert shows a stored value as text, JSON or hex bytes, and rejects 
   ];
   for (const [from, text, to, shown] of table) {
     const value = stored(from)(text);
-    assertEquals(convert({ draft: draftOf(value, "a"), stored: value }, to)?.text, shown);
+    assertEquals(
+      convertDraftToForm({ draft: draftOf(value, "a"), stored: value }, to)?.text,
+      shown,
+    );
   }
 });
 
@@ -80,7 +83,7 @@ Deno.test("switching a new draft's format keeps typed JSON or hex as typed, and 
     ["bytes", "ff", "text", undefined],
   ];
   for (const [form, text, to, shown] of table) {
-    assertEquals(convert({ draft: { text, form }, stored: null }, to)?.text, shown);
+    assertEquals(convertDraftToForm({ draft: { text, form }, stored: null }, to)?.text, shown);
   }
 });
 

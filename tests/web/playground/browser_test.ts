@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertNotEquals, assertNotMatch } from "@std/assert";
 import { KV, planOf, runSeed } from "@raftkv/sim";
-import { openLink } from "../../../web/playground/play/link.ts";
+import { simulateLinkedRun } from "../../../web/playground/play/link.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
 import { serveFolder, writeFolder } from "../../../tools/page/static_folder.ts";
 import { failureLines } from "../../../tools/sim/text.ts";
@@ -60,7 +60,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     const [, digest] = await page.shows("#position", /digest (\S+)/);
     await page.waitFor(`location.hash.endsWith("${digest}")`);
     const link = await page.evaluate<string>("location.href");
-    assertEquals((await openLink(new URL(link).hash)).player.frame.digest, digest);
+    assertEquals((await simulateLinkedRun(new URL(link).hash)).player.frame.digest, digest);
     await page.emulate({ width: 390, colorScheme: "dark", isMotionReduced: true });
     await page.goto(link.replace("/playground#", "/playground/#"));
     await page.shows("#position", new RegExp(`digest ${digest}`));

@@ -2,22 +2,22 @@
 
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { ALL_PARTS } from "../../../web/playground/parts.ts";
-import { linkTo, openLink, type Session } from "../../../web/playground/play/link.ts";
+import { linkTo, type Session, simulateLinkedRun } from "../../../web/playground/play/link.ts";
 import { progressOf, visiblePartsOf } from "../../../web/playground/play/progress.ts";
 import type { NodeView } from "../../../web/playground/record/frame.ts";
 import { BASICS } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import {
+  activeRequest,
   messageCaption,
   nodeCaptions,
   requestCaptions,
-  requestSince,
 } from "../../../web/playground/view/captions.ts";
 import { assertAgrees, assertExplained, type Picture, PLAIN_LESSONS, textsOf } from "./claims.ts";
 
 function pictureOf(session: Session): Picture {
   const { frame } = session.player;
-  const request = requestSince(frame, progressOf(session).start);
+  const request = activeRequest(frame, progressOf(session).start);
   return {
     nodes: frame.nodes.map((node) => ({
       id: node.id,
@@ -29,7 +29,7 @@ function pictureOf(session: Session): Picture {
 
 for (const name of PLAIN_LESSONS) {
   Deno.test(`the text of each step of the lesson ${name} matches the diagram at the end of the step`, async () => {
-    const session = await openLink(`#lesson=${name}`);
+    const session = await simulateLinkedRun(`#lesson=${name}`);
     const ends = [0, ...session.player.recording.stepEnds];
     for (const [at, text] of textsOf(LESSONS.get(name)!).entries()) {
       session.player.seek(ends[at]!);
@@ -40,7 +40,7 @@ for (const name of PLAIN_LESSONS) {
   });
 
   Deno.test(`the text of each step of the lesson ${name} matches the diagram at every event during the step`, async () => {
-    const session = await openLink(`#lesson=${name}`);
+    const session = await simulateLinkedRun(`#lesson=${name}`);
     for (let index = 1; index <= session.player.recording.stepEnds.at(-1)!; index++) {
       session.player.seek(index);
       assertAgrees(session.story.steps[progressOf(session).at]!.text, pictureOf(session));
@@ -49,14 +49,14 @@ for (const name of PLAIN_LESSONS) {
 }
 
 Deno.test("assertAgrees throws for lesson text that contradicts the diagram or cannot be checked", async () => {
-  const picture = pictureOf(await openLink("#lesson=basics"));
+  const picture = pictureOf(await simulateLinkedRun("#lesson=basics"));
   for (const text of ["n1 has x=2.", "n1 is down.", "The client waits.", "n1 stores x=1."]) {
     assertThrows(() => assertAgrees(text, picture));
   }
 });
 
 Deno.test("the first lesson's diagram never shows a word that its text has not introduced", async () => {
-  const session = await openLink("#lesson=basics");
+  const session = await simulateLinkedRun("#lesson=basics");
   const { player } = session;
   for (let index = 0; index <= player.recording.stepEnds.at(-1)!; index++) {
     player.seek(index);
@@ -80,7 +80,7 @@ Deno.test("the first lesson introduces its concepts in order, and avoids terms f
 });
 
 Deno.test("diagram elements appear when their lesson step starts playing, and disappear on rewind", async () => {
-  const session = await openLink("#lesson=log");
+  const session = await simulateLinkedRun("#lesson=log");
   assertEquals(visiblePartsOf(session).has("log"), false);
   session.player.play();
   assertEquals(visiblePartsOf(session).has("log"), true);
@@ -90,26 +90,26 @@ Deno.test("diagram elements appear when their lesson step starts playing, and di
 
 Deno.test("the sandbox, a bug demo and a lesson with user actions show all diagram elements", async () => {
   for (const link of ["", "#bug=early-ack&fixed", "#lesson=basics&do=0+0+kill+n1"]) {
-    assertEquals(visiblePartsOf(await openLink(link)), ALL_PARTS);
+    assertEquals(visiblePartsOf(await simulateLinkedRun(link)), ALL_PARTS);
   }
 });
 
 Deno.test("old #lesson=copies links open the first lesson, or replay to the event that they name", async () => {
-  assertEquals((await openLink("#lesson=copies")).story, BASICS);
-  const { story, player } = await openLink("#lesson=copies&at=17");
+  assertEquals((await simulateLinkedRun("#lesson=copies")).story, BASICS);
+  const { story, player } = await simulateLinkedRun("#lesson=copies&at=17");
   assertEquals(player.index, 17);
   // These actions make the run that such a link names.
   assertEquals(
     story.steps.flatMap(({ script }) => script.filter((line) => typeof line === "string")),
     ["write n1", "kill n1", "kill n3", "write n2", "restart n1", "restart n3"],
   );
-  const session = await openLink("#lesson=copies&do=17+0+kill+n3");
+  const session = await simulateLinkedRun("#lesson=copies&do=17+0+kill+n3");
   assertEquals(session.player.frame.cause, "n3 is killed. Only its disk remains.");
-  assertEquals((await openLink(linkTo(session))).player.frame, session.player.frame);
+  assertEquals((await simulateLinkedRun(linkTo(session))).player.frame, session.player.frame);
 });
 
 Deno.test("the split-brain lesson acknowledges x=2 only in its last step, as a new entry after x=3", async () => {
-  const { story, player: { recording: { frames, stepEnds } } } = await openLink(
+  const { story, player: { recording: { frames, stepEnds } } } = await simulateLinkedRun(
     "#lesson=split-brain",
   );
   const [split, healed, end] = stepEnds.slice(-3).map((index) => frames[index]!);

@@ -1,12 +1,12 @@
 // Playback, branches and links of the playground.
 
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
-import { linkTo, openLink } from "../../../web/playground/play/link.ts";
+import { linkTo, simulateLinkedRun } from "../../../web/playground/play/link.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test("an action after rewinding starts a new timeline branch and keeps the original", async () => {
-  const { player } = await openLink("");
+  const { player } = await simulateLinkedRun("");
   player.act("write n1");
   player.seek(60);
   const first = player.recording.frames.slice(0, 61);
@@ -22,23 +22,23 @@ Deno.test("an action after rewinding starts a new timeline branch and keeps the 
 
 Deno.test("a shared link replays the user's actions to the same state, also inside a lesson", async () => {
   for (const start of ["#nodes=3", "#lesson=split-brain"]) {
-    const session = await openLink(start);
+    const session = await simulateLinkedRun(start);
     session.player.play();
     for (const action of ["write n2", "kill n1", "link n2 n3 slow", "restart n1", "add n2"]) {
       session.player.advance(777);
       session.player.act(action);
     }
     session.player.advance(5_000);
-    const replayed = await openLink(linkTo(session));
+    const replayed = await simulateLinkedRun(linkTo(session));
     assertEquals([replayed.player.frame, replayed.hasDiverged], [session.player.frame, false]);
-    assert((await openLink(`${linkTo(session)}0`)).hasDiverged);
+    assert((await simulateLinkedRun(`${linkTo(session)}0`)).hasDiverged);
   }
 });
 
 Deno.test("playback follows the speed, and stops at the end of a step", async () => {
   const [{ player: slow }, { player: fast }] = [
-    await openLink("#lesson=write"),
-    await openLink("#lesson=write"),
+    await simulateLinkedRun("#lesson=write"),
+    await simulateLinkedRun("#lesson=write"),
   ];
   fast.speed = 4;
   for (const player of [slow, fast]) player.play();
@@ -52,7 +52,7 @@ Deno.test("playback follows the speed, and stops at the end of a step", async ()
 
 Deno.test("no step of a lesson animates for more than ten seconds", heavy, async () => {
   for (const name of LESSONS.keys()) {
-    const { player } = await openLink(`#lesson=${name}`);
+    const { player } = await simulateLinkedRun(`#lesson=${name}`);
     for (const end of player.recording.stepEnds) {
       player.play();
       player.advance(10_001);
@@ -85,6 +85,6 @@ Deno.test("a malformed link is refused with its reason", async () => {
     [`from={"nodes":[${node}]}&stop=b`]: 'no node "b"',
   };
   for (const [link, reason] of Object.entries(reasons)) {
-    await assertRejects(() => openLink(link), RangeError, reason);
+    await assertRejects(() => simulateLinkedRun(link), RangeError, reason);
   }
 });

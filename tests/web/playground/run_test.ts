@@ -8,12 +8,12 @@ import { Run } from "../../../web/playground/run/run.ts";
 import type { Script } from "../../../web/playground/run/scenario.ts";
 import {
   clusterWithLeader,
-  converged,
-  hasOnDisk,
-  hasRole,
-  lastRequestEnded,
-  requestHasOutcome,
+  untilLastRequestEnded,
+  untilNodeHasRole,
   untilNodeMatches,
+  untilRequestHasOutcome,
+  untilRunningMembersApplied,
+  untilWriteOnDisk,
 } from "../../../web/playground/scenarios/conditions.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { nodeStopScenario } from "../../../web/playground/scenarios/what_if.ts";
@@ -61,38 +61,49 @@ const EFFECTS: Readonly<Record<string, Script>> = {
       "kill n2",
       untilNodeMatches("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
     ],
-  "a command whose result is null is acknowledged": ["write n2", requestHasOutcome("write", 2)],
+  "a command whose result is null is acknowledged": [
+    "write n2",
+    untilRequestHasOutcome("write", 2),
+  ],
   "killing the leader loses its unsynced entry, and the client's outcome is unknown": [
     ...["write n1", "kill n1", "restart n1"],
     untilNodeMatches("n1", ({ lastIndex }) => lastIndex === 3),
-    requestHasOutcome("write", 2, { outcome: "unknown" }),
+    untilRequestHasOutcome("write", 2, { outcome: "unknown" }),
   ],
   "a link that is cut one way carries entries and no acknowledgements": [
     ...[
       "link n2 n1 cut",
       "link n3 n1 cut",
       "write n1",
-      hasOnDisk("n2", 2),
-      hasRole("n1", "follower"),
+      untilWriteOnDisk("n2", 2),
+      untilNodeHasRole("n1", "follower"),
     ],
-    ...["link n2 n1 open", requestHasOutcome("write", 2)],
+    ...["link n2 n1 open", untilRequestHasOutcome("write", 2)],
   ],
   "a slow link delays one follower but not the client's response": [
-    ...["link n1 n3 slow", "write n1", lastRequestEnded],
-    ...[untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 3), converged],
+    ...["link n1 n3 slow", "write n1", untilLastRequestEnded],
+    ...[untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 3), untilRunningMembersApplied],
   ],
-  "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", hasRole("n1", "follower")],
+  "a leader whose disk hangs steps down": [
+    "disk n1 hung",
+    "write n1",
+    untilNodeHasRole("n1", "follower"),
+  ],
   "a leader whose disk is full hands over leadership": [
     "disk n1 full",
-    hasRole("n1", "follower"),
-    converged,
+    untilNodeHasRole("n1", "follower"),
+    untilRunningMembersApplied,
   ],
   "a frozen leader is replaced": [
-    ...["pause n1", untilNodeMatches("n2", ({ term }) => term === 2), hasRole("n1", "leader")],
-    ...["resume n1", hasRole("n1", "follower")],
+    ...[
+      "pause n1",
+      untilNodeMatches("n2", ({ term }) => term === 2),
+      untilNodeHasRole("n1", "leader"),
+    ],
+    ...["resume n1", untilNodeHasRole("n1", "follower")],
   ],
   "a slow leader clock and a fast follower clock make the follower start a pre-vote": [
-    ...["clock n1 0.25", "clock n2 4", hasRole("n2", "pre_candidate")],
+    ...["clock n1 0.25", "clock n2 4", untilNodeHasRole("n2", "pre_candidate")],
   ],
 };
 
@@ -114,9 +125,9 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
     runOf([
       "write n1",
       `drop ${id}`,
-      lastRequestEnded,
+      untilLastRequestEnded,
       untilNodeMatches("n3", ({ lastIndex }) => lastIndex === 3),
-      converged,
+      untilRunningMembersApplied,
     ]),
   );
 });

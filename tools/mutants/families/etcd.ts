@@ -75,8 +75,8 @@ export const ETCD: readonly Mutant[] = [
     row: "own 96",
     bug: "a compaction drops the events of its revision",
     file: "core/kv/etcd/compaction.ts",
-    anchor: "compact(state, target - 1);",
-    replacement: "compact(state, target);",
+    anchor: "raiseCompactRevision(state, target - 1);",
+    replacement: "raiseCompactRevision(state, target);",
     killer: SIMULATOR,
   },
 ];

@@ -39,8 +39,8 @@ export const FLEET: readonly Mutant[] = [
     row: "own 453",
     bug: "a registration takes a key that somebody else has created",
     file: REGISTRATION,
-    anchor: "return this.#report(takenError(",
-    replacement: "this.#report(takenError(",
+    anchor: "return this.#report(\n        keyAlreadyExistsError(",
+    replacement: "this.#report(\n        keyAlreadyExistsError(",
     killer: fleetSeeds("I92"),
   },
   {

@@ -65,8 +65,8 @@ export const HARDWARE: readonly Mutant[] = [
     row: "own 327",
     bug: "a start passes over the snapshots",
     file: "storage/open_store.ts",
-    anchor: "await findSnapshots(directory, { names, meter });",
-    replacement: "await findSnapshots(directory, { names: [], meter });",
+    anchor: "await findAndVerifySnapshots(directory, { names, meter });",
+    replacement: "await findAndVerifySnapshots(directory, { names: [], meter });",
     killer: nodeSeeds(["I35", "I61"], { only: ["crash"], plan: ["3 nodes"] }),
   },
   {

@@ -156,8 +156,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 232",
     bug: "a quiet watch cannot resume after an automatic compaction",
     file: "core/kv/apply/store_commands.ts",
-    anchor: "  if (isDue) compact(state, compactRevision);",
-    replacement: "  if (isDue) compactTo(state, compactRevision);",
+    anchor: "  if (isDue) raiseCompactRevision(state, compactRevision);",
+    replacement: "  if (isDue) executeClientCompaction(state, compactRevision);",
     killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
   },
   {

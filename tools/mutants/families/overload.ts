@@ -176,7 +176,8 @@ export const OVERLOAD: readonly Mutant[] = [
     replacement: "return true;",
     also: [{
       file: "server/flow/admission.ts",
-      anchor: "&& this.#pollCost < POLL_COST && cost <= SLICE_COST",
+      anchor:
+        "&& this.#pollCost < UNQUEUED_COST_PER_POLL_MAX &&\n      cost <= ADMITTED_COST_PER_SLICE_MAX",
       replacement: "",
     }],
     killer: livenessSeeds(["I90"], { only: ["overload"] }),

@@ -26,7 +26,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corrupt_range_test.ts",
-      name: "corruptEntriesIn returns null when the term changes somewhere",
+      name: "deduceEntriesLostInGap returns null when the term changes somewhere",
     },
   },
   {
@@ -38,7 +38,7 @@ export const REPAIR: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: "storage/corrupt_range_test.ts",
-      name: "corruptEntriesIn identifies one corrupt entry at a term change",
+      name: "deduceEntriesLostInGap identifies one corrupt entry at a term change",
     },
   },
   {

@@ -43,8 +43,8 @@ export const TIME: readonly Mutant[] = [
     row: "own 72",
     bug: "the keys of one write expire one by one",
     file: "core/kv/apply/lease_commands.ts",
-    anchor: "endLeases(state, passed)",
-    replacement: "endLeases(state, passed.slice(0, 1))",
+    anchor: "deleteLeasesAndTheirKeys(state, passed)",
+    replacement: "deleteLeasesAndTheirKeys(state, passed.slice(0, 1))",
     killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I52", "I28"] },
   },
   {

@@ -15,7 +15,7 @@ import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
 
 /** The built-in role. It has all rights, and cannot be changed. */
 const ROOT = "root";
-const EMPTY: RoleJson = { name: "", read: [], write: [], rights: [] };
+const BLANK_NEW_ROLE: RoleJson = { name: "", read: [], write: [], rights: [] };
 
 /** Lists the roles. */
 export function RolesCard(
@@ -28,7 +28,7 @@ export function RolesCard(
     <Card
       id="roles"
       title="Roles"
-      controls={<button type="button" onClick={() => setToEdit(EMPTY)}>New role</button>}
+      controls={<button type="button" onClick={() => setToEdit(BLANK_NEW_ROLE)}>New role</button>}
     >
       <table class="records">
         <thead>
@@ -102,7 +102,7 @@ function RoleEditor({ role, roles, onClose }: {
 
   async function save(_: string, fields: FormFields): Promise<undefined> {
     const { name = role.name, namespace = "", read = "", write = "" } = fields;
-    if (role === EMPTY && roles.some((each) => each.name === name)) {
+    if (role === BLANK_NEW_ROLE && roles.some((each) => each.name === name)) {
       throw new Error(`Nothing was changed: The role ${name} exists already`);
     }
     const added = namespace.trim() === "" ? [] : prefixesOfNamespace(namespace.trim());
@@ -113,12 +113,12 @@ function RoleEditor({ role, roles, onClose }: {
 
   return (
     <Dialog
-      title={role === EMPTY ? "New role" : `Edit the role ${role.name}`}
+      title={role === BLANK_NEW_ROLE ? "New role" : `Edit the role ${role.name}`}
       verb="Save"
       change={save}
       onClose={onClose}
     >
-      {role === EMPTY && (
+      {role === BLANK_NEW_ROLE && (
         <label>
           Name <input name="name" required />
         </label>

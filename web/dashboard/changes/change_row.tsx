@@ -16,15 +16,17 @@ export interface ChangeProps {
   readonly to: number;
 }
 
-const TAGS = {
+const TAG_TEXT_AND_LEVEL_BY_KIND = {
   create: ["created", "good"],
   update: ["changed", "warning"],
   delete: ["deleted", "bad"],
 } as const;
 
 /** Shows a coloured tag: "created", "changed" or "deleted". */
-export function ChangeTag({ kind }: { readonly kind: keyof typeof TAGS }): JSX.Element {
-  const [word, level] = TAGS[kind];
+export function ChangeTag(
+  { kind }: { readonly kind: keyof typeof TAG_TEXT_AND_LEVEL_BY_KIND },
+): JSX.Element {
+  const [word, level] = TAG_TEXT_AND_LEVEL_BY_KIND[kind];
   return <span class={`tag ${level}`}>{word}</span>;
 }
 

@@ -17,7 +17,7 @@ export function ChangesPage(): JSX.Element {
   const { route: { key, from } } = useSession();
   return (
     <>
-      <Toolbar />
+      <PrefixAndRangeForm />
       <div class="columns">
         <Card id="revisions" title={key === undefined ? "Latest changes" : "History of this key"}>
           {key === undefined
@@ -42,7 +42,7 @@ export function ChangesPage(): JSX.Element {
  * The form for a prefix and two points in the history. The revision list then starts at the later
  * one.
  */
-function Toolbar(): JSX.Element {
+function PrefixAndRangeForm(): JSX.Element {
   const { route } = useSession();
   const { prefix = "", key, from, revision } = route;
   const shown = nameOfPrefix(prefix);

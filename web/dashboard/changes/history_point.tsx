@@ -13,9 +13,9 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   "hours ago": 3_600_000,
   "days ago": 86_400_000,
 };
-const DATE = "date and time";
-const REVISION = "revision";
-const NOW = "now";
+const DATE_OPTION_LABEL = "date and time";
+const REVISION_OPTION_LABEL = "revision";
+const NOW_OPTION_LABEL = "now";
 
 /**
  * An input for a point in the history: a time ago, a date or a revision. `revision` is its initial
@@ -29,22 +29,27 @@ export function HistoryPointField({ label, name, revision, offersNow }: {
   readonly offersNow?: boolean;
 }): JSX.Element {
   const nowMs = useSession().node.timeMs;
-  const kinds = [...offersNow ? [NOW] : [], ...Object.keys(UNIT_MS), DATE, REVISION];
+  const kinds = [
+    ...offersNow ? [NOW_OPTION_LABEL] : [],
+    ...Object.keys(UNIT_MS),
+    DATE_OPTION_LABEL,
+    REVISION_OPTION_LABEL,
+  ];
   const [{ kind, text }, setPoint] = useState({
-    kind: revision === undefined ? kinds[0]! : REVISION,
+    kind: revision === undefined ? kinds[0]! : REVISION_OPTION_LABEL,
     text: `${revision ?? ""}`,
   });
   const choose = (next: string) => {
     const isAlike = kind in UNIT_MS && next in UNIT_MS;
     setPoint({
       kind: next,
-      text: next === DATE ? formatDatetimeLocal(nowMs) : isAlike ? text : "",
+      text: next === DATE_OPTION_LABEL ? formatDatetimeLocal(nowMs) : isAlike ? text : "",
     });
   };
-  const input = kind === DATE ? { type: "datetime-local", step: 1 } as const : {
+  const input = kind === DATE_OPTION_LABEL ? { type: "datetime-local", step: 1 } as const : {
     type: "number",
-    min: kind === REVISION ? 1 : 0,
-    step: kind === REVISION ? 1 : "any",
+    min: kind === REVISION_OPTION_LABEL ? 1 : 0,
+    step: kind === REVISION_OPTION_LABEL ? 1 : "any",
   } as const;
   return (
     <div class="moment">
@@ -54,7 +59,7 @@ export function HistoryPointField({ label, name, revision, offersNow }: {
           {...input}
           name={name}
           value={text}
-          hidden={kind === NOW}
+          hidden={kind === NOW_OPTION_LABEL}
           onInput={({ currentTarget }) => setPoint({ kind, text: currentTarget.value })}
         />
       </label>
@@ -91,7 +96,7 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
   async function resolveRevision(fields: FormFields, name: string): Promise<number | undefined> {
     const [text = "", kind = ""] = [fields[name], fields[`${name} kind`]];
     if (text === "") return undefined;
-    if (kind === REVISION) return Number(text);
+    if (kind === REVISION_OPTION_LABEL) return Number(text);
     try {
       return (await readStale("revisionAt", parseTimeInput(text, kind))).revision;
     } catch (error) {
@@ -118,7 +123,7 @@ const BEFORE_HISTORY_WARNING =
   "The history does not reach back to that time: its first revision is used.";
 
 function parseTimeInput(text: string, kind: string): RequestOf<"revisionAt"> {
-  if (kind !== DATE) return { agoMs: Math.round(Number(text) * UNIT_MS[kind]!) };
+  if (kind !== DATE_OPTION_LABEL) return { agoMs: Math.round(Number(text) * UNIT_MS[kind]!) };
   // A time that is shown to the second includes the writes of that second.
   return { timeMs: Math.max(0, new Date(text).getTime() + 999) };
 }

@@ -19,7 +19,7 @@ import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
 import { IfUndoAvailable } from "./undo_offer.tsx";
 
-const LISTED_KEYS = 20;
+const LISTED_KEYS_MAX = 20;
 const TARGET_KIND_LABELS = { ago: "A time", revision: "A revision" };
 
 /** The prefix to roll back, and the range of revisions to undo. */
@@ -149,7 +149,7 @@ function SkippedKeysNotice({ keys }: { readonly keys: readonly SkippedKey[] }): 
   );
 }
 
-/** Lists the first `LISTED_KEYS` items, followed by "and N more". */
+/** Lists the first `LISTED_KEYS_MAX` items, followed by "and N more". */
 function TruncatedList<T extends { readonly key: string }>(
   { items, children }: {
     readonly items: readonly T[];
@@ -158,9 +158,9 @@ function TruncatedList<T extends { readonly key: string }>(
 ): JSX.Element {
   return (
     <ul class="sample" tabIndex={0} aria-label="Keys">
-      {items.slice(0, LISTED_KEYS).map((item) => <li key={item.key}>{children(item)}</li>)}
-      {items.length > LISTED_KEYS && (
-        <li class="quiet">and {formatInteger(items.length - LISTED_KEYS)} more</li>
+      {items.slice(0, LISTED_KEYS_MAX).map((item) => <li key={item.key}>{children(item)}</li>)}
+      {items.length > LISTED_KEYS_MAX && (
+        <li class="quiet">and {formatInteger(items.length - LISTED_KEYS_MAX)} more</li>
       )}
     </ul>
   );

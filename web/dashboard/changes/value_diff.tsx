@@ -16,7 +16,11 @@ import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
 const HUNK_TRUNCATION_LENGTH_MIN = 2_000;
-const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
+const HTML_TAG_AND_SIGN_BY_CHANGE = {
+  added: ["ins", "+"],
+  removed: ["del", "−"],
+  kept: ["span", " "],
+} as const;
 
 /**
  * Shows a line diff of two values, any change of lease, and any change of encoding unless the key
@@ -67,7 +71,7 @@ function renderDiff(
     Math.floor(SHOWN_LENGTH_MAX / parts.length),
   );
   return parts.map(({ value, added, removed }, at) => {
-    const [Tag, sign] = SIGNS[added ? "added" : removed ? "removed" : "kept"];
+    const [Tag, sign] = HTML_TAG_AND_SIGN_BY_CHANGE[added ? "added" : removed ? "removed" : "kept"];
     const lines = added || removed ? value : collapseUnchangedLines(value, contextLines);
     const text = lines.map((line) => `${sign} ${line}`).join("\n");
     return <Tag key={at}>{truncateWithEllipsis(text, lengthMax)}</Tag>;

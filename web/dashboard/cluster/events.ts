@@ -9,7 +9,7 @@ import type { Health } from "./health.ts";
  * Filters out tentative `peer_down` events. Connection attempts fail briefly at every start and join,
  * so they are worth showing only if they keep failing.
  */
-export function withoutTentative(events: readonly EventJson[]): readonly EventJson[] {
+export function withoutTentativePeerDowns(events: readonly EventJson[]): readonly EventJson[] {
   return events.filter((event) => event.kind !== "peer_down" || event.isTentative !== true);
 }
 
@@ -71,7 +71,7 @@ export function describePreviousLeader(
   const before = at < 0 ? events : events.slice(0, at);
   const former = before.findLast((event) => event.kind === "leader_elected");
   if (former?.kind !== "leader_elected") return `${self} remembers no earlier leader.`;
-  const link = withoutTentative(before)
+  const link = withoutTentativePeerDowns(before)
     .findLast((event) => "peer" in event && event.peer === former.leaderId);
   const end = link?.kind === "peer_down"
     ? "the link to it broke"

@@ -5,12 +5,12 @@ import { formatDuration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { eventIconAndText, withoutTentative } from "./events.ts";
+import { eventIconAndText, withoutTentativePeerDowns } from "./events.ts";
 
 /** Lists the events, the newest first. */
 export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
   const { events: all, timeMs } = useSession().node;
-  const events = withoutTentative(all);
+  const events = withoutTentativePeerDowns(all);
   return (
     <Card id="events" title="Recent events">
       <ol tabIndex={0} aria-label="Events, newest first">

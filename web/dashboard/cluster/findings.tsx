@@ -3,14 +3,17 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { describeOnset, type Finding, type Onset } from "@raftkv/core/api/findings";
-import { queryOf } from "../route.ts";
+import { formatQueryString } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
 import type { Cluster } from "./cluster.ts";
 import { RecoveryDialog } from "./recovery_dialog.tsx";
 
-const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
-const DATE_AND_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
+const TIME_FORMAT = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const DATE_AND_TIME_FORMAT = new Intl.DateTimeFormat("en-GB", {
+  dateStyle: "medium",
+  timeStyle: "short",
+});
 
 /** Lists the health findings. The first is shown with its remedy; the others expand to show theirs. */
 export function Findings({ findings: [first, ...others], cluster }: {
@@ -70,7 +73,7 @@ function Problem(
 function ProblemStartTime({ onset }: { readonly onset: Onset }): JSX.Element {
   const date = new Date(onset.timeMs);
   const isToday = date.toDateString() === new Date(onset.timeMs + onset.ageMs).toDateString();
-  const text = describeOnset(onset, (isToday ? TIME : DATE_AND_TIME).format(date));
+  const text = describeOnset(onset, (isToday ? TIME_FORMAT : DATE_AND_TIME_FORMAT).format(date));
   return <time dateTime={date.toISOString()} title={date.toISOString()}>{text}</time>;
 }
 
@@ -91,6 +94,8 @@ function RemedyButton({ finding: { kind, nodeId }, isMain, onRecover }: {
   }
   if ((kind !== "quota" && kind !== "disk") || read.length === 0) return null;
   return (
-    <a class={`button ${rank}`} href={`#keys${queryOf({ sort: "size" })}`}>Find the largest keys</a>
+    <a class={`button ${rank}`} href={`#keys${formatQueryString({ sort: "size" })}`}>
+      Find the largest keys
+    </a>
   );
 }

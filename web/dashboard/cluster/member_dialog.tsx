@@ -9,7 +9,7 @@ import type { Cluster, Member } from "./cluster.ts";
 import { offeredMemberChanges } from "./member_changes.ts";
 
 /** The member and the cluster state that a `MemberDialog` acts on. */
-export interface MemberSubject {
+export interface MemberDialogTarget {
   /**
    * The cluster as it was when the dialog opened. The leader rejects a change of membership if the
    * configuration has changed since.
@@ -23,7 +23,7 @@ export interface MemberSubject {
 
 /** The dialog in which the user chooses and confirms a change of membership or leadership. */
 export function MemberDialog(
-  { cluster, member, verb: first, onClose }: MemberSubject & { readonly onClose: () => void },
+  { cluster, member, verb: first, onClose }: MemberDialogTarget & { readonly onClose: () => void },
 ): JSX.Element {
   const changes = offeredMemberChanges(cluster, member);
   const [verb, setVerb] = useState(first ?? changes[0]!.verb);

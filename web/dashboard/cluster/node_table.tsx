@@ -10,9 +10,9 @@ import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { type Cluster, differenceFromLeader, type Member } from "./cluster.ts";
 import { mayChangeMembers } from "./member_changes.ts";
-import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
+import { MemberDialog, type MemberDialogTarget } from "./member_dialog.tsx";
 
-const COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit"], [
+const TERM_AND_INDEX_COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit"], [
   "appliedIndex",
   "Applied",
 ]] as const;
@@ -20,7 +20,7 @@ const COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit
 /** Shows the table of nodes, and the changes of members that the token allows. */
 export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Element {
   const { rights } = useSession().node.permissions;
-  const [subject, setSubject] = useState<MemberSubject | null>(null);
+  const [subject, setSubject] = useState<MemberDialogTarget | null>(null);
   const { members, leader } = cluster;
   const mayChange = mayChangeMembers(cluster, rights);
   return (
@@ -36,7 +36,9 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
           <tr>
             <th>Node</th>
             <th>Role</th>
-            {COLUMNS.map(([field, title]) => <th key={field} class="number">{title}</th>)}
+            {TERM_AND_INDEX_COLUMNS.map(([field, title]) => (
+              <th key={field} class="number">{title}</th>
+            ))}
             {mayChange && <th class="number">Actions</th>}
           </tr>
         </thead>
@@ -96,7 +98,7 @@ function MemberRowCells(
         </small>
         {silentSince?.isExact && <small>for {describeAge(silentSince.ageMs)}</small>}
       </td>
-      {COLUMNS.map(([field, title]) => {
+      {TERM_AND_INDEX_COLUMNS.map(([field, title]) => {
         const value = member[field];
         const difference = differenceFromLeader(member, leader, { field });
         return (

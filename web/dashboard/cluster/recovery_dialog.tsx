@@ -6,7 +6,7 @@ import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { Cluster, Member } from "./cluster.ts";
 import { mayChangeMembers, offeredMemberChanges } from "./member_changes.ts";
-import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
+import { MemberDialog, type MemberDialogTarget } from "./member_dialog.tsx";
 
 /**
  * Lists the steps to bring back an unreachable member, with buttons to replace or remove it if that
@@ -18,7 +18,7 @@ export function RecoveryDialog({ cluster, member, onClose }: {
   readonly onClose: () => void;
 }): JSX.Element {
   const { rights } = useSession().node.permissions;
-  const [subject, setSubject] = useState<MemberSubject | null>(null);
+  const [subject, setSubject] = useState<MemberDialogTarget | null>(null);
   if (subject !== null) return <MemberDialog {...subject} onClose={onClose} />;
   const { id, url } = member;
   const verbs = mayChangeMembers(cluster, rights)

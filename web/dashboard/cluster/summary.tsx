@@ -11,7 +11,7 @@ import { type Health, healthOf } from "./health.ts";
  * Shows the health of the cluster. If the serving node fails, shows the error and links to the other
  * nodes.
  */
-export function Summary({ cluster: { value, error }, isLive, isBrief }: {
+export function ClusterHealthBanner({ cluster: { value, error }, isLive, isBrief }: {
   readonly cluster: Query<Cluster>;
   readonly isLive: boolean;
   /** Whether to show a link to the Cluster page in place of the list of findings. */

@@ -2,7 +2,14 @@
 // string nor the digits of bytes become a part of the value.
 
 import { printableJson } from "@raftkv/core/api/printable";
-import { decode, type Draft, draftOf, parseDraft, type Value, type ValueForm } from "./value.ts";
+import {
+  decodeUtf8KeepingBom,
+  type Draft,
+  draftOf,
+  parseDraft,
+  type Value,
+  type ValueForm,
+} from "./value.ts";
 
 /**
  * The draft as it was last opened or typed. Every conversion starts from it rather than from the
@@ -17,7 +24,7 @@ export interface DraftSource {
 /**
  * Converts a draft to another format, such as JSON or bytes; null if that cannot represent the value.
  */
-export function convert({ draft, stored }: DraftSource, form: ValueForm): Draft | null {
+export function convertDraftToForm({ draft, stored }: DraftSource, form: ValueForm): Draft | null {
   if (form === draft.form) return draft;
   const value = stored ?? tryParseDraft(draft);
   const asTyped = { text: draft.text, form, original: draft.original };
@@ -33,7 +40,7 @@ function draftOfValueInForm(value: Value, form: ValueForm): Draft | null {
   const { bytes } = value;
   if (form === "bytes") return draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY);
   if (form === "deno") return draftIfInForm(draftOf(value, DUMMY_DENO_KEY), form);
-  const text = decode(bytes);
+  const text = decodeUtf8KeepingBom(bytes);
   const isUtf8 = new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]);
   if (!isUtf8) return null;
   if (form === "text") {

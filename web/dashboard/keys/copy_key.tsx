@@ -21,7 +21,7 @@ interface SourceKey {
 type CopyOrRename = "Copy" | "Rename";
 
 /** Shows the buttons Copy and Rename, each only if the user's permissions allow it. */
-export function CopyButtons(original: SourceKey): JSX.Element {
+export function CopyAndRenameButtons(original: SourceKey): JSX.Element {
   const { write } = useSession().node.permissions;
   const [open, setOpen] = useState<SourceKey & { verb: CopyOrRename } | null>(null);
   const button = (verb: CopyOrRename) => (
@@ -36,13 +36,13 @@ export function CopyButtons(original: SourceKey): JSX.Element {
     <>
       {write.length > 0 && button("Copy")}
       {isUnderAnyPrefix(write, original.name) && button("Rename")}
-      {open && <CopyDialog {...open} onClose={() => setOpen(null)} />}
+      {open && <CopyOrRenameDialog {...open} onClose={() => setOpen(null)} />}
     </>
   );
 }
 
 /** Asks for the new name, copies or renames the key, and then opens the new key. */
-function CopyDialog({ verb, name, entry, onClose }: SourceKey & {
+function CopyOrRenameDialog({ verb, name, entry, onClose }: SourceKey & {
   readonly verb: CopyOrRename;
   readonly onClose: () => void;
 }): JSX.Element {

@@ -10,7 +10,7 @@ import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
 import { CodeField } from "./code_field.tsx";
-import { convert } from "./conversion.ts";
+import { convertDraftToForm } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
 import { keyOfText, nameOfKey, tryKeyOfText } from "./names.ts";
 import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
@@ -21,7 +21,7 @@ const EXPIRY_OPTIONS = { never: "Never", ttl: "After a time" };
 const LEASED_KEY_EXPIRY_OPTIONS = { lease: "As before", ...EXPIRY_OPTIONS };
 
 /** Edits a key, or creates one. */
-export function Editor({ name, isNew, latest, onClose }: EditTarget & {
+export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
   /** The key as it is now; null if it does not exist. */
   readonly latest: Entry | null;
   readonly onClose: () => void;
@@ -108,7 +108,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
   }
 
   function onChoose(form: ValueForm): void {
-    const converted = convert(source, form);
+    const converted = convertDraftToForm(source, form);
     setRefused(converted === null ? form : null);
     onChange({ draft: converted ?? draft });
   }

@@ -16,8 +16,8 @@ import { QueryResult } from "../ui/loaded.tsx";
 import { RevisionTime } from "../ui/time.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
-import { CopyButtons } from "./copy_key.tsx";
-import { Editor } from "./editor.tsx";
+import { CopyAndRenameButtons } from "./copy_key.tsx";
+import { KeyEditorDialog } from "./editor.tsx";
 import { nameOfKey } from "./names.ts";
 import { isUnsaved } from "./unsaved.ts";
 import { ENCODING_LABELS } from "./value.ts";
@@ -64,7 +64,7 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
     <div class="row">
       <a href={hrefOf({ ...route, key: undefined })}>Close</a>
       <a href={hrefOf({ page: "changes", key: name })}>History</a>
-      {isChangeable && <CopyButtons name={name} entry={entry} />}
+      {isChangeable && <CopyAndRenameButtons name={name} entry={entry} />}
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
       {(mayEdit || hasDraft) && (
         <button
@@ -92,7 +92,7 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
       {mayWrite && !mayEdit && <p class="quiet">The dashboard edits values of up to 1 MiB.</p>}
       {entry && revision === undefined && <Author name={name} modRevision={entry.modRevision} />}
       {isEditing && (
-        <Editor
+        <KeyEditorDialog
           name={name}
           isNew={false}
           latest={entry}

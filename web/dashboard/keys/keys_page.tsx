@@ -10,7 +10,7 @@ import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
 import { IfPrefixReadable } from "../ui/readable.tsx";
 import { DeleteFolder } from "./delete_folder.tsx";
-import { Editor } from "./editor.tsx";
+import { KeyEditorDialog } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
 import { FolderList, LargestList, SearchList } from "./key_list.tsx";
 import { crumbsOf } from "./names.ts";
@@ -49,7 +49,7 @@ export function KeysPage(): JSX.Element {
       <div class={key === undefined ? "stack" : "columns wide-last"}>
         <Card id="folder" title={<Breadcrumbs />} controls={controls}>
           <IfPrefixReadable>
-            <Folder />
+            <FolderBrowser />
           </IfPrefixReadable>
         </Card>
         <div class="stack">
@@ -57,7 +57,7 @@ export function KeysPage(): JSX.Element {
         </div>
       </div>
       {isCreating && (
-        <Editor
+        <KeyEditorDialog
           name={writable ?? prefix}
           isNew
           latest={null}
@@ -69,7 +69,7 @@ export function KeysPage(): JSX.Element {
 }
 
 /** Shows the keys of the open folder or the search results, with the controls for order and search. */
-function Folder(): JSX.Element {
+function FolderBrowser(): JSX.Element {
   const { route } = useSession();
   const { prefix, search, sort, delimiter, match } = route;
   const firstPage = { ...route, after: undefined, before: undefined };

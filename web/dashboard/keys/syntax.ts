@@ -2,11 +2,11 @@
 // check.
 
 import type { Syntax } from "./code_editor.ts";
-import { decode, type Draft, jsonErrorOf, type Value } from "./value.ts";
+import { decodeUtf8KeepingBom, type Draft, jsonErrorOf, type Value } from "./value.ts";
 
 /** Whether a value is JSON, also if it is stored as text. */
 export function holdsJson(value: Value | null): boolean {
-  return value !== null && value.encoding !== "bytes" && isJson(decode(value.bytes));
+  return value !== null && value.encoding !== "bytes" && isJson(decodeUtf8KeepingBom(value.bytes));
 }
 
 /** Whether a text is JSON, perhaps after a byte-order mark. */

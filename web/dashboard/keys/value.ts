@@ -61,19 +61,19 @@ export function formatValue(
   const { lengthMax = Infinity, lineBytes } = options;
   const { bytes } = value;
   if (as === "deno") {
-    return displayForDeno(value, lengthMax) ?? formatValue(value, "bytes", options);
+    return formatInDenoKvNotation(value, lengthMax) ?? formatValue(value, "bytes", options);
   }
   if (as === "bytes") {
     return hexdump(bytes.subarray(0, lengthMax / HEXDUMP_COLUMNS_PER_BYTE_MIN), lineBytes);
   }
-  const text = decode(bytes);
+  const text = decodeUtf8KeepingBom(bytes);
   if (as === "text") {
     const start = text.slice(0, lengthMax + 1).toWellFormed();
     const readable = isBinary(value) ? start.replace(/[\p{Cc}\ufffd]/gu, "·") : start;
     return readable.replace(/[^\n\t]+/g, printable);
   }
   return jsonErrorOf(text) === null
-    ? printableJsonText(indent(text, withFewestEscapes))
+    ? printableJsonText(indentJson(text, withFewestEscapes))
     : printableJson(text);
 }
 
@@ -86,7 +86,7 @@ export function draftOf(value: Value, key: string): Draft {
   // Use Deno KV notation for JSON only if parsing loses nothing: it could round another client's
   // numbers.
   const isExact = encoding !== "json" ||
-    JSON.stringify(JSON.parse(decode(bytes))) === decode(bytes);
+    JSON.stringify(JSON.parse(decodeUtf8KeepingBom(bytes))) === decodeUtf8KeepingBom(bytes);
   const form = isExact && isDenoKvValue(value, key) ? "deno" : encoding;
   if (form === "bytes") {
     const text = bytes.toHex().replace(
@@ -96,7 +96,9 @@ export function draftOf(value: Value, key: string): Draft {
     return { text, form };
   }
   if (form === "deno") return { text: formatValue(value, form), form };
-  return form === "json" ? draftOfJson(decode(bytes)) : draftOfText(decode(bytes));
+  return form === "json"
+    ? draftOfJson(decodeUtf8KeepingBom(bytes))
+    : draftOfText(decodeUtf8KeepingBom(bytes));
 }
 
 function draftOfText(stored: string): Draft {
@@ -112,7 +114,7 @@ function draftOfText(stored: string): Draft {
 function draftOfJson(stored: string): Draft {
   const escapes = Array.from(new Set(stored), (each) => [printableJsonText(each), each] as const)
     .filter(([shown, character]) => shown !== character && !stored.includes(shown));
-  return { text: printableJsonText(indent(stored)), form: "json", escapes };
+  return { text: printableJsonText(indentJson(stored)), form: "json", escapes };
 }
 
 /**
@@ -148,11 +150,13 @@ export function parseDraft(
  */
 export function valueFields({ bytes, encoding }: Value): string {
   if (encoding === "bytes") return `"value":"${bytes.toBase64()}","encoding":"base64"`;
-  return `"value":${encoding === "json" ? decode(bytes) : JSON.stringify(decode(bytes))}`;
+  return `"value":${
+    encoding === "json" ? decodeUtf8KeepingBom(bytes) : JSON.stringify(decodeUtf8KeepingBom(bytes))
+  }`;
 }
 
 function isDenoKvValue(value: Value, key: string): boolean {
-  return denoKeyOf(key) !== null && displayForDeno(value, 0) !== null;
+  return denoKeyOf(key) !== null && formatInDenoKvNotation(value, 0) !== null;
 }
 
 /** Whether a value is not meant as text. etcd's API stores protobuf as text if it happens to be UTF-8. */
@@ -161,12 +165,12 @@ function isBinary({ bytes, encoding }: Value): boolean {
     bytes.some((byte) => byte < 0x20 && !CONTROL_BYTES_IN_TEXT.includes(byte));
 }
 
-function displayForDeno({ bytes, encoding }: Value, lengthMax: number): string | null {
+function formatInDenoKvNotation({ bytes, encoding }: Value, lengthMax: number): string | null {
   return printValue({ value: bytes, encoding }, { columns: DENO_VALUE_WRAP_COLUMNS, lengthMax });
 }
 
 /** Decodes UTF-8, and keeps a byte-order mark. */
-export function decode(bytes: Uint8Array): string {
+export function decodeUtf8KeepingBom(bytes: Uint8Array): string {
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }
 
@@ -181,7 +185,7 @@ export function jsonErrorOf(text: string): string | null {
 }
 
 /** Indents valid JSON. Parsing it would round numbers, and reorder or drop fields. */
-function indent(json: string, spell = (token: string) => token): string {
+function indentJson(json: string, spell = (token: string) => token): string {
   let depth = 0;
   const newLine = (step: number) => `\n${"  ".repeat(Math.min(depth += step, INDENT_LEVELS_MAX))}`;
   return Array.from(jsonTokens(json), (token) => {

@@ -25,7 +25,7 @@ import {
 } from "./failed_change.tsx";
 import { QUEUE_STORE } from "./use_queues.ts";
 
-const PAGE_MESSAGES = 20;
+const PAGE_SIZE = 20;
 
 /**
  * Lists a queue's failed messages, newest first, with Retry and Discard if the user may write the
@@ -38,7 +38,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   const [result, setResult] = useState("");
   const { run, outcome } = useAction();
   const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(database));
-  const load = () => readFailedMessagePage(QUEUE_STORE, database, { limit: PAGE_MESSAGES, after });
+  const load = () => readFailedMessagePage(QUEUE_STORE, database, { limit: PAGE_SIZE, after });
   const all = { selection: { database, revision }, count: failed };
   const one = ({ id, value }: QueueMessage) => ({
     selection: { database, ids: [id] },

@@ -1,7 +1,7 @@
 // The page of queues: their backlogs, and the messages of one of them.
 
 import type { JSX } from "preact";
-import { oldestWaiting, type QueueState } from "@raftkv/denokv/queues/internal";
+import { type QueueState, readOldestWaitingMessage } from "@raftkv/denokv/queues/internal";
 import { useState } from "preact/hooks";
 import { formatDuration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
@@ -16,11 +16,14 @@ import { isStuck, QUEUE_STORE, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
 export function QueuesPage(): JSX.Element {
-  return <QueryResult query={useQueues()}>{({ states }) => <Queues queues={states} />}
-  </QueryResult>;
+  return (
+    <QueryResult query={useQueues()}>
+      {({ states }) => <QueueTableAndDetails queues={states} />}
+    </QueryResult>
+  );
 }
 
-function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
+function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
   const { route, node: { permissions } } = useSession();
   // Remember the default queue, so that the view does not switch once its last failed message is
   // gone.
@@ -101,7 +104,7 @@ function Row(
 function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { timeMs } = useSession().node;
   const { database, readySinceMs, running } = queue;
-  const load = () => oldestWaiting(QUEUE_STORE, database, { dateMs: timeMs });
+  const load = () => readOldestWaitingMessage(QUEUE_STORE, database, { dateMs: timeMs });
   return (
     <Card id="oldest" title={`Oldest ready message of ${database}`}>
       <QueryResult query={useQuery(load, { key: [database], version: readySinceMs })}>

@@ -6,11 +6,14 @@ import { formatDuration } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "./use_query.ts";
 
-const FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+const DATE_AND_TIME_FORMAT = new Intl.DateTimeFormat("en-GB", {
+  dateStyle: "medium",
+  timeStyle: "medium",
+});
 
 /** Formats a time in epoch milliseconds as a date and time in the browser's time zone. */
 export function timeText(ms: number): string {
-  return FORMAT.format(ms);
+  return DATE_AND_TIME_FORMAT.format(ms);
 }
 
 /** Shows a local time. Its tooltip says how long ago or ahead that is, and gives the time in UTC. */

@@ -6,7 +6,7 @@ import { FRAMES_MAX, type Recording, Run, type UserMove } from "../run/run.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { BUGS, bugScenarioOf } from "../scenarios/bugs.ts";
 import { clusterWithLeader } from "../scenarios/conditions.ts";
-import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
+import { FIRST_LESSON_NAME, LESSONS } from "../scenarios/lessons.ts";
 import { nodeStopScenario } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
 
@@ -39,7 +39,7 @@ type OpenedRun = Pick<Session, "story"> & { readonly recording: Recording };
  *
  * @throws {RangeError} with the reason, if the link is malformed
  */
-export async function openLink(fragment: string): Promise<Session> {
+export async function simulateLinkedRun(fragment: string): Promise<Session> {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const kind =
     (Object.keys(URL_FIELDS_BY_RUN_KIND) as Session["kind"][]).find((name) => fields.has(name)) ??
@@ -84,7 +84,7 @@ export function linkTo({ fields, player }: Session): string {
 function translateLegacyLessonName(fields: URLSearchParams): void {
   if (fields.get("lesson") !== "copies") return;
   const namesEvent = ["at", "do", "digest"].some((name) => fields.has(name));
-  fields.set("lesson", namesEvent ? "log" : FIRST_LESSON);
+  fields.set("lesson", namesEvent ? "log" : FIRST_LESSON_NAME);
 }
 
 function openScenario(kind: Session["kind"], fields: URLSearchParams): OpenedRun {

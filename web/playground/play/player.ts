@@ -4,7 +4,7 @@ import { type Frame, linkStateOf, nodeOf } from "../record/frame.ts";
 import { FRAMES_MAX, type Recording } from "../run/run.ts";
 import type { Action } from "../run/scenario.ts";
 import { Branch } from "./branch.ts";
-import { isRoutine } from "../record/wording.ts";
+import { isIdleClusterMessage } from "../record/wording.ts";
 
 /** Maximum number of timeline branches. Adding another drops the oldest, except for the original. */
 const BRANCHES_MAX = 4;
@@ -39,7 +39,7 @@ export class Player extends EventTarget {
     super();
     const { frames, stepEnds } = recording;
     this.#stepSpeeds = stepEnds.map((end, at) =>
-      Math.max(1, playingMsOf(frames.slice(stepEnds[at - 1] ?? 0, end + 1)) / stepMsMax)
+      Math.max(1, playbackDurationMsOf(frames.slice(stepEnds[at - 1] ?? 0, end + 1)) / stepMsMax)
     );
     this.#branch = new Branch(recording);
     this.branches = [this.#branch];
@@ -198,14 +198,15 @@ function playbackRateOf(frame: Frame): number {
     : IDLE_PLAYBACK_RATE;
   for (const { from, to, message, sentMs, dueMs } of frame.flights) {
     const arrives = linkStateOf(frame, [from, to]) !== "cut" && nodeOf(frame, to)?.role !== "down";
-    const crossingMs = MESSAGE_ANIMATION_MS[arrives && !isRoutine(message) ? "notable" : "routine"];
+    const crossingMs =
+      MESSAGE_ANIMATION_MS[arrives && !isIdleClusterMessage(message) ? "notable" : "routine"];
     if (dueMs > sentMs) pace = Math.min(pace, (dueMs - sentMs) / crossingMs);
   }
   return pace;
 }
 
 /** Returns the real milliseconds that playback takes from the first of these frames to the last. */
-function playingMsOf(frames: readonly Frame[]): number {
+function playbackDurationMsOf(frames: readonly Frame[]): number {
   return frames.slice(0, -1).reduce(
     (sum, frame, at) =>
       sum + framePauseMsOf(frame) + (frames[at + 1]!.atMs - frame.atMs) / playbackRateOf(frame),

@@ -3,7 +3,7 @@
 import { isUpToDate, type LogPosition, type Message } from "@raftkv/core/raft";
 import type { RuleId } from "../rules.ts";
 import type { NodeView, Note } from "./frame.ts";
-import { describeEntryRange, listOf } from "./wording.ts";
+import { describeEntryRange, joinWithAnd } from "./wording.ts";
 
 /** One node's state before and after an event, and the messages that it received and sent in it. */
 export interface NodeEvent {
@@ -13,7 +13,7 @@ export interface NodeEvent {
   readonly sent: readonly Message[];
 }
 
-type Explanations = Generator<readonly [rule: RuleId, predicate: string]>;
+type RuleAndPhraseGenerator = Generator<readonly [rule: RuleId, predicate: string]>;
 
 /** Returns a sentence and the Raft rule for each notable thing that a node did in an event. */
 export function narrate(cycle: NodeEvent): Note[] {
@@ -28,7 +28,7 @@ export function narrate(cycle: NodeEvent): Note[] {
     .map(([rule, predicate]) => ({ kind: "protocol", rule, text: `${after.id} ${predicate}.` }));
 }
 
-function* narrateRoleChanges({ before, after, received }: NodeEvent): Explanations {
+function* narrateRoleChanges({ before, after, received }: NodeEvent): RuleAndPhraseGenerator {
   const { role, term } = after;
   if (role === before.role && term === before.term) {
     if (before.leaderId === null || after.leaderId !== null || after.timer === null) return;
@@ -37,7 +37,7 @@ function* narrateRoleChanges({ before, after, received }: NodeEvent): Explanatio
     yield ["E-15", `gives way to ${received.from}`];
   } else if (role === "leader") {
     const voters = new Set([after.id, ...before.votes, received?.from ?? after.id]);
-    yield ["E-9", `leads term ${term} with the votes of ${listOf([...voters].sort())}`];
+    yield ["E-9", `leads term ${term} with the votes of ${joinWithAnd([...voters].sort())}`];
   } else if (role === "pre_candidate") {
     yield ["E-3", "hears no leader and asks who would vote for it"];
   } else if (role === "candidate") {
@@ -52,7 +52,9 @@ function* narrateRoleChanges({ before, after, received }: NodeEvent): Explanatio
   }
 }
 
-function* narrateVotesAndRejections({ before, after, received, sent }: NodeEvent): Explanations {
+function* narrateVotesAndRejections(
+  { before, after, received, sent }: NodeEvent,
+): RuleAndPhraseGenerator {
   if (received === undefined) return;
   const { from, message } = received;
   if (sent.some(({ type }) => type === "append_rejected") && "previous" in message) {
@@ -81,7 +83,7 @@ function* narrateVotesAndRejections({ before, after, received, sent }: NodeEvent
   }
 }
 
-function* narrateLogChanges({ before, after }: NodeEvent): Explanations {
+function* narrateLogChanges({ before, after }: NodeEvent): RuleAndPhraseGenerator {
   const { snapshotIndex, durableIndex, commitIndex, lastIndex } = after;
   if (snapshotIndex > before.snapshotIndex) {
     yield snapshotIndex > before.appliedIndex
@@ -107,7 +109,7 @@ function* narrateLogChanges({ before, after }: NodeEvent): Explanations {
       const labels = after.entries.slice(before.lastIndex - lastIndex).map(({ label }) => label);
       yield [
         "R-6",
-        `appends ${listOf(labels)} as ${describeEntryRange(before.lastIndex + 1, lastIndex)}`,
+        `appends ${joinWithAnd(labels)} as ${describeEntryRange(before.lastIndex + 1, lastIndex)}`,
       ];
     }
   }
@@ -119,12 +121,12 @@ function* narrateLogChanges({ before, after }: NodeEvent): Explanations {
   }
 }
 
-function* narrateMemberChanges({ before, after }: NodeEvent): Explanations {
+function* narrateMemberChanges({ before, after }: NodeEvent): RuleAndPhraseGenerator {
   if (after.role === "learner" && before.role !== "learner") yield ["M-5", "joins as a learner"];
   if (after.role !== "leader" || after.votersOutgoing.length === before.votersOutgoing.length) {
     return;
   }
   yield after.votersOutgoing.length > 0
     ? ["M-3", "enters joint consensus: it needs a majority of the old and of the new voters"]
-    : ["M-3", `leaves joint consensus: the voters are ${listOf(after.voters)}`];
+    : ["M-3", `leaves joint consensus: the voters are ${joinWithAnd(after.voters)}`];
 }

@@ -6,7 +6,7 @@ import type { SimulatedNode } from "@raftkv/sim/cluster";
 import type { DiskFault, EntryView, NodeRegisterValue, NodeView } from "./frame.ts";
 
 /** Number of entries that a frame keeps of each log. */
-export const ENTRIES_MAX = 24;
+export const LOG_ENTRIES_PER_FRAME_MAX = 24;
 
 /** Functions that turn the commands of a state machine into short labels for display. */
 export interface CommandLabelers {
@@ -30,11 +30,13 @@ export interface ViewOptions {
 /** Copies the current state of a simulated node into an immutable view. */
 export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): NodeView {
   const { id, disk, replica, lastConfiguration: configuration } = node;
-  const live = replica?.inspect(ENTRIES_MAX);
+  const live = replica?.inspect(LOG_ENTRIES_PER_FRAME_MAX);
   const status = replica?.status();
   const role = roleOf(node);
   const entries = live?.entries ??
-    disk.recover().entries.slice(-ENTRIES_MAX).filter((entry) => entry.kind !== "lost");
+    disk.recover().entries.slice(-LOG_ENTRIES_PER_FRAME_MAX).filter((entry) =>
+      entry.kind !== "lost"
+    );
   const term = status?.term ?? disk.hardState.term;
   const { votedFor } = live ?? disk.hardState;
   const { lastIndex, snapshotIndex } = status ?? disk;

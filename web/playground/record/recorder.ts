@@ -18,7 +18,7 @@ import { type CommandLabelers, viewOf } from "./node_view.ts";
 import { messageLabelAndName } from "./wording.ts";
 
 /** What the recorder has observed since it captured the last frame. */
-class Observations {
+class ObservationsSinceLastFrame {
   cause: string | null = null;
   readonly notes: Note[] = [];
   readonly sent: InFlightMessage[] = [];
@@ -36,7 +36,7 @@ export class Recorder {
   readonly #labels: CommandLabelers;
   readonly #flights = new Map<Packet, InFlightMessage>();
   #flightCount = 0;
-  #seen = new Observations();
+  #seen = new ObservationsSinceLastFrame();
   #nodes: readonly NodeView[] = [];
   #links: readonly LinkFault[] = [];
   #violation: string | null = null;
@@ -89,7 +89,7 @@ export class Recorder {
   capture(): Frame | null {
     this.#removeArrived();
     const seen = this.#seen;
-    this.#seen = new Observations();
+    this.#seen = new ObservationsSinceLastFrame();
     const effects = this.#updateNodes(seen);
     const isAction = ({ kind }: Note) => kind === "action";
     const notes = [
@@ -140,7 +140,7 @@ export class Recorder {
     }
   }
 
-  #updateNodes(seen: Observations): Note[] {
+  #updateNodes(seen: ObservationsSinceLastFrame): Note[] {
     const notes: Note[] = [];
     const { nowMs } = this.#cluster.queue;
     this.#nodes = this.#cluster.nodes.map((node, at) => {

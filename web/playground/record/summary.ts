@@ -2,7 +2,7 @@
 // safe.
 
 import { type ClientRequest, type Frame, leaderOf, linkStateOf, type NodeView } from "./frame.ts";
-import { describeDisks, listOf } from "./wording.ts";
+import { describeDisks, joinWithAnd } from "./wording.ts";
 
 /** Returns a sentence that says which node leads, and how many more voters may fail. */
 export function headlineOf(frame: Frame): string {
@@ -13,7 +13,7 @@ export function headlineOf(frame: Frame): string {
     }
     const ids = frame.nodes.filter(({ role }) => role.endsWith("candidate")).map(({ id }) => id);
     if (ids.length === 0) return "No leader. The election timers are running.";
-    return `No leader. ${listOf(ids)} ${ids.length === 1 ? "asks" : "ask"} for votes.`;
+    return `No leader. ${joinWithAnd(ids)} ${ids.length === 1 ? "asks" : "ask"} for votes.`;
   }
   const leads = `${leader.id} leads term ${leader.term}`;
   const rival = frame.nodes.find((node) => node.role === "leader" && node !== leader);
@@ -41,11 +41,13 @@ function countVotersBeyondQuorum(frame: Frame, node: NodeView): number {
 }
 
 /** Returns the acknowledged write that is last in the log. */
-export function latestWrite(requests: readonly ClientRequest[]): ClientRequest | undefined {
-  return requests.filter(isAcknowledged).sort((a, b) => b.index - a.index)[0];
+export function latestAcknowledgedWrite(
+  requests: readonly ClientRequest[],
+): ClientRequest | undefined {
+  return requests.filter(isAcknowledgedWrite).sort((a, b) => b.index - a.index)[0];
 }
 
-function isAcknowledged({ kind, outcome }: ClientRequest): boolean {
+function isAcknowledgedWrite({ kind, outcome }: ClientRequest): boolean {
   return kind === "write" && outcome === "ok";
 }
 
@@ -59,9 +61,11 @@ export function findSafetyFailure(frame: Frame): string | null {
   if (leader === undefined || frame.nodes.some(({ term }) => term > leader.term)) return null;
   const leaders = frame.nodes.filter(({ role, term }) => role === "leader" && term === leader.term);
   if (leaders.length > 1) {
-    return `Split brain: ${listOf(leaders.map(({ id }) => id))} both lead term ${leader.term}.`;
+    return `Split brain: ${
+      joinWithAnd(leaders.map(({ id }) => id))
+    } both lead term ${leader.term}.`;
   }
-  const lost = frame.requests.filter(isAcknowledged).find(({ index, value }) =>
+  const lost = frame.requests.filter(isAcknowledgedWrite).find(({ index, value }) =>
     index > leader.lastIndex ||
     leader.entries.some((entry) => entry.index === index && entry.label !== `x=${value}`)
   );
@@ -74,7 +78,7 @@ export function findSafetyFailure(frame: Frame): string | null {
  * acknowledged, or if the run has already gone wrong.
  */
 export function explainWriteSafety(frame: Frame): string | null {
-  const write = latestWrite(frame.requests);
+  const write = latestAcknowledgedWrite(frame.requests);
   if (write === undefined || frame.harm !== null || frame.violation !== null) return null;
   const durable = `x=${write.value} was on ${
     describeDisks(write.holders)

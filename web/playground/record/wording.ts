@@ -3,11 +3,11 @@
 import type { Message } from "@raftkv/core/raft";
 import type { ClientRequest, NodeView } from "./frame.ts";
 
-const LIST = new Intl.ListFormat("en-GB");
+const LIST_FORMAT = new Intl.ListFormat("en-GB");
 
 /** Joins names: "n1, n2 and n3". */
-export function listOf(names: readonly string[]): string {
-  return LIST.format(names);
+export function joinWithAnd(names: readonly string[]): string {
+  return LIST_FORMAT.format(names);
 }
 
 /** Returns the name of a node's role. */
@@ -24,11 +24,11 @@ export function describeEntryRange(first: number, last: number): string {
 export function describeDisks(ids: readonly string[]): string {
   if (ids.length === 0) return "no disk";
   if (ids.length > 3) return `${ids.length} disks`;
-  return `the ${ids.length === 1 ? "disk" : "disks"} of ${listOf(ids)}`;
+  return `the ${ids.length === 1 ? "disk" : "disks"} of ${joinWithAnd(ids)}`;
 }
 
 /** Whether a message is one that an idle cluster sends all the time. */
-export function isRoutine({ type }: Message): boolean {
+export function isIdleClusterMessage({ type }: Message): boolean {
   return type.startsWith("heartbeat") || type.startsWith("report_") || type === "state_hash";
 }
 
@@ -75,7 +75,9 @@ export function requestName({ kind, node, value }: ClientRequest): string {
 }
 
 /** Describes the outcome of a request. */
-export function outcomeName({ kind, outcome, value, holders, reason }: ClientRequest): string {
+export function describeRequestOutcome(
+  { kind, outcome, value, holders, reason }: ClientRequest,
+): string {
   if (outcome === "waiting") return "waiting";
   if (outcome === "unknown") return "outcome unknown, it may still take effect";
   if (outcome === "failed") return `failed without effect (${reason?.replaceAll("_", " ")})`;
@@ -83,6 +85,6 @@ export function outcomeName({ kind, outcome, value, holders, reason }: ClientReq
 }
 
 /** Returns a node id, shortened to its last characters if it is too long for the diagram. */
-export function shortName(id: string): string {
+export function truncateNodeId(id: string): string {
   return id.length > 8 ? `…${id.slice(-7)}` : id;
 }

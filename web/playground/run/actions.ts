@@ -4,7 +4,7 @@
 import type { MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
 import type { DiskFault } from "../record/frame.ts";
-import { listOf } from "../record/wording.ts";
+import { joinWithAnd } from "../record/wording.ts";
 import type { Action } from "./scenario.ts";
 import type { World } from "./world.ts";
 
@@ -26,7 +26,7 @@ type ActionHandler = (world: World, words: readonly string[]) => string;
  */
 export function perform(world: World, action: Action): void {
   const [verb, ...words] = action.split(" ");
-  const text = ACTION_HANDLERS[oneOf(verb, Object.keys(ACTION_HANDLERS))]!(world, words);
+  const text = ACTION_HANDLERS[parseChoice(verb, Object.keys(ACTION_HANDLERS))]!(world, words);
   world.cluster.trace.note(action);
   world.recorder.note({ kind: "action", text });
 }
@@ -69,11 +69,11 @@ const ACTION_HANDLERS: Readonly<Record<string, ActionHandler>> = {
     return `The election timer of ${node.id} runs out.`;
   }),
   clock: nodeActionHandler((_, node, rate) => {
-    node.clock.rate = Number(oneOf(rate, CLOCK_RATES.map(String)));
+    node.clock.rate = Number(parseChoice(rate, CLOCK_RATES.map(String)));
     return `The clock of ${node.id} runs at ${rate}× speed.`;
   }),
   disk: nodeActionHandler((world, node, word) => {
-    const state = oneOf(word, ["ok", "hung", "full"] as const);
+    const state = parseChoice(word, ["ok", "hung", "full"] as const);
     setDiskFault(world, node, state);
     return `The disk of ${node.id} ${state === "ok" ? "works again" : `is ${state}`}.`;
   }),
@@ -84,7 +84,7 @@ const ACTION_HANDLERS: Readonly<Record<string, ActionHandler>> = {
   // link FROM TO open|slow|cut
   link: (world, [sender, receiver, word]) => {
     const [from, to] = [nodeNamed(world, sender).id, nodeNamed(world, receiver).id];
-    const state = oneOf(word, ["open", "slow", "cut"]);
+    const state = parseChoice(word, ["open", "slow", "cut"]);
     const { network } = world.cluster;
     network.mend({ from, to });
     if (state === "cut") network.cut(from, to);
@@ -100,7 +100,7 @@ const ACTION_HANDLERS: Readonly<Record<string, ActionHandler>> = {
       const reached = [from, ...groups.filter((group) => group.includes(from)).flat()];
       for (const { id: to } of nodes) if (!reached.includes(to)) network.cut(from, to);
     }
-    return `The network splits. Still connected: ${groups.map(listOf).join("; ") || "none"}.`;
+    return `The network splits. Still connected: ${groups.map(joinWithAnd).join("; ") || "none"}.`;
   },
   heal: ({ cluster }) => {
     cluster.network.heal();
@@ -137,10 +137,13 @@ function nodeActionHandler(
 }
 
 function nodeNamed({ cluster }: World, id: string | undefined): Node {
-  return cluster.node(oneOf(id, cluster.nodes.map((node) => node.id)));
+  return cluster.node(parseChoice(id, cluster.nodes.map((node) => node.id)));
 }
 
-function oneOf<Word extends string>(word: string | undefined, choices: readonly Word[]): Word {
+function parseChoice<Word extends string>(
+  word: string | undefined,
+  choices: readonly Word[],
+): Word {
   if (choices.includes(word as Word)) return word as Word;
   throw new RangeError(`"${word ?? ""}" is not one of ${choices.join(", ")}`);
 }

@@ -4,8 +4,8 @@ import type { LogIndex } from "@raftkv/core/raft";
 import type { BaseCluster, RequestEnd, SimulatedNode } from "@raftkv/sim/cluster";
 import type { ClientRequest } from "../record/frame.ts";
 import type { Recorder } from "../record/recorder.ts";
-import { latestWrite } from "../record/summary.ts";
-import { outcomeName, requestName } from "../record/wording.ts";
+import { latestAcknowledgedWrite } from "../record/summary.ts";
+import { describeRequestOutcome, requestName } from "../record/wording.ts";
 import { decodeWrite, encodeWrite, type Register } from "./register.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -47,7 +47,7 @@ export class Clients {
 
   /** Sends a linearizable read to a node. */
   read(node: SimulatedNode<unknown>): void {
-    const expected = latestWrite(this.#recorder.requests);
+    const expected = latestAcknowledgedWrite(this.#recorder.requests);
     const finish = this.#begin({ kind: "read", node: node.id, value: 0 });
     const onEnd = (end: RequestEnd<unknown>) => {
       if (end.kind !== "readable") {
@@ -84,7 +84,10 @@ export class Clients {
     return (end) => {
       const ended = { ...request, ...end };
       recorder.requests = recorder.requests.with(at, ended);
-      recorder.note({ kind: "client", text: `${requestName(ended)}: ${outcomeName(ended)}.` });
+      recorder.note({
+        kind: "client",
+        text: `${requestName(ended)}: ${describeRequestOutcome(ended)}.`,
+      });
     };
   }
 

@@ -39,14 +39,14 @@ export interface Recording {
 export const FRAMES_MAX = 30_000;
 
 /** Longest virtual time that a script waits for a condition. */
-const WAIT_MS_MAX = 2_000;
+const CONDITION_WAIT_MS_MAX = 2_000;
 
 /** Simulates a scenario and records its frames. The script stops at the user's first move. */
 export class Run implements Recording {
   readonly frames: Frame[] = [];
   readonly stepEnds: number[] = [];
   readonly moves: readonly UserMove[];
-  /** Number of script conditions that did not become true within `WAIT_MS_MAX` of virtual time. */
+  /** Number of script conditions that did not become true within `CONDITION_WAIT_MS_MAX` of virtual time. */
   unmetConditionCount = 0;
   readonly #scenario: Scenario;
   readonly #world: World;
@@ -101,7 +101,7 @@ export class Run implements Recording {
         this.#perform(line);
         continue;
       }
-      const deadlineMs = this.#last.atMs + WAIT_MS_MAX;
+      const deadlineMs = this.#last.atMs + CONDITION_WAIT_MS_MAX;
       while (!line(this.#last)) {
         if (this.frames.length > limit) return false;
         if (this.#last.atMs < deadlineMs && this.frameAt(this.frames.length)) continue;

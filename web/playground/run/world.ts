@@ -24,7 +24,7 @@ import type { Setup } from "./scenario.ts";
 
 // Messages, syncs and timeouts are closer together than in production, so that all can be seen.
 const NETWORK_DELAY_MS = 20;
-const SYNC_MS = 12;
+const DISK_SYNC_MS = 12;
 const TIMING: RaftTiming = {
   heartbeatMs: 100,
   electionTimeoutMsMin: 400,
@@ -65,7 +65,7 @@ export class World {
       },
       // With this fixed random number, a crash always loses the batch that is not synced.
       createStorage: (_, parts) =>
-        new ModelStorage({ ...parts, syncMs: () => SYNC_MS, random: () => 0.5 }),
+        new ModelStorage({ ...parts, syncMs: () => DISK_SYNC_MS, random: () => 0.5 }),
       wrapChecker: (checker) => this.#reporting(checker),
     });
     this.recorder = new Recorder(this.cluster, {

@@ -6,11 +6,11 @@ import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";
 import {
   clusterWithLeader,
-  hasRole,
-  lastRequestEnded,
   newCluster,
   untilClusterIdle,
+  untilLastRequestEnded,
   untilLeaderLogCommitted,
+  untilNodeHasRole,
 } from "./conditions.ts";
 import { FIGURE_8 } from "./lessons.ts";
 
@@ -31,7 +31,7 @@ export interface Bug {
 }
 
 /** Waits until a leader of this term or a later one has committed its log. */
-function committedInTerm(term: number): Condition {
+function untilCommittedInTermOrLater(term: number): Condition {
   return (frame) =>
     untilLeaderLogCommitted(frame) &&
     frame.nodes.some((each) => each.role === "leader" && each.term >= term);
@@ -53,7 +53,13 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "among logs of one last term any is good enough",
     story: "n2 misses a write. Then the leader dies, and n2 asks for votes.",
     setup: clusterWithLeader(3),
-    script: ["link n1 n2 cut", "write n1", lastRequestEnded, "kill n1", committedInTerm(2)],
+    script: [
+      "link n1 n2 cut",
+      "write n1",
+      untilLastRequestEnded,
+      "kill n1",
+      untilCommittedInTermOrLater(2),
+    ],
   },
   "long-log": {
     title: "The later term beats the longer log",
@@ -67,11 +73,11 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "write n1",
       "write n1",
       "write n1",
-      committedInTerm(2),
+      untilCommittedInTermOrLater(2),
       "write n3",
-      lastRequestEnded,
+      untilLastRequestEnded,
       "partition n1,n2",
-      committedInTerm(3),
+      untilCommittedInTermOrLater(3),
     ],
   },
   "minority-commit": {
@@ -80,7 +86,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "one acknowledgement too few is taken for a majority",
     story: "n1 is cut off and takes two writes. The others elect a new leader.",
     setup: clusterWithLeader(3),
-    script: ["isolate n1", "write n1", "write n1", committedInTerm(2)],
+    script: ["isolate n1", "write n1", "write n1", untilCommittedInTermOrLater(2)],
   },
   "early-ack": {
     title: "Sync before you acknowledge",
@@ -96,7 +102,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n2",
       "kill n1",
       "restart n2",
-      committedInTerm(2),
+      untilCommittedInTermOrLater(2),
     ],
   },
   "unsynced-leader": {
@@ -114,7 +120,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n1",
       "partition n1,n3",
       "restart n1",
-      committedInTerm(2),
+      untilCommittedInTermOrLater(2),
     ],
   },
   "figure-8": {
@@ -135,9 +141,9 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     setup: clusterWithLeader(3),
     script: [
       "isolate n1",
-      committedInTerm(2),
+      untilCommittedInTermOrLater(2),
       "write n2",
-      lastRequestEnded,
+      untilLastRequestEnded,
       "read n1",
       untilClusterIdle,
     ],
@@ -151,11 +157,11 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     setup: clusterWithLeader(3),
     script: [
       "write n1",
-      lastRequestEnded,
+      untilLastRequestEnded,
       "isolate n1",
-      hasRole("n2", "leader"),
+      untilNodeHasRole("n2", "leader"),
       "read n2",
-      lastRequestEnded,
+      untilLastRequestEnded,
     ],
   },
 }));

@@ -7,7 +7,7 @@ import {
   nodeOf,
   type NodeView,
 } from "../record/frame.ts";
-import { isRoutine } from "../record/wording.ts";
+import { isIdleClusterMessage } from "../record/wording.ts";
 import type { Condition, Setup } from "../run/scenario.ts";
 
 /** Waits until the node `id` exists and `test` returns true for it. */
@@ -19,17 +19,17 @@ export function untilNodeMatches(id: string, test: (node: NodeView) => boolean):
 }
 
 /** Waits until a node has a role. */
-export function hasRole(id: string, role: NodeView["role"]): Condition {
+export function untilNodeHasRole(id: string, role: NodeView["role"]): Condition {
   return untilNodeMatches(id, (found) => found.role === role);
 }
 
 /** Waits until the disk of a node holds the write of a value. */
-export function hasOnDisk(id: string, value: number): Condition {
+export function untilWriteOnDisk(id: string, value: number): Condition {
   return (frame) => nodeIdsWithEntryOnDisk(frame, `x=${value}`).includes(id);
 }
 
 /** Waits until a client request of this kind and value has the given outcome, by default `ok`. */
-export function requestHasOutcome(
+export function untilRequestHasOutcome(
   kind: ClientRequest["kind"],
   value: number,
   { outcome }: Pick<ClientRequest, "outcome"> = { outcome: "ok" },
@@ -39,12 +39,13 @@ export function requestHasOutcome(
 }
 
 /** Waits until the latest client request has ended, with any outcome. */
-export const lastRequestEnded: Condition = ({ requests }) => requests.at(-1)?.outcome !== "waiting";
+export const untilLastRequestEnded: Condition = ({ requests }) =>
+  requests.at(-1)?.outcome !== "waiting";
 
 /** Waits until no disk syncs and only routine messages, such as heartbeats, are in flight. */
 export const untilClusterIdle: Condition = ({ nodes, flights }) =>
   nodes.every(({ disk }) => disk !== "syncing") &&
-  flights.every(({ message }) => isRoutine(message));
+  flights.every(({ message }) => isIdleClusterMessage(message));
 
 /** Waits until the only messages in flight are heartbeat requests, or only heartbeat responses. */
 export function untilOnlyHeartbeatsInFlight(direction: "request" | "response"): Condition {
@@ -59,7 +60,7 @@ export const untilLeaderLogCommitted: Condition = (frame) => {
 };
 
 /** Waits until every running member has applied the whole log of the leader. */
-export const converged: Condition = (frame) =>
+export const untilRunningMembersApplied: Condition = (frame) =>
   untilLeaderLogCommitted(frame) &&
   frame.nodes.every(({ role, appliedIndex }) =>
     role === "down" || role === "outside" || appliedIndex === leaderOf(frame)?.lastIndex
@@ -74,6 +75,12 @@ export function newCluster(size: number): Setup {
 export function clusterWithLeader(size: number): Setup {
   return {
     ...newCluster(size),
-    prelude: ["timeout n1", converged, "write n1", lastRequestEnded, converged],
+    prelude: [
+      "timeout n1",
+      untilRunningMembersApplied,
+      "write n1",
+      untilLastRequestEnded,
+      untilRunningMembersApplied,
+    ],
   };
 }

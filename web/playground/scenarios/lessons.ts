@@ -6,16 +6,16 @@ import type { Lesson, Script } from "../run/scenario.ts";
 import { BASICS } from "./basics.ts";
 import {
   clusterWithLeader,
-  converged,
-  hasOnDisk,
-  hasRole,
-  lastRequestEnded,
   newCluster,
-  requestHasOutcome,
   untilClusterIdle,
+  untilLastRequestEnded,
   untilLeaderLogCommitted,
+  untilNodeHasRole,
   untilNodeMatches,
   untilOnlyHeartbeatsInFlight,
+  untilRequestHasOutcome,
+  untilRunningMembersApplied,
+  untilWriteOnDisk,
 } from "./conditions.ts";
 
 /** The parts of the diagram that the first lesson explains, apart from the client. */
@@ -44,7 +44,7 @@ const LOG_LESSON: Lesson = {
     result: "n1, n2 and n3 have x=2 at the end of their logs, and the client gets its answer.",
     rule: "C-1",
     shows: ["log"],
-    script: ["write n1", requestHasOutcome("write", 2), converged],
+    script: ["write n1", untilRequestHasOutcome("write", 2), untilRunningMembersApplied],
   }, {
     question: {
       text: "Suppose that the leader fails. Does the next leader begin with an empty log?",
@@ -55,7 +55,7 @@ const LOG_LESSON: Lesson = {
       "A new leader goes on with its own log. No node votes for a log that is behind its own, so the winner has every entry that counts.",
     result: "n1 is down, and n2 is the leader.",
     rule: "E-2",
-    script: ["kill n1", (frame) => leaderOf(frame) !== undefined, converged],
+    script: ["kill n1", (frame) => leaderOf(frame) !== undefined, untilRunningMembersApplied],
   }, {
     question: {
       text: "Suppose that n3 fails too, and the client asks to set x=3. Does it get an answer?",
@@ -69,15 +69,20 @@ const LOG_LESSON: Lesson = {
     script: [
       "kill n3",
       "write n2",
-      hasRole("n2", "follower"),
-      requestHasOutcome("write", 3, { outcome: "waiting" }),
+      untilNodeHasRole("n2", "follower"),
+      untilRequestHasOutcome("write", 3, { outcome: "waiting" }),
     ],
   }, {
     text:
       "The two nodes start again, and there is another election. The leader sends each follower the entries that its log lacks.",
     result: "n2 is the leader. n1, n2 and n3 have x=3, and the client gets its answer.",
     rule: "R-2",
-    script: ["restart n1", requestHasOutcome("write", 3), "restart n3", converged],
+    script: [
+      "restart n1",
+      untilRequestHasOutcome("write", 3),
+      "restart n3",
+      untilRunningMembersApplied,
+    ],
   }],
 };
 
@@ -92,7 +97,7 @@ const ELECTION_LESSON: Lesson = {
     text:
       "The timer of n1 runs out first, so n1 becomes a candidate: it starts term 1 and votes for itself. Just before that, it checks that the others would vote for it. This trial, the pre-vote, keeps a node that cannot win from starting a term.",
     rule: "E-3",
-    script: ["timeout n1", hasRole("n1", "candidate")],
+    script: ["timeout n1", untilNodeHasRole("n1", "candidate")],
   }, {
     question: {
       text: "Suppose that n3 fails before it votes. Can n1 still win?",
@@ -102,13 +107,13 @@ const ELECTION_LESSON: Lesson = {
     text:
       "Its own vote and that of n2 are two of three. Each node votes once in a term and writes the vote to disk first, so no rival can have a majority too.",
     rule: "E-1",
-    script: ["kill n3", hasRole("n1", "leader")],
+    script: ["kill n3", untilNodeHasRole("n1", "leader")],
   }, {
     text:
       "n1 appends two entries to the log: an empty one that opens its term, no-op, and the list of members, conf. Each has a number, its index, and its term: t1. n3 returns and gets both.",
     rule: "R-1",
     shows: ["log", "entries"],
-    script: ["restart n3", converged],
+    script: ["restart n3", untilRunningMembersApplied],
   }, {
     text:
       "The small arrows are heartbeats, which n1 sends all the time. Each refills a timer, so no follower starts an election while it hears the leader.",
@@ -151,19 +156,19 @@ const WRITE_LESSON: Lesson = {
       "The disk of n2 recovers, and only then does n2 acknowledge. Two of three disks are a majority: n1 commits the entry, applies it and answers.",
     rule: "C-1",
     script: [
-      requestHasOutcome("write", 2, { outcome: "waiting" }),
+      untilRequestHasOutcome("write", 2, { outcome: "waiting" }),
       "disk n2 ok",
-      requestHasOutcome("write", 2),
+      untilRequestHasOutcome("write", 2),
     ],
   }, {
     text:
       "The leader's next message tells the followers the last committed entry, the commit index. They apply the entry too, and drop the question mark. The slowest disk never delayed the client.",
     rule: "C-3",
-    script: ["disk n3 ok", converged],
+    script: ["disk n3 ok", untilRunningMembersApplied],
   }],
 };
 
-const SPLIT_BRAIN: Lesson = {
+const SPLIT_BRAIN_LESSON: Lesson = {
   title: "A harmless split brain",
   summary: "Two leaders, of which only one can commit.",
   intro:
@@ -175,14 +180,14 @@ const SPLIT_BRAIN: Lesson = {
       "A partition leaves n1 with n2 alone, and a slow clock keeps n1 from noticing. It accepts x=2, which reaches two disks of five. The list below the logs shows what each client is told.",
     rule: "C-1",
     shows: ["requests"],
-    script: ["partition n1,n2 n3,n4,n5", "clock n1 0.25", "write n1", hasOnDisk("n2", 2)],
+    script: ["partition n1,n2 n3,n4,n5", "clock n1 0.25", "write n1", untilWriteOnDisk("n2", 2)],
   }, {
     text:
       "The other three hear no leader and elect one for term 2. Now there are two leaders, in different terms.",
     rule: "E-9",
     script: [
       untilNodeMatches("n4", ({ commitIndex }) => commitIndex === 4),
-      hasRole("n1", "leader"),
+      untilNodeHasRole("n1", "leader"),
     ],
   }, {
     question: {
@@ -196,8 +201,8 @@ const SPLIT_BRAIN: Lesson = {
     rule: "C-1",
     script: [
       "write n4",
-      requestHasOutcome("write", 3),
-      requestHasOutcome("write", 2, { outcome: "waiting" }),
+      untilRequestHasOutcome("write", 3),
+      untilRequestHasOutcome("write", 2, { outcome: "waiting" }),
     ],
   }, {
     text:
@@ -207,7 +212,7 @@ const SPLIT_BRAIN: Lesson = {
       "heal",
       "clock n1 1",
       (frame) => !nodeIdsWithEntryOnDisk(frame, "x=2").includes("n1"),
-      requestHasOutcome("write", 2, { outcome: "waiting" }),
+      untilRequestHasOutcome("write", 2, { outcome: "waiting" }),
     ],
   }, {
     text:
@@ -215,7 +220,7 @@ const SPLIT_BRAIN: Lesson = {
     result:
       "x ends as 2, but x=3 was not lost: it is in every log, and a later write overwrote it. The two requests overlapped in time, so either order is correct.",
     rule: "C-1",
-    script: [requestHasOutcome("write", 2), converged],
+    script: [untilRequestHasOutcome("write", 2), untilRunningMembersApplied],
   }],
 };
 
@@ -230,14 +235,14 @@ export const FIGURE_8: Lesson = {
   steps: [{
     text: "(a) n1 leads term 1. Its entry 4, x=2, reaches only n2.",
     rule: "C-1",
-    script: ["partition n1,n2 n3,n5 n4,n5", "write n1", hasOnDisk("n2", 2)],
+    script: ["partition n1,n2 n3,n5 n4,n5", "write n1", untilWriteOnDisk("n2", 2)],
   }, {
     text:
       "(b) n5 wins term 2 with n3 and n4. It writes an entry 4 of its own, and is cut off before that reaches anyone. The timeline shows who led when, and its buttons replay each event.",
     rule: "R-1",
     shows: ["time"],
     script: [
-      hasRole("n5", "leader"),
+      untilNodeHasRole("n5", "leader"),
       "partition n1,n2 n1,n3",
       untilNodeMatches("n5", ({ durableIndex }) => durableIndex === 4),
     ],
@@ -270,11 +275,17 @@ export const FIGURE_8: Lesson = {
     text:
       "That is why n1 did not commit x=2: a leader counts copies only for entries of its own term. The client was promised nothing. Its write is acknowledged only as a new entry of the new leader.",
     rule: "C-2",
-    script: [untilLeaderLogCommitted, "heal", requestHasOutcome("write", 2), converged],
+    script: [
+      untilLeaderLogCommitted,
+      "heal",
+      untilRequestHasOutcome("write", 2),
+      untilRunningMembersApplied,
+    ],
   }],
 };
 
-const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", lastRequestEnded]).flat();
+const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", untilLastRequestEnded])
+  .flat();
 
 const SNAPSHOT_LESSON: Lesson = {
   title: "A snapshot",
@@ -300,7 +311,7 @@ const SNAPSHOT_LESSON: Lesson = {
   }, {
     text: "Replication continues with the first entry after the snapshot.",
     rule: "S-5",
-    script: ["write n1", lastRequestEnded, converged],
+    script: ["write n1", untilLastRequestEnded, untilRunningMembersApplied],
   }],
 };
 
@@ -315,7 +326,7 @@ const MEMBERSHIP_LESSON: Lesson = {
     text:
       "n4 joins as a learner. It receives the log and has no vote, so its empty disk delays no write.",
     rule: "M-5",
-    script: ["add n1", hasRole("n4", "learner")],
+    script: ["add n1", untilNodeHasRole("n4", "learner")],
   }, {
     question: {
       text: "n4 is about to become a voter. Whose majority commits that change?",
@@ -327,17 +338,17 @@ const MEMBERSHIP_LESSON: Lesson = {
     rule: "M-3",
     script: [
       untilNodeMatches("n1", ({ votersOutgoing }) => votersOutgoing.length === 3),
-      converged,
+      untilRunningMembersApplied,
     ],
   }, {
     text:
       "Even the leader can be removed. It commits its own removal, then asks the most up-to-date voter to take over.",
     rule: "M-8",
-    script: ["remove n1 n1", hasRole("n1", "outside"), converged],
+    script: ["remove n1 n1", untilNodeHasRole("n1", "outside"), untilRunningMembersApplied],
   }],
 };
 
-const STALE_READ: Lesson = {
+const STALE_READ_LESSON: Lesson = {
   title: "A stale read",
   summary: "Why even a read needs a majority.",
   intro:
@@ -353,14 +364,14 @@ const STALE_READ: Lesson = {
       "clock n1 0.25",
       untilNodeMatches("n2", ({ commitIndex }) => commitIndex === 4),
       "write n2",
-      requestHasOutcome("write", 2),
-      hasRole("n1", "leader"),
+      untilRequestHasOutcome("write", 2),
+      untilNodeHasRole("n1", "leader"),
     ],
   }, {
     text:
       "A client that asks for a stale read gets the node's own copy at once: x=1, although x=2 was acknowledged.",
     rule: "Q-1",
-    script: ["stale-read n1", requestHasOutcome("stale-read", 1), untilClusterIdle],
+    script: ["stale-read n1", untilRequestHasOutcome("stale-read", 1), untilClusterIdle],
   }, {
     question: {
       text: "Now the client sends n1 an ordinary, linearizable read. What does n1 do?",
@@ -373,28 +384,28 @@ const STALE_READ: Lesson = {
     script: [
       "read n1",
       ({ flights }) => flights.every(({ from }) => from !== "n1"),
-      requestHasOutcome("read", 0, { outcome: "waiting" }),
+      untilRequestHasOutcome("read", 0, { outcome: "waiting" }),
     ],
   }, {
     text:
       "The network heals. n1 steps down, asks the new leader for its commit index, catches up to it and returns x=2.",
     rule: "E-7",
-    script: ["heal", "clock n1 1", requestHasOutcome("read", 2)],
+    script: ["heal", "clock n1 1", untilRequestHasOutcome("read", 2)],
   }],
 };
 
 /** The name of the lesson that assumes no knowledge. */
-export const FIRST_LESSON = "basics";
+export const FIRST_LESSON_NAME = "basics";
 
 /** The lessons in teaching order, keyed by the name that `#lesson=` takes in a URL. */
 export const LESSONS: ReadonlyMap<string, Lesson> = new Map([
-  [FIRST_LESSON, BASICS],
+  [FIRST_LESSON_NAME, BASICS],
   ["log", LOG_LESSON],
   ["election", ELECTION_LESSON],
   ["write", WRITE_LESSON],
-  ["split-brain", SPLIT_BRAIN],
+  ["split-brain", SPLIT_BRAIN_LESSON],
   ["figure-8", FIGURE_8],
   ["snapshot", SNAPSHOT_LESSON],
   ["members", MEMBERSHIP_LESSON],
-  ["stale-read", STALE_READ],
+  ["stale-read", STALE_READ_LESSON],
 ]);

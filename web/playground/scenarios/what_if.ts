@@ -4,7 +4,11 @@
 
 import { NODES_MAX } from "../run/actions.ts";
 import type { Condition, Scenario, Script } from "../run/scenario.ts";
-import { converged, lastRequestEnded, untilClusterIdle } from "./conditions.ts";
+import {
+  untilClusterIdle,
+  untilLastRequestEnded,
+  untilRunningMembersApplied,
+} from "./conditions.ts";
 
 /** A node as the dashboard describes it. */
 interface RealClusterNode {
@@ -35,7 +39,7 @@ export function nodeStopScenario(json: string, stop: string | null): Scenario {
   const survivor = nodes.find(({ id, up }) => up && id !== stop);
   const write = survivor === undefined
     ? []
-    : [hasNoFollowers(stop), `write ${survivor.id}`, lastRequestEnded];
+    : [untilNobodyFollows(stop), `write ${survivor.id}`, untilLastRequestEnded];
   return {
     title: stop === null ? "Your cluster" : `What if ${stop} stops?`,
     intro:
@@ -72,21 +76,21 @@ function scriptToRecreateCluster(
   ]);
   return [
     `timeout ${writer.id}`,
-    converged,
+    untilRunningMembersApplied,
     write,
-    lastRequestEnded,
-    converged,
+    untilLastRequestEnded,
+    untilRunningMembersApplied,
     ...lag,
     "heal",
     ...leader === undefined
-      ? [`kill ${writer.id}`, hasNoFollowers(writer.id), `restart ${writer.id}`]
+      ? [`kill ${writer.id}`, untilNobodyFollows(writer.id), `restart ${writer.id}`]
       : [],
     ...nodes.filter(({ up }) => !up).map(({ id }) => `kill ${id}`),
   ];
 }
 
 /** Waits until no node considers `id` its leader. */
-function hasNoFollowers(id: string | null): Condition {
+function untilNobodyFollows(id: string | null): Condition {
   return ({ nodes }) => nodes.every(({ leaderId }) => leaderId !== id);
 }
 

@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { openLink, type Session } from "../play/link.ts";
-import { FIRST_LESSON } from "../scenarios/lessons.ts";
+import { type Session, simulateLinkedRun } from "../play/link.ts";
+import { FIRST_LESSON_NAME } from "../scenarios/lessons.ts";
 import { Header } from "./header.tsx";
 import { Workbench } from "./workbench.tsx";
 
@@ -21,7 +21,7 @@ export function App(): VNode {
   // choice.
   const [unfolded, unfold] = useState<Session | null>(null);
   const showsAll = unfolded === session;
-  const isPlain = session?.fields.get("lesson") === FIRST_LESSON && !showsAll &&
+  const isPlain = session?.fields.get("lesson") === FIRST_LESSON_NAME && !showsAll &&
     !session.fields.has("do");
   return (
     <>
@@ -57,9 +57,9 @@ function useSessionFromUrl(): SessionLoadState {
     const open = async () => {
       const { hash, href } = location;
       // An empty fragment is a link to the sandbox.
-      const link = href.includes("#") ? hash : `#lesson=${FIRST_LESSON}`;
+      const link = href.includes("#") ? hash : `#lesson=${FIRST_LESSON_NAME}`;
       setState({ kind: "loading" });
-      const opened = await openLink(link).then<SessionLoadState, SessionLoadState>(
+      const opened = await simulateLinkedRun(link).then<SessionLoadState, SessionLoadState>(
         (session) => ({ kind: "open", session }),
         (error: Error) => ({ kind: "failed", reason: error.message }),
       );

@@ -3,7 +3,7 @@
 import type { Message } from "@raftkv/core/raft";
 import type { VisibleParts } from "../parts.ts";
 import type { ClientRequest, Frame, NodeView } from "../record/frame.ts";
-import { isRoutine, messageLabelAndName, roleName } from "../record/wording.ts";
+import { isIdleClusterMessage, messageLabelAndName, roleName } from "../record/wording.ts";
 import { labelOfWrite } from "../run/register.ts";
 
 /** The text labels of a node in the diagram. Each may be empty. */
@@ -51,7 +51,7 @@ export function nodeCaptions(node: NodeView, shown: VisibleParts): NodeCaptions 
 
 /** Returns the label of a message in the diagram: empty for an unlabelled arrow, or null to hide it. */
 export function messageCaption(message: Message, shown: VisibleParts): string | null {
-  if (isRoutine(message)) return shown.has("heartbeats") ? "" : null;
+  if (isIdleClusterMessage(message)) return shown.has("heartbeats") ? "" : null;
   const isExplained = shown.has("entries") ||
     (shown.has("terms") && message.type.startsWith("pre_vote_")) ||
     (shown.has("votes") && message.type.startsWith("vote_"));
@@ -62,7 +62,7 @@ export function messageCaption(message: Message, shown: VisibleParts): string | 
 }
 
 /** Returns the latest request, unless it had ended by the frame `start`. */
-export function requestSince(frame: Frame, start: Frame): ClientRequest | undefined {
+export function activeRequest(frame: Frame, start: Frame): ClientRequest | undefined {
   const request = frame.requests.at(-1);
   const isOld = request === start.requests.at(-1) && request?.outcome !== "waiting";
   return isOld ? undefined : request;

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import type { ClientRequest } from "../record/frame.ts";
 import { requestCaptions } from "./captions.ts";
-import { type Point, pointAlong, rotate, translate } from "./geometry.ts";
+import { type Point, pointAlong, svgRotateAlong, svgTranslateTo } from "./geometry.ts";
 
 /**
  * Draws the client. Its arrow points to the node it asked, and turns around once the request
@@ -16,7 +16,7 @@ export function Client({ point, request, pointOf }: {
 }): VNode {
   return (
     <g id="client" class={request?.outcome}>
-      <g transform={translate(point)}>
+      <g transform={svgTranslateTo(point)}>
         <rect class="box" x={-34} y={-24} width={68} height={48} rx={8} />
         <text class="name" y={5}>client</text>
         <text class="state" y={-36}>{request && requestCaptions(request).state}</text>
@@ -42,8 +42,8 @@ function Arrow(
   return (
     <g class="arrow">
       <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
-      <path d="M-8-5 0 0-8 5" transform={translate(end) + rotate(way)} />
-      <g transform={translate(at(0.5))}>
+      <path d="M-8-5 0 0-8 5" transform={svgTranslateTo(end) + svgRotateAlong(way)} />
+      <g transform={svgTranslateTo(at(0.5))}>
         <rect x={-width / 2} y={-11} width={width} height={22} rx={6} />
         <text y={5}>{label}</text>
       </g>

@@ -10,15 +10,15 @@ import {
   nodeOf,
   type NodeView,
 } from "../record/frame.ts";
-import { messageCaption, requestSince } from "./captions.ts";
+import { activeRequest, messageCaption } from "./captions.ts";
 import { Client } from "./client.tsx";
 import {
   NODES_BESIDE_CLIENT_MAX,
   type Point,
   pointAlong,
   ringLayout,
-  rotate,
-  translate,
+  svgRotateAlong,
+  svgTranslateTo,
   triangleLayout,
 } from "./geometry.ts";
 import { usePlayerEvent } from "./hooks.ts";
@@ -76,7 +76,7 @@ export function ClusterDiagram(
           />
         ))
       )}
-      {client && <Client point={client} request={requestSince(frame, start)} pointOf={pointOf} />}
+      {client && <Client point={client} request={activeRequest(frame, start)} pointOf={pointOf} />}
       {frame.nodes.map((node, at) => (
         <Node
           key={node.id}
@@ -128,8 +128,8 @@ function Link(
   return (
     <g class={`link ${state}`}>
       <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
-      {!isAlike && <path d="M-8-4 0 0-8 4" transform={translate(end) + rotate(way)} />}
-      {state === "cut" && <path d="M-4-4 4 4M4-4-4 4" transform={translate(at(0.5))} />}
+      {!isAlike && <path d="M-8-4 0 0-8 4" transform={svgTranslateTo(end) + svgRotateAlong(way)} />}
+      {state === "cut" && <path d="M-4-4 4 4M4-4-4 4" transform={svgTranslateTo(at(0.5))} />}
     </g>
   );
 }
@@ -157,7 +157,7 @@ function Message({ flight: { message }, shown, way, share, isDoomed }: {
   return (
     <g
       class={`flight ${kind} ${termClass(shown.has("terms") ? term : 1)}`}
-      transform={translate(point) + rotate(way)}
+      transform={svgTranslateTo(point) + svgRotateAlong(way)}
       opacity={isDoomed ? 1 - 0.8 * share : 1}
     >
       <path d={isDot ? "M6 0-5-5-3 0-5 5z" : `M${-width / 2}-8h${width}l7 8-7 8h${-width}z`} />

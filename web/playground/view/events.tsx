@@ -7,7 +7,7 @@ import { headlineOf } from "../record/summary.ts";
 import { RuleLink } from "./rule.tsx";
 
 const EVENTS_MAX = 40;
-const ANNOUNCEMENT_MS = 1_000;
+const ANNOUNCEMENT_INTERVAL_MS = 1_000;
 
 /**
  * Lists the latest notable events up to the current frame, newest first. Clicking a time jumps to
@@ -52,7 +52,7 @@ function Announcer({ player }: { readonly player: Player }): VNode {
   const [state, setState] = useState("");
   useEffect(() => {
     if (!isPlaying) return;
-    const timer = setInterval(() => setState(latest.current), ANNOUNCEMENT_MS);
+    const timer = setInterval(() => setState(latest.current), ANNOUNCEMENT_INTERVAL_MS);
     return () => clearInterval(timer);
   }, [isPlaying]);
   const event = new Set([frame.cause, ...frame.notes.map(({ text }) => text)]);

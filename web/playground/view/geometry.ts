@@ -60,11 +60,11 @@ export function pointAlong(
 }
 
 /** Returns the SVG transform that moves the origin to a point. */
-export function translate({ x, y }: Point): string {
+export function svgTranslateTo({ x, y }: Point): string {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
 
 /** Returns the SVG rotation that points the x axis from `from` to `to`. */
-export function rotate([from, to]: readonly [Point, Point]): string {
+export function svgRotateAlong([from, to]: readonly [Point, Point]): string {
   return `rotate(${Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI})`;
 }

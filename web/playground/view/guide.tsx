@@ -6,7 +6,7 @@ import { visiblePartsOf } from "../play/progress.ts";
 import type { Frame } from "../record/frame.ts";
 import { explainWriteSafety } from "../record/summary.ts";
 import { FRAMES_MAX } from "../run/run.ts";
-import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
+import { FIRST_LESSON_NAME, LESSONS } from "../scenarios/lessons.ts";
 import { BugPatch } from "./rule.tsx";
 import { Steps } from "./steps.tsx";
 
@@ -33,8 +33,9 @@ export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode
   const isTelling = isScripted && player.index < player.recording.stepEnds.at(-1)!;
   const bug = fields.has("fixed") ? null : fields.get("bug");
   const isInLesson = kind === "lesson" && isScripted;
-  const offersAll = isInLesson && (showsAll || !isTelling || fields.get(kind) !== FIRST_LESSON);
-  const onward = <NextLink session={session} />;
+  const offersAll = isInLesson &&
+    (showsAll || !isTelling || fields.get(kind) !== FIRST_LESSON_NAME);
+  const onward = <SuggestedNextRunLink session={session} />;
   return (
     <section id="guide" aria-label="Guide">
       <p class="eyebrow">{RUN_KIND_LABELS[kind]}</p>
@@ -96,7 +97,7 @@ function SafetyStatus(
   );
 }
 
-function NextLink({ session: { kind, fields } }: Pick<Props, "session">): VNode | null {
+function SuggestedNextRunLink({ session: { kind, fields } }: Pick<Props, "session">): VNode | null {
   const name = fields.get(kind) ?? "";
   if (kind === "bug") {
     return fields.has("fixed")
@@ -104,7 +105,7 @@ function NextLink({ session: { kind, fields } }: Pick<Props, "session">): VNode 
       : <a class="button primary" href={`#bug=${name}&fixed`}>Put the rule back</a>;
   }
   if (kind === "nodes") {
-    return <a href={`#lesson=${FIRST_LESSON}`}>New to Raft? Take the first lesson</a>;
+    return <a href={`#lesson=${FIRST_LESSON_NAME}`}>New to Raft? Take the first lesson</a>;
   }
   if (kind !== "lesson") return null;
   const names = [...LESSONS.keys()];

@@ -15,7 +15,7 @@ export function usePlayerEvent(player: Player, type: "change" | "tick"): void {
 }
 
 /** Advances the player while it plays. A paused or hidden page does no work. */
-export function usePlayback(player: Player): void {
+export function useAdvanceWhilePlaying(player: Player): void {
   useEffect(() => {
     if (!player.isPlaying) return;
     let lastMs: number | undefined;
@@ -32,7 +32,7 @@ export function usePlayback(player: Player): void {
 /**
  * Installs the playback shortcuts while `isEnabled`: the arrow keys step, and Space plays or pauses.
  */
-export function useKeyboard(player: Player, isEnabled: boolean): void {
+export function usePlaybackShortcuts(player: Player, isEnabled: boolean): void {
   useLayoutEffect(() => {
     if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {

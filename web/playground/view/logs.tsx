@@ -4,8 +4,13 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { VisibleParts } from "../parts.ts";
 import { type Frame, nodeIdsWithEntryOnDisk, type NodeView } from "../record/frame.ts";
-import { ENTRIES_MAX } from "../record/node_view.ts";
-import { describeDisks, outcomeName, requestName, shortName } from "../record/wording.ts";
+import { LOG_ENTRIES_PER_FRAME_MAX } from "../record/node_view.ts";
+import {
+  describeDisks,
+  describeRequestOutcome,
+  requestName,
+  truncateNodeId,
+} from "../record/wording.ts";
 import { termClass } from "./term_class.ts";
 
 const ENTRY_STAGE_LABELS = {
@@ -22,7 +27,7 @@ export function Logs(
   { frame, shown }: { readonly frame: Frame; readonly shown: VisibleParts },
 ): VNode {
   const last = Math.max(COLUMNS_MIN, ...frame.nodes.map(({ lastIndex }) => lastIndex));
-  const first = Math.max(1, last - ENTRIES_MAX + 1);
+  const first = Math.max(1, last - LOG_ENTRIES_PER_FRAME_MAX + 1);
   const indexes = Array.from({ length: last - first + 1 }, (_, at) => first + at)
     .filter((index) => shown.has("entries") || hasCommandAtIndex(frame, index));
   const scroller = useRef<HTMLDivElement>(null);
@@ -47,7 +52,7 @@ export function Logs(
             {frame.nodes.map((node) => (
               <tr key={node.id} class={node.role}>
                 <th scope="row">
-                  {shortName(node.id)}
+                  {truncateNodeId(node.id)}
                   {(node.role === "leader" || node.role === "down") && <small>{node.role}</small>}
                   {node.lastIndex < last - COLUMNS_MIN && <small>ends at {node.lastIndex}</small>}
                 </th>
@@ -134,7 +139,7 @@ function Requests({ frame }: { readonly frame: Frame }): VNode | null {
     <ul id="requests" aria-label="Requests of clients">
       {frame.requests.slice(-SHOWN_REQUESTS_MAX).reverse().map((request, at) => (
         <li key={at} class={request.outcome}>
-          <b>{requestName(request)}:</b> {outcomeName(request)}
+          <b>{requestName(request)}:</b> {describeRequestOutcome(request)}
           {request.kind === "write" && request.outcome === "waiting" &&
             `, on ${describeDisks(nodeIdsWithEntryOnDisk(frame, `x=${request.value}`))} so far`}
         </li>

@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Session } from "../play/link.ts";
 import { progressOf } from "../play/progress.ts";
-import { outcomeName, requestName } from "../record/wording.ts";
+import { describeRequestOutcome, requestName } from "../record/wording.ts";
 import type { Question } from "../run/scenario.ts";
 import { useArrowKeys } from "./hooks.ts";
 import { RuleLink } from "./rule.tsx";
@@ -64,7 +64,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
         {isBetween && step?.result && <p class="result">{step.result}</p>}
         {!next && kind === "from" && request && (
           <p>
-            <b>{requestName(request)}: {outcomeName(request)}.</b>
+            <b>{requestName(request)}: {describeRequestOutcome(request)}.</b>
           </p>
         )}
       </div>

@@ -9,9 +9,9 @@ import { roleName } from "../record/wording.ts";
 import { termClass } from "./term_class.ts";
 
 /** The time axis grows in steps of this length, so that the timeline is seldom rescaled. */
-const SCALE_STEP_MS = 250;
+const AXIS_GROWTH_STEP_MS = 250;
 
-interface Scale {
+interface TimeAxisRange {
   readonly startMs: number;
   readonly lengthMs: number;
 }
@@ -23,7 +23,7 @@ export function Timeline({ player }: { readonly player: Player }): VNode {
   const endMs = Math.max(
     ...branches.map(({ recording, lastSeen }) => recording.frames[lastSeen]!.atMs),
   );
-  const lengthMs = (Math.floor((endMs - startMs) / SCALE_STEP_MS) + 1) * SCALE_STEP_MS;
+  const lengthMs = (Math.floor((endMs - startMs) / AXIS_GROWTH_STEP_MS) + 1) * AXIS_GROWTH_STEP_MS;
   return (
     <div id="timeline">
       {branches.map((branch, at) => (
@@ -42,7 +42,10 @@ export function Timeline({ player }: { readonly player: Player }): VNode {
           )}
           <div class="lanes">
             <NodeRoleLanes branch={branch} startMs={startMs} lengthMs={lengthMs} />
-            <span class="cursor" style={{ left: percent(player.frame.atMs - startMs, lengthMs) }} />
+            <span
+              class="cursor"
+              style={{ left: formatCssPercent(player.frame.atMs - startMs, lengthMs) }}
+            />
             <input
               type="range"
               aria-label={`Milliseconds in future ${at + 1}`}
@@ -65,9 +68,11 @@ function describeBranch({ recording: { frames, moves }, lastSeen }: Branch): str
   return `${move ? frames[move.frame + 1]!.cause : "Left alone."} ${end.harm ?? headlineOf(end)}`;
 }
 
-function NodeRoleLanes({ branch, startMs, lengthMs }: Scale & { readonly branch: Branch }): VNode {
+function NodeRoleLanes(
+  { branch, startMs, lengthMs }: TimeAxisRange & { readonly branch: Branch },
+): VNode {
   const { recording: { frames }, lastSeen, lanes, notable } = branch;
-  const left = (atMs: number) => percent(atMs - startMs, lengthMs);
+  const left = (atMs: number) => formatCssPercent(atMs - startMs, lengthMs);
   return useMemo(() => (
     <div aria-hidden="true">
       <div class="marks">
@@ -87,7 +92,7 @@ function NodeRoleLanes({ branch, startMs, lengthMs }: Scale & { readonly branch:
               <span
                 key={at}
                 class={`${role} ${termClass(role === "down" ? 0 : term)}`}
-                style={{ left: left(fromMs), width: percent(toMs - fromMs, lengthMs) }}
+                style={{ left: left(fromMs), width: formatCssPercent(toMs - fromMs, lengthMs) }}
               >
                 <span>{role === "down" ? role : `${roleName(period)} t${term}`}</span>
               </span>
@@ -99,6 +104,6 @@ function NodeRoleLanes({ branch, startMs, lengthMs }: Scale & { readonly branch:
   ), [branch, lastSeen, lengthMs]);
 }
 
-function percent(part: number, whole: number): string {
+function formatCssPercent(part: number, whole: number): string {
   return `${100 * part / whole}%`;
 }

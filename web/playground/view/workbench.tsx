@@ -11,7 +11,12 @@ import type { RuleId } from "../rules.ts";
 import { QuickActions } from "./controls.tsx";
 import { Events } from "./events.tsx";
 import { Guide } from "./guide.tsx";
-import { useKeyboard, usePlayback, usePlayerEvent, useReplayUrlSync } from "./hooks.ts";
+import {
+  useAdvanceWhilePlaying,
+  usePlaybackShortcuts,
+  usePlayerEvent,
+  useReplayUrlSync,
+} from "./hooks.ts";
 import { Inspector } from "./inspector.tsx";
 import { Logs } from "./logs.tsx";
 import { ClusterDiagram } from "./cluster_diagram.tsx";
@@ -35,8 +40,8 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
   const [rule, showRule] = useState<RuleId | null>(null);
   const selected = selectedId === null ? undefined : nodeOf(frame, selectedId);
   usePlayerEvent(player, "change");
-  usePlayback(player);
-  useKeyboard(player, shown.has("time"));
+  useAdvanceWhilePlaying(player);
+  usePlaybackShortcuts(player, shown.has("time"));
   useReplayUrlSync(session);
   useLayoutEffect(() => {
     document.title = `${story.title} · RaftKV playground`;

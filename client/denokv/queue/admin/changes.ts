@@ -47,16 +47,16 @@ export interface RetryOrDiscardOptions {
  * The number of messages per request. A request may have 128 operations: each retry takes three,
  * and writing the signal key takes two.
  */
-const BATCH_MESSAGES = 42;
+const MESSAGES_PER_BATCH_MAX = 42;
 const BATCH_LIMITS: BatchLimits<TxnJson> = {
-  itemsMax: BATCH_MESSAGES,
+  itemsMax: MESSAGES_PER_BATCH_MAX,
   sizeMax: 200_000,
   sizeOf: (txn) => JSON.stringify(txn).length,
 };
-const PAGE_MESSAGES = 10 * BATCH_MESSAGES;
+const MESSAGES_PER_PAGE_MAX = 10 * MESSAGES_PER_BATCH_MAX;
 
 /** The fields that failed attempts add to a stored message. A retry removes them. */
-const FAILURE_FIELDS = ["attempts", "losses", "error"];
+const FIELDS_CLEARED_ON_RETRY = ["attempts", "losses", "error"];
 
 /**
  * Moves failed messages back to the end of their queue, and resets their count of attempts.
@@ -91,7 +91,7 @@ function discardTxnOf({ key, modRevision }: KeyValueJson): TxnJson {
 }
 
 function retryTxnOf(entry: KeyValueJson, key: string | null): TxnJson | null {
-  const fresh = retryableObjectOf(entry)?.without(FAILURE_FIELDS);
+  const fresh = retryableObjectOf(entry)?.without(FIELDS_CLEARED_ON_RETRY);
   if (fresh === undefined || key === null) return null;
   const value = fresh.encoding === "bytes"
     ? { value: fresh.value.toBase64(), encoding: "base64" }
@@ -154,7 +154,7 @@ async function* readSelectedPages(
   // changes may push out.
   for (let start = prefix;;) {
     const range = { start, end: `${last.key}\0` };
-    const { items, cursor } = await store.listPage({ ...range, limit: PAGE_MESSAGES });
+    const { items, cursor } = await store.listPage({ ...range, limit: MESSAGES_PER_PAGE_MAX });
     yield items.filter(({ modRevision }) => modRevision <= selection.revision);
     if (cursor === null) return;
     start = `${items.at(-1)!.key}\0`;

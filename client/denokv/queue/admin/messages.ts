@@ -42,7 +42,7 @@ export interface QueueMessage {
 const VALUE_PREVIEW_LENGTH_MAX = 300;
 
 /** Returns the ready message that has waited longest. */
-export async function oldestWaiting(
+export async function readOldestWaitingMessage(
   store: QueueStore,
   database: string,
   { dateMs }: { readonly dateMs: number },

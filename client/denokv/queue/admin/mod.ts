@@ -14,10 +14,10 @@ export {
   type RetryOrDiscardOptions,
 } from "./changes.ts";
 export {
-  oldestWaiting,
   type QueueMessage,
   readFailedMessageEntry,
   readFailedMessagePage,
+  readOldestWaitingMessage,
 } from "./messages.ts";
 export { prefixOfQueue } from "./paths.ts";
 export { listQueues, type QueueState, readQueueState } from "./states.ts";

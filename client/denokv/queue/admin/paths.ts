@@ -5,7 +5,7 @@ import {
   formatTimeKeyPart,
   QUEUE_ROOT_KEY_PART,
   type QueueKeyCategory,
-  SIGNAL_PART,
+  WAKE_CONSUMERS_KEY_PART,
 } from "../names.ts";
 import type { Range } from "./store.ts";
 
@@ -18,7 +18,7 @@ export function prefixOfQueue(database: string, folder?: QueueKeyCategory): stri
 
 /** Returns the signal key of a queue, which consumers watch to learn of new messages. */
 export function signalKeyOf(database: string): string {
-  return storedKeyOf({ database, parts: [QUEUE_ROOT_KEY_PART, SIGNAL_PART] });
+  return storedKeyOf({ database, parts: [QUEUE_ROOT_KEY_PART, WAKE_CONSUMERS_KEY_PART] });
 }
 
 /** Returns the key range of the delayed messages that are due at a time. */
@@ -40,7 +40,7 @@ export function parseTimeMsFromKey(key: string): number | null {
  * The key keeps the serial and versionstamp that make it unique.
  */
 export function readyKeyOf(database: string, { id, dateMs }: ReadyKeyParts): string | null {
-  const parts = partsOfId(id);
+  const parts = keyPartsOfMessageId(id);
   if (parts === null) return null;
   return storedKeyOf({
     database,
@@ -62,17 +62,17 @@ export function idOfKey(key: string): string {
   const [, serial, revision] = /^'[^']+'\/'([\da-z]{8})'\/'([\da-f]{16})0000'$/.exec(rest) ?? [];
   const id = [parseTimeMsFromKey(key)?.toString(36), serial, revision]
     .map((part = "") => part.replace(/^0{1,15}(?=.)/, "")).join("-");
-  return partsOfId(id)?.map((part) => `'${part}'`).join("/") === rest ? id : `/${rest}`;
+  return keyPartsOfMessageId(id)?.map((part) => `'${part}'`).join("/") === rest ? id : `/${rest}`;
 }
 
 /** Returns the key of the failed message with an id; null if the id is malformed. */
 export function failedKeyOf(database: string, id: string): string | null {
   if (id.startsWith("/")) return prefixOfQueue(database, "failed") + id.slice(1);
-  const parts = partsOfId(id);
+  const parts = keyPartsOfMessageId(id);
   return parts && storedKeyOf({ database, parts: [QUEUE_ROOT_KEY_PART, "failed", ...parts] });
 }
 
-function partsOfId(id: string): readonly string[] | null {
+function keyPartsOfMessageId(id: string): readonly string[] | null {
   const [, time, serial = "", revision = ""] =
     /^([\da-z]{1,9})-([\da-z]{1,8})-([\da-f]{1,16})$/.exec(id) ?? [];
   if (time === undefined) return null;

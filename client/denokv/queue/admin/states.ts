@@ -26,7 +26,7 @@ export interface QueueState {
 
 const DATABASES_PREFIX = "deno/";
 /** The number of databases whose queues are read concurrently. */
-const CONCURRENCY = 4;
+const CONCURRENT_QUEUE_READS_MAX = 4;
 
 /**
  * Returns the queues that have ever had a message, in the order of their databases.
@@ -42,8 +42,8 @@ export async function listQueues(
   );
   const databases = [...new Set(found.flat())].sort();
   const states: (QueueState | null)[] = [];
-  for (let at = 0; at < databases.length; at += CONCURRENCY) {
-    const some = databases.slice(at, at + CONCURRENCY);
+  for (let at = 0; at < databases.length; at += CONCURRENT_QUEUE_READS_MAX) {
+    const some = databases.slice(at, at + CONCURRENT_QUEUE_READS_MAX);
     states.push(...await Promise.all(some.map((each) => readQueueState(store, each, { dateMs }))));
   }
   return states.filter((state) => state !== null);

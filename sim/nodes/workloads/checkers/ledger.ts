@@ -24,7 +24,7 @@ import type { InvariantKey, Mark } from "../../rules.ts";
 import { BrokenRule, check, isNotApplied } from "./failures.ts";
 
 /** The effect of a write on one key. */
-export interface Change {
+export interface KeyWriteEffect {
   readonly key: string;
   /** The new value. If it is absent, the write deletes the key. */
   readonly value?: Value;
@@ -46,7 +46,7 @@ export interface ObservedValue {
 export type ObservedValuesByKey = ReadonlyMap<string, ObservedValue>;
 
 /** A predicate that selects keys. */
-export type Matcher = (key: string) => boolean;
+export type KeyPredicate = (key: string) => boolean;
 
 interface Write {
   /** The digest of the written value; null for a deletion. */
@@ -86,7 +86,9 @@ export function digestOf(value: Value): string {
 }
 
 /** Converts the entries of a response to `ObservedValuesByKey`. */
-export function contentsOf(entries: readonly (StoredEntry | null)[]): ObservedValuesByKey {
+export function toObservedValuesByKey(
+  entries: readonly (StoredEntry | null)[],
+): ObservedValuesByKey {
   return new Map(
     entries.filter((entry) => entry !== null).map((
       { key, bytes, modRevision, version },
@@ -120,7 +122,7 @@ export class WriteLedger {
    * Allows the next write of these changes to take effect several times, since Deno's own client
    * may repeat it.
    */
-  allowRepetitions(changes: readonly Change[]): void {
+  allowRepetitions(changes: readonly KeyWriteEffect[]): void {
     // `checkSeen` ties a write to a revision only if no other write explains the value.
     // Two equal writes of unknown outcome are therefore never tied, and can explain any number of
     // repetitions.
@@ -133,7 +135,7 @@ export class WriteLedger {
    * null if the write changed nothing.
    */
   async write<Revision extends number | null>(
-    changes: readonly Change[],
+    changes: readonly KeyWriteEffect[],
     send: () => Promise<Revision>,
   ): Promise<Revision> {
     const opened = changes.map((change) => this.#open(change));
@@ -189,7 +191,7 @@ export class WriteLedger {
   /** Checks that `contents` is the complete state of the matching keys at `revision`. */
   checkAllSeen(
     contents: ObservedValuesByKey,
-    { matches, revision }: { matches: Matcher; revision: number },
+    { matches, revision }: { matches: KeyPredicate; revision: number },
   ): void {
     for (const [key, found] of contents) {
       check.serializable(found.revision <= revision, `${key} is later than revision ${revision}`);
@@ -204,7 +206,7 @@ export class WriteLedger {
    * Yields the key and revision of each write to a matching key that was acknowledged, or that a
    * read saw.
    */
-  *changes(matches: Matcher): Generator<{ key: string; revision: number }> {
+  *changes(matches: KeyPredicate): Generator<{ key: string; revision: number }> {
     for (const [key, { writes }] of this.#histories) {
       if (!matches(key)) continue;
       for (const revision of writes.map(revisionOf)) if (revision > 0) yield { key, revision };
@@ -212,7 +214,7 @@ export class WriteLedger {
   }
 
   /** Returns the highest revision among those that `changes` yields, or 0 if there is none. */
-  lastRevisionOf(matches: Matcher): number {
+  lastRevisionOf(matches: KeyPredicate): number {
     return this.changes(matches).reduce((last, { revision }) => Math.max(last, revision), 0);
   }
 
@@ -259,7 +261,7 @@ export class WriteLedger {
    * its outcome.
    */
   #open(
-    { key, value, ttlMs = Infinity, isDated = false }: Change,
+    { key, value, ttlMs = Infinity, isDated = false }: KeyWriteEffect,
   ): (outcome: number | null | "refused") => void {
     const history = this.#historyOf(key);
     const { floor } = history;

@@ -37,16 +37,16 @@ export interface Listener {
   /** The last time at which the listener was seen alive; Infinity once it has stopped normally. */
   aliveMs: number;
   /** The time from the first attempt of each write to its success, by its idempotency key. */
-  readonly writes: Map<string, Span>;
+  readonly writes: Map<string, TimeSpan>;
   /**
    * The periods from a failed request to the next response of any node. The listener's writes wait
    * unsent during such a period.
    */
-  readonly outages: Span[];
+  readonly outages: TimeSpan[];
 }
 
 /** A period of time. `toMs` is Infinity until the period ends. */
-export interface Span {
+export interface TimeSpan {
   readonly fromMs: number;
   toMs: number;
 }

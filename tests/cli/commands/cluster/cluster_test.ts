@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { NODE_SETTINGS, PortTakenError, variableOf } from "@raftkv/server";
-import { CREDENTIAL_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
+import { CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
 import {
   describeReport,
   type NodeReport,
@@ -213,7 +213,7 @@ Deno.test("every path setting is in the list of variables whose paths a node get
   const paths = NODE_SETTINGS.filter(({ expected }) => expected === "a path");
   assertEquals(
     new Set(paths.map(({ name }) => variableOf(name))),
-    new Set(["RAFTKV_DATA", "RAFTKV_BACKUP_DIR", ...CREDENTIAL_VARIABLES]),
+    new Set(["RAFTKV_DATA", "RAFTKV_BACKUP_DIR", ...CREDENTIAL_FILE_VARIABLES]),
   );
 });
 

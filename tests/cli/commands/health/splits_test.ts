@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { buildHealthReport, type HealthReport, survey } from "@raftkv/cli/internal";
 import { type Client, KvError } from "@raftkv/client";
-import { withoutUnusedEndpoints } from "../../../../cli/commands/health/survey.ts";
+import { withoutSilentNonMembers } from "../../../../cli/commands/health/survey.ts";
 
 interface Node {
   readonly storeId?: string | null;
@@ -116,7 +116,7 @@ Deno.test("health reports only broken links if its sole endpoint is partitioned 
   assertEquals((await verdictOn(nodes, ["n1"])).findings.map(({ kind }) => kind), ["link", "link"]);
 });
 
-Deno.test("withoutUnusedEndpoints drops an unresponsive endpoint only if every member has responded", async () => {
+Deno.test("withoutSilentNonMembers drops an unresponsive endpoint only if every member has responded", async () => {
   const silent = { endpoint: urlOf("n2"), error: "Refused" };
   const viewOf = async (members: readonly string[]) => {
     const client = clientOf("n1", { members });
@@ -125,7 +125,7 @@ Deno.test("withoutUnusedEndpoints drops an unresponsive endpoint only if every m
   const single = await viewOf(["n1"]);
   const { status: _, ...withoutToken } = single;
   const isKept = [[single], [await viewOf(["n1", "n2"])], [withoutToken], []].map((views) =>
-    withoutUnusedEndpoints({ given: [...views, silent], found: [] }).given.includes(silent)
+    withoutSilentNonMembers({ given: [...views, silent], found: [] }).given.includes(silent)
   );
   assertEquals(isKept, [false, true, true, true]);
 });

@@ -3,7 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { HostJson } from "@raftkv/core/api";
 import {
-  findingsIn,
+  findingsWithBrokenLinks,
   type HealthAndStatus,
   mergeFindings,
   writeRefusalOf,
@@ -46,7 +46,7 @@ function viewOf(
 }
 
 function problemsIn(...views: readonly HealthAndStatus[]): string[] {
-  return mergeFindings(views.flatMap((view) => findingsIn(view, views)))
+  return mergeFindings(views.flatMap((view) => findingsWithBrokenLinks(view, views)))
     .map(({ level, problem }) => `${level}: ${problem}`);
 }
 
@@ -63,7 +63,7 @@ Deno.test("health reports a broken link, not a down member, if another node can 
 Deno.test("health's advice for a broken link names the dialled URL, whichever end reports it", () => {
   const views = [viewOf("n1", { misses: ["n3"] }), viewOf("n2"), viewOf("n3", { misses: ["n1"] })];
   for (const view of [views[0]!, views[2]!]) {
-    const { remedy } = findingsIn(view, views)[0]!;
+    const { remedy } = findingsWithBrokenLinks(view, views)[0]!;
     assertStringIncludes(remedy, "n1 dials the advertised URL http://n3.test.");
   }
 });
@@ -101,7 +101,7 @@ Deno.test("a member's downtime starts when the last node lost contact, and exact
       const nodes = status.nodes.map((node) => node.reachable ? node : { ...node, silentSince });
       return { health, status: { ...status, nodes } };
     });
-    const [finding] = mergeFindings(views.flatMap((view) => findingsIn(view, views)));
+    const [finding] = mergeFindings(views.flatMap((view) => findingsWithBrokenLinks(view, views)));
     return finding?.since?.ageMs;
   };
   assertEquals([sinceIn([5, true], [9, true]), sinceIn([9, true], [5, true])], [5, 5]);

@@ -3,7 +3,10 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { rawJson } from "@raftkv/client";
 import type { Invocation } from "../../../../cli/command.ts";
-import { Puller, type PullOptions } from "../../../../cli/commands/pull/puller.ts";
+import {
+  FolderUpdaterAndReloader,
+  type PullOptions,
+} from "../../../../cli/commands/pull/puller.ts";
 import { pause } from "../../../../cli/pause.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
 import { FailureTolerantStreams } from "../../../../cli/terminal/streams.ts";
@@ -28,7 +31,10 @@ function watcherOf({ folder, runProgram }: Pick<Reloads, "folder" | "runProgram"
     isRaw: false,
   };
   const options = { goal, signal: new AbortController().signal, pause: wait };
-  const puller = new Puller({ context, output } as unknown as Invocation, options);
+  const puller = new FolderUpdaterAndReloader(
+    { context, output } as unknown as Invocation,
+    options,
+  );
   const pull = (values: Readonly<Record<string, number>>) => {
     const keys = Object.entries(values).map(([name, n]) => ({ name, raw: rawJson(`${n}`) }));
     return puller.pull({ revision: 1, keys });

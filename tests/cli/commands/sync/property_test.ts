@@ -6,8 +6,8 @@ import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { type Client, KvError, rawJson } from "@raftkv/client";
 import { UndoCheck } from "../../../../cli/bulk/undo_check.ts";
 import type { Invocation } from "../../../../cli/command.ts";
-import { predictSync } from "../../../../cli/commands/sync/prediction.ts";
-import { planSync, type SyncOptions } from "../../../../cli/commands/sync/plan.ts";
+import { precheckAndOrderWrites } from "../../../../cli/commands/sync/prediction.ts";
+import { planSync, type SourceAndDeleteFlag } from "../../../../cli/commands/sync/plan.ts";
 import { type SyncResult, SyncWriter } from "../../../../cli/commands/sync/write.ts";
 import { CommandFailure } from "../../../../cli/failures.ts";
 import { Output } from "../../../../cli/terminal/output.ts";
@@ -29,7 +29,7 @@ type State = ReadonlyMap<string, string>;
 
 /** The end of one sync: its result, or the code of its failure. */
 interface Outcome {
-  readonly goal: SyncOptions;
+  readonly goal: SourceAndDeleteFlag;
   readonly result: SyncResult | string;
 }
 
@@ -70,7 +70,7 @@ class Round {
   }
 
   /** Returns a source that changes or drops some keys, and keeps the others. */
-  #goal(value: string): SyncOptions {
+  #goal(value: string): SourceAndDeleteFlag {
     const { prng } = this.#job;
     const share = prng.pick([1 / this.#keys.length, 0.3, 0.7])!;
     const entries = this.#keys.filter(() => !prng.chance(share / 4))
@@ -82,7 +82,7 @@ class Round {
     };
   }
 
-  async #sync(goal: SyncOptions, isInterrupted: boolean): Promise<Outcome> {
+  async #sync(goal: SourceAndDeleteFlag, isInterrupted: boolean): Promise<Outcome> {
     const context = new FakeSurroundings([]);
     const output = new Output(new FailureTolerantStreams(context), { isJson: true });
     const invocation = { context, output } as unknown as Invocation;
@@ -91,7 +91,7 @@ class Round {
       const plan = await planSync(goal, { client, stderr: context.stderr });
       if (plan.changes.length === 0) return "equal";
       const check = await UndoCheck.begin(invocation, client);
-      const { phases } = await predictSync(plan, { client, check });
+      const { phases } = await precheckAndOrderWrites(plan, { client, check });
       await this.#pause();
       if (isInterrupted) this.#interruptWrites(context);
       return await new SyncWriter(invocation, { client, plan }).write(phases).catch((error) => {

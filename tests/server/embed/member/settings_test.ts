@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import type { OpenOptions } from "@raftkv/embed";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { memberConfigOf, memberUrlForApp } from "../../../../server/embed/member/member_config.ts";
-import { readSettings } from "../../../../server/embed/read_options.ts";
+import { collectGivenSettings } from "../../../../server/embed/read_options.ts";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
 import { CREDENTIALS, envOf, Members, ROOT_TOKEN, SECRET, statusOf } from "./members.ts";
@@ -15,7 +15,7 @@ type Variables = Readonly<Record<string, string>>;
 const PLACE = { directory: "data", listen: "127.0.0.1:8091" };
 
 function configOf(options: OpenOptions, variables: Variables | null = null) {
-  const settings = readSettings(options, { variables });
+  const settings = collectGivenSettings(options, { variables });
   try {
     return memberConfigOf(settings, { hasClientCertificate: false });
   } catch (error) {

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import {
   jsonChunks,
-  parseJson,
+  parseMessageFromJsonText,
   splitConcatenatedJson,
 } from "../../../../server/etcd/protocol/json.ts";
 import {
@@ -20,7 +20,8 @@ import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
 import { framed } from "../../../support/harness/protocols/grpc_client.ts";
 
-const parsed = (type: MessageType, text: string) => parseJson(type, text, systemHost.scheduler);
+const parsed = (type: MessageType, text: string) =>
+  parseMessageFromJsonText(type, text, systemHost.scheduler);
 
 const hex = Uint8Array.fromHex;
 const TXN = messageTypeNamed("TxnRequest");

@@ -4,7 +4,7 @@
 
 import { assertInstanceOf } from "@std/assert";
 import type { SocketLike, TlsOptions } from "@raftkv/client";
-import { denoSockets } from "../../../../client/runtime/deno.ts";
+import { denoSocketOpener } from "../../../../client/runtime/deno.ts";
 import { TcpWebSocket } from "../../../../client/runtime/tcp_web_socket.ts";
 
 /** A socket that the client keeps open while it is idle. */
@@ -16,7 +16,7 @@ export interface KeptSocket extends SocketLike {
 export function productionSockets(
   tls?: TlsOptions,
 ): (url: string, protocol: string) => KeptSocket {
-  const open = denoSockets(tls, () => ({}));
+  const open = denoSocketOpener(tls, () => ({}));
   return (url, protocol) => {
     const socket = open(url, protocol);
     assertInstanceOf(socket, TcpWebSocket);
