@@ -313,7 +313,7 @@ export interface ReadTimings {
 export interface MemberStatus {
   /** The member's id and URL. */
   readonly member: Member;
-  /** The member's status, or null if it did not respond in time. */
+  /** The member's status, or null if it is disconnected or did not respond in time. */
   readonly status: NodeStatus | null;
 }
 

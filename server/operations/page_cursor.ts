@@ -21,7 +21,7 @@ import {
   STORED_KEY_BYTES_MAX,
 } from "@raftkv/core/kv";
 
-/** The position that a cursor holds. */
+/** A decoded page cursor: the list's range, order and revision, and the last key returned. */
 export interface PagePosition extends KeyRange {
   /** Whether the list is in descending order. */
   readonly descending: boolean;

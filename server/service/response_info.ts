@@ -10,7 +10,7 @@ import type { ReadTimings, WriteTrace } from "@raftkv/core/replica";
  */
 export type Consistency = "linearizable" | "lease" | "stale";
 
-/** Details of a served request. */
+/** How a request was served: a read's consistency and staleness, and any requested timings. */
 export interface ResponseInfo {
   /** The consistency of a read, which may be stronger than the request asked for. */
   readonly consistency?: Consistency;

@@ -106,7 +106,7 @@ export function extraKeyWarnings(
   });
 }
 
-/** Returns the fields of the JSON result that list the keys which a sync leaves unchanged. */
+/** Returns the fields of the JSON result that list the skipped and the extra keys. */
 export function unchangedKeysJsonOf({ skipped, extra, extraSkipped }: SyncPlan): object {
   return { skipped, extra: extra.length, extraKeys: [...extra, ...extraSkipped] };
 }

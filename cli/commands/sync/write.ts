@@ -39,7 +39,10 @@ export interface SyncResult {
    * revert that client's writes.
    */
   readonly hasOtherWriter: boolean;
-  /** The most recent plan, which lists the keys that the sync left unchanged in the end. */
+  /**
+   * The most recent plan, which lists the skipped and extra keys that the sync left alone in the
+   * end.
+   */
   readonly last: SyncPlan;
 }
 

@@ -13,7 +13,10 @@ export interface HistorySizeAndLimits extends Pick<TypeOf<"HistoryRoom">, "reten
   readonly revisions: number;
 }
 
-/** Adds up how a planned set of writes would change the store's memory use and number of revisions. */
+/**
+ * Adds up how a planned set of writes would change the store's memory use. The caller sets
+ * `revisions`, since one transaction may hold many writes.
+ */
 export class PlannedWritesFootprint {
   /** The number of revisions that the writes add. */
   revisions = 0;

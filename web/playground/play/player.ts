@@ -9,7 +9,7 @@ import { isIdleClusterMessage } from "../record/wording.ts";
 /** Maximum number of timeline branches. Adding another drops the oldest, except for the original. */
 const BRANCHES_MAX = 4;
 
-/** Maximum number of new frames that `skip` searches for the next one with notes. */
+/** Maximum number of frames that `skip` searches for the next one with notes. */
 const SKIP_FRAMES_MAX = 300;
 
 /**
