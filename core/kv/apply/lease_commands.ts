@@ -62,7 +62,7 @@ export function expireLeases(state: KvState): void {
  */
 export function deleteKeysPastDeadline(state: KvState, time: QuorumTime): void {
   for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
-    const passed = state.leases.firstPastDeadline(time);
+    const passed = state.leases.firstPassed(time);
     if (passed.length === 0) return;
     steps += passed.length + deleteLeasesAndTheirKeys(state, passed);
   }

@@ -58,7 +58,7 @@ function isSetTimeCommandDue(
   now: LeaderTime,
 ): boolean {
   if (version < STATE_VERSIONS.deadlines) return false;
-  if (leases.firstPastDeadline(quorumTime).length > 0) return true;
+  if (leases.firstPassed(quorumTime).length > 0) return true;
   // Revisions have the leader's timestamps as their dates, unless a quorum sets another date.
   const isLeaderWrong = version >= STATE_VERSIONS.etcd &&
     Math.abs(now.timeMs - quorumTime.timeMs) > LEADER_SKEW_MS_MAX;
@@ -74,7 +74,7 @@ function isSetTimeCommandDue(
 function leasesNeedLogEntry({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();
   return first !== undefined &&
-    (!clock.hasSeenTerm(now.term) ||
+    (!clock.knows(now.term) ||
       Math.min(first.expiresMs, clock.nowMs + LEASE_CHECKPOINT_MS) <= clock.at(now));
 }
 

@@ -102,7 +102,7 @@ export class ReplicatedClock {
   /**
    * Whether the clock has seen an entry of `term`. Only then is {@linkcode ReplicatedClock.at} exact.
    */
-  hasSeenTerm(term: number): boolean {
+  knows(term: number): boolean {
     return this.#last.term === term;
   }
 

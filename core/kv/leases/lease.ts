@@ -121,7 +121,7 @@ export class LeaseTable implements LeaseReader {
    * that were set by the same write. Deadlines that were set after `revision` are skipped, because
    * the clocks were read before them.
    */
-  firstPastDeadline({ timeMs, revision }: QuorumTime): readonly Lease[] {
+  firstPassed({ timeMs, revision }: QuorumTime): readonly Lease[] {
     const passed: Lease[] = [];
     // The leases of one write have consecutive ids, so they are adjacent in the index.
     this.#byDeadline.scan(KEY_FIRST, (_, lease) => {

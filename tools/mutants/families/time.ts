@@ -51,7 +51,7 @@ export const TIME: readonly Mutant[] = [
     row: "own 73",
     bug: "the leader proposes nothing when a deadline has passed",
     file: "core/kv/apply/maintenance.ts",
-    anchor: "leases.firstPastDeadline(quorumTime).length > 0",
+    anchor: "leases.firstPassed(quorumTime).length > 0",
     replacement: "false",
     killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I52"] },
   },
