@@ -14,7 +14,7 @@ const MISSING_PROTECTION_WARNINGS = {
   tokens:
     "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable",
   tls: "data and tokens may cross the network unencrypted; TLS needs --tls-cert, --tls-key and " +
-    "--tls-ca: see docs/security.md#add-tls-to-a-running-cluster",
+    "--tls-ca, whose files raftkv certs creates: see docs/security.md#add-tls-to-a-running-cluster",
 } as const;
 
 /** Returns the sentence that the log shows for a report. `node` is the id of the logging node. */
