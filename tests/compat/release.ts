@@ -1,6 +1,7 @@
 // An earlier release from the Git history, which can run beside today's code.
 
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { runOrThrow } from "../../tools/run.ts";
 import { isInstalled } from "../support/harness/installed.ts";
 import type { Need } from "../support/needs.ts";
 
@@ -96,6 +97,20 @@ export function unpackRelease(commit: string, directory: string): string {
     Deno.removeSync(archive);
   }
   return pathToFileURL(`${directory}/cli/main.ts`).href;
+}
+
+/**
+ * Imports a module of an unpacked release as a bundle. Imported as source, it would get the
+ * internal modules of today's packages.
+ *
+ * @param main The URL of the release's program.
+ * @param entry The path of the module in the release.
+ */
+export async function importBundled<Module>(main: string, entry: string): Promise<Module> {
+  const output = `${entry.replaceAll("/", "_")}.js`;
+  const cwd = fileURLToPath(new URL("..", main));
+  await runOrThrow(Deno.execPath(), ["bundle", "--quiet", "--output", output, entry], { cwd });
+  return await import(new URL(`../${output}`, main).href);
 }
 
 /** Makes a new directory a repository that reads this checkout's history and cannot change it. */

@@ -1,7 +1,5 @@
 // A cluster of an earlier release that is upgraded node by node while clients of both releases write.
 
-import { fileURLToPath } from "node:url";
-import { runOrThrow } from "../../tools/run.ts";
 import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
@@ -9,7 +7,14 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { clusterVersionOf, FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
+import {
+  clusterVersionOf,
+  FIRST_RELEASE,
+  historyOf,
+  importBundled,
+  RELEASES,
+  withRelease,
+} from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
 import { BEFORE_RELEASE, needs } from "../support/needs.ts";
@@ -25,16 +30,8 @@ for (const release of RELEASES) {
   );
 }
 
-/** Imports a release's client as a bundle. Its source would get the internal modules of today's core. */
-async function importClient(main: string): Promise<{ readonly connect: typeof connect }> {
-  const cwd = fileURLToPath(new URL("..", main));
-  const bundle = ["bundle", "--quiet", "--output", "client_bundle.js", "client/mod.ts"];
-  await runOrThrow(Deno.execPath(), bundle, { cwd });
-  return await import(new URL("../client_bundle.js", main).href);
-}
-
 async function upgrade(main: string, release: string): Promise<void> {
-  const then = await importClient(main);
+  const then: { connect: typeof connect } = await importBundled(main, "client/mod.ts");
   await using cluster = await Cluster.start(SMALL_LOG, { main });
   const releases = [connect, then.connect];
   await using writers = new Writers({ urls: cluster.urls, releases });

@@ -18,7 +18,7 @@ import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
 import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
 import { fillThroughEtcd } from "./golden_etcd.ts";
-import { FIRST_RELEASE, unpackRelease } from "./release.ts";
+import { FIRST_RELEASE, importBundled, unpackRelease } from "./release.ts";
 
 const [commit = "", folder = ""] = Deno.args;
 if (folder === "") {
@@ -129,9 +129,9 @@ async function writeWithTokens(): Promise<void> {
   await Deno.writeTextFile(`${folder}/token.txt`, token);
   authorization = { Authorization: `Bearer ${token}` };
   await post("/v1/auth", { enabled: true, audit: true });
-  const entry = ["../client/denokv/mod.ts", "../denokv/mod.ts"].map((path) => new URL(path, main))
-    .find((url) => existsSync(url));
-  const then: { openKv: typeof openKv } = await import(entry!.href);
+  const entry = ["client/denokv/mod.ts", "denokv/mod.ts"]
+    .find((path) => existsSync(new URL(`../${path}`, main)));
+  const then: { openKv: typeof openKv } = await importBundled(main, entry!);
   await using database = await then.openKv({ endpoints: [SECOND], token });
   await writeAccess("snapshot");
   await fillDatabase(database, "snapshot");
