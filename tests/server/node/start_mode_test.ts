@@ -2,7 +2,7 @@
 
 import { assertEquals, assertThrows } from "@std/assert";
 import { ConfigError, DirectoryUnusableError, loadNodeConfig, type NodeId } from "@raftkv/server";
-import { chooseStartMode, type DirectoryState } from "../../../server/node/start_node.ts";
+import { chooseStartMode, type DirectoryState } from "../../../server/node/start_mode.ts";
 
 const OTHER = "http://127.0.0.1:2";
 const LISTED = { id: "n1", cluster: `n1=http://127.0.0.1:1,n2=${OTHER}` };
