@@ -1,6 +1,7 @@
 // The token and the certificates that the flags and variables of a command name.
 
 import type { TlsOptions, TokenSource } from "@raftkv/client";
+import { variableOf } from "@raftkv/core/api/setting-names/internal";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
 import type { CommonOptionName, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";
@@ -126,7 +127,7 @@ function fileFromFlagOrEnv<Name extends string>(
 ) {
   const flag = flags.get(name);
   if (flag !== undefined) return { path: flag, source: `--${name}` };
-  const source = `RAFTKV_${name.replace("-", "_").toUpperCase()}`;
+  const source = variableOf(name);
   const path = context.env(source) ?? "";
   return path === "" ? null : { path, source };
 }

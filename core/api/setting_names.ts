@@ -1,10 +1,22 @@
-// Names a setting in the remedy of a health finding. A node's status does not say whether the node is
-// configured by flags, environment variables or options, so the remedy gives all three names.
+// The three spellings of a setting: the flag `--heartbeat-ms`, the variable `RAFTKV_HEARTBEAT_MS`,
+// and the field or option `heartbeatMs`.
 
-/** Returns a setting's flag, followed by its environment variable and its embedded-node option. */
+/** Returns the environment variable of a setting: `RAFTKV_HEARTBEAT_MS` for `heartbeat-ms`. */
+export function variableOf(name: string): string {
+  return `RAFTKV_${name.replaceAll("-", "_").toUpperCase()}`;
+}
+
+/** Returns a setting's field name in the configuration file: `heartbeatMs` for `heartbeat-ms`. */
+export function fieldOf(name: string): string {
+  return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/**
+ * Returns a setting's flag, followed by its environment variable and its embedded-node option. The
+ * remedy of a health finding gives all three, because a node's status does not say how the node is
+ * configured.
+ */
 export function describeFlagEnvAndOption(flag: `--${string}`): string {
   const name = flag.slice(2);
-  const variable = `RAFTKV_${name.toUpperCase().replaceAll("-", "_")}`;
-  const option = name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());
-  return `${flag} (${variable}, or the option ${option})`;
+  return `${flag} (${variableOf(name)}, or the option ${fieldOf(name)})`;
 }

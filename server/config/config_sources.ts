@@ -1,7 +1,10 @@
 // Reads settings from flags, environment and file.
 
+import { fieldOf, variableOf } from "@raftkv/core/api/setting-names/internal";
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import { parseSize } from "./size_units.ts";
+
+export { fieldOf, variableOf };
 
 /**
  * The places from which a node reads its settings. Flags override the environment, which overrides
@@ -63,16 +66,6 @@ export class ConfigError extends Error {
     super(`${source}: ${reason}`);
     this.source = source;
   }
-}
-
-/** Returns the environment variable of a setting. */
-export function variableOf(name: string): string {
-  return `RAFTKV_${name.replaceAll("-", "_").toUpperCase()}`;
-}
-
-/** Returns a setting's field name in the configuration file: `heartbeatMs` for `heartbeat-ms`. */
-export function fieldOf(name: string): string {
-  return name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
 /** Creates a setting for a time in milliseconds, at most an hour. */

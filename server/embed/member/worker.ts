@@ -37,6 +37,7 @@ workerScope.postMessage({
 /** Runs the node until it has ended. */
 async function run(request: StartRequest): Promise<void> {
   const settings = collectGivenSettings(request.options, {
+    // The app's thread has removed these two. They are listed for the "Did you mean" advice.
     further: ["env", "clientTls"],
     variables: request.variables,
   });
