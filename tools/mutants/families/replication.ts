@@ -161,7 +161,7 @@ export const REPLICATION: readonly Mutant[] = [
     file: "core/raft/quorum.ts",
     anchor: "  if (configuration.votersOutgoing.length === 0) return incoming;\n  return Math.min",
     replacement: "  if (configuration.voters.length > 0) return incoming;\n  return Math.min",
-    killer: { harness: "sim", seeds: 100, rules: ["I40", "I9", "I16"] },
+    killer: { harness: "sim", seeds: 100, rules: ["I40", "I9", "I16", "I17"] },
   },
   {
     row: "R12",
