@@ -8,7 +8,7 @@ const SLAB_BYTES = 65_536;
 
 /**
  * Size of the largest array that is put in a slab. A larger array gets its own buffer, which its
- * last user may free with `freeBytes`.
+ * last user may free with `freeIfTransient`.
  */
 const SLAB_ARRAY_BYTES_MAX = 8_192;
 

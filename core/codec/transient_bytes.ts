@@ -7,21 +7,21 @@
 // copied. Unlike a view of a pooled buffer, it can never show the bytes of another request.
 
 /**
- * Marks a buffer that backs a single array, so that `freeBytes` may free it. Slabs and the store's
- * arena blocks are shared, and never have this class.
+ * Marks a buffer that backs a single array, so that `freeIfTransient` may free it. Slabs and the
+ * store's arena blocks are shared, and never have this class.
  */
 export class TransientBuffer extends ArrayBuffer {}
 
 /**
- * Allocates a zero-filled array that `freeBytes` can free early. If nobody does, it is garbage
- * collected as usual.
+ * Allocates a zero-filled array that `freeIfTransient` can free early. If nobody does, it is
+ * garbage collected as usual.
  */
 export function allocateTransientBytes(sizeBytes: number): Uint8Array {
   return new Uint8Array(new TransientBuffer(sizeBytes));
 }
 
 /**
- * Returns an array that stays valid after `freeBytes`: a copy if `bytes` came from
+ * Returns an array that stays valid after `freeIfTransient`: a copy if `bytes` came from
  * `allocateTransientBytes`, otherwise `bytes` itself.
  */
 export function copyIfTransient(bytes: Uint8Array): Uint8Array {

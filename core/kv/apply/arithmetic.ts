@@ -59,8 +59,8 @@ export function applyArithmetic(
 }
 
 /**
- * Adds two numbers of the same type, or a `KvU64` and a bigint in its range. Returns null for other
- * combinations.
+ * Adds two numbers of the same type, or a bigint in the range of a `KvU64` to a stored `KvU64`.
+ * Returns null otherwise. `a` is the stored number, and `b` the operand, which is not a `KvU64`.
  */
 function addIfTypesCompatible(a: Numeric, b: Numeric): Numeric | null {
   if (a.type === "Number") {

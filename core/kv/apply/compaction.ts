@@ -119,7 +119,8 @@ export function raiseCompactRevision(state: KvState, revision: number): void {
 
 /**
  * Forbids watches to resume from any revision that is compacted by now, and clears the table of
- * compacted deletions. Every compaction calls this, except the leader's automatic one.
+ * compacted deletions. Every compaction calls this, except the leader's automatic one. It does
+ * nothing before version 8, where no watch may resume from a compacted revision.
  */
 export function raiseWatchResumeFloor(state: KvState): void {
   if (state.version < STATE_VERSIONS.resumableWatches) return;
@@ -214,5 +215,6 @@ export function oldestRevisionFarFromCompaction(
   return Math.max(byCount, byAge, isAskedFor ? 0 : compactRevision);
 }
 
+/** The part of a retention limit after which a quiet watch should be sent a newer revision. */
 const WATCH_REFRESH_RETENTION_FRACTION = 1 / 4;
 const REVISION_TIME_MARK_INTERVAL_MS = 60_000;

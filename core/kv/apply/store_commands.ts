@@ -38,8 +38,8 @@ export function executeClientCompaction(state: KvState, compactRevision: number)
 }
 
 /**
- * Executes the leader's `maintain` command: compacts the history, unless it is already compacted that
- * far.
+ * Executes the leader's `maintain` command: compacts the history, unless it is already compacted
+ * that far or the revision is in the future.
  */
 export function executeLeaderCompaction(state: KvState, compactRevision: number): CommandResult {
   const { revision } = state;

@@ -192,7 +192,7 @@ class TxnExecution {
     return lease;
   }
 
-  /** Attaches a key to a lease. Returns whether the lease has space for it. */
+  /** Counts a key that is about to be attached to a lease. Returns whether the lease has space. */
   #attach(lease: number, key: Key): boolean {
     const attached = this.#writes.attach(lease, key);
     if (attached.keys > LIMITS.leaseKeysMax) return false;

@@ -77,8 +77,8 @@ export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Pe
 }
 
 /**
- * Returns `needed`, or if that is empty, a permission that requires write access to any prefix.
- * Even an empty transaction advances the revision.
+ * Returns `needed`, or if that is empty, a permission that a caller has if it may write under at
+ * least one prefix. Even an empty transaction can advance the revision.
  */
 function anyWritePermissionIfEmpty(needed: readonly Permission[]): readonly Permission[] {
   return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];

@@ -2,7 +2,7 @@
 // command has the sender before that command.
 //
 // ```text
-// version u8 = 2, credential, address, request id, command (command.ts)
+// version u8 = 2, credential, address, request id, command (command_codec.ts)
 // ```
 
 import { ByteReader } from "../../codec/byte_reader.ts";
@@ -26,9 +26,10 @@ export const ANONYMOUS: Caller = { credential: "", address: "", requestId: "" };
 
 /**
  * The built-in credentials, which a node authenticates from its own settings instead of from stored
- * tokens. `root`: the node's root token, with all rights. `member`: the cluster's secret, with the
- * right `members`. `visitor`: a node of a cluster without a secret, with no rights. No hash or name
- * of a stored token has this form.
+ * tokens. `root`: the node's root token, with all rights. `member`: the token that nodes derive
+ * from the cluster's secret, with the right `members`. `visitor`: a node of a cluster without a
+ * secret, with no rights. Nodes of a custom state machine grant more
+ * (`server/auth/machine_guard.ts`). No hash or name of a stored token has this form.
  */
 export const VOUCHED: Readonly<Record<"root" | "member" | "visitor", string>> = {
   root: "(root)",

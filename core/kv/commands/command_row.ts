@@ -44,8 +44,8 @@ export interface CommandDefinition<C extends Command> {
    */
   cost(command: C, known: { readonly store: KvReader; readonly copyCost: number }): number;
   /**
-   * Whether the command counts as quick to apply. Followers take a slow one as the reason why the
-   * leader sends no heartbeats.
+   * Whether the command counts as quick to apply. While one that is not quick is pending, followers
+   * wait the full election timeout for a silent leader, which may be busy applying it.
    */
   isQuick(command: C): boolean;
   /** Executes the command. A refused command changes no key. */

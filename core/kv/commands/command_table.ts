@@ -15,7 +15,7 @@
 // 5. Run tests/core/kv/command_table_test.ts, and tests/sim/kv_run_test.ts, which compares the
 //    command with the model under faults.
 //
-// Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevisionAndDropHistory`.
+// Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevision`.
 // For a new operation within a transaction, add its kind to `operation.ts` and its version to
 // `part_versions.ts`. Then follow `increment` through the codecs, `apply/`, `authorize.ts` and the
 // model.

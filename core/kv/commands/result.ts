@@ -129,7 +129,7 @@ export interface Refused extends Replayable {
  * - `session_expired`: the session is unknown or expired, or the result of the sequence is no longer
  *   cached. The request may have taken effect earlier.
  * - `idempotency_key_reused`: the key, or the session's sequence number, belongs to another request.
- * - `malformed`: the payload is not a valid command.
+ * - `malformed`: the payload is not a valid command, or its kind needs a later state version.
  * - `compacted`: the revision is already compacted.
  * - `future_revision`: the revision is newer than the store's.
  * - `not_an_integer`: the value of an incremented key is not a 64-bit integer, or the types in a
@@ -137,7 +137,8 @@ export interface Refused extends Replayable {
  * - `out_of_range`: the result of an increment or a sum is out of bounds.
  * - `range_too_large`: the transaction would delete, compare or return too much, or the history is
  *   too long for `raise_revision`.
- * - `lease_not_found`: the lease does not exist or has expired.
+ * - `lease_not_found`: the lease does not exist or has expired, or a put names the lease that the
+ *   store created for another key's time to live.
  * - `lease_exists`: the lease id is in use.
  * - `lease_full`: the lease would have too many keys, or too many bytes of keys.
  * - `key_not_found`: a put would keep the value or the lease of a key that does not exist.

@@ -10,7 +10,7 @@
 
 import type { EtcdTxn } from "./txn.ts";
 
-/** A command for the etcd API. These need version 4 of the state. */
+/** A command for the etcd API, or `raise_revision`. These need version 4 of the state. */
 export type EtcdCommand =
   | EtcdTxnCommand
   | EtcdLeaseGrantCommand

@@ -16,9 +16,11 @@ import { memoryUsageOf } from "./usage.ts";
 const SKIP_DECODING_HEADROOM_FACTOR = 64;
 
 /**
- * Decides whether the leader may propose a command under the memory quota. Returns the command's
- * maximum growth in bytes to admit it, `wait` or `refuse`. Commands are admitted until the store is
- * full, so the last one may exceed the limit.
+ * Decides whether the leader may propose a command under the memory quota. To admit it, returns an
+ * upper bound of its growth in bytes. A command is admitted while any memory is left, so the last
+ * one may exceed the limit. After that, only commands that add nothing or would not be executed are
+ * admitted. Others get `refuse` if live data fills the store, and `wait` if history or pending
+ * commands take the rest.
  */
 export function checkMemoryAdmission(
   state: KvState,

@@ -1,4 +1,6 @@
-// Upper bounds of the memory that commands add to the state.
+// Upper bounds of the memory that commands add to the state. They leave out two things that only
+// add to the history, which compaction frees: deletions, and the value that an etcd put with
+// `ignoreValue` copies.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
@@ -15,13 +17,14 @@ const COPIES_PER_KEY_MAX = 7;
 
 /**
  * Upper bound of the fixed memory that one written key adds across the record, index, history,
- * change log, lease and audit, with the longest possible author.
+ * change log, lease and audit, with the longest possible author. A new lease or role is charged the
+ * same.
  */
 export const WRITE_OVERHEAD_BYTES = 1_536;
 
 /**
- * Upper bound of the memory that each byte of an encoded command can add to the state. It assumes
- * the smallest write, which takes four bytes.
+ * Upper bound of the memory that each byte of an encoded command can add to the state. It relies on
+ * every encoded write taking at least four bytes.
  */
 export const GROWTH_PER_PAYLOAD_BYTE: number = WRITE_OVERHEAD_BYTES / 4 + COPIES_PER_KEY_MAX;
 

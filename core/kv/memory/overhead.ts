@@ -23,7 +23,7 @@ export const HEAP_OVERHEAD_BYTES_BY_ITEM = {
   /** A role or token. */
   authItem: 288,
   session: 1_536,
-  /** A reply in a session. */
+  /** A cached reply, in a session or under an idempotency key. */
   reply: 64,
   /** An idempotency key, not counting its cached reply. */
   idempotencyKey: 128,

@@ -46,8 +46,8 @@ export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): numbe
 
 /**
  * Returns a quota under which an existing store keeps working. That is `quotaBytes`, unless live
- * data would fill 80 % of it or more. Then it is 1.5 times the live data, so that cached replies
- * alone cannot fill the store.
+ * data would fill 80 % of it or more. Then it is 1.5 times the live data, rounded up to whole MiB,
+ * so that cached replies alone cannot fill the store.
  */
 export function quotaForExistingStore(usage: MemoryUsage, quotaBytes: number): number {
   const liveBytes = liveBytesOf(usage, quotaBytes);

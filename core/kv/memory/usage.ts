@@ -21,7 +21,10 @@ export interface MemoryUsage {
   readonly auth: number;
 }
 
-/** Computes the memory that each part of the state counts for against the quota, in constant time. */
+/**
+ * Returns the memory of each part of the state, in constant time. `liveBytesOf` decides how much of
+ * it counts as live data.
+ */
 export function memoryUsageOf(state: KvState): MemoryUsage {
   const { arena, records, history, changes, sessions, idempotency, leases, auth } = state;
   const revisionBytes =

@@ -39,8 +39,8 @@ export interface EventQuery {
 }
 
 /**
- * Returns the positions of the watches that are up to date. `next` is the revision that a watch
- * reads next.
+ * Returns the positions of the watches that have been up to date, though some may have fallen
+ * behind since. `next` is the revision that a watch reads next.
  */
 type GetWatchPositions = () => Iterable<{ readonly next: number }>;
 

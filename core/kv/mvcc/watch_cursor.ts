@@ -25,7 +25,7 @@ export interface EventsNotice {
   readonly events: readonly KvEvent[];
 }
 
-/** A notice without events: the watch is up to date, or has fallen behind a compaction. */
+/** A notice without events: how far the watch has got, or that it is behind a compaction. */
 export interface ProgressNotice {
   /**
    * `bookmark`: the watch has received all events up to the revision. `compacted`: the events up to the
