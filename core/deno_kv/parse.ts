@@ -245,8 +245,8 @@ class ValueNotationParser {
       return Number(this.#match(NUMBER_PATTERN)?.[0] ?? this.#fail("Expected a value"));
     }
     // A byte has fewer than three decimal digits.
-    const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_LIMIT : BigInt(digits);
-    if (value >= BIGINT_LIMIT || -value >= BIGINT_LIMIT) {
+    const value = digits.length > 3 * BIGINT_BYTES_MAX ? BIGINT_MAGNITUDE_LIMIT : BigInt(digits);
+    if (value >= BIGINT_MAGNITUDE_LIMIT || -value >= BIGINT_MAGNITUDE_LIMIT) {
       this.#fail("A bigint has at most 8,192 bits");
     }
     return value;
@@ -301,7 +301,7 @@ function isArrayIndex(name: string): boolean {
 }
 
 const ARRAY_LENGTH_MAX = 2 ** 32 - 1;
-const BIGINT_LIMIT = 1n << BigInt(8 * BIGINT_BYTES_MAX);
+const BIGINT_MAGNITUDE_LIMIT = 1n << BigInt(8 * BIGINT_BYTES_MAX);
 const BOXED_CLASSES = ["String", "Number", "BigInt", "Boolean"];
 const SIZE_ANNOTATION_PATTERN = /\(\d+\)/y;
 const NUMBER_PATTERN = /NaN|-?(?:Infinity|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;

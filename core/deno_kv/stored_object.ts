@@ -94,7 +94,7 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
   const first = reader.next();
   if (isPrimitive(first) || first.kind !== "object") return null;
   const head = serialized.subarray(0, reader.offsetBytes);
-  const properties = [...propertiesIn(reader, serialized)];
+  const properties = [...readTopLevelProperties(reader, serialized)];
   if (properties.length > PROPERTIES_MAX) return null;
   const named = (name: string) => properties.findLast((each) => each.name === name);
   return {
@@ -118,7 +118,10 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
 }
 
 /** Yields the properties of the outermost object, whose start the reader has read. */
-function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<V8SerializedProperty> {
+function* readTopLevelProperties(
+  reader: V8Reader,
+  serialized: Uint8Array,
+): Generator<V8SerializedProperty> {
   for (let objects = 1;;) {
     const start = reader.offsetBytes;
     const ordinal = objects;

@@ -38,7 +38,7 @@ export function isSerialized({ encoding, value }: EncodedValue): boolean {
  */
 export function printValue(stored: EncodedValue, options: PrintOptions = {}): string | null {
   const { columns, lengthMax = Infinity } = options;
-  const u64 = u64Of(stored);
+  const u64 = storedKvU64Of(stored);
   if (u64 !== null) return `KvU64(${u64}n)`;
   let tokens: Token[];
   try {
@@ -63,7 +63,7 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
  */
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
-    yield* u64Of(stored) === null
+    yield* storedKvU64Of(stored) === null
       ? printFragments(withEmptiedBinaryTokens(tokenizeStoredValue(stored)))
       : [printValue(stored)!];
   } catch (error) {
@@ -89,7 +89,9 @@ export function parseValue(text: string): EncodedValue {
   const asText = finishSteps(readableOfV8(v8));
   const readable = asText &&
     { encoding: asText.encoding, value: bytesOf(toUtf8BinaryString(asText.text)) };
-  return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
+  return readable !== null && storedKvU64Of(readable) === null
+    ? readable
+    : wrapOpaque(v8, ENCODING.v8);
 }
 
 /**
@@ -116,7 +118,7 @@ function* withEmptiedBinaryTokens(tokens: Iterable<Token>): Generator<Token, voi
   }
 }
 
-function u64Of({ encoding, value }: EncodedValue): bigint | null {
+function storedKvU64Of({ encoding, value }: EncodedValue): bigint | null {
   return encoding === "json" ? u64In(value) : null;
 }
 

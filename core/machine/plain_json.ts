@@ -21,7 +21,7 @@ const OBJECT_VALUES_FASTER_FROM_LENGTH = 100;
  * object that occurs twice and no property `$` (which marks a tagged value).
  */
 export function isPlainJson(state: unknown): boolean {
-  return isPlain(state, new VisitedObjectNumbering(), 0);
+  return isPlainJsonValue(state, new VisitedObjectNumbering(), 0);
 }
 
 /** Returns the number of an array's items and other enumerable properties. */
@@ -32,7 +32,7 @@ export function propertyCountOf(array: readonly unknown[]): number {
     .length;
 }
 
-function isPlain(value: unknown, numbers: VisitedObjectNumbering, depth: number): boolean {
+function isPlainJsonValue(value: unknown, numbers: VisitedObjectNumbering, depth: number): boolean {
   if (typeof value === "string") return true;
   if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
   if (typeof value !== "object") return typeof value === "boolean";
@@ -45,7 +45,7 @@ function isPlainContainer(value: object, numbers: VisitedObjectNumbering, depth:
   const prototype = Object.getPrototypeOf(value);
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length; at++) {
-      if (!isPlain(value[at], numbers, depth)) return false;
+      if (!isPlainJsonValue(value[at], numbers, depth)) return false;
     }
     return prototype === Array.prototype && propertyCountOf(value) === value.length;
   }
@@ -53,7 +53,7 @@ function isPlainContainer(value: object, numbers: VisitedObjectNumbering, depth:
   for (const name in value) {
     // An accessor has no value, and `undefined` is not plain.
     const field = Object.getOwnPropertyDescriptor(value, name)?.value;
-    if (name === "$" || !isPlain(field, numbers, depth)) return false;
+    if (name === "$" || !isPlainJsonValue(field, numbers, depth)) return false;
   }
   return true;
 }

@@ -68,7 +68,7 @@ export const MACHINE_MAGIC_BYTES: number = MAGIC.length;
  * Size of the slices in which a snapshot's state is passed to storage, which may pause between
  * them.
  */
-const SLICE_BYTES = 262_144;
+const STATE_SLICE_BYTES = 262_144;
 
 /** Whether `bytes` begin with the magic of a custom state machine's snapshot in format 2. */
 export function isMachineSnapshot(bytes: Uint8Array): boolean {
@@ -93,8 +93,8 @@ export function encodeMachineSnapshot(
     writer.flag(isDefault === true);
   }
   const slices = [writer.finish()];
-  for (let at = 0; at < state.length; at += SLICE_BYTES) {
-    slices.push(state.subarray(at, at + SLICE_BYTES));
+  for (let at = 0; at < state.length; at += STATE_SLICE_BYTES) {
+    slices.push(state.subarray(at, at + STATE_SLICE_BYTES));
   }
   return slices;
 }

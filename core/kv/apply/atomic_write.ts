@@ -32,7 +32,7 @@ export function executeAtomicWrite(
     ) => ({ kind: "commit", succeeded: revisionCheckPasses(state, check), results: [] } as const));
     return { kind: "committed", revision: state.revision, succeeded: false, results };
   }
-  const plan = new MutationPlan(state);
+  const plan = new FinalKeyWritePlanner(state);
   const outcome = plan.addAll(mutations)?.reason ??
     executeTxn(state, { operations: plan.operations });
   // The results are dropped: a session would otherwise cache one for each of up to a thousand keys.
@@ -48,7 +48,7 @@ export function predictMutationFault(
   { checks, mutations }: AtomicWriteRequest,
 ): MutationFault | null {
   return checks.every((check) => revisionCheckPasses(state, check))
-    ? new MutationPlan(state).addAll(mutations)
+    ? new FinalKeyWritePlanner(state).addAll(mutations)
     : null;
 }
 
@@ -69,7 +69,7 @@ function revisionCheckPasses(
  * Works out the final put or deletion of each key that a list of mutations touches, without
  * changing the state.
  */
-class MutationPlan {
+class FinalKeyWritePlanner {
   readonly #state: KvState;
   readonly #writes = new Map<Key, ExpiringPut | DeleteOperation>();
   #prefixKeys = 0;

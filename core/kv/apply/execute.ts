@@ -88,7 +88,7 @@ function executeOrReplayCached(
   { caller, command, encoded }: LoggedRequest,
 ): CommandResult {
   const requestKey = requestKeyOf(command);
-  if (requestKey === undefined) return execute(state, command);
+  if (requestKey === undefined) return applyIfVersionAllows(state, command);
   const owner = state.auth.isEnabled ? caller.credential : undefined;
   const request = { owner, digest: requestDigestOf(encoded), clockMs: state.clock.nowMs };
   const cached = "idempotencyKey" in requestKey
@@ -102,7 +102,7 @@ function executeOrReplayCached(
     case "reused":
       return refusedResult("idempotency_key_reused");
     case "fresh": {
-      const result = execute(state, command);
+      const result = applyIfVersionAllows(state, command);
       if (!isCacheable(result)) return result;
       const reply = { digest: request.digest, owner, result };
       const budget = currentReplyBudget(state);
@@ -119,7 +119,7 @@ function executeOrReplayCached(
   }
 }
 
-function execute(state: KvState, command: Command): CommandResult {
+function applyIfVersionAllows(state: KvState, command: Command): CommandResult {
   const row = commandDefinitionOf(command);
   // Releases that do not know this kind of command also refuse it as malformed, so all replicas
   // agree.

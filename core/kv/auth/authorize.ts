@@ -66,21 +66,21 @@ export function authorize(
 export function txnPermissionsOf(txn: TxnRequest | EtcdTxn): readonly Permission[] {
   const needed: Permission[] = [];
   addTxnPermissions(needed, txn);
-  return anyWritePermissionIfEmpty(needed);
+  return defaultToSomeWriteAccess(needed);
 }
 
 /** Returns the permissions that an atomic write of Deno KV needs. */
 export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Permission[] {
   const needed: Permission[] = [];
   addAtomicWritePermissions(needed, write);
-  return anyWritePermissionIfEmpty(needed);
+  return defaultToSomeWriteAccess(needed);
 }
 
 /**
  * Returns `needed`, or if that is empty, a permission that a caller has if it may write under at
  * least one prefix. Even an empty transaction can advance the revision.
  */
-function anyWritePermissionIfEmpty(needed: readonly Permission[]): readonly Permission[] {
+function defaultToSomeWriteAccess(needed: readonly Permission[]): readonly Permission[] {
   return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
 }
 

@@ -194,7 +194,7 @@ function readIncrement(reader: ByteReader): IncrementOperation {
 }
 
 function readPrevKvFlag(reader: ByteReader): { readonly prevKv?: true } {
-  return reader.flag() ? { prevKv: true } : EMPTY_OBJECT;
+  return reader.flag() ? { prevKv: true } : ABSENT_PREV_KV_FIELD;
 }
 
 function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
@@ -246,4 +246,4 @@ const TXN_FAULT_MESSAGES: Readonly<Record<TxnFault, string>> = {
 };
 
 /** A shared empty object, which is spread in place of an absent optional field. */
-const EMPTY_OBJECT = {};
+const ABSENT_PREV_KV_FIELD = {};

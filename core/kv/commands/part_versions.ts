@@ -13,7 +13,7 @@ type FirstVersionByKind<Kind extends string> = Readonly<Record<Kind, number>>;
 
 const { first, extended, etcd } = STATE_VERSIONS;
 
-const OPERATIONS: FirstVersionByKind<Operation["kind"]> = {
+const OPERATION_VERSIONS: FirstVersionByKind<Operation["kind"]> = {
   put: first,
   delete: first,
   delete_range: first,
@@ -71,7 +71,7 @@ const ETCD_COMPARE_TARGET_VERSIONS: FirstVersionByKind<EtcdCompare["target"]> = 
  */
 export const FIRST_VERSIONS_OF_COMMAND_PARTS: Readonly<Record<string, FirstVersionByKind<string>>> =
   {
-    operation: OPERATIONS,
+    operation: OPERATION_VERSIONS,
     compare: COMPARE_TARGET_VERSIONS,
     mutation: MUTATION_VERSIONS,
     auth: AUTH_CHANGE_VERSIONS,
@@ -94,7 +94,7 @@ export function versionRequiredByTxn(
 }
 
 function versionRequiredByOperation(operation: Operation): number {
-  const version = OPERATIONS[operation.kind];
+  const version = OPERATION_VERSIONS[operation.kind];
   return operation.kind === "commit" ? Math.max(version, versionRequiredByTxn(operation)) : version;
 }
 

@@ -132,7 +132,7 @@ function addWritesOrReturnDuplicate(
       if (inside !== null) return inside;
       const keys = [...taken.keys.keys(), ...other.keys.keys()];
       const ranges = [...taken.ranges, ...other.ranges];
-      const duplicate = keys.find((key) => !isUnwritten(writes, key)) ??
+      const duplicate = keys.find((key) => !isKeyNotYetWritten(writes, key)) ??
         ranges.map((range) => findWrittenKeyInRange(writes, range)).find((key) => key !== null) ??
         null;
       for (const key of keys) writes.keys.add(key);
@@ -143,7 +143,7 @@ function addWritesOrReturnDuplicate(
 }
 
 function addKeyOrReturnDuplicate(writes: WriteSet, key: Key): Key | null {
-  if (!isUnwritten(writes, key)) return key;
+  if (!isKeyNotYetWritten(writes, key)) return key;
   writes.keys.add(key);
   return null;
 }
@@ -154,7 +154,7 @@ function addRangeOrReturnDuplicate(writes: WriteSet, range: KeyRange): Key | nul
   return duplicate;
 }
 
-function isUnwritten({ keys, ranges }: WriteSet, key: Key): boolean {
+function isKeyNotYetWritten({ keys, ranges }: WriteSet, key: Key): boolean {
   return !keys.has(key) && !ranges.some((range) => rangeContainsKey(range, key));
 }
 

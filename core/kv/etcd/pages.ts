@@ -44,7 +44,16 @@ export function* pagesOf(
   const mayHaveGaps = revision < reader.revision && !isOneKey(request);
   let left = request.limit;
   const limit = Math.min(left, pageKeys);
-  const first = { start, end, revision, descending, keysOnly, limit, asViews: true, bytesMax };
+  const first = {
+    start,
+    end,
+    revision,
+    descending,
+    keysOnly,
+    limit,
+    asViews: true,
+    bytesMax: PAGE_BYTES_MAX,
+  };
   for (let page = reader.range(first);;) {
     const { records, next: after } = page;
     yield { records, work: mayHaveGaps ? PAGE_KEYS : records.length + 1, isLast: after === null };
@@ -55,4 +64,4 @@ export function* pagesOf(
 }
 
 /** Pages need no byte limit: their values are views, whose cost does not depend on their size. */
-const bytesMax = Infinity;
+const PAGE_BYTES_MAX = Infinity;

@@ -166,10 +166,10 @@ function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
     ? OPEN_ENDED_RANGE_TAG
     : end === keyAfter(start)
     ? SINGLE_KEY_RANGE_TAG
-    : END;
+    : BOUNDED_RANGE_TAG;
   writer.byteString(start);
   writer.u8(form);
-  if (form === END) writer.byteString(end!);
+  if (form === BOUNDED_RANGE_TAG) writer.byteString(end!);
 }
 
 /** Reads a range. Its bounds may be one byte longer than a key. */
@@ -180,7 +180,7 @@ function readKeyRange(reader: ByteReader): KeyRange {
 }
 
 const OPEN_ENDED_RANGE_TAG = 0;
-const END = 1;
+const BOUNDED_RANGE_TAG = 1;
 const SINGLE_KEY_RANGE_TAG = 2;
 
 const OPERATION_KIND_TAGS = new EnumCodec<EtcdOperation["kind"]>({

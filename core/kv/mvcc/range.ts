@@ -148,7 +148,7 @@ export function readKeyAt(
   key: Key,
   { revision, slab }: { readonly revision: number; readonly slab?: ByteSlab | undefined },
 ): KvRecord | undefined {
-  requireReadable(source, revision);
+  requireReadableRevision(source, revision);
   const live = source.records.get(key);
   const stored = revision === source.revision
     ? live
@@ -177,7 +177,7 @@ export function readLeaseTtl(
 export function readRange(source: ReadableKvState, request: RangeRequest): RangePage {
   const { revision = source.revision, limit, bytesMax, keysOnly = false, asViews = false } =
     request;
-  requireReadable(source, revision);
+  requireReadableRevision(source, revision);
   const records: KvRecord[] = [];
   let bytes = 0;
   let visits = 0;
@@ -215,7 +215,7 @@ function walkCurrentKeys(
   visit: KeyVisitor,
 ): void {
   const { end } = request;
-  records.scan(firstKeyOf(request), (key, stored) => {
+  records.scan(firstKeyOfPage(request), (key, stored) => {
     if (end !== null && key >= end) return false;
     return visit(key, stored);
   });
@@ -230,7 +230,7 @@ function walkKeysAtPastRevision(
   const { records, history } = source;
   const { end, revision } = request;
   // The next key with a history. Most keys have none, and need no search in that tree.
-  let past = history.ceilingKey(firstKeyOf(request));
+  let past = history.ceilingKey(firstKeyOfPage(request));
   let goesOn = true;
   const visitDeletedBefore = (bound: Key | null) => {
     while (goesOn && past !== undefined && (bound === null || past < bound)) {
@@ -238,7 +238,7 @@ function walkKeysAtPastRevision(
       past = history.ceilingKey(keyAfter(past));
     }
   };
-  records.scan(firstKeyOf(request), (key, live) => {
+  records.scan(firstKeyOfPage(request), (key, live) => {
     if (end !== null && key >= end) return false;
     visitDeletedBefore(key);
     const hasHistory = key === past;
@@ -253,7 +253,7 @@ function walkKeysAtPastRevision(
   visitDeletedBefore(end);
 }
 
-function firstKeyOf({ start, after }: RangeRequest): Key {
+function firstKeyOfPage({ start, after }: RangeRequest): Key {
   const resumed = after === undefined ? KEY_FIRST : keyAfter(after);
   return resumed > start ? resumed : start;
 }
@@ -288,7 +288,10 @@ export function recordAtRevision(
   return history.at(key, revision);
 }
 
-function requireReadable({ revision, compactRevision }: ReadableKvState, asked: number): void {
+function requireReadableRevision(
+  { revision, compactRevision }: ReadableKvState,
+  asked: number,
+): void {
   invariant(
     asked >= compactRevision && asked <= revision,
     "a read is at a revision that is neither compacted nor in the future",

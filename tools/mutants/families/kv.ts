@@ -17,7 +17,7 @@ export const KV: readonly Mutant[] = [
     bug: "a retried request is not compared with what was remembered, and counts again",
     file: "core/kv/apply/execute.ts",
     anchor: "      return { ...cached.result, replayed: true };",
-    replacement: "      return execute(state, command);",
+    replacement: "      return applyIfVersionAllows(state, command);",
     killer: { harness: "sim", seeds: 40, rules: ["I22"] },
   },
   {

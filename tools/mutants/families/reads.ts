@@ -175,7 +175,7 @@ export const READS: readonly Mutant[] = [
     bug: "a request of an expired session is executed",
     file: "core/kv/apply/execute.ts",
     anchor: 'return refusedResult("session_expired");',
-    replacement: "return execute(state, command);",
+    replacement: "return applyIfVersionAllows(state, command);",
     killer: {
       harness: "test",
       file: "core/kv/session_test.ts",
