@@ -17,7 +17,8 @@ const RELATED_FLAG_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string>>>
 
 /**
  * Prefixes a generic error message from a node with the command and the key or name that it
- * concerns. Other errors are returned unchanged.
+ * concerns, if the error code is in `REMEDIES_BY_ERROR_CODE`. The message of `precondition_failed`
+ * always counts as generic. Other errors are returned unchanged.
  */
 export function prefixErrorWithCommand(
   error: unknown,

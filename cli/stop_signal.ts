@@ -9,7 +9,8 @@ export interface StopSignal extends Disposable {
 
 /**
  * Listens for requests to stop the program. With `holdsKey`, for a command that must release a lock
- * or delete a key before it exits, SIGQUIT counts as such a request too.
+ * or delete a key before it exits, SIGQUIT counts as such a request too, until a child program has
+ * started.
  */
 export function listenForStop(context: CliContext, { holdsKey = false } = {}): StopSignal {
   const controller = new AbortController();

@@ -137,7 +137,8 @@ const STOP_SIGNALS: readonly (readonly [Deno.Signal, StopReason])[] = Deno.build
 /**
  * Returns the implementation of `CliContext.onStop` for this process.
  *
- * @param options `keepsRunning`: whether the process ignores SIGHUP, and so outlives its terminal.
+ * @param options `keepsRunning`: whether SIGHUP is no request to stop, because the process has
+ * inherited it as ignored or, where that cannot be read, has no terminal as a standard stream.
  */
 function createOnStop({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
   return (stop, { isServer = false } = {}) => {

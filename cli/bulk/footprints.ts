@@ -17,7 +17,7 @@ export interface ChangeEstimate {
   readonly footprint: PlannedWritesFootprint | null;
   /**
    * The number of replaced values that a rollback may be unable to restore, because they have a
-   * lease or a TTL, or exceed the limits of a transaction.
+   * lease or a TTL, their key is not UTF-8, or they exceed the size limit of a key or value.
    */
   readonly unrestorable: number;
   /** Whether a rollback of the change would take one transaction. */
@@ -54,7 +54,7 @@ class ChangeEstimateBuilder implements ChangeEstimate {
 
 /**
  * Counts the keys under these prefixes, and estimates what deleting them would add to the history.
- * It deletes nothing.
+ * It deletes nothing. If the token may not read the keys, the count is 0 and `footprint` is null.
  */
 export async function measureDeletion(
   client: Client,

@@ -14,8 +14,9 @@ export interface AppliedChange {
   /** The rollbacks that together undo it, in the order of their revisions; at least one. */
   readonly rollbacks: readonly RollbackArguments[];
   /**
-   * Whether to print the rollback commands. False if they would restore nothing, the token may not
-   * read the keys, or another client has made some of the changes.
+   * Whether to print the rollback commands. `del` prints none if they may restore nothing or the
+   * token may not read the keys, and `sync` none if they could revert changes that another client
+   * made in its place.
    */
   readonly showsUndo: boolean;
   readonly json: object;

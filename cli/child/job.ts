@@ -15,7 +15,10 @@ const SLOW_STOP_NOTICE_MS = 3_000;
  * a clean-up process, in clock ticks.
  */
 const SIGNAL_NOTICE_LAG_TICKS = 5;
-/** The upper bound for `SIGNAL_NOTICE_LAG_TICKS` on a busy machine. */
+/**
+ * The longest such lag, as on a busy machine. It is assumed for a process without a SIGTERM
+ * handler.
+ */
 const SIGNAL_NOTICE_LAG_TICKS_MAX = 100;
 
 interface StopOptions {

@@ -160,8 +160,9 @@ interface OpenedImport {
 }
 
 /**
- * Starts the check of whether the import can be undone. Measuring the input takes an extra pass, so
- * that is done only if a person can be asked to confirm.
+ * Starts the check of whether the import can be undone, and asks for confirmation if the history
+ * would lose revisions. Measuring the input takes an extra pass, so that is done only if a person
+ * can be asked and the input can be read twice.
  */
 async function checkHistory(invocation: Invocation<"yes">, client: Client, source: OpenedImport) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");

@@ -95,10 +95,7 @@ export function noteRetriedError({ output }: Invocation, { message }: Error): vo
   void output.note(`still trying: ${printable(message)}`);
 }
 
-/**
- * Returns an `onError` callback that prints why the command is waiting, once `start` has been
- * called.
- */
+/** Creates the outage notes of a command. They are off until `start` is called. */
 export function createOutageNotes(invocation: Invocation): OutageNotes {
   let hasStarted = false;
   return {

@@ -25,7 +25,11 @@ export function etcdFlagIn({ flags }: Invocation<never, EtcdFlagName>): string |
   return ETCD_FLAGS.find(({ name }) => flags.get(name) !== undefined)?.name;
 }
 
-/** Whether a URL names etcd, not a server of Deno KV. It asks the server if the command line does not tell. */
+/**
+ * Whether a URL names etcd rather than a Deno KV server. If neither the flags nor a path in the URL
+ * tell, it requests `/version`. If that request fails, it assumes etcd unless
+ * `DENO_KV_ACCESS_TOKEN` is set.
+ */
 export async function isEtcdServer(
   invocation: Invocation<never, EtcdFlagName | "database">,
   url: string,

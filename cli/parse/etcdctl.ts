@@ -50,7 +50,10 @@ interface Token {
   readonly value?: string | undefined;
 }
 
-/** Splits the `typed` or `means` pattern of a {@linkcode EtcdctlTranslationRule} into its commands, flag and value. */
+/**
+ * Splits the `typed` or `means` pattern of an {@linkcode EtcdctlTranslationRule} into its commands,
+ * flag and value.
+ */
 function parseRulePattern(text: string) {
   const start = text.includes("--") ? text.indexOf("--") : text.length;
   const [flag = "", value] = text.slice(start).split("=");

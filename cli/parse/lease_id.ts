@@ -2,7 +2,8 @@
 
 /**
  * Converts a lease id in etcdctl's form, 16 hexadecimal digits, into the store's id. Returns any
- * other text unchanged. The store's ids are decimal, and never begin with 0.
+ * other text unchanged, and also 16 digits that could be an id of the store: those are decimal, and
+ * never begin with 0.
  */
 export async function convertEtcdctlLeaseId(text: string): Promise<string> {
   if (!/^[\da-f]{16}$/.test(text) || /^[1-9]\d*$/.test(text)) return text;

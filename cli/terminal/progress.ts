@@ -7,6 +7,7 @@ export interface Progress {
   readonly count: number;
   /** What `count` counts, in the plural; `keys` if not given. */
   readonly unit?: string;
+  /** The position of the bar, in the unit of `bytesTotal`. Some commands count keys, not bytes. */
   readonly bytes: number;
   /**
    * The value of `bytes` at which the work is complete; undefined if it is not known, as for a

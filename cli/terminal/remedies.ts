@@ -2,7 +2,7 @@
 
 import type { KvErrorCode } from "@raftkv/client";
 
-/** The advice that is appended to an error from a node, for each error code whose message has none. */
+/** The advice that is appended to an error from a node, by error code. */
 export const REMEDIES_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string>>> = {
   already_member: "raftkv member list shows the members",
   auth_full: "delete roles or revoke tokens that are not in use",

@@ -56,11 +56,11 @@ function parseNodeSubject(text: string): Omit<Subject, "days"> {
 
 /**
  * Writes the certificates, keys, secret and root token that the directory lacks. With `renews`, it
- * also replaces the certificates of `subjects`. Returns the names of the written and the kept
- * files.
+ * also replaces the certificates and keys of `subjects`. Returns the names of the written and the
+ * kept files.
  *
- * @throws {UsageError} if an existing certificate has another CA or other hosts; nothing is written
- * then
+ * @throws {UsageError} if another program created the CA, or a certificate that would be kept has
+ * another CA or other hosts; nothing is written then
  */
 export function writeCredentials(
   directory: string,

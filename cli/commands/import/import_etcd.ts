@@ -134,7 +134,10 @@ async function findKeysToBeReplaced(
   return footprint === null ? null : existing;
 }
 
-/** Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values. */
+/**
+ * Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values.
+ * `skip` applies only to the sizes.
+ */
 async function collectEtcdKeyStats({ source, revision, skip }: EtcdKeySelection) {
   const firstKeys: string[] = [];
   const leases = new Set<number | bigint>();

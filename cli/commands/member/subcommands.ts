@@ -159,8 +159,9 @@ async function addOrReplaceMember(
 }
 
 /**
- * Returns the newest member with this URL, preferring one that does not vote yet. The new member
- * may already have started and become a voter.
+ * Returns the member that was added at this URL. During a replacement the old member may have the
+ * same URL, so it prefers one that does not vote yet. Otherwise it takes the last by id, because
+ * the new member may already have become a voter.
  */
 function newestMemberWithUrl(url: string, { members }: MembersAnswer): MemberJson | undefined {
   const here = members.filter((member) => member.url === new URL(url).origin);

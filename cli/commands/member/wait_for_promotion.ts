@@ -66,7 +66,8 @@ export async function waitForPromotion(
 
 /**
  * Requests the promotion once, and returns the member list. A temporary failure, such as
- * `not_caught_up`, is returned in `refusal`; a permanent one is thrown.
+ * `not_caught_up`, is returned in `refusal`. Any other is thrown, unless this is a repeated request
+ * and the member has become a voter.
  */
 async function requestPromotion(
   client: Kv,

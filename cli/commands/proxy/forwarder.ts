@@ -68,8 +68,8 @@ export class Forwarder {
 
   /**
    * Refuses new requests, waits up to `drainMsMax` for the current ones, and ends the watches. A
-   * request that takes longer gets an error response. If its connection just broke, its program
-   * would send it again.
+   * request that takes longer gets an error response rather than a broken connection, after which
+   * its program would send it again.
    */
   async close(drainMsMax: number): Promise<void> {
     this.#isClosing = true;

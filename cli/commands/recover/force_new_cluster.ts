@@ -56,6 +56,8 @@ export async function forceNewCluster(
 /**
  * Returns the id of the member that owns the directory, if `name` matches that member or is null.
  * Otherwise returns `name`.
+ *
+ * @throws {UsageError} if `name` is null and the directory has no owner
  */
 function resolveMemberId({ identity }: DirectoryReport, name: NodeId | null): NodeId {
   const owner = identity?.nodeId;

@@ -149,8 +149,8 @@ async function* findCandidateBackups(
 }
 
 /**
- * Yields the first intact backup after `point`, whose history may reach back to it, and then the
- * last intact backup before `point`.
+ * Yields the first intact backup at or after `point`, whose history may reach back to it, and then
+ * the last intact backup before `point`.
  */
 async function* intactBackupsAround(
   point: AbsoluteRevisionOrTime,

@@ -8,7 +8,10 @@ const MEMORY_SHARE_VARIABLE = "RAFTKV_MEMORY_SHARE";
 
 /** The memory limits that the process has detected. */
 export interface ProcessAndMachineMemory {
-  /** The memory limit of the process's cgroup, or else the machine's total memory. */
+  /**
+   * The smaller of the cgroup's limit and the machine's memory. Without the permission to read
+   * those, it is estimated from the limit of the heap.
+   */
   readonly limitBytes: number;
   readonly machineBytes: number;
 }

@@ -31,7 +31,7 @@ export interface SyncPlan extends SourceAndDeleteFlag {
   readonly extra: readonly string[];
   /**
    * Without `--delete`, the keys that the source lacks but that even `--delete` would skip, such as
-   * locks.
+   * locks and excluded keys. With `--delete` it is empty, and those keys are in `skipped`.
    */
   readonly extraSkipped: readonly string[];
   /** Whether the writes fit into one transaction. */

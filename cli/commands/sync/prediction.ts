@@ -17,7 +17,10 @@ export interface PrecheckAndWriteOrder {
   readonly refusal: { readonly reason: string; readonly code: string } | null;
   readonly warnings: readonly string[];
   readonly measured: ChangeEstimate;
-  /** The changes of a plan that is not atomic. Each phase begins once the one before has succeeded. */
+  /**
+   * The puts and the deletions as separate phases, in the order in which to write them. Each phase
+   * begins once the one before has succeeded. An atomic plan ignores this order.
+   */
   readonly phases: readonly (readonly RollbackChange[])[];
 }
 
@@ -38,7 +41,8 @@ export async function precheckAndOrderWrites(
   if (footprint !== null && plan.isAtomic) footprint.revisions = 1;
   const { puts, deletions } = splitPutsAndDeletions(plan);
   const hasPhases = !plan.isAtomic && puts.length > 0 && deletions.length > 0;
-  // If the store stayed full, the puts would fail after the deletions.
+  // Delete first if only that keeps the store from filling up. If it were full at the end anyway,
+  // the puts would fail after the deletions.
   const deletesFirst = hasPhases && !check.fillsStore(footprint) &&
     check.fillsStore((await measureRollback(client, puts)).footprint);
   const forbidden = check.forbiddenAmong(plan.changes.map(({ key }) => key));

@@ -71,8 +71,8 @@ function formatChangeLines(
 }
 
 /**
- * Wraps a value like an entry from the client, so that `responseJson` prints it with all its
- * digits.
+ * Wraps a value like an entry from the client, so that `stringifyWithExactValues` prints it with
+ * all its digits.
  */
 function wrapRawValueForJson(raw: RawValue): object {
   return Object.defineProperty({ value: null, encoding: raw.encoding }, "raw", { value: raw });

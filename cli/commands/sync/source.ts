@@ -84,7 +84,8 @@ async function contentsOfFile(
   { context, flags }: Invocation<never, "format">,
   { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
 ): Promise<SourceContentsWithWarnings> {
-  // Detection could take YAML with commas for CSV, and --delete would then delete the right keys.
+  // Detection could take YAML with commas for CSV. That would give wrong keys, and `--delete` would
+  // delete the keys that the file really has.
   const given = parseFormatFlag(FORMATS, flags.get("format")) ??
     (isYamlName(path) ? "yaml" : undefined);
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);

@@ -30,13 +30,16 @@ import { planSync, type SyncPlan, TRANSACTION_LIMITS } from "./plan.ts";
 export interface SyncResult {
   /** The number of keys that the sync wrote or deleted. */
   readonly written: number;
-  /** The last revision before the writes of the sync. */
+  /**
+   * The revision to which an undo goes back: the one before the transaction of an atomic plan, and
+   * otherwise the one that was read just before the first write.
+   */
   readonly to: number;
   /** The revision of the last write of the sync; with `hasOtherWriter`, that of the last plan. */
   readonly until: number;
   /**
-   * Whether another client made some of the planned changes meanwhile, so that an undo would also
-   * revert that client's writes.
+   * Whether another client made planned changes first, so that an undo could revert its writes:
+   * some of the changes of a non-atomic plan, or all of those of an atomic one.
    */
   readonly hasOtherWriter: boolean;
   /**
@@ -86,8 +89,8 @@ export class SyncWriter {
   }
 
   /**
-   * Asks a node how many keys have changed since the plan's revision, without listing the prefix.
-   * Returns null if the request fails.
+   * Asks a node how many keys differ between the plan's revision and `revision`, by default the
+   * current one, without listing the prefix. Returns null if the request fails.
    */
   #diffSince({ source: { prefix }, revision: from }: SyncPlan, revision?: number) {
     return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
@@ -111,8 +114,8 @@ export class SyncWriter {
   }
 
   /**
-   * Writes the changes round by round. Returns the revision of the last write, or the failure that
-   * stopped it if a new plan found a conflict or could not be made.
+   * Writes the changes round by round, and returns the revision of the last write. It returns a
+   * failure instead if a new plan finds a conflict, or cannot be made after keys were written.
    */
   async #writeRounds(
     rounds: readonly (readonly RollbackChange[])[],
@@ -211,7 +214,8 @@ export class SyncWriter {
   }
 
   /**
-   * Compares the prefix with the source again. Returns a plan with some or all of the pending changes.
+   * Compares the prefix with the source again. Returns a plan with those of the `pending` changes
+   * that are still needed, which may be none.
    *
    * @throws {CommandFailure} if any other change is needed now, or a planned one must be skipped
    */

@@ -60,8 +60,8 @@ export async function verify({ output, context }: Invocation, path: string): Pro
 }
 
 /**
- * If the directory is fenced, changes the report to say that a node would refuse to start, even if
- * the files are intact.
+ * If the directory has the marker file `fenced`, which forbids a node to serve from it, changes the
+ * report to say that a node would refuse to start, even if the files are intact.
  */
 async function withRefusalIfFenced(report: DirectoryReport): Promise<DirectoryReport> {
   const reason = report.identity && await readFence(report.path, report.identity.clusterId);
