@@ -59,7 +59,12 @@ async function history(
   let revision: number | null | undefined = options.revision;
   while (revision !== null && left > 0) {
     const limit = Math.min(PAGE_VERSIONS, left);
-    const { versions, next }: Page = await client.history({ ...options, key, revision, limit });
+    const { versions, next }: HistoryPage = await client.history({
+      ...options,
+      key,
+      revision,
+      limit,
+    });
     if (versions.length === 0) throw keyNotFoundFailure(key);
     for (const version of versions) {
       if (version.revision < first) return EXIT.ok;
@@ -90,10 +95,10 @@ async function firstRevisionSince(
   }
 }
 
-type Page = ResponseOf<"history">;
+type HistoryPage = ResponseOf<"history">;
 
 function formatVersionLine(
-  { revision, timeMs, kv }: Page["versions"][number],
+  { revision, timeMs, kv }: HistoryPage["versions"][number],
   { key, sink }: { readonly key: string; readonly sink: Sink },
 ): string {
   const time = timeMs === undefined

@@ -164,7 +164,11 @@ interface OpenedImport {
  * would lose revisions. Measuring the input takes an extra pass, so that is done only if a person
  * can be asked and the input can be read twice.
  */
-async function checkHistory(invocation: Invocation<"yes">, client: Client, source: OpenedImport) {
+async function beginUndoCheckAndConfirm(
+  invocation: Invocation<"yes">,
+  client: Client,
+  source: OpenedImport,
+) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");
   const { input, reopen, signal } = source;
   const isKnown = shouldPrompt(invocation) && (Array.isArray(input.pairs) || reopen !== null);
@@ -195,7 +199,7 @@ async function estimateImportEffect(client: Client, { input, skip, signal }: Ope
 async function importInput(invocation: Invocation<"yes">, source: OpenedImport): Promise<ExitCode> {
   const { input: { format, notes, warning, pairs, end }, skip, signal } = source;
   await using client = openCommandClient(invocation, { isLong: true });
-  const check = await checkHistory(invocation, client, source);
+  const check = await beginUndoCheckAndConfirm(invocation, client, source);
   await using owned = new AsyncDisposableStack();
   let etcd: Promise<EtcdTarget> | undefined;
   const openEtcd = async () => {

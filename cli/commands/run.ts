@@ -29,7 +29,7 @@ const VARIABLE_BYTES_MAX = 131_071;
 const VARIABLE_NAME_PATTERN = /^[A-Za-z_]\w*$/;
 
 /** A key that may become a variable. */
-interface Setting {
+interface VariableCandidate {
   readonly name: string;
   readonly text: string | null;
   readonly isNull: boolean;
@@ -97,7 +97,7 @@ async function readVariables(
 }
 
 /** Whether no key has the name of a variable, and a slash at the end of the prefix would find keys. */
-function prefixLacksTrailingSlash(prefix: string, settings: readonly Setting[]): boolean {
+function prefixLacksTrailingSlash(prefix: string, settings: readonly VariableCandidate[]): boolean {
   if (prefix.endsWith("/") || settings.some(({ name }) => VARIABLE_NAME_PATTERN.test(name))) {
     return false;
   }
@@ -106,7 +106,7 @@ function prefixLacksTrailingSlash(prefix: string, settings: readonly Setting[]):
 
 /** Returns why a key is not passed to the program as a variable; null if it is passed. */
 function whyVariableIsSkipped(
-  { name, text, isNull }: Setting,
+  { name, text, isNull }: VariableCandidate,
   { context }: Invocation,
 ): string | null {
   if (!VARIABLE_NAME_PATTERN.test(name)) return "whose name cannot be that of a variable";

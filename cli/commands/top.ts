@@ -37,7 +37,7 @@ type ClientLoad = TypeOf<"ClientLoad">;
  * One node's client counts and member list. A node that reports no counts may still list the
  * members.
  */
-interface Reply {
+interface CountsAndMembers {
   readonly counts: ResponseOf<"clients"> | KvError;
   readonly members: readonly MemberJson[];
 }
@@ -65,7 +65,7 @@ async function top(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Asks the endpoints, and then the members that were not among them. */
-async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Reply>[]> {
+async function askNodes(invocation: Invocation): Promise<readonly NodeResult<CountsAndMembers>[]> {
   const given = await requestEach(invocation, fetchLoadsAndMembers);
   if (invocation.flags.get("node") !== undefined) return given;
   const urls = new Set(
@@ -75,7 +75,7 @@ async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Rep
   return [...given, ...await requestEach(invocation, fetchLoadsAndMembers, { urls: [...urls] })];
 }
 
-async function fetchLoadsAndMembers(client: ConnectedClient): Promise<Reply> {
+async function fetchLoadsAndMembers(client: ConnectedClient): Promise<CountsAndMembers> {
   const [counts, listed] = await Promise.all([
     client.clients().catch(asKvError),
     client.members({ consistency: "stale" }).catch(asKvError),
@@ -90,7 +90,7 @@ function asKvError(thrown: unknown): KvError {
 
 /** Returns the clients by node, so that a node with two URLs counts once. */
 function clientLoadsByNode(
-  results: readonly NodeResult<Reply>[],
+  results: readonly NodeResult<CountsAndMembers>[],
 ): Map<string, readonly ClientLoad[]> {
   const counts = new Map<string, readonly ClientLoad[]>();
   for (const result of results) {
@@ -101,13 +101,17 @@ function clientLoadsByNode(
 }
 
 /** Returns the members that have given no counts. */
-function membersWithoutCounts(results: readonly NodeResult<Reply>[]): readonly MemberJson[] {
+function membersWithoutCounts(
+  results: readonly NodeResult<CountsAndMembers>[],
+): readonly MemberJson[] {
   const counts = clientLoadsByNode(results);
   const members = results.flatMap((result) => "error" in result ? [] : result.members);
   return members.filter(({ id }) => !counts.has(id));
 }
 
-function asNodeWithoutClientCounts(result: NodeResult<Reply>): readonly NodeWithoutClientCounts[] {
+function asNodeWithoutClientCounts(
+  result: NodeResult<CountsAndMembers>,
+): readonly NodeWithoutClientCounts[] {
   if ("error" in result) return [result];
   const { endpoint, counts } = result;
   if (!(counts instanceof KvError)) return [];
@@ -124,7 +128,7 @@ const NO_CLIENT_COUNTS_MESSAGE =
  * Returns the error to report if no node gave counts. It prefers one that is not retryable, because
  * that comes from a node which has responded.
  */
-function noCountsFailure(results: readonly NodeResult<Reply>[]): Error {
+function noCountsFailure(results: readonly NodeResult<CountsAndMembers>[]): Error {
   const errors = results.flatMap((result) =>
     "counts" in result && result.counts instanceof KvError ? [result.counts] : []
   );

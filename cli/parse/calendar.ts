@@ -116,7 +116,7 @@ function parseTimeZoneWord(word: string): DateTimeParts | null {
  * A time of day without a date may be this far in the future before it is rejected, to allow for a
  * slow clock.
  */
-const FUTURE_MS_MAX = 5_000;
+const SLOW_CLOCK_TOLERANCE_MS = 5_000;
 
 function resolveTimeFromParts(
   parts: DateTimeParts,
@@ -139,7 +139,7 @@ function resolveTimeFromParts(
   const timeMs = zoned.epochMilliseconds;
   // Reject a future time rather than take it for yesterday: a typo of one minute must not mean a
   // day earlier.
-  return hasDate || timeMs <= now.epochMilliseconds + FUTURE_MS_MAX
+  return hasDate || timeMs <= now.epochMilliseconds + SLOW_CLOCK_TOLERANCE_MS
     ? { timeMs }
     : { fault: "That is later today; put yesterday before it if you mean that" };
 }

@@ -63,8 +63,8 @@ export async function* readLines(stream: AsyncIterable<Uint8Array>): AsyncGenera
   if (last !== null) yield last;
 }
 
-function decodeLine([first = NOTHING, ...others]: readonly Uint8Array[], number: number): string {
+function decodeLine([first = NO_BYTES, ...others]: readonly Uint8Array[], number: number): string {
   return decodeUtf8(others.length === 0 ? first : concatBytes([first, ...others]), number);
 }
 
-const NOTHING = new Uint8Array();
+const NO_BYTES = new Uint8Array();

@@ -108,7 +108,9 @@ export function withStackOverflowGuard<Result>(descend: () => Result): Result {
   }
 }
 
-type OnError = (...fault: [at: unknown, code: string, message: string, isWarning?: true]) => void;
+type ComposerErrorHandler = (
+  ...fault: [at: unknown, code: string, message: string, isWarning?: true]
+) => void;
 
 /**
  * Returns a composer that records one error and one warning. Each takes a stack trace, a text can
@@ -117,9 +119,9 @@ type OnError = (...fault: [at: unknown, code: string, message: string, isWarning
 function newErrorLimitedComposer(options: SchemaOptions | undefined): Composer {
   // Its own search for duplicate keys takes quadratic time.
   const composer = new Composer({ ...options, uniqueKeys: false });
-  const record: OnError = Reflect.get(composer, "onError");
+  const record: ComposerErrorHandler = Reflect.get(composer, "onError");
   const recorded = new Set<boolean>();
-  const onError: OnError = (...fault) => {
+  const onError: ComposerErrorHandler = (...fault) => {
     const [, , , isWarning = false] = fault;
     if (recorded.has(isWarning)) return;
     record(...fault);

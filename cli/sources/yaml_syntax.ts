@@ -67,7 +67,7 @@ function checkAliasesAndDuplicateKeys(node: ParsedNode | null, scope: YamlAndAnc
   if (!isMap(node)) return node.items.forEach((item) => checkAliasesAndDuplicateKeys(item, scope));
   const names = new Set<string>();
   for (const { key, value } of node.items) {
-    const name = nameOf(key);
+    const name = mappingKeyIdentityOf(key);
     if (name !== null && names.has(name)) {
       throw new BadLine(yaml.lineOf(key), "Invalid YAML: The name occurs twice in its mapping");
     }
@@ -81,7 +81,7 @@ function checkAliasesAndDuplicateKeys(node: ParsedNode | null, scope: YamlAndAnc
  * Returns a string that identifies a mapping key, to detect duplicates; null for a key that may
  * repeat or is hard to compare.
  */
-function nameOf(key: ParsedNode): string | null {
+function mappingKeyIdentityOf(key: ParsedNode): string | null {
   if (!isScalar(key) || key.tag !== undefined) return null;
   const mayRepeat = key.type === "PLAIN" && (key.source === "<<" || key.source === "");
   return mayRepeat ? null : `${typeof key.value} ${key.source}`;

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 2_000;
 const FAILURES_TO_DEREGISTER = 3;
 
 /** The URL of a health check, and where its results go. */
-interface Check {
+interface HealthCheckOptions {
   readonly url: URL;
   readonly registeredKey: Pick<RegisteredKey, "setServing">;
   /** Writes a note, unless it is the same as the last one. */
@@ -39,7 +39,7 @@ export function parseCheckUrl(text: string | undefined): URL | null {
  */
 export async function runHealthCheckLoop(
   end: AbortSignal,
-  { url, registeredKey, tell, wait = pause }: Check,
+  { url, registeredKey, tell, wait = pause }: HealthCheckOptions,
 ): Promise<void> {
   for (let failures = 0; !end.aborted; await wait(CHECK_INTERVAL_MS, end)) {
     try {

@@ -8,7 +8,7 @@ import { waitForAnyAbort } from "../../stop_signal.ts";
  * Registers the key, and resolves once it is in the store. The signal aborts the wait, and later
  * ends the registration.
  */
-type OpenRegistration = (signal: AbortSignal) => Promise<Pick<Registration, "close">>;
+type RegisterKeyFunction = (signal: AbortSignal) => Promise<Pick<Registration, "close">>;
 
 /**
  * The longest wait for the deletion of the key before a signal is forwarded to the program, as
@@ -20,7 +20,7 @@ const SIGQUIT_GRACE_MS = 10_000;
 
 /** Keeps a key in the store while its program is serving and has not been told to stop. */
 export class RegisteredKey implements AsyncDisposable {
-  readonly #open: OpenRegistration;
+  readonly #open: RegisterKeyFunction;
   readonly #pause: typeof pause;
   readonly #first = Promise.withResolvers<void>();
   readonly #closing = new AbortController();
@@ -41,7 +41,7 @@ export class RegisteredKey implements AsyncDisposable {
    */
   onRefusal: (error: unknown) => void = () => {};
 
-  constructor(open: OpenRegistration, wait: typeof pause = pause) {
+  constructor(open: RegisterKeyFunction, wait: typeof pause = pause) {
     this.#open = open;
     this.#pause = wait;
     this.first.catch(() => {});

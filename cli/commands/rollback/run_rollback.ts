@@ -26,7 +26,7 @@ import { NOT_ATOMIC_WARNING, reportChangeAndOfferUndo } from "../../bulk/report.
 import { pasteableRollbackLine } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
-interface Target {
+interface RollbackTarget {
   readonly revision: number;
   readonly timeMs?: number | undefined;
   /** The corrupt backups that were skipped, if any. */
@@ -44,7 +44,7 @@ interface Target {
 /** A rollback that is ready to be carried out. */
 interface PlannedRollback {
   readonly prefix: string;
-  readonly target: Target;
+  readonly target: RollbackTarget;
   readonly plan: RollbackPlan;
 }
 
@@ -57,9 +57,9 @@ export async function rollback(
   argument = "",
 ): Promise<ExitCode> {
   const { flags, output, context } = invocation;
-  checkUsage(invocation, argument);
+  checkRollbackArguments(invocation, argument);
   await using client = openCommandClient(invocation, { isLong: true, isBulk: true });
-  const planned = await planOf(invocation, client, argument);
+  const planned = await resolveTargetAndPlan(invocation, client, argument);
   const { prefix, target, plan } = planned;
   const { damaged, otherStores } = target;
   const source = { to: target.revision, until: plan.until, damaged, otherStores };
@@ -93,7 +93,7 @@ export async function rollback(
   await confirm(invocation, { explanation });
   const oldest = target.from === undefined ? target.revision : plan.until;
   const mayResume = check.expectsToKeep(oldest, footprint);
-  const { restored, skipped, revision } = await apply(invocation, client, {
+  const { restored, skipped, revision } = await applyWithResumeAdvice(invocation, client, {
     ...planned,
     mayResume,
   });
@@ -142,7 +142,7 @@ function countRestoredLeasedKeys(
   return changes.filter(({ key, past }) => past?.lease && !unwritten.has(key)).length;
 }
 
-function checkUsage(
+function checkRollbackArguments(
   { flags }: Invocation<"all" | "dry-run" | "yes", "from" | "store" | "to">,
   argument: string,
 ): void {
@@ -161,7 +161,7 @@ function checkUsage(
   }
 }
 
-async function planOf(
+async function resolveTargetAndPlan(
   invocation: Invocation<"include-leased", "from" | "store" | "to" | "until">,
   client: Client,
   argument: string,
@@ -171,7 +171,7 @@ async function planOf(
   const last = parseRevisionOrTimeFlag(flags, "until");
   const path = flags.get("from");
   const prefix = await resolvePrefixArgument(client, argument, { isWrite: true });
-  const target: Target = path !== undefined
+  const target: RollbackTarget = path !== undefined
     ? await (await import("./backup_source.ts"))
       .loadPrefixFromBackup({ invocation, client }, { path, prefix, when })
     : "revision" in when!
@@ -193,7 +193,7 @@ async function planOf(
   return { prefix, target, plan };
 }
 
-async function apply(
+async function applyWithResumeAdvice(
   invocation: Invocation<"include-leased">,
   client: Client,
   { prefix, target: { revision: to, from }, plan, mayResume }: PlannedRollback & {

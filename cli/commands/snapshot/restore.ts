@@ -24,7 +24,7 @@ const REVISION_BUMP_MAX = 1e14;
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
   const { summary, machine } = await loadBackup(context, path);
-  const content = contentOf(machine);
+  const content = summarizeBackupState(machine);
   const { stateHash, version: clusterVersion, storeId } = machine;
   await output.result({
     json: { ...jsonOfBackup(summary), ...content.json, stateHash, clusterVersion, storeId },
@@ -52,7 +52,7 @@ export async function restore(
   const { header } = summary;
   const { clusterId, meta } = await restoreBackup(backup, settings);
   const { index } = meta.last;
-  const content = contentOf(machine);
+  const content = summarizeBackupState(machine);
   const ids = members.map((member) => member.id).join(", ");
   await output.result({
     json: {
@@ -76,7 +76,7 @@ export async function restore(
 }
 
 /** Summarizes a backup's state: the number of keys, or the version of a program's own state machine. */
-function contentOf(
+function summarizeBackupState(
   machine: LoadedBackup["machine"],
 ): { readonly json: object; readonly text: string } {
   if (!(machine instanceof OpaqueMachineState)) {

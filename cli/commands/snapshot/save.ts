@@ -52,7 +52,7 @@ export async function save(invocation: Invocation<"stale">, path: string): Promi
 
 function savedBackupReport(
   { kind, summary }: CheckedBackup,
-  { name }: Target,
+  { name }: BackupTarget,
 ): { json: object; text: string } {
   const checksum = `SHA-256 ${summary.sha256}`;
   if (kind === "newer_header") {
@@ -82,7 +82,7 @@ const IDLE_MS_MAX = 30_000;
 const BYTES_PER_MB = 1_000_000;
 
 /** The destination of `snapshot save`: a file, or a stream such as standard output. */
-interface Target {
+interface BackupTarget {
   readonly kind: "new_file" | "old_file" | "stream";
   readonly name: string;
   /** Writes and verifies the backup. */
@@ -93,14 +93,14 @@ interface Target {
  * Chooses how to write the backup to `path`. A regular file is replaced, a symbolic link is
  * followed, and a pipe or a device is written to in place.
  */
-async function chooseBackupTarget(stdout: Sink, path: string): Promise<Target> {
+async function chooseBackupTarget(stdout: Sink, path: string): Promise<BackupTarget> {
   if (path === "-") {
     if (stdout.isTerminal) {
       throw new UsageError("Cannot write a backup to a terminal: Pipe it, or name a file");
     }
     const name = "standard output";
     const write = (chunks: Chunks) =>
-      verify(teeChunks(chunks, (bytes) => stdout.write(bytes)), name);
+      verifyBackup(teeChunks(chunks, (bytes) => stdout.write(bytes)), name);
     return { kind: "stream", name, write };
   }
   const found = await Deno.stat(path).catch(() => null);
@@ -108,7 +108,7 @@ async function chooseBackupTarget(stdout: Sink, path: string): Promise<Target> {
     throw new UsageError(`Cannot write "${path}": It is a directory; name a file in it`);
   }
   if (found !== null && !found.isFile) {
-    return { kind: "stream", name: path, write: (chunks) => writeDevice(chunks, path) };
+    return { kind: "stream", name: path, write: (chunks) => writeBackupToDevice(chunks, path) };
   }
   const real = found === null ? path : await Deno.realPath(path);
   return {
@@ -118,17 +118,17 @@ async function chooseBackupTarget(stdout: Sink, path: string): Promise<Target> {
       writeBackupFile(chunks, {
         path: real,
         draft: `${real}.partial`,
-        verify: (written) => verify(written, path),
+        verify: (written) => verifyBackup(written, path),
       }),
   };
 }
 
-async function writeDevice(chunks: Chunks, path: string): Promise<CheckedBackup> {
+async function writeBackupToDevice(chunks: Chunks, path: string): Promise<CheckedBackup> {
   using device = await Deno.open(path, { write: true });
   const write = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
   };
-  return await verify(teeChunks(chunks, write), path);
+  return await verifyBackup(teeChunks(chunks, write), path);
 }
 
 async function* teeChunks(chunks: Chunks, write: (bytes: Uint8Array) => Promise<void>): Chunks {
@@ -138,7 +138,7 @@ async function* teeChunks(chunks: Chunks, write: (bytes: Uint8Array) => Promise<
   }
 }
 
-function verify(chunks: Chunks, name: string): Promise<CheckedBackup> {
+function verifyBackup(chunks: Chunks, name: string): Promise<CheckedBackup> {
   return checkBackup(chunks, {
     name,
     sink: storeOrCustomMachineRestorer(new KvStateMachine().verifier()),
@@ -149,7 +149,7 @@ function verify(chunks: Chunks, name: string): Promise<CheckedBackup> {
 async function writeBackupWithProgress(
   context: CliContext,
   body: ReadableStream<Uint8Array>,
-  target: Target,
+  target: BackupTarget,
 ): Promise<CheckedBackup> {
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
@@ -175,7 +175,7 @@ async function writeBackupWithProgress(
   }
 }
 
-function saveFailureOf(error: unknown, { name }: Target): unknown {
+function saveFailureOf(error: unknown, { name }: BackupTarget): unknown {
   if (error instanceof DecodeError) {
     const message = `Cannot save a backup that would not load: ${error.reason}`;
     return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });

@@ -29,7 +29,7 @@ export async function showPlan(
   { client, plan }: { readonly client: Client; readonly plan: SyncPlan },
 ): Promise<object> {
   const { source: { prefix }, changes, skipped, isAtomic, revision } = plan;
-  const old = flags.has("show-values") ? await oldValuesOf(client, plan) : null;
+  const old = flags.has("show-values") ? await readOldValues(client, plan) : null;
   const shown = changes.map(({ key, kind, past }): ShownChange => (
     { key, kind, before: old?.get(key), after: old === null ? undefined : past?.raw }
   ));
@@ -79,7 +79,7 @@ function wrapRawValueForJson(raw: RawValue): object {
 }
 
 /** Reads the values that a plan replaces or deletes. */
-async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, RawValue>> {
+async function readOldValues(client: Client, plan: SyncPlan): Promise<Map<string, RawValue>> {
   const { source: { prefix }, revision, changes } = plan;
   const keys = new Set(changes.filter(({ kind }) => kind !== "create").map(({ key }) => key));
   const values = new Map<string, RawValue>();

@@ -47,8 +47,8 @@ export async function readSource(
   }
   const isExcluded = createExcludeMatcher(invocation.flags.all("exclude"));
   const { values, leftOut, empty, warnings } = isFolder
-    ? await contentsOfFolder(path, isExcluded)
-    : await contentsOfFile(invocation, { path, isExcluded });
+    ? await readSourceFolder(path, isExcluded)
+    : await readSourceFile(invocation, { path, isExcluded });
   const entries = Array.from(values, ([name, value]) => toValidatedEntry(prefix + name, value))
     .sort((a, b) => compareKeys(a.key, b.key));
   const unread = new Set(leftOut);
@@ -72,7 +72,7 @@ function toValidatedEntry(key: string, value: RawValue): PastEntry {
   throw new CommandFailure(message, { code: "bad_line" });
 }
 
-async function contentsOfFolder(
+async function readSourceFolder(
   path: string,
   isExcluded: IsExcluded,
 ): Promise<SourceContentsWithWarnings> {
@@ -80,7 +80,7 @@ async function contentsOfFolder(
   return { values, leftOut, empty, warnings: await yamlWarnings(values) };
 }
 
-async function contentsOfFile(
+async function readSourceFile(
   { context, flags }: Invocation<never, "format">,
   { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
 ): Promise<SourceContentsWithWarnings> {
