@@ -42,8 +42,9 @@ export type OptionsOf<Name extends OperationName> =
  */
 export interface Client extends Kv {
   /**
-   * Takes a lock if it is free, and returns null if another client holds it. `timeoutMs` limits
-   * each request. Otherwise it is like {@linkcode Kv.lock}.
+   * Takes a lock if it is free, and returns null if another client holds it. It also returns null
+   * if this client holds it, or if anybody is waiting for it. `timeoutMs` limits each request.
+   * Otherwise it is like {@linkcode Kv.lock}.
    *
    * @example
    * ```ts

@@ -52,7 +52,8 @@ const PAUSE_SHARE_OF_TIME_LEFT_MAX = 0.6;
 
 /**
  * Runs the read-modify-write loops of {@linkcode Kv.update} for one client. Updates of the same key
- * take turns of up to `SAME_KEY_BLOCKING_MS_MAX`, since only one of several concurrent ones could succeed.
+ * take turns of up to `SAME_KEY_BLOCKING_MS_MAX`, since only one of several concurrent ones could
+ * succeed.
  */
 export class Updater {
   readonly #context: UpdaterContext;

@@ -21,9 +21,9 @@ const TOKEN_REFRESH_INTERVAL_MS_MIN = 250;
 /** The timeout of a call of the token function. After it, the next refusal can start a new call. */
 const TOKEN_REFRESH_TIMEOUT_MS = 15_000;
 /**
- * The number of consecutive token refusals after which a request or watch still retries: one for a
- * token that was already outdated, and one for the current token. A limit is needed because the
- * token function may return a new token each time, and all of them may be refused.
+ * The number of token refusals after which a request or watch still retries: one for a token that
+ * was already outdated, and one for the current token. A limit is needed because the token function
+ * may return a new token each time, and all of them may be refused.
  */
 const RETRIED_TOKEN_REFUSALS_MAX = 2;
 
@@ -31,7 +31,10 @@ const RETRIED_TOKEN_REFUSALS_MAX = 2;
 interface RefusedAttempt {
   /** The client's token at the start of the attempt. */
   readonly used: string | undefined;
-  /** The number of consecutive refusals of the request, including this one. */
+  /**
+   * The number of token refusals of the request, including this one. A watch counts only those
+   * since its last event or bookmark.
+   */
   readonly refusals: number;
   readonly scope: RequestScope;
 }
@@ -72,9 +75,9 @@ export class AccessToken {
   }
 
   /**
-   * Handles a refused token: asks the token function for a new one, unless that has already happened
-   * or the request is past `RETRIED_TOKEN_REFUSALS_MAX`. Returns the failure, marked as retryable if there is now a
-   * different token to try.
+   * Handles a refused token: asks the token function for a new one, unless that has already
+   * happened or the request has had more than `RETRIED_TOKEN_REFUSALS_MAX` refusals. Returns the
+   * failure, marked as retryable if there is now a different token to try.
    */
   async afterRefusal(
     refusal: AttemptFailure,
@@ -103,7 +106,8 @@ export class AccessToken {
     if (pauseMs > 0) {
       await new Promise<void>((end) => this.#cancelTimer = this.#timers.after(pauseMs, end));
     }
-    // The first call is not caused by a refusal, so the second call need not wait for `TOKEN_REFRESH_INTERVAL_MS_MIN`.
+    // The first call is not caused by a refusal, so the second call need not wait for
+    // `TOKEN_REFRESH_INTERVAL_MS_MIN`.
     if (!this.isPending) this.#lastCallMs = this.#timers.nowMs();
     const source = this.#source!;
     const overdue = new Promise<never>((_, reject) => {

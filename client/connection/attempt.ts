@@ -17,8 +17,9 @@ export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
 /** The failure of an attempt. */
 export type AttemptFailure =
   /**
-   * `refused`: no connection was established, so the request was certainly not sent. `lost`: the
-   * connection broke or gave no response, so the request may have been applied.
+   * `refused`: the request certainly had no effect, because it was not sent or a node of another
+   * store did not apply it. `lost`: the request may have been applied, because the connection
+   * broke, gave no response, or led to another store.
    */
   | {
     readonly kind: "refused" | "lost";
@@ -133,8 +134,9 @@ export interface Attempt {
   /** Whether the attempt renews a lease. A repeated renewal may use the client's spare socket. */
   readonly isRenewal?: boolean;
   /**
-   * Called if the attempt is sent on a WebSocket. `isHeard` tells whether that socket has received
-   * anything since.
+   * Called if the attempt is sent on a WebSocket. `isHeard` tells whether that socket is ready and
+   * has received anything since. Called again, with a function that returns false, if the attempt
+   * then moves to HTTP.
    */
   readonly onSocket?: (isHeard: () => boolean) => void;
   /**
@@ -187,7 +189,8 @@ export function writeOutcomeOf(failure: AttemptFailure): Outcome {
 }
 
 /**
- * Like {@linkcode writeOutcomeOf}, but ignores that `fetch` may have sent an earlier copy of the request.
+ * Like {@linkcode writeOutcomeOf}, but ignores that `fetch` may have sent an earlier copy of the
+ * request.
  */
 export function outcomeIgnoringResendsOf(failure: AttemptFailure): Outcome {
   switch (failure.kind) {

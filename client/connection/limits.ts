@@ -27,8 +27,9 @@ export const PING_WAIT_MS_MIN = 50;
 export const TRANSFER_MS_PER_CHARACTER = 1 / 8;
 
 /**
- * The timeout of background requests, and of dials once the client is idle. It is also the interval
- * at which a silent node is probed again, since `fetch` does not tell a slow dial from a lost one.
+ * The timeout of background requests, and the idle time of the client after which its dials are
+ * aborted. It is also the interval at which a silent node is probed again, since `fetch` does not
+ * tell a slow dial from a lost one.
  */
 export const PROBE_TIMEOUT_MS = 3_000;
 

@@ -14,7 +14,10 @@ export interface DnsLookupTracker {
   onRedial(url: string): void;
 }
 
-/** A `DnsLookupTracker` that never reports a pending lookup. It is for a `fetch` whose use of DNS is unknown. */
+/**
+ * A `DnsLookupTracker` that never reports a pending lookup. It is for a `fetch` whose use of DNS is
+ * unknown.
+ */
 export const NOOP_DNS_TRACKER: DnsLookupTracker = { waitReasonOf: () => null, onRedial() {} };
 
 /** Returns the message that a host's DNS lookup is still pending. */

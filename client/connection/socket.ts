@@ -86,8 +86,8 @@ export class SocketMultiplexer {
   /**
    * Sends a request. `listener` is called with the response, or null.
    *
-   * @returns The request's id, for {@linkcode SocketMultiplexer.forget}. Null if it was not sent, because it
-   *   is too large or too deeply nested for a frame.
+   * @returns The request's id, for {@linkcode SocketMultiplexer.forget}. Null if it was not sent,
+   *   because it is too large or too deeply nested for a frame.
    */
   request(fields: Readonly<Record<string, unknown>>, listener?: Listener): number | null {
     const id = this.#ids + 1;

@@ -22,11 +22,17 @@ const WEBSOCKET_SUBPROTOCOL = "raftkv.v1";
 export interface SocketConnectionContext {
   readonly open: OpenSocket;
   readonly timers: Timers;
-  /** Called when a node announces a new leader, new members or the id of its store. */
+  /**
+   * Called when a node announces a new leader, new members or the id of its store. `SocketChannel`
+   * also calls it when a new socket replaces an open one, since that may lead to another node.
+   */
   readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
   /** Called when a part of a large message has arrived, if the socket reports that. */
   readonly onPart: () => void;
-  /** Called at least when the socket has opened, ended, become busy or idle, or been heard after a silence. */
+  /**
+   * Called at least when the socket has opened, ended, become busy or idle, or been heard after a
+   * silence.
+   */
   readonly onChange: () => void;
 }
 
@@ -111,8 +117,9 @@ export class SocketConnection {
 
   /**
    * Why another node would serve better than this one; null if there is no reason. A problem counts
-   * only after `SLOW_RESPONSE_THRESHOLD_MS`, since most elections end sooner. `stuck` counts from the oldest request
-   * instead: a node whose disk hangs has already let a request wait by the time it reports no leader.
+   * only after `SLOW_RESPONSE_THRESHOLD_MS`, since most elections end sooner. `stuck` counts from
+   * the oldest request instead: a node whose disk hangs has already let a request wait by the time
+   * it reports no leader.
    */
   get problem(): "stuck" | "leaderless" | "silent" | null {
     if (this.#from.leaderId === null) {
@@ -150,8 +157,8 @@ export class SocketConnection {
   }
 
   /**
-   * Pings the node if it has sent nothing for `SLOW_RESPONSE_THRESHOLD_MS` while a response is pending. The ping tells a
-   * slow request from a dead connection.
+   * Pings the node if it has sent nothing for `SLOW_RESPONSE_THRESHOLD_MS` while a response is
+   * pending. The ping tells a slow request from a dead connection.
    */
   maybePing(): void {
     if (this.#ageOf(this.#awaitingSinceMs) >= SLOW_RESPONSE_THRESHOLD_MS) this.#ping();

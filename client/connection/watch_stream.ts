@@ -29,8 +29,9 @@ export class WatchBroken extends Error {
 export type WatchFields = Readonly<Record<string, string>>;
 
 /**
- * Opens a watch at an endpoint and yields its messages until the node stops. Throws {@linkcode
- * WatchBroken} if the connection breaks, unless the signal was aborted.
+ * Opens a watch at an endpoint and yields its messages until the node stops. Throws `WatchBroken`
+ * if the connection breaks or the node refuses the watch. Once the signal is aborted, it may end or
+ * throw any error, so the caller must check the signal.
  */
 export type OpenWatch = (
   endpoint: string,

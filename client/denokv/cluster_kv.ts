@@ -33,7 +33,10 @@ import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
-/** The number of keys that one write can delete, even if all have the maximum size. */
+/**
+ * The number of keys that `deletePrefix` deletes per write if it needs several. That many fit into
+ * one write even if all have the maximum size.
+ */
 const DELETE_BATCH_SIZE = 200;
 
 type MaybeEntryTuple<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };

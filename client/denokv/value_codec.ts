@@ -11,8 +11,8 @@ import { trimViews } from "./trim_views.ts";
 export type EncodedValueOrPromise = Required<KvValue> | Promise<Required<KvValue>>;
 
 /**
- * The tag of an `ArrayBuffer` view in V8's format. `V8_BUFFER_VIEW_SUBTAGS` has the subtags of the typed arrays
- * and `DataView`.
+ * The tag of an `ArrayBuffer` view in V8's format. `V8_BUFFER_VIEW_SUBTAGS` has the subtags of the
+ * typed arrays and `DataView`.
  */
 const V8_BUFFER_VIEW_TAG = 0x56;
 const V8_BUFFER_VIEW_SUBTAGS = "bBCwWdDhfFqQ?";

@@ -39,8 +39,8 @@ const HEDGE_DELAY_MS_MAX = 1_500;
  */
 const IN_FLIGHT_MAX = 64;
 /**
- * After a response larger than `WEBSOCKET_REQUEST_BYTES_MAX`, reads use HTTP for this time, since more large
- * responses are likely.
+ * After a response larger than `WEBSOCKET_REQUEST_BYTES_MAX`, reads use HTTP for this time, since
+ * more large responses are likely.
  */
 const HTTP_AFTER_LARGE_READ_MS = 1_000;
 

@@ -24,8 +24,8 @@ import type { Value } from "../txn/value.ts";
 
 const TTL_SECONDS_DEFAULT = 15;
 /**
- * The timeout for revoking a lease when leaving a queue, in milliseconds. If that fails, the lease
- * expires.
+ * The timeout for revoking a lease when leaving a queue, ending a registration or closing the
+ * client, in milliseconds. If that fails, the lease expires.
  */
 export const LEAVE_QUEUE_TIMEOUT_MS = 2_000;
 
@@ -124,7 +124,7 @@ async function joinQueueAndAcquire(
 
 /**
  * Runs `take`, which tries to acquire a lock with a lease, and tracks that lease in `places`
- * meanwhile. Revokes the lease unless `take` returns a hold.
+ * meanwhile. Revokes the lease unless `take` returns a hold that is not lost already.
  */
 async function acquireOrRevokeLease<Taken extends HeldLockOrLeadership | null>(
   store: ClaimStore,
@@ -166,8 +166,9 @@ function lockKeyForLease(prefix: string, { id }: LeaseTerm): string {
 }
 
 /**
- * Whether an error means that the client should join the queue again: its lease has ended, it is
- * unknown whether its key was written, or the queue was compacted while it was read.
+ * Whether an error means that the client should join the queue again: its lease has ended, its key
+ * was deleted or overwritten, it is unknown whether its key was written, or the queue was compacted
+ * while it was read.
  */
 function isPositionLost(error: unknown): boolean {
   return error instanceof KvError &&

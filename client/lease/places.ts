@@ -5,7 +5,10 @@ import type { Timers } from "../time/timers.ts";
 
 /** The client's position in the queue of one lock or election: either waiting or holding. */
 interface LockQueuePosition {
-  /** The time since which the client has held the lock; undefined while it waits. */
+  /**
+   * The time since which the client has held the lock; undefined while it waits or releases the
+   * lock, and for a registration.
+   */
   readonly heldSinceMs?: number;
   /** Whether a `withLock` callback runs while the lock is held. */
   readonly isBusy?: boolean;
@@ -23,7 +26,8 @@ export interface LockQueuePositionsContext {
 }
 
 /**
- * The locks and elections that one client holds or waits for, by lease id, to release when it closes.
+ * The locks and elections that one client holds or waits for, and its registrations, by lease id,
+ * to release when it closes.
  */
 export class LockQueuePositions {
   readonly #context: LockQueuePositionsContext;
@@ -33,7 +37,10 @@ export class LockQueuePositions {
     this.#context = context;
   }
 
-  /** Records that the client has joined a queue with this lease, and is waiting. */
+  /**
+   * Tracks a lease that closing the client must revoke in any case: that of a wait in a queue, of a
+   * registration, or of a lock whose release is in progress.
+   */
   add(lease: string): void {
     this.#places.set(lease, {});
   }

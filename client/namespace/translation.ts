@@ -14,7 +14,8 @@ import { namespacePrefix } from "./name.ts";
 type KeySelectionFields = Selection & { readonly key?: string };
 
 /**
- * The transaction operations that a namespace supports. All select their keys with {@linkcode KeySelectionFields}.
+ * The transaction operations that a namespace supports. All select their keys with
+ * `KeySelectionFields`.
  */
 const OPERATIONS: readonly string[] = ["get", "put", "delete", "range", "increment"];
 

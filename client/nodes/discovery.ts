@@ -15,7 +15,7 @@ import { StoreMonitor } from "./store_monitor.ts";
 
 /**
  * The longest time that a write waits until the configured endpoints have reported their cluster
- * ids, in milliseconds.
+ * ids, in milliseconds. It also limits the wait of any request in `recheck`.
  */
 const CLUSTER_ID_WAIT_MS_MAX = 500;
 /** The interval at which the client asks for the members. */

@@ -31,8 +31,9 @@ export interface Endpoint {
    */
   failures: number;
   /**
-   * The end of the backoff after a failure. The endpoint is not used before then, unless no other
-   * is left.
+   * The end of the backoff after a failure, from which the endpoint is probed again. Requests avoid
+   * it until it responds. If they must choose among failed endpoints, they take the one whose
+   * backoff ends first.
    */
   retryAtMs: number;
 }

@@ -81,7 +81,7 @@ export class StoreMonitor {
 
   /**
    * Asks a node for its store. If that is the client's, also tests its quorum with a linearizable
-   * read. Returns null if no node responded.
+   * read. Returns null if no node responded, or if the response names neither a node nor a cluster.
    */
   async #reportOf(url: string): Promise<QuorumReport | null> {
     const { endpoints, probes } = this.#context;

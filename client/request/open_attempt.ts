@@ -24,7 +24,8 @@ export interface OpenAttempt extends MonitoredAttempt {
   /** Whether the attempt's node responded to the last ping since the attempt became overdue. */
   isNodeUp: boolean;
   /**
-   * Whether the attempt's WebSocket has received any message since it was sent. Always false over HTTP.
+   * Whether the attempt's WebSocket is ready, and has received any message since the attempt was
+   * sent. Always false over HTTP.
    */
   isHeard: () => boolean;
 }

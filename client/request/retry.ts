@@ -42,8 +42,9 @@ export type RetryDecision =
   | { readonly kind: "timeout"; readonly outcome: Outcome };
 
 /**
- * The time that must be left to retry a write whose outcome is still certain, since a retry without a
- * response would make it unknown. A tenth of the write's timeout suffices if that is less.
+ * The time that must be left to retry a write whose outcome is still certain, since a retry without
+ * a response would make it unknown. A write needs as much to be hedged. A tenth of the write's
+ * timeout suffices if that is less.
  */
 const RETRY_TIME_NEEDED_MS = 100;
 const RETRY_TIME_NEEDED_SHARE = 1 / 10;

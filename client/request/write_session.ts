@@ -80,7 +80,10 @@ export class WriteSession {
     return null;
   }
 
-  /** Drops a session that the server no longer knows. Does nothing if there is a newer one. */
+  /**
+   * Drops a session that the server no longer knows, or that may have expired. Does nothing if
+   * there is a newer one.
+   */
   forget(session: string): void {
     if (this.#current?.id !== session) return;
     this.#current = null;

@@ -78,8 +78,9 @@ export function denoSocketOpener(
 }
 
 /**
- * Returns a function that tells whether a proxy or mock may intercept the requests to an endpoint. If
- * the program may not read the proxy variables, every endpoint except loopback counts as proxied.
+ * Returns a function that tells whether a proxy or mock may intercept the requests to an endpoint.
+ * If the program may not read the proxy variables, every endpoint except loopback counts as
+ * proxied. Under `deno test` the function always returns true.
  */
 export function interception(): (endpoint: string) => boolean {
   if (isTestRun()) return () => true;

@@ -16,8 +16,8 @@ const idleFirstSockets = new Set<ClientSocket>();
 
 /**
  * Returns a wrapper for the sockets of one client. A wrapped socket closes by itself once it has
- * been idle (unreferenced) for `UNREFERENCED_SOCKET_IDLE_MS_MAX`, or sooner if the process has too many idle
- * sockets.
+ * been idle (unreferenced) for `UNREFERENCED_SOCKET_IDLE_MS_MAX`, or sooner if the process has too
+ * many idle sockets.
  */
 export function idleSocketCloser(): (socket: ClientSocket, url: string) => ClientSocket {
   const dialed = new Set<string>();

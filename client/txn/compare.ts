@@ -48,7 +48,10 @@ export interface Comparable {
   isMissing(): Compare;
   /** Requires that the key has not changed since `seen`, or for null that it does not exist. */
   isUnchanged(seen: Seen | null): Compare;
-  /** Compares the key's value with the given one, by their stored bytes. */
+  /**
+   * Compares the key's value with the given one, by their stored bytes. For a missing key the
+   * condition is false, even with `!=`.
+   */
   value<T>(relation: Relation, value: Storable<T>): Compare;
   /** Compares the revision of the key's last change. */
   modRevision(relation: Relation, revision: number): Compare;

@@ -216,14 +216,17 @@ function notJsonError(value: unknown): TypeError {
 
 /** Stands for -0 as a map key, since a `Map` does not distinguish -0 from 0. */
 const MINUS_ZERO = Symbol("-0");
-/** Marks, in the map of {@linkcode findLossyNumbers}, a double to which two different stored numbers round. */
+/**
+ * Marks, in the map of {@linkcode findLossyNumbers}, a double to which two different stored numbers
+ * round.
+ */
 const AMBIGUOUS_NUMBER_MARKER = "";
 /** The number of decimal digits that a double always preserves. */
 const DOUBLE_EXACT_DIGITS = 15;
 
 /**
  * Finds the numbers in a JSON text that would lose digits as doubles. Maps each double to its
- * original text.
+ * original text, or to `AMBIGUOUS_NUMBER_MARKER` if different numbers of the text round to it.
  */
 export function findLossyNumbers(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();

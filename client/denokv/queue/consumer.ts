@@ -308,7 +308,10 @@ export class Consumer {
   }
 }
 
-/** Decodes entries, and returns the leading ones that may be claimed together (see `mustBeClaimedAlone`). */
+/**
+ * Decodes entries, and returns the leading ones that may be claimed together (see
+ * `mustBeClaimedAlone`).
+ */
 function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMessage[] {
   const waiting: WaitingMessage[] = [];
   for (const entry of entries) {

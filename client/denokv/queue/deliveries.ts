@@ -179,7 +179,10 @@ export class DeliveryRunner {
     onProgress();
   }
 
-  /** Calls `onError` if a handler's result does not count because the claim of its message was lost. */
+  /**
+   * Calls `onError` if a handler's result does not count because the claim of its message was lost.
+   * It does not once the consumer is closed.
+   */
   #reportLoss({ loss, isInterrupted }: Delivery, outcome: ChangeOutcome): void {
     const { onError, closing } = this.#context;
     if (closing.aborted) return;

@@ -31,7 +31,10 @@ export class Delivery {
     };
   }
 
-  /** The reason why the message's claim was lost or may have been lost; undefined while it is held. */
+  /**
+   * The reason why the handler should stop: the message's claim was lost or may have been lost, or
+   * the listener was closed. Undefined until then.
+   */
   get loss(): Error | undefined {
     return this.#loss;
   }
@@ -41,7 +44,10 @@ export class Delivery {
     return this.#controller?.signal.aborted ?? false;
   }
 
-  /** Records that the claim is lost, and aborts the handler's signal. Only the first reason is kept. */
+  /**
+   * Records that the claim is lost or the listener is closed, and aborts the handler's signal. Only
+   * the first reason is kept.
+   */
   lose(reason: Error): void {
     this.#loss ??= reason;
     this.#controller?.abort(this.#loss);

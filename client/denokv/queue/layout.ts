@@ -42,8 +42,8 @@ export interface Message {
   /** The number of attempts that have failed. */
   readonly attempts?: number;
   /**
-   * The number of times that the message's claim expired without a result, as when its listener died.
-   * An expiry after a clean close does not count.
+   * The number of times that the message's claim expired without a result, as when its listener
+   * died. It counts only expiries of leases with `usesAttempt`, so not one after a clean close.
    */
   readonly losses?: number;
   /**
@@ -104,8 +104,9 @@ export function queueEntriesIn(
 }
 
 /**
- * Decodes the message in an entry. If this runtime cannot decode it, returns a message with the raw
- * bytes as its value, an `error`, and no retries.
+ * Decodes the message in an entry. If that fails, returns a message with an `error` and no retries.
+ * Its value is the raw bytes if this runtime cannot decode them, or the decoded value if that is
+ * not a message.
  */
 export function decodeQueueMessage({ value, encoding }: QueueEntry): Message {
   try {
@@ -129,7 +130,10 @@ export function decodeQueueMessage({ value, encoding }: QueueEntry): Message {
 export interface LeaseTerms {
   /** The time without a renewal after which a reaper ends the lease. */
   readonly leaseMs: number;
-  /** Whether the lease's expiry uses up an attempt of its messages. It does not after a clean close. */
+  /**
+   * Whether the lease's expiry uses up an attempt of its messages. It does not after a clean close,
+   * or if the consumer abandoned the claim before any handler ran.
+   */
   readonly usesAttempt: boolean;
 }
 

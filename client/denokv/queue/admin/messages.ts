@@ -22,7 +22,10 @@ export interface QueueMessage {
   readonly id: string;
   /** The message's key in the store. */
   readonly key: string;
-  /** The time at which the message became due, or failed for good, in milliseconds since 1970. */
+  /**
+   * The time at which the message became due, or failed for good, in milliseconds since 1970; null
+   * if its key holds no time.
+   */
   readonly timeMs: number | null;
   /** The number of failed delivery attempts. */
   readonly attempts: number;
