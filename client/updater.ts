@@ -43,7 +43,7 @@ const CONFLICT_BACKOFF_STEPS_MAX = 4;
  * Clients that contend for a key queue up at the store, so that duration shows how many they are.
  * Spreading their retries this widely lets most of them succeed without a conflict.
  */
-const CONTENTION_SPREAD_FACTOR = 6;
+const PAUSE_TO_SLOWEST_TRY_RATIO_MAX = 6;
 /**
  * The greatest share of an update's remaining time that one pause for contention may take. With a
  * smaller share, many contending clients would eventually overload the store.
@@ -113,7 +113,7 @@ export class Updater {
         slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);
         const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
         const contentionMs = Math.min(
-          CONTENTION_SPREAD_FACTOR * slowestMs,
+          PAUSE_TO_SLOWEST_TRY_RATIO_MAX * slowestMs,
           PAUSE_SHARE_OF_TIME_LEFT_MAX * leftMs,
         );
         const usualMs = backoffMs(Math.min(conflicts, CONFLICT_BACKOFF_STEPS_MAX), 1);

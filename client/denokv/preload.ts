@@ -81,10 +81,10 @@ function openInCluster(database: string): DenoKv | Promise<DenoKv> {
 /** Returns a text that changes whenever the token or a certificate does. */
 function credentialsCacheKey({ token, tls }: OpenKvOptions<TokenSource>): string {
   const file = typeof token === "function" ? readEnvVariable("RAFTKV_TOKEN_FILE") : undefined;
-  return JSON.stringify([tls, file, file === undefined ? token : peekTokenFile(file)]);
+  return JSON.stringify([tls, file, file === undefined ? token : tryReadRegularTokenFile(file)]);
 }
 
-function peekTokenFile(file: string): string | null {
+function tryReadRegularTokenFile(file: string): string | null {
   try {
     // A pipe can be read only once, and the client needs that read.
     return Deno.statSync(file).isFile ? Deno.readTextFileSync(file) : null;

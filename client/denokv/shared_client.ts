@@ -10,7 +10,7 @@ import type { ClientReference } from "./connection.ts";
  * How long a shared client stays open after its last handle was closed. It is short because the
  * client's probe of an unresponsive node keeps a script alive until the client closes.
  */
-const LINGER_MS = 500;
+const CLOSE_AFTER_LAST_HANDLE_MS = 500;
 
 /**
  * A reference-counted client for many database handles. It closes shortly after its last handle does.
@@ -48,6 +48,6 @@ export class SharedClient {
       if (this.#handles > 0) return;
       this.#isClosed = true;
       void this.#client.close();
-    }, LINGER_MS));
+    }, CLOSE_AFTER_LAST_HANDLE_MS));
   }
 }

@@ -50,7 +50,7 @@ export interface DatabaseMetadata {
   readonly endpoints: readonly { readonly url: string }[];
 }
 
-type Limiters = Readonly<Record<"reads" | "writes", Limiter>>;
+type ReadAndWriteLimiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
 export class KvConnectClient implements AsyncDisposable {
@@ -64,8 +64,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #requesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
-  readonly #limiters: Limiters & { readonly watches: Limiter };
-  readonly #callers = new WeakMap<object, Limiters>();
+  readonly #limiters: ReadAndWriteLimiters & { readonly watches: Limiter };
+  readonly #callers = new WeakMap<object, ReadAndWriteLimiters>();
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
   /** The time of the last read response that was larger than `WEBSOCKET_REQUEST_BYTES_MAX`. */
@@ -237,7 +237,7 @@ export class KvConnectClient implements AsyncDisposable {
 
   /** Runs work once there is a free slot, both in the caller's own limiter and in the client's. */
   #limit<T>(
-    kind: keyof Limiters,
+    kind: keyof ReadAndWriteLimiters,
     caller: object | undefined,
     work: (timeoutMs: number) => Promise<T>,
   ): Promise<T> {

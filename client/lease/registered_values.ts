@@ -50,7 +50,7 @@ export class RegisteredValues {
   /** Records that a value is in the store. Older values count as written too, and are dropped. */
   onWritten(value: RegisteredValue): void {
     const end = Math.max(1, this.#values.indexOf(value) + 1);
-    for (const each of this.#values.splice(0, end, value)) settle(each, "written");
+    for (const each of this.#values.splice(0, end, value)) setResultAndResolve(each, "written");
   }
 
   /**
@@ -60,12 +60,12 @@ export class RegisteredValues {
   maybeRefuse(value: RegisteredValue, refusal: Error): boolean {
     if (value === this.#values[0]) return false;
     this.#values = this.#values.filter((each) => each !== value);
-    settle(value, refusal);
+    setResultAndResolve(value, refusal);
     return true;
   }
 }
 
-function settle(value: RegisteredValue, result: RegisteredValue["result"]): void {
+function setResultAndResolve(value: RegisteredValue, result: RegisteredValue["result"]): void {
   value.result = result;
   value.settled.resolve();
 }

@@ -46,8 +46,8 @@ export type RetryDecision =
  * a response would make it unknown. A write needs as much to be hedged. A tenth of the write's
  * timeout suffices if that is less.
  */
-const RETRY_TIME_NEEDED_MS = 100;
-const RETRY_TIME_NEEDED_SHARE = 1 / 10;
+const WRITE_RETRY_RESERVE_MS = 100;
+const WRITE_RETRY_RESERVE_TIMEOUT_SHARE = 1 / 10;
 /** The hedging delay as a share of the remaining time, which leaves time to ask other nodes. */
 const HEDGE_DELAY_SHARE = 1 / 3;
 /** The shortest hedging delay, enough for an election or a slow disk. */
@@ -64,7 +64,7 @@ export function decideRetry(input: RetryInput): RetryDecision {
   const { failure, request, timeoutMs } = input;
   const unknown = request !== "read" &&
     (input.mayBeApplied || writeOutcomeOf(failure) === "unknown");
-  const nextStep = nextStepOf(input);
+  const nextStep = retryKindIgnoringTimeOf(input);
   if (nextStep === "final") return { kind: unknown ? "unknown" : "give_up" };
   const afterMs = backoffMs(input.attempts, input.random);
   const isAtRisk = request !== "read" && !unknown;
@@ -86,7 +86,7 @@ export function hasTimeFor(
   },
 ): boolean {
   const neededMs = isAtRisk
-    ? Math.min(RETRY_TIME_NEEDED_MS, timeoutMs * RETRY_TIME_NEEDED_SHARE)
+    ? Math.min(WRITE_RETRY_RESERVE_MS, timeoutMs * WRITE_RETRY_RESERVE_TIMEOUT_SHARE)
     : 0;
   return startMs + neededMs < timeoutMs;
 }
@@ -100,7 +100,7 @@ export function hedgeDelayMsOf(remainingMs: number): number {
   );
 }
 
-function nextStepOf(input: RetryInput): "retry" | "retry_in_new_session" | "final" {
+function retryKindIgnoringTimeOf(input: RetryInput): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = input;
   // Only the last copy of a resent request counts here. If that was refused, another attempt is no
   // more likely to apply the change twice than that copy was.

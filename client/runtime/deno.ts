@@ -115,7 +115,8 @@ function mayBeProxied(endpoint: string): boolean {
 /** Whether Deno has granted access to the host of a URL. */
 export function hasNetPermissionInDeno(url: string): boolean {
   try {
-    return deno().permissions.querySync(permissionFor(new URL(url))).state === "granted";
+    return deno().permissions.querySync(netPermissionDescriptorOf(new URL(url))).state ===
+      "granted";
   } catch {
     // Some hosts of Deno have no permissions.
     return true;
@@ -131,7 +132,9 @@ function mayConnectDirectly(text: string): boolean {
   const url = new URL(text);
   try {
     // The runtime's class throws at once for a missing permission, and so ends the request.
-    if (deno().permissions.requestSync(permissionFor(url)).state !== "granted") return false;
+    if (deno().permissions.requestSync(netPermissionDescriptorOf(url)).state !== "granted") {
+      return false;
+    }
     return "startTls" in deno() && (isPlaintextLoopbackUrl(text) || mayUseProxy(url) !== true);
   } catch {
     // Some hosts of Deno have no permissions.
@@ -139,7 +142,7 @@ function mayConnectDirectly(text: string): boolean {
   }
 }
 
-function permissionFor(url: URL): object {
+function netPermissionDescriptorOf(url: URL): object {
   return { name: "net", host: `${url.hostname}:${hostAndPortOf(url).port}` };
 }
 

@@ -18,7 +18,7 @@ const originsWithHungHandshake = new Set<string>();
 export function denoDial({ ca, ...own }: TlsOptions): Dial {
   return async (url, signal) => {
     const { host: hostname, port } = hostAndPortOf(url);
-    if (originsWithHungHandshake.has(url.origin)) await awaitAnyResponse(url, signal);
+    if (originsWithHungHandshake.has(url.origin)) await waitUntilHungServerResponds(url, signal);
     const plain = await deno().connect({ hostname, port, signal });
     closeOnAbort(signal, plain).setNoDelay();
     if (url.protocol === "ws:") return wrapDenoConnection(plain);
@@ -42,7 +42,7 @@ export function denoDial({ ca, ...own }: TlsOptions): Dial {
  * avoids `startTls` and `connectTls`, which keep their socket open until the handshake ends, even
  * after `close`. Each dial of a frozen node would otherwise leak a socket.
  */
-async function awaitAnyResponse(url: URL, signal: AbortSignal): Promise<void> {
+async function waitUntilHungServerResponds(url: URL, signal: AbortSignal): Promise<void> {
   const socket = new WebSocket(url);
   await new Promise((resolve) => {
     socket.onopen = socket.onerror = resolve;

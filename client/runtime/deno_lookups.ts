@@ -7,7 +7,7 @@ import { systemTimers, type Timers } from "../time/timers.ts";
 import { mayUseProxy } from "./deno_proxy.ts";
 import { loadBuiltInModule } from "./node_api.ts";
 
-const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
+const IP_OR_LOCALHOST_PATTERN = /^(?:\[|[\d.]+$|localhost$)/;
 
 /** Deno hides the DNS lookups of its `fetch`, so the client runs its own to see whether DNS answers. */
 export class ProbingDnsTracker implements DnsLookupTracker {
@@ -39,7 +39,7 @@ export class ProbingDnsTracker implements DnsLookupTracker {
   onRedial(text: string): void {
     const url = new URL(text);
     const { hostname } = url;
-    if (NEEDS_NO_DNS.test(hostname) || this.#pending.has(hostname)) return;
+    if (IP_OR_LOCALHOST_PATTERN.test(hostname) || this.#pending.has(hostname)) return;
     if (
       this.#timers.nowMs() - (this.#resolvedMs.get(hostname) ?? -Infinity) <
         SLOW_RESPONSE_THRESHOLD_MS

@@ -5,13 +5,14 @@ import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { deno, type HttpClient } from "./deno_api.ts";
 
 /** Matches the origin of an `http` or `ws` URL whose host is a loopback address or `localhost`. */
-const LOCAL_ORIGIN = /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?(?=\/|$)/i;
+const PLAINTEXT_LOOPBACK_ORIGIN =
+  /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?(?=\/|$)/i;
 
 const IPV4 = /^\d{1,3}(?:\.\d{1,3}){3}$/;
 
 /** Whether a URL is an `http` or `ws` URL whose host is a loopback address or `localhost`. */
 export function isPlaintextLoopbackUrl(url: string): boolean {
-  return LOCAL_ORIGIN.test(url);
+  return PLAINTEXT_LOOPBACK_ORIGIN.test(url);
 }
 
 /** Creates Deno HTTP clients that bypass the configured proxy, one for each loopback origin. */
@@ -26,7 +27,7 @@ export class ProxyBypass {
 
   /** Returns an HTTP client that bypasses the proxy for a URL; null to use Deno's default client. */
   clientFor(url: string): HttpClient | null {
-    const origin = LOCAL_ORIGIN.exec(url)?.[0];
+    const origin = PLAINTEXT_LOOPBACK_ORIGIN.exec(url)?.[0];
     if (origin === undefined) return null;
     if (!this.#clients.has(origin)) this.#clients.set(origin, this.#create(new URL(origin)));
     return this.#clients.get(origin) ?? null;

@@ -2,10 +2,10 @@
 
 import type { TcpConnection } from "./network.ts";
 
-interface Modules {
+interface BuiltInModulesByName {
   "node:dns": { readonly lookup: LookUp };
   "node:http2": { connect(origin: string, options: object): Http2Session };
-  "node:https": Https;
+  "node:https": HttpsModule;
   "node:net": NetOrTlsModule & { isIP(host: string): number };
   "node:tls": NetOrTlsModule;
 }
@@ -27,7 +27,7 @@ interface NetOrTlsModule {
   };
 }
 
-interface Https {
+interface HttpsModule {
   readonly Agent: new (options: object) => { destroy(): void };
   request(url: string, options: object, onResponse: (response: HttpsIncomingMessage) => void): {
     on(event: "error", listener: (error: Error) => void): { end(body: unknown): void };
@@ -64,7 +64,9 @@ interface Http2Stream extends Body {
 /**
  * Loads a built-in module of Node at run time, without an `import` that would break a browser's bundle.
  */
-export function loadBuiltInModule<Name extends keyof Modules>(name: Name): Modules[Name] {
-  type Scope = { readonly process: { getBuiltinModule(name: Name): Modules[Name] } };
+export function loadBuiltInModule<Name extends keyof BuiltInModulesByName>(
+  name: Name,
+): BuiltInModulesByName[Name] {
+  type Scope = { readonly process: { getBuiltinModule(name: Name): BuiltInModulesByName[Name] } };
   return (globalThis as unknown as Scope).process.getBuiltinModule(name);
 }

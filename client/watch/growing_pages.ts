@@ -20,7 +20,7 @@ const PAGE_BYTES_MAX = 2 * 2 ** 20;
  * The size in bytes up to which pages grow. Larger ones save little, and take long if the link
  * turns slow.
  */
-const PAGE_GROWTH_BYTES_MAX = 262_144;
+const GROWN_PAGE_BYTES_MAX = 262_144;
 /** The estimated overhead of an entry in a page's JSON, apart from its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
@@ -61,7 +61,7 @@ export function adaptivePageReader(listPage: Kv["listPage"], client: PageTiming)
     }
     page ??= await listPage(options);
     const bytes = bytesOf(page);
-    const grown = Math.floor(page.items.length * Math.min(2, PAGE_GROWTH_BYTES_MAX / bytes));
+    const grown = Math.floor(page.items.length * Math.min(2, GROWN_PAGE_BYTES_MAX / bytes));
     const msPerByte = (client.timers.nowMs() - startMs) / bytes;
     const isFast = msPerByte * PAGE_BYTES_MAX <= timeoutMs / 2;
     limit = isFast ? Math.min(grown, limitMax) : PAGE_SIZE_DEFAULT;

@@ -210,7 +210,7 @@ export class Consumer {
       { ...queueFolderRange("leases"), limit: 1, keysOnly: true },
     ])).map(queueEntriesIn);
     if (leases.length > 0) this.#reaper.onLeases();
-    const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(byTime);
+    const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(compareByKeyTime);
     if (head.length === 0 || this.#stopped.signal.aborted) {
       this.#conflicts = 0;
       return next === undefined ? Infinity : timeMsOf(next) - connection.dateMs();
@@ -322,7 +322,7 @@ function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMe
   return waiting;
 }
 
-function byTime(one: QueueEntry, other: QueueEntry): number {
+function compareByKeyTime(one: QueueEntry, other: QueueEntry): number {
   return timeMsOf(one) - timeMsOf(other);
 }
 
