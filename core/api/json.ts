@@ -163,7 +163,7 @@ export interface MemberJson extends TypeOf<"Member"> {
   readonly role: "voter" | "candidate" | "learner" | "leaving";
   /** For a `candidate`: the id of the member that is removed when the candidate is promoted. */
   readonly replaces?: string;
-  /** The id of the member's data directory; absent until the node has joined the cluster. */
+  /** The id of the member's data directory; absent until a leader has recorded it. */
   readonly incarnation?: string;
   /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
   readonly waitsFor?: "connection" | "log" | "quota";
@@ -255,7 +255,7 @@ export interface NodeStatusJson extends TypeOf<"NodeStatus"> {
   /** Whether the node responded in time. If not, the fields about its state are absent. */
   readonly reachable: boolean;
   /**
-   * For an unreachable node: since when the responding node has had no connection to it.
+   * Since when the responding node has had no connection to the node; absent if it has one.
    * @see {@linkcode Onset}
    */
   readonly silentSince?: TypeOf<"Onset">;
@@ -359,7 +359,7 @@ export interface HostJson extends TypeOf<"Host"> {
     readonly ageMsMax: number;
     /** The number of revisions to keep in the history. Older ones are compacted. */
     readonly revisionsMax: number;
-    /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
+    /** The history's memory limit; the quota may allow less. 0 if the disk is (nearly) full. */
     readonly bytesMax: number;
   };
   /** Why the node cannot save the state of its custom state machine; absent if it can. */
@@ -369,7 +369,7 @@ export interface HostJson extends TypeOf<"Host"> {
     /** Whether the program has also lost its state, which only replaying the log can restore. */
     readonly isLost: boolean;
   };
-  /** Present if the node has seen that the members' stores have different contents. */
+  /** Present while the node knows that the members' stores have different contents. */
   readonly difference?: {
     /** The members, grouped by equal contents. A group with a majority of the voters comes first. */
     readonly sides: readonly {
@@ -416,7 +416,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
    * @see {@linkcode BackupsJson}
    */
   readonly backups?: TypeOf<"Backups">;
-  /** Tokens with at most a tenth of their lifetime and at most a week left; absent if none. */
+  /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
   readonly expiringTokens?: TypeOf<"ExpiringTokens">;
   /** When each current problem of the responding node started; absent if there is none. */
   readonly since?: {
@@ -442,7 +442,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
 export interface HealthAnswer extends ResponseOf<"health"> {
   /** `ok` if the node can serve requests; otherwise `unavailable`, with HTTP status 503. */
   readonly status: "ok" | "unavailable";
-  /** The id of the responding node. */
+  /** The id of the responding node; may be empty while `reason` is `joining`. */
   readonly nodeId: string;
   /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
   readonly clusterId?: string;
@@ -501,7 +501,7 @@ export interface NodeAnswer extends ResponseOf<"node"> {
   readonly compactRevision: number;
   /** The node's wall clock, in milliseconds since 1970. */
   readonly timeMs: number;
-  /** The number of milliseconds since the node last applied a log entry. */
+  /** Milliseconds since the node last applied a log entry; 0 if none since it started. */
   readonly idleMs: number;
   /** The combined permissions of the caller's roles; everything if authentication is off. */
   readonly permissions: {
@@ -528,7 +528,7 @@ export interface NodeAnswer extends ResponseOf<"node"> {
       readonly ageMsMax: number;
       /** The number of revisions to keep in the history. Older ones are compacted. */
       readonly revisionsMax: number;
-      /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
+      /** The history's memory limit; the quota may allow less. 0 if the disk is (nearly) full. */
       readonly bytesMax: number;
     };
     /**

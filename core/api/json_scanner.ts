@@ -82,6 +82,6 @@ function indexOfNextMatch(character: RegExp, text: string, at: number): number {
   return character.test(text) ? character.lastIndex - 1 : text.length;
 }
 
-/** The character codes strictly between `SPACE_CHAR_CODE` and `DELETE_CHAR_CODE` are the visible ASCII characters. */
+/** The character codes strictly between these two are the visible ASCII characters. */
 const SPACE_CHAR_CODE = 0x20;
 const DELETE_CHAR_CODE = 0x7f;

@@ -14,7 +14,7 @@ export const CLUSTER_OPERATIONS = {
       compactRevision: "integer",
       /** The node's wall clock, in milliseconds since 1970. */
       timeMs: "integer",
-      /** The number of milliseconds since the node last applied a log entry. */
+      /** Milliseconds since the node last applied a log entry; 0 if none since it started. */
       idleMs: "integer",
       /** The combined permissions of the caller's roles; everything if authentication is off. */
       permissions: "Permissions",
@@ -82,7 +82,7 @@ export const CLUSTER_OPERATIONS = {
       backups: "Backups?",
       /** When each current problem of the responding node started; absent if there is none. */
       since: "Onsets?",
-      /** Tokens with at most a tenth of their lifetime and at most a week left; absent if none. */
+      /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
       expiringTokens: "ExpiringTokens?",
     },
   },
@@ -163,7 +163,7 @@ export const CLUSTER_OPERATIONS = {
     response: {
       /** `ok` if the node can serve requests; otherwise `unavailable`, with HTTP status 503. */
       status: "'ok' | 'unavailable'",
-      /** The id of the responding node. */
+      /** The id of the responding node; may be empty while `reason` is `joining`. */
       nodeId: "string",
       /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
       clusterId: "string?",
@@ -241,7 +241,7 @@ export const CLUSTER_SHAPES = {
     role: "'voter' | 'candidate' | 'learner' | 'leaving'",
     /** For a `candidate`: the id of the member that is removed when the candidate is promoted. */
     replaces: "string?",
-    /** The id of the member's data directory; absent until the node has joined the cluster. */
+    /** The id of the member's data directory; absent until a leader has recorded it. */
     incarnation: "string?",
     /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
     waitsFor: "'connection' | 'log' | 'quota'?",
@@ -289,7 +289,7 @@ export const CLUSTER_SHAPES = {
     url: "string",
     /** Whether the node responded in time. If not, the fields about its state are absent. */
     reachable: "boolean",
-    /** For an unreachable node: since when the responding node has had no connection to it. */
+    /** Since when the responding node has had no connection to the node; absent if it has one. */
     silentSince: "Onset?",
     /** The node's Raft role in its current term. */
     role: "RaftRole?",
@@ -345,7 +345,7 @@ export const CLUSTER_SHAPES = {
     ageMsMax: "integer",
     /** The number of revisions to keep in the history. Older ones are compacted. */
     revisionsMax: "integer",
-    /** The memory limit of the history; the quota may allow less. It is 0 while the disk is full. */
+    /** The history's memory limit; the quota may allow less. 0 if the disk is (nearly) full. */
     bytesMax: "integer",
   },
   HistoryRoom: {
@@ -391,7 +391,7 @@ export const CLUSTER_SHAPES = {
     retention: "Retention?",
     /** Why the node cannot save the state of its custom state machine; absent if it can. */
     unsavedState: "UnsavedState?",
-    /** Present if the node has seen that the members' stores have different contents. */
+    /** Present while the node knows that the members' stores have different contents. */
     difference: "ContentDifference?",
   },
   StalledFollower: {

@@ -262,7 +262,7 @@ export const KEY_SHAPES = {
     "...": "Revision",
     /** Marks a watch message that reports progress, and carries no changes. */
     type: "'bookmark'",
-    /** The leader that the node follows; null if it has none, absent if the node does not say. */
+    /** The node's leader. Nodes send it only when an HTTP watch is idle, and never as null. */
     leaderId: "string | null?",
   },
   WatchCompacted: {
@@ -273,6 +273,7 @@ export const KEY_SHAPES = {
   },
   WatchEvent: "PutEvent | DeleteEvent",
   PutEvent: {
+    /** `prevKv`: If requested, the old entry or null; omitted beyond 1 MiB of them per revision. */
     "...": "Previous",
     /** Marks an event in which a key was created or overwritten. */
     type: "'put'",
@@ -280,6 +281,7 @@ export const KEY_SHAPES = {
     kv: "KeyValue",
   },
   DeleteEvent: {
+    /** `prevKv`: If requested, the old entry or null; omitted beyond 1 MiB of them per revision. */
     "...": "Key & Previous",
     /** Marks an event in which a key was deleted. */
     type: "'delete'",

@@ -30,6 +30,7 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: { "...": "Scan & Folders" },
     response: {
+      /** `earliestMs`: The history's start, in ms since 1970. Keys without `timeMs` are older. */
       "...": "Revision & Sizes & Earliest",
       /** The number of keys with the requested prefix, at any depth. */
       count: "integer",
