@@ -34,7 +34,10 @@ import type { Transcript } from "./proof.ts";
 export interface DiscoveryMessage {
   /** A configuration from the sender's log. */
   readonly configuration: Configuration;
-  /** The last entry of the sender's log at which `configuration` applies. */
+  /**
+   * The last entry of the sender's log at which `configuration` is known to apply. Position zero if
+   * there is none, or if the sender is not a member.
+   */
   readonly position: LogPosition;
   /** The URL at which others reach the sender. */
   readonly url: string;

@@ -65,14 +65,14 @@ export interface HandshakeFrame {
   readonly from: string;
   /** The node id of the intended receiver. */
   readonly to: string;
-  /** The sender's nonce, in a hello and a welcome. */
+  /** The sender's nonce, in a hello, an introduce and a welcome. */
   readonly nonce: Uint8Array<ArrayBuffer>;
   /**
    * The sender's proof in a welcome and a confirm; in a hello, this field holds the id of the
    * sender's process instead.
    */
   readonly proof: Uint8Array<ArrayBuffer>;
-  /** The id of the sender's data directory, in a hello and a welcome; null for zeros. */
+  /** The id of the sender's data directory, in the frames that have a nonce; null for zeros. */
   readonly incarnation: string | null;
   /**
    * The sender's encoded member list or discovery message. It is appended to a `confirm`, or to the

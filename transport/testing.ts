@@ -24,7 +24,7 @@ export interface ContractNetwork {
   cut(a: NodeId, b: NodeId): void;
   /** Allows the link between two nodes again. */
   heal(a: NodeId, b: NodeId): void;
-  /** Closes the network. It is called at the end of each test, after the nodes were closed. */
+  /** Closes the network at the end of each test. Its nodes are closed unless the test failed. */
   close(): Promise<void>;
 }
 
@@ -45,7 +45,7 @@ export class EventLog implements TransportEvents {
   readonly messages: { readonly from: NodeId; readonly message: Uint8Array }[] = [];
   /** The incarnations of peers, in the order in which their links opened. */
   readonly incarnations: (string | null)[] = [];
-  /** Every change of a link, as `up n1` or `down n1: reason`. */
+  /** Every change of a link, as `up n1` or `down n1: reason`, and each `runs twice, says n1`. */
   readonly changes: string[] = [];
   #waiting: { readonly condition: () => boolean; readonly resolve: () => void }[] = [];
 

@@ -60,8 +60,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * Syncs if at least `BYTES_BETWEEN_SYNCS` are unsynced. A single sync of the whole snapshot at its end
-   * would delay the syncs of the log.
+   * Syncs if at least `BYTES_BETWEEN_SYNCS` are unsynced. A single sync of the whole snapshot at
+   * its end would delay the syncs of the log.
    */
   async syncIfDue(): Promise<void> {
     if (this.unsyncedBytes >= BYTES_BETWEEN_SYNCS) await this.sync();

@@ -26,7 +26,7 @@ export interface StorePlace {
   open(): Promise<Storage>;
   /** Crashes the open store. */
   crash(): Promise<void>;
-  /** Deletes the location and its content. It is called when no store is open. */
+  /** Deletes the location and its content. No store is open then, unless the test has failed. */
   dispose(): Promise<void>;
 }
 

@@ -8,13 +8,15 @@
  *   taken at     u64      that member's clock, in milliseconds since 1970
  *   revision     u64      of the store
  *   point        as in core/codec/snapshot_codec.ts
- *   stale        flag     from version 2 on. Only a stale backup has 2, and only a point with a history 3
+ *   stale        flag     from version 2 on
  * chunk          length u32 from 1 to 16 MiB, that many bytes of the state     as often as it takes
  * end            u32 = 0
  * size           u64      of the state
  * digest         32 B     SHA-256 of all bytes before it
  * trailer        only if etcd's API has sent the file: see etcd_trailer.ts
  * ```
+ *
+ * The version is 3 if the point has a history, else 2 if the backup is stale, and else 1.
  *
  * It is written as a stream, to a file or a connection, so its size is known last. A truncated file
  * has no digest, and a changed one has another.

@@ -153,7 +153,7 @@ async function appendEntries(
 
 /**
  * Removes the files that `writeInitialData` wrote. The log is removed first, because without its
- * snapshot it would look corrupt.
+ * snapshot it would open as that of a member that has lost its state.
  */
 async function removeInitialData(
   directory: Directory,

@@ -21,7 +21,10 @@ export interface SegmentReport {
   readonly sizeBytes: number;
   /** Whether the file is intact, torn, corrupt, repaired or of a later format. */
   readonly condition: FileState;
-  /** A summary of the segment's content; null if its header or first batch is unreadable. */
+  /**
+   * A summary of the segment's content; null if its header or first batch is unreadable, or a later
+   * release wrote it.
+   */
   readonly content: {
     /** Sequence number, from 1. */
     readonly sequence: number;

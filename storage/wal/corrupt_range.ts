@@ -35,7 +35,8 @@ export interface UnreadableGap {
   readonly crossesBatches: boolean;
   /**
    * The number of entry records in the gap, if their length fields lead exactly to its end and it
-   * can have held no other records, apart from a commit; otherwise null.
+   * can have held no other records, apart from a commit. It is also 1 if the gap lies within one
+   * batch and its bytes decode as exactly one entry. Otherwise null.
    */
   readonly entryFrames: number | null;
 }

@@ -42,7 +42,8 @@ export interface SegmentHeader {
   /** Position before the first entry of this segment. */
   readonly previous: LogPosition;
   /**
-   * Where the previous segment ends, not counting its seal; `NO_PREVIOUS_SEGMENT_END` if this segment starts a log.
+   * Where the previous segment ends, not counting its seal; `NO_PREVIOUS_SEGMENT_END` if this
+   * segment starts a log.
    */
   readonly previousEnd: FramePosition;
   /**

@@ -50,7 +50,8 @@ export interface Damage {
   readonly reason: string;
   /**
    * Whether an interrupted write could have caused it. False if a later commit record proves that
-   * the bytes were durable, or if a misplaced record has a valid checksum.
+   * the bytes were durable, if a misplaced record has a valid checksum, or if the bytes are in the
+   * first batch or after the seal.
    */
   readonly couldBeTorn: boolean;
 }
@@ -91,8 +92,8 @@ export interface SegmentScan {
   /** End of the last complete batch, without the seal. */
   readonly end: FramePosition;
   /**
-   * The last complete batch, which may not be durable, since no later batch confirms it; null if
-   * the segment has only its first batch.
+   * The last complete batch, not counting the seal; null if that is the segment's first batch.
+   * Without a seal it may not be durable, since no later batch confirms it.
    */
   readonly lastBatch: LastBatch | null;
   /** Whether the segment ends with a seal record, which says that another segment follows. */

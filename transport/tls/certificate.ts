@@ -35,7 +35,10 @@ export interface Certificate extends Extensions {
   readonly signature: Uint8Array;
 }
 
-/** The extensions of a certificate. Null stands for one that is missing. */
+/**
+ * The extensions of a certificate. A missing one gives null, an empty list, or a `pathLengthMax` of
+ * Infinity.
+ */
 export interface Extensions {
   /** Whether its basic constraints make it a CA. */
   readonly isAuthority: boolean | null;

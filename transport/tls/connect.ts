@@ -27,7 +27,7 @@ export interface ConnectTlsOptions {
   readonly signal: AbortSignal;
   /**
    * Called with the server's certificates once `ca` has accepted them, before the connection is
-   * returned.
+   * returned. Without `ca` it is never called.
    */
   readonly onServer?: ((shown: PresentedCertificates) => void) | undefined;
 }
