@@ -56,30 +56,32 @@ const outgoingFramePool = new ByteSlab();
 /** Decodes a frame. Its message is a view of `frame`. */
 export function parseFrame(frame: Uint8Array): ParsedFrame {
   const header = frame[0];
-  if (header === undefined) return malformed("Frame is empty");
+  if (header === undefined) return malformedFrameResult("Frame is empty");
   if (frame.length > FRAME_BYTES_MAX) {
-    return malformed(`Frame has ${frame.length} bytes, more than ${FRAME_BYTES_MAX}`);
+    return malformedFrameResult(`Frame has ${frame.length} bytes, more than ${FRAME_BYTES_MAX}`);
   }
-  if (header === versionAndTypeByte(TYPE_MESSAGE)) return parseMessage(frame);
+  if (header === versionAndTypeByte(TYPE_MESSAGE)) return parseMessageFrame(frame);
   if (header === versionAndTypeByte(TYPE_PING)) {
     return frame.length === 1
       ? PARSED_PING_FRAME
-      : malformed(`Ping has ${frame.length} bytes, not 1`);
+      : malformedFrameResult(`Ping has ${frame.length} bytes, not 1`);
   }
-  if (header >> 4 !== FRAME_VERSION) return malformed(`Frame has unknown version ${header >> 4}`);
-  return malformed(`Frame has unknown type ${header & 0x0f}`);
+  if (header >> 4 !== FRAME_VERSION) {
+    return malformedFrameResult(`Frame has unknown version ${header >> 4}`);
+  }
+  return malformedFrameResult(`Frame has unknown type ${header & 0x0f}`);
 }
 
-function parseMessage(frame: Uint8Array): ParsedFrame {
+function parseMessageFrame(frame: Uint8Array): ParsedFrame {
   if (frame.length < HEADER_BYTES) {
-    return malformed(`Message frame has ${frame.length} bytes, fewer than its header`);
+    return malformedFrameResult(`Message frame has ${frame.length} bytes, fewer than its header`);
   }
   const checksum = (frame[1]! << 24 | frame[2]! << 16 | frame[3]! << 8 | frame[4]!) >>> 0;
   const message = frame.subarray(HEADER_BYTES);
   const isWhole = crc32(message) === checksum;
-  return isWhole ? { kind: "message", message } : malformed("Checksum does not match");
+  return isWhole ? { kind: "message", message } : malformedFrameResult("Checksum does not match");
 }
 
-function malformed(reason: string): ParsedFrame {
+function malformedFrameResult(reason: string): ParsedFrame {
   return { kind: "malformed", reason };
 }

@@ -31,7 +31,7 @@ export interface DialerClaim extends Claim {
   readonly serial: number;
 }
 
-interface PendingPeer {
+interface PendingHandshake {
   readonly socket: PeerSocket;
   readonly serial: number;
   readonly cancelTimer: () => void;
@@ -43,7 +43,7 @@ interface PendingPeer {
 export class HandshakeServer {
   readonly #context: SharedLinkDependencies;
   readonly #handlers: HandshakeHandlers;
-  readonly #pending = new Set<PendingPeer>();
+  readonly #pending = new Set<PendingHandshake>();
   /**
    * The refusals that were already reported. A refused dialer keeps retrying, and must not flood
    * the log.
@@ -68,7 +68,7 @@ export class HandshakeServer {
     }
     this.#serial += 1;
     const cancelTimer = timers.setTimer(limits.handshakeMsMax, () => this.#terminate(peer));
-    const peer: PendingPeer = { socket, serial: this.#serial, cancelTimer, handshake: null };
+    const peer: PendingHandshake = { socket, serial: this.#serial, cancelTimer, handshake: null };
     this.#pending.add(peer);
     socket.listen({
       ...IGNORE_EVENTS,
@@ -86,7 +86,7 @@ export class HandshakeServer {
     for (const peer of this.#pending) this.#terminate(peer);
   }
 
-  #startHandshake(peer: PendingPeer): Handshake {
+  #startHandshake(peer: PendingHandshake): Handshake {
     const { closingSockets, self } = this.#context;
     const { socket, serial } = peer;
     let run: string | null = null;
@@ -112,7 +112,7 @@ export class HandshakeServer {
     });
   }
 
-  #startDiscovery(peer: PendingPeer): Handshake | null {
+  #startDiscovery(peer: PendingHandshake): Handshake | null {
     return this.#handlers.acceptDiscovery({
       send: (bytes) => peer.socket.send(bytes),
       onEnd: ({ kind }) => {
@@ -137,12 +137,12 @@ export class HandshakeServer {
     this.#context.events.onPeerRefused?.(peer, refusal);
   }
 
-  #terminate(peer: PendingPeer): void {
+  #terminate(peer: PendingHandshake): void {
     this.#forget(peer);
     this.#context.closingSockets.terminate(peer.socket);
   }
 
-  #forget(peer: PendingPeer): void {
+  #forget(peer: PendingHandshake): void {
     peer.handshake?.abandon();
     peer.cancelTimer();
     peer.socket.listen(IGNORE_EVENTS);

@@ -19,15 +19,15 @@ export interface MemoryHubOptions {
   readonly sendBufferBytesMax?: number;
 }
 
-interface Node {
+interface HubNode {
   readonly id: NodeId;
   readonly events: TransportEvents;
   peers: ReadonlySet<NodeId>;
 }
 
 /** An open link. Messages are dropped if it has closed before they are delivered. */
-interface Link {
-  readonly ends: readonly [Node, Node];
+interface HubLink {
+  readonly ends: readonly [HubNode, HubNode];
   /** Undelivered bytes by receiver. */
   readonly waiting: Map<NodeId, number>;
 }
@@ -39,8 +39,8 @@ interface Link {
 export class MemoryHub {
   readonly #defer: (task: () => void) => void;
   readonly #sendBufferBytesMax: number;
-  readonly #nodes = new Map<NodeId, Node>();
-  readonly #links = new Map<string, Link>();
+  readonly #nodes = new Map<NodeId, HubNode>();
+  readonly #links = new Map<string, HubLink>();
   readonly #cuts = new Set<string>();
 
   /** Creates a hub without nodes. */
@@ -56,7 +56,7 @@ export class MemoryHub {
    */
   open(id: NodeId, events: TransportEvents): Transport {
     if (this.#nodes.has(id)) throw new RangeError(`Cannot open "${id}": It is already open`);
-    const node: Node = { id, events, peers: new Set() };
+    const node: HubNode = { id, events, peers: new Set() };
     this.#nodes.set(id, node);
     return {
       setPeers: (peers) => this.#setPeers(node, peers),
@@ -81,7 +81,7 @@ export class MemoryHub {
     this.#updateLinks("");
   }
 
-  #setPeers(node: Node, peers: readonly Member[]): void {
+  #setPeers(node: HubNode, peers: readonly Member[]): void {
     if (this.#nodes.get(node.id) !== node) return;
     const before = node.peers;
     node.peers = new Set(peers.map((peer) => peer.id));
@@ -92,7 +92,7 @@ export class MemoryHub {
     }
   }
 
-  #send(from: Node, to: NodeId, message: Uint8Array): boolean {
+  #send(from: HubNode, to: NodeId, message: Uint8Array): boolean {
     invariant(message.length <= LIMITS.messageBytesMax, "a message fits in one frame");
     const pair = nodePairKey(from.id, to);
     const link = this.#links.get(pair);
@@ -109,7 +109,7 @@ export class MemoryHub {
     return true;
   }
 
-  #close(node: Node): Promise<void> {
+  #close(node: HubNode): Promise<void> {
     if (this.#nodes.get(node.id) === node) {
       this.#nodes.delete(node.id);
       this.#updateLinks("Peer closed the link");
@@ -129,7 +129,7 @@ export class MemoryHub {
         const other = this.#nodes.get(id);
         const pair = nodePairKey(node.id, id);
         if (other === undefined || this.#links.has(pair)) continue;
-        const link: Link = { ends: [node, other], waiting: new Map() };
+        const link: HubLink = { ends: [node, other], waiting: new Map() };
         if (!this.#isWanted(link)) continue;
         this.#links.set(pair, link);
         this.#reportBoth(link, (events, peer) => events.onPeerUp(peer, null));
@@ -137,13 +137,13 @@ export class MemoryHub {
     }
   }
 
-  #isWanted({ ends: [a, b] }: Link): boolean {
+  #isWanted({ ends: [a, b] }: HubLink): boolean {
     return this.#nodes.get(a.id) === a && this.#nodes.get(b.id) === b &&
       a.peers.has(b.id) && b.peers.has(a.id) && !this.#cuts.has(nodePairKey(a.id, b.id));
   }
 
   #reportBoth(
-    { ends: [a, b] }: Link,
+    { ends: [a, b] }: HubLink,
     report: (events: TransportEvents, peer: NodeId) => void,
   ): void {
     this.#report(a, b.id, (events) => report(events, b.id));
@@ -151,7 +151,7 @@ export class MemoryHub {
   }
 
   /** Reports to a node, unless it has closed or removed the peer meanwhile. */
-  #report(node: Node, peer: NodeId, report: (events: TransportEvents) => void): void {
+  #report(node: HubNode, peer: NodeId, report: (events: TransportEvents) => void): void {
     this.#defer(() => {
       if (this.#nodes.get(node.id) === node && node.peers.has(peer)) report(node.events);
     });

@@ -111,8 +111,8 @@ export class SocketMesh implements Mesh {
   /** Checks the options as {@linkcode openMeshOver} does, and dials nobody yet. */
   constructor(options: MeshOptions) {
     const { nodeId, timers = systemTimers, limits = MESH_LIMITS } = options;
-    requireId("cluster id", options.clusterId);
-    requireId("node id", nodeId);
+    requireEncodableId("cluster id", options.clusterId);
+    requireEncodableId("node id", nodeId);
     const { incarnation = null, randomBytes = systemRandomBytes } = options;
     if (incarnation !== null && !isValidDataDirectoryId(incarnation)) {
       throw new RangeError(`Cannot use incarnation "${incarnation}": It must be 32 hex digits`);
@@ -169,7 +169,7 @@ export class SocketMesh implements Mesh {
   setPeers(peers: readonly Peer[]): void {
     if (this.#closing !== null) return;
     for (const peer of peers) {
-      requireId("peer id", peer.id);
+      requireEncodableId("peer id", peer.id);
       invariant(peer.id !== this.#nodeId, "a node is not its own peer");
     }
     const wanted = new Set<string>(peers.map((peer) => peer.id));
@@ -270,7 +270,7 @@ function isDialer(self: string, peer: string): boolean {
   return self < peer;
 }
 
-function requireId(what: string, id: string): void {
+function requireEncodableId(what: string, id: string): void {
   if (isEncodableId(id)) return;
   throw new RangeError(`Cannot use ${what} "${id}": It must have 1 to ${ID_BYTES_MAX} bytes`);
 }

@@ -39,7 +39,7 @@ export interface LinkReport {
 }
 
 /** The reason why an attempt or a link ended. */
-interface Failure {
+interface LinkFailure {
   readonly reason: string;
   /**
    * Whether the handshake, DNS, TLS or the HTTP upgrade failed in a way that an operator may have to
@@ -89,7 +89,7 @@ export class PeerLink {
   #handshake: Handshake | null = null;
   #channel: Channel | null = null;
   #cancelTimer: () => void = () => {};
-  #failure: Failure | null = null;
+  #failure: LinkFailure | null = null;
   /**
    * The failures reported since the link was last up. It is a set because attempts at different
    * URLs may fail with different reasons in turn.

@@ -141,13 +141,13 @@ function registerMessageTests(rule: RegisterContractTest): void {
     const sizes = [0, 1, 125, 126, 65_535, 65_536, LIMITS.messageBytesMax, 3];
     for (const [from, to] of [[a, b], [b, a]] as const) {
       for (const [index, size] of sizes.entries()) {
-        invariant(from.transport.send(to.id, pattern(size)), "an empty link takes a message");
+        invariant(from.transport.send(to.id, testBytes(size)), "an empty link takes a message");
         await to.log.until(`message ${index}`, () => to.log.messages.length === index + 1);
       }
       for (const [index, size] of sizes.entries()) {
         const received = to.log.messages[index];
         invariant(received?.from === from.id, "a message bears its sender");
-        invariant(bytesEqual(received.message, pattern(size)), `${size} bytes arrive unaltered`);
+        invariant(bytesEqual(received.message, testBytes(size)), `${size} bytes arrive unaltered`);
       }
     }
     await closeAll(a, b);
@@ -174,13 +174,13 @@ function registerMessageTests(rule: RegisterContractTest): void {
 
   rule("a message is what it was when it was sent", async (network) => {
     const [a, b] = await openLinkedNodePair(network);
-    const message = pattern(100);
+    const message = testBytes(100);
     a.transport.send(NODE_B, message);
     message.fill(0);
     await b.log.until("the message", () => b.log.messages.length === 1);
     const received = b.log.messages[0]?.message ?? new Uint8Array();
     invariant(
-      bytesEqual(received, pattern(100)),
+      bytesEqual(received, testBytes(100)),
       "changing a buffer after sending does not alter the message",
     );
     await closeAll(a, b);
@@ -188,7 +188,7 @@ function registerMessageTests(rule: RegisterContractTest): void {
 
   rule("the send buffer is bounded, and what was taken arrives", async (network) => {
     const [a, b] = await openLinkedNodePair(network);
-    const message = pattern(LIMITS.snapshotChunkBytes);
+    const message = testBytes(LIMITS.snapshotChunkBytes);
     let taken = 0;
     while (taken < 1_000 && a.transport.send(NODE_B, message)) taken += 1;
     invariant(taken > 0 && taken < 1_000, "a flood without a pause is refused at some point");
@@ -343,7 +343,7 @@ async function closeAll(...nodes: readonly TestNode[]): Promise<void> {
 }
 
 /** Returns `size` bytes in a pattern that makes misplaced parts of a message noticeable. */
-function pattern(size: number): Uint8Array {
+function testBytes(size: number): Uint8Array {
   const bytes = new Uint8Array(size);
   for (let i = 0; i < size; i++) bytes[i] = i * 31 + (i >> 8);
   return bytes;

@@ -60,7 +60,7 @@ export interface RequestField extends ShapeField {
  * @throws {TypeError} if the shape refers to a name that is not in {@linkcode SHAPES}
  */
 export function parseShape(shape: Shape): ParsedShape {
-  if (typeof shape !== "string") return { kind: "object", fields: fieldsIn(shape) };
+  if (typeof shape !== "string") return { kind: "object", fields: objectShapeFieldsOf(shape) };
   const members = shape.split(" | ");
   if (members.every((member) => member.endsWith("'"))) {
     return { kind: "enum", values: members.map((member) => member.slice(1, -1)) };
@@ -79,14 +79,16 @@ export function requestFieldsOf(name: OperationName): readonly RequestField[] {
   const inPath = Array.from(path.matchAll(/\{(\w+)\}/g), ([, field]) => [field, "string"]);
   const shapes = { path: Object.fromEntries(inPath), query, header, body };
   return (["path", "query", "header", "body"] as const).flatMap((location) =>
-    fieldsIn(shapes[location]).map((field) => ({ ...field, location }))
+    objectShapeFieldsOf(shapes[location]).map((field) => ({ ...field, location }))
   );
 }
 
-function fieldsIn(shape: Shape): readonly ShapeField[] {
-  if (typeof shape === "string") return shape.split(" & ").map(shapeNamed).flatMap(fieldsIn);
+function objectShapeFieldsOf(shape: Shape): readonly ShapeField[] {
+  if (typeof shape === "string") {
+    return shape.split(" & ").map(shapeNamed).flatMap(objectShapeFieldsOf);
+  }
   return Object.entries(shape).flatMap(([name, value]) => {
-    if (name === "...") return fieldsIn(value);
+    if (name === "...") return objectShapeFieldsOf(value);
     const isOptional = value.endsWith("?");
     return { name, shape: isOptional ? value.slice(0, -1) : value, isOptional };
   });

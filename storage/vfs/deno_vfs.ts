@@ -31,7 +31,7 @@ export function systemRandomBytes(count: number): Uint8Array {
  * Matches an absolute path on Unix or Windows. `node:path` is not used, because browsers load this
  * file.
  */
-const ABSOLUTE_PATH = /^(?:[/\\]|[A-Za-z]:)/;
+const ABSOLUTE_PATH_PATTERN = /^(?:[/\\]|[A-Za-z]:)/;
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -43,7 +43,7 @@ class DenoDirectory implements Directory {
 
   constructor(path: string) {
     this.path = path;
-    this.#location = ABSOLUTE_PATH.test(path) ? path : join(Deno.cwd(), path);
+    this.#location = ABSOLUTE_PATH_PATTERN.test(path) ? path : join(Deno.cwd(), path);
   }
 
   list(): Promise<readonly string[]> {

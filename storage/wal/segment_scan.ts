@@ -114,7 +114,7 @@ export function scanSegment(bytes: Uint8Array): SegmentScanResult {
   if (header.kind === "newer") return header;
   if (header.kind === "damaged") return { ...header, kind: "unreadable" };
   const start: FramePosition = { offsetBytes: header.sizeBytes, checksum: header.checksum };
-  const scanner = new Scanner(bytes, header.fields, start);
+  const scanner = new SegmentScanner(bytes, header.fields, start);
   const damage = scanner.run();
   const { startBytes } = scanner;
   if (startBytes === null) {
@@ -164,7 +164,7 @@ interface UnresolvedGap {
   readonly isWithinBatch: boolean;
 }
 
-class Scanner {
+class SegmentScanner {
   runs: EntryRun[] = [];
   repairs: Entry[] = [];
   corruptRanges: CorruptRange[] = [];

@@ -46,13 +46,17 @@ export function latin1Of(bytes: Uint8Array): string {
 }
 
 function decodeAsn1String({ tag, content }: DerElement): string | null {
-  if (tag === BMP_STRING_TAG) return decode(UTF_16_DECODER, content);
+  if (tag === BMP_STRING_TAG) return decodeTextOrNull(UTF_16_DECODER, content);
   // Some programs write UTF-8 into this type, and OpenSSL writes Latin-1.
-  if (tag === TELETEX_STRING_TAG) return decode(UTF_8_DECODER, content) ?? latin1Of(content);
-  return ASCII_COMPATIBLE_STRING_TAGS.includes(tag) ? decode(UTF_8_DECODER, content) : null;
+  if (tag === TELETEX_STRING_TAG) {
+    return decodeTextOrNull(UTF_8_DECODER, content) ?? latin1Of(content);
+  }
+  return ASCII_COMPATIBLE_STRING_TAGS.includes(tag)
+    ? decodeTextOrNull(UTF_8_DECODER, content)
+    : null;
 }
 
-function decode(decoder: TextDecoder, bytes: Uint8Array): string | null {
+function decodeTextOrNull(decoder: TextDecoder, bytes: Uint8Array): string | null {
   try {
     return decoder.decode(bytes);
   } catch {

@@ -40,7 +40,7 @@ interface SignatureScheme extends Pick<SignedMessage, "hash" | "saltBytes"> {
   readonly family: KeyAlgorithmFamily;
 }
 
-interface Key {
+interface ParsedPublicKey {
   readonly family: KeyAlgorithmFamily;
   /** The SubjectPublicKeyInfo. */
   readonly encoded: Uint8Array;
@@ -50,7 +50,10 @@ interface Key {
   readonly large?: { readonly n: bigint; readonly e: bigint };
 }
 
-function isSignedBy({ family, encoded, p521, large }: Key, what: SignedMessage): boolean {
+function isSignedBy(
+  { family, encoded, p521, large }: ParsedPublicKey,
+  what: SignedMessage,
+): boolean {
   const { hash, saltBytes, signed, signature } = what;
   if (large !== undefined || (p521 !== undefined && hash === "sha256")) {
     invariant(
@@ -89,7 +92,7 @@ function parseSignatureScheme(algorithm: Uint8Array): SignatureScheme | null {
     : null;
 }
 
-function parsePublicKey(encoded: Uint8Array): Key | null {
+function parsePublicKey(encoded: Uint8Array): ParsedPublicKey | null {
   const fields = sequenceFieldReader(encoded);
   const [id, curve] = new DerReader(fields.next().content).rest().map((each) =>
     each.content.toHex()
