@@ -28,8 +28,8 @@ export interface ValidatorOptions {
 }
 
 /**
- * Whether a node's certificates are usable. It is `pending` until the first trial handshake has
- * ended.
+ * Whether a node's certificates are usable. `pending` means that they pass the static checks, and
+ * that the first trial handshake has not ended yet.
  */
 export type CertificateStatus =
   | { readonly kind: "pending" | "passed" }

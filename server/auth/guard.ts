@@ -78,7 +78,7 @@ export class Guard {
   /**
    * Returns the credential that identifies a request's caller: the hash of its bearer token if it
    * has one, otherwise one for the common name of its verified certificate. Empty for an anonymous
-   * caller.
+   * caller, and for one whose token is ignored.
    */
   credentialOf(token: string | undefined, commonName: string | null = null): string {
     if (token !== undefined) return this.#credentialOfToken(token);
@@ -86,8 +86,9 @@ export class Guard {
   }
 
   /**
-   * Returns the hash of a token. While authentication is off, a token that is not RaftKV's own,
-   * such as one meant for a proxy, is ignored and gives the empty credential.
+   * Returns the hash of a token, or the empty credential if the token is ignored. A token is
+   * ignored if it is too long or, while authentication is off, if it is not RaftKV's own, such as
+   * one meant for a proxy.
    */
   #credentialOfToken(token: string): string {
     if (token.length > TOKEN_LENGTH_MAX) return "";
@@ -120,7 +121,8 @@ export class Guard {
 
   /**
    * Returns the error for a caller that lacks one of the `needed` permissions; null if the caller
-   * has them all, or authentication is off.
+   * has them all, or authentication is off. While auth changes are pending after a restart, most
+   * requests get `no_leader` instead, unless they have a built-in credential.
    */
   check(caller: Caller, needed: readonly Permission[]): ApiError | null {
     return this.isEnforced ? this.checkAsIfEnforced(caller, needed) : null;

@@ -57,8 +57,8 @@ export interface BackupDirectoryOptions {
 }
 
 /**
- * A verifier that accepts any state, for backups that the node cannot decode. Only the digest of
- * such a backup is checked.
+ * A verifier that accepts any state, for the backups of other stores, and for a state machine that
+ * has no verifier. Only the digest of such a backup is checked.
  */
 export const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
 

@@ -9,7 +9,9 @@ export interface DataDirectorySpaceNeeds {
   readonly directory: string;
   /** The size to which the data directory may grow. */
   readonly boundBytes: number;
-  /** Whether a write to the data directory has found the disk full. */
+  /**
+   * Whether the node has found the data directory's disk full, or too full for the next snapshot.
+   */
   readonly isFull: boolean;
 }
 

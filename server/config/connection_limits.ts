@@ -12,13 +12,14 @@ import { formatSize } from "./size_units.ts";
 /** Limits on connections and requests. */
 export interface ListenerLimits {
   /**
-   * The maximum number of open connections. At the limit, a new connection replaces one that is
-   * waiting for a request, or else is closed.
+   * The maximum number of ordinary connections. At the limit, a new connection replaces one that is
+   * waiting for a request. Failing that, it joins a small reserve for peers and health probes, or
+   * is closed.
    */
   readonly connectionsMax: number;
   /** The maximum size of the request line and headers, in bytes. */
   readonly headerBytesMax: number;
-  /** Time limit for receiving the headers, in milliseconds. */
+  /** Time limit for a TLS handshake, and for receiving the headers, in milliseconds. */
   readonly headersMsMax: number;
   /** Time limit for receiving a request, in milliseconds. */
   readonly requestMsMax: number;

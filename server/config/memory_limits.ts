@@ -29,8 +29,8 @@ const MEMORY_PER_STORE_BYTE = 4;
 const STORE_COPIES_FOR_BACKUPS = 3;
 
 /**
- * The counterparts of `RUNTIME_BASE_BYTES` and (below) `MEMORY_PER_STORE_BYTE` for V8's heap, which does not hold
- * the log. The heap limit includes the young generation.
+ * The counterparts of `RUNTIME_BASE_BYTES` and (below) `MEMORY_PER_STORE_BYTE` for V8's heap, which
+ * does not hold the log. The heap limit includes the young generation.
  */
 const HEAP_BASE_BYTES = 128 * MIB;
 const HEAP_PER_STORE_BYTE = 3;

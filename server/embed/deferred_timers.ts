@@ -3,7 +3,10 @@
 
 import type { Timers } from "@raftkv/client";
 
-/** How long a deferred timer exists only as an entry in a set, before it gets a real timer. */
+/**
+ * The longest time for which a deferred timer exists only as an entry in a set, before it gets a
+ * real timer. A timer with a delay up to this is not deferred.
+ */
 export const REAL_TIMER_CREATION_DELAY_MS = 50;
 
 interface DeferredTimer {

@@ -57,9 +57,9 @@ export function deleteResponse(
 export type TxnResult = Omit<NestedResult, "kind">;
 
 /**
- * Returns the response to a transaction that ended at the revision in `header`. The responses of
- * the operations before its first change carry the previous revision, and those of nested
- * transactions carry none.
+ * Returns the response to a transaction that ended at the revision in `header`. If it has changed
+ * keys, the responses of the operations before its first change carry the previous revision. The
+ * header of a nested transaction is empty.
  */
 export function txnResponse(
   result: TxnResult,

@@ -42,7 +42,10 @@ export function eventOf(
     : { kv: keyValueOf(record), prevKv };
 }
 
-/** Splits events into parts that each fit in etcd's largest message. */
+/**
+ * Splits events into parts that each fit in etcd's largest message. An event that is too large for
+ * that gets a part of its own.
+ */
 export function fragmentsOf(events: readonly Event[]): Event[][] {
   const fragments: Event[][] = [];
   let bytes = Infinity;

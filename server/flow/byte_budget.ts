@@ -23,7 +23,10 @@ import type { Clock, Timer } from "../host/host.ts";
 import { ResponseMemoryAllocator } from "./response_windows.ts";
 import { Semaphore } from "./semaphore.ts";
 
-/** The longest time that a large request body, already received, waits for memory from the budget. */
+/**
+ * The longest time that a large request body, already received, waits for memory from the budget.
+ * In a mounted app, it also limits the wait for a reservation.
+ */
 export const BUDGET_WAIT_MS_MAX = 10_000;
 
 /** Memory that is set aside in the byte budget for a large request that is still arriving. */

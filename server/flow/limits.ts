@@ -97,10 +97,7 @@ invariant(
 
 /** The smallest size of the byte budget, which a node with very little memory gets. */
 export const BUDGET_BYTES_MIN = 16_777_216;
-/**
- * A request up to this size is not charged to the byte budget, and is parsed at once. The head of
- * an HTTP request may be this large too.
- */
+/** A request up to this size is not charged to the byte budget, and is parsed at once. */
 export const SMALL_REQUEST_BYTES = 16_384;
 /** A connection reads this much of a request before it must reserve memory in the byte budget. */
 export const READ_BEFORE_RESERVING_BYTES_MAX = 4 * SMALL_REQUEST_BYTES;

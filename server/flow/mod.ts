@@ -6,16 +6,19 @@
 // excess waits, as early on its way as it can. On a node with a light load, small requests and responses
 // pass all of this at once.
 //
-//   What waits                 In                 For
-//   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
-//   2. a handshake, a request  Admission          the thread, if very many have arrived together
-//      or a socket's bytes
-//      an embedded call        EventLoopYielder         a poll, if its program has kept the thread for long
-//      a request in memory     ByteBudget         earlier requests to end
-//   3. a write                 WriteQueue         earlier writes of its class to be applied
-//      a read                  Pacer              its slice of the thread
-//   4. a response to a read    ResponseMemoryAllocator    a window, if very many responses are being sent
-//   5. the next chunk          StreamedResponse   its own client to read the last chunk
+//   What waits                 In                       For
+//   1. the rest of a request   ByteBudget               half of the budget to be free; it
+//                                                       waits at its client
+//   2. a handshake, a request  Admission                the thread, if very many have arrived
+//      or a socket's bytes                              together
+//      an embedded call        EventLoopYielder         a poll, if its program has kept the
+//                                                       thread for long
+//      a request in memory     ByteBudget               earlier requests to end
+//   3. a write                 WriteQueue               earlier writes of its class to be applied
+//      a read                  ThreadTimePacer          its slice of the thread
+//   4. a response to a read    ResponseMemoryAllocator  a window, if very many responses are
+//                                                       being sent
+//   5. the next chunk          StreamedResponse         its own client to read the last chunk
 //
 // The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals overtake the
 // other requests of their connection. Rows 2 and 3 use fair queueing, by token and then by connection.

@@ -91,7 +91,10 @@ export class ResponseMemoryAllocator {
   /** The responses that have a window or wait for one, oldest first. */
   readonly #open = new Set<OpenResponse>();
   readonly #waiting = new Map<OpenResponse, Waiter>();
-  /** Ticks each second while a response waits, or one is still younger than `SLOW_CLIENT_GRACE_SECONDS`. */
+  /**
+   * Ticks each second while several responses are open, and one of them waits or is not yet older
+   * than `SLOW_CLIENT_GRACE_SECONDS`.
+   */
   #timer: Timer | null = null;
 
   constructor(sizeBytes: number, clock: Clock) {

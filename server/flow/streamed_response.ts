@@ -109,8 +109,8 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
 }
 
 /**
- * Joins strings into encoded chunks of about 64 KiB. An empty string ends the current chunk early;
- * if there is none, it yields 0 to mark a step of work.
+ * Joins strings into encoded chunks of about 64 KiB. An empty string ends the current chunk early.
+ * If that chunk is still empty, it yields 0 instead, to mark a step of work.
  */
 export function* chunksOfText(
   ...texts: readonly Iterable<string>[]

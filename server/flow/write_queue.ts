@@ -164,8 +164,8 @@ export class WriteQueue {
   }
 
   /**
-   * For a graceful stop: from now on, refuses writes that would have to wait behind others. Returns
-   * whether all small writes and renewals have been proposed.
+   * For a graceful stop: from now on, refuses a write if others of its class are waiting. Returns
+   * whether no small writes or renewals wait any more.
    */
   drain(): boolean {
     this.#isDraining = true;

@@ -13,8 +13,8 @@ export interface ApiRequestState<Service = StoreService> extends RequestTarget, 
   readonly base: string;
   readonly caller: Caller;
   /**
-   * The request body. It is empty until `withBody` has run, and valid only until the response is
-   * sent, so a handler must copy the bytes that it keeps.
+   * The request body. It is empty until `withRequestBodyRead` has run, and valid only until the
+   * response is sent, so a handler must copy the bytes that it keeps.
    */
   body: Uint8Array;
   /** Settles when the body has been parsed. Handlers set it if parsing goes on asynchronously. */
@@ -32,8 +32,8 @@ export interface ApiEnv<Service = StoreService> {
     /** The path under which the node itself serves the app; undefined if a Hono app has mounted it. */
     readonly raftkvBase?: string;
     /**
-     * Set if the program that forwards the request checks its origin itself. The CORS middleware
-     * then does nothing.
+     * Set for a request from `RunningNode.fetch`, whose caller decides which web pages may send it.
+     * The CORS middleware then does nothing.
      */
     readonly isOriginChecked?: true;
   };

@@ -7,7 +7,8 @@ import { failureResponse } from "../listener/message.ts";
 import { newLazyOrStandardResponse } from "./adapter.ts";
 
 /**
- * Refuses the requests of web pages whose origin is not allowed, and adds CORS headers for allowed
+ * Refuses the requests of web pages from foreign origins, except reads under one of the node's own
+ * host names, whose responses the browser hides from the page. Adds CORS headers for allowed
  * origins.
  */
 export function cors(origins: Origins): MiddlewareHandler {

@@ -79,8 +79,8 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
 }
 
 /**
- * Returns the hooks with which the authentication middleware handles the gateway's paths, where
- * tokens and errors have etcd's format.
+ * Returns the hooks with which the authentication middleware handles the gateway's paths. There,
+ * tokens have etcd's format, and so has the error for a body that is too large.
  */
 export function gatewayProtocolHooks(dispatcher: Dispatcher): OtherProtocolHooks {
   return {

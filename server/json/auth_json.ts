@@ -16,8 +16,8 @@ export function tokenJson({ name, hash, roles, expiresMs }: AuthToken): TokenJso
 }
 
 /**
- * Returns the JSON for the author of a change: its time, and the token, address and request id of
- * the caller.
+ * Returns the JSON for the author of a change: its time, and the caller's token name, address and
+ * request id.
  */
 export function authorJson({ timeMs, token, address, requestId }: Author): AuthorJson {
   return { time: new Date(timeMs).toISOString(), token, address, requestId };

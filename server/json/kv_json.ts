@@ -184,7 +184,7 @@ export function keyJson(key: Key): string {
 
 /**
  * Converts a key to text. Only etcd's clients can write keys that are not UTF-8. Such a key is
- * escaped, so that no byte is lost.
+ * escaped, so that no byte is lost, and so is a key that contains U+FFFD.
  */
 export function keyText(key: Key): string {
   if (ONLY_ASCII_PATTERN.test(key)) return key;

@@ -15,8 +15,8 @@ interface Session {
 }
 
 /**
- * Hands out pairs of session and sequence number. The store keeps the result of each until it is
- * released.
+ * Hands out pairs of session and sequence number. A session remembers only its latest results, so
+ * the pool hands out no number that would displace the result of one that is not released yet.
  */
 export class SessionPool {
   readonly #open: () => Promise<number>;

@@ -106,7 +106,7 @@ export interface MeasuringCutoff {
 
 /**
  * Returns the size of a message in Protocol Buffers. It is exact only up to `limit`, by default
- * `CHUNK_BYTES`.
+ * `CHUNK_BYTES`, and only if the message has no `PagedList`.
  */
 export function encodedSizeUpToCutoff(
   type: MessageType,

@@ -158,7 +158,7 @@ export function* encodeInChunks(type: MessageType, message: Message): Generator<
 /** The measured sizes of a large message and of the large messages nested in it. */
 interface MeasuredMessageSizes {
   readonly sizeBytes: number;
-  /** The layouts of the large messages in it, by their positions among all its values. */
+  /** The sizes of the large messages in it, by their positions among all its values. */
   readonly nested: ReadonlyMap<number, MeasuredMessageSizes>;
 }
 

@@ -12,8 +12,8 @@ const etcdError = (code: StatusCode, text: string) => new GrpcError(code, `etcds
 const raftkvGrpcError = (code: StatusCode, text: string) => new GrpcError(code, `raftkv: ${text}`);
 
 /**
- * etcd's errors, which its clients recognize by their exact text, and RaftKV's own errors for
- * limits that etcd does not have.
+ * etcd's errors, which its clients recognize by their exact text, and RaftKV's own errors for cases
+ * that etcd has none for, such as limits that it does not have.
  */
 export const ETCD_ERRORS = {
   keyMissing: etcdError(STATUS.invalidArgument, "key is not provided"),
