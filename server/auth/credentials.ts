@@ -99,7 +99,7 @@ export class Credentials implements Disposable {
     this.#inUse = certificates && new CertificateValidator(certificates, this.#validatorOptions);
     this.#reportFaults();
     if (secretFile ?? rootTokenFile ?? tls) {
-      this.#timer = repeat(clock, RELOAD_MS, () => this.reload());
+      this.#timer = repeat(clock, RELOAD_INTERVAL_MS, () => this.reload());
     }
   }
 
@@ -238,7 +238,7 @@ export class Credentials implements Disposable {
   }
 }
 
-const RELOAD_MS = 1_000;
+const RELOAD_INTERVAL_MS = 1_000;
 
 const SPACE_IN_SECRET_WARNING =
   "The secret begins or ends with white space, which is part of it: " +

@@ -9,9 +9,12 @@ import type { AuthToken } from "@raftkv/core/kv";
 import type { Guard } from "./guard.ts";
 
 const DAY_MS = 86_400_000;
-/** A token counts as expiring during this last fraction of its lifetime, up to `WARNING_MS_MAX`. */
+/**
+ * A token counts as expiring during this last fraction of its lifetime, up to
+ * `WARNING_PERIOD_MS_MAX`.
+ */
 const WARNING_LIFETIME_FRACTION = 0.1;
-const WARNING_MS_MAX = 7 * DAY_MS;
+const WARNING_PERIOD_MS_MAX = 7 * DAY_MS;
 
 /** A token that is about to expire. */
 export interface ExpiringToken {
@@ -57,7 +60,7 @@ export class ExpiringTokens {
     const dateMs = this.#guard.dateMs();
     return [...this.#known.values()].flatMap(({ name, expiresMs, lifeMs }) => {
       const leftMs = expiresMs - dateMs;
-      const warningMs = Math.min(lifeMs * WARNING_LIFETIME_FRACTION, WARNING_MS_MAX);
+      const warningMs = Math.min(lifeMs * WARNING_LIFETIME_FRACTION, WARNING_PERIOD_MS_MAX);
       return leftMs > 0 && leftMs <= warningMs ? { name, leftMs } : [];
     }).sort((a, b) => a.leftMs - b.leftMs);
   }

@@ -50,7 +50,7 @@ export function historyRetentionPolicy(config: MemoryConfig): RetentionPolicy {
   };
 }
 
-const max = 9_000_000_000_000;
+const SETTING_VALUE_MAX = 9_000_000_000_000;
 
 /** The memory and history settings, by their fields in {@linkcode MemoryConfig}. */
 export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
@@ -58,14 +58,14 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
     name: "memory-bytes",
     meaning: "memory that this node may use (default: its cgroup's limit, or the machine's memory)",
     min: 1_048_576,
-    max,
+    max: SETTING_VALUE_MAX,
   }),
   quotaBytes: byteSizeSetting({
     name: "quota-bytes",
     meaning:
       "size at which the store refuses to grow (default: derived from the memory and heap limits)",
     min: 1_048_576,
-    max,
+    max: SETTING_VALUE_MAX,
   }),
   historyMsMax: durationSetting({
     name: "history-ms-max",
@@ -77,12 +77,12 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
     name: "history-revisions-max",
     meaning: `maximum number of revisions in the history (default ${DEFAULTS.revisionsMax})`,
     min: 1,
-    max,
+    max: SETTING_VALUE_MAX,
   }),
   historyBytesMax: byteSizeSetting({
     name: "history-bytes-max",
     meaning: `maximum memory for the history (default ${formatSize(DEFAULTS.bytesMax)})`,
     min: 1,
-    max,
+    max: SETTING_VALUE_MAX,
   }),
 };

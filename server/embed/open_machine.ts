@@ -91,7 +91,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
   node.finished.catch((error) => end = error instanceof Error ? error.message : String(error));
   const run = <T>({ signal }: MachineCallOptions, work: () => Promise<T>) =>
     end === null
-      ? runUntilAborted(signal, work)
+      ? awaitUnlessAborted(signal, work)
       : Promise.reject(new ApiError("stopping", `The node has ended: ${end}`, "not_applied"));
   return {
     node,
@@ -119,7 +119,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
 }
 
 /** Waits for work, or until the signal is aborted. */
-async function runUntilAborted<T>(
+async function awaitUnlessAborted<T>(
   signal: AbortSignal | undefined,
   work: () => Promise<T>,
 ): Promise<T> {

@@ -49,7 +49,7 @@ export async function acquireSharedNode(
   },
 ): Promise<SharedNodeReference> {
   if (given.dataDirectory === null) {
-    const node = await start(() => listenersOf([{ onEvent }]));
+    const node = await start(() => eventListenersOf([{ onEvent }]));
     return { node, release: () => node.close() };
   }
   const path = resolve(given.dataDirectory);
@@ -63,7 +63,7 @@ export async function acquireSharedNode(
   const user = { onEvent };
   const users = running?.users ?? new Set([user]);
   const shared: SharedNode = running ??
-    { config, users, started: start(() => listenersOf(users)) };
+    { config, users, started: start(() => eventListenersOf(users)) };
   const forget = () =>
     void (nodesByDirectory.get(path) === shared && nodesByDirectory.delete(path));
   // A node also ends by a failure, or by `node.close()`.
@@ -84,6 +84,6 @@ export async function acquireSharedNode(
   };
 }
 
-function listenersOf(users: Iterable<SharedNodeUser>): OnEvent[] {
+function eventListenersOf(users: Iterable<SharedNodeUser>): OnEvent[] {
   return [...users].flatMap(({ onEvent }) => onEvent ?? []);
 }

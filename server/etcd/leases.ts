@@ -46,7 +46,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethodNam
     },
 
     leaseKeepAlive: (requests, call) =>
-      mapConcurrentlyKeepingOrder(requests, ({ id }) => renew(store, id, call)),
+      mapConcurrentlyKeepingOrder(requests, ({ id }) => renewLease(store, id, call)),
 
     leaseTimeToLive({ id, keys }, call) {
       const lease = leaseIdOf(id);
@@ -69,7 +69,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethodNam
     },
 
     leaseLeases: (_, call) =>
-      store.read(call, { needs: READ_ALL_PERMISSION }, () => store.run(call, list(store))),
+      store.read(call, { needs: READ_ALL_PERMISSION }, () => store.run(call, listLeases(store))),
   };
 }
 
@@ -100,7 +100,11 @@ export async function grant(
  * a renewal twice does no harm, so one whose outcome is unknown after a leader change is proposed
  * again, and its stream goes on.
  */
-async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeepAliveResponse> {
+async function renewLease(
+  store: EtcdStore,
+  id: Int64,
+  call: Call,
+): Promise<LeaseKeepAliveResponse> {
   const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
   for (let attempt = 1;; attempt++) {
     try {
@@ -122,7 +126,7 @@ const RENEWAL_ATTEMPTS_MAX = 3;
  * Lists the leases page by page. The result has all that exist during the whole listing, and
  * perhaps some that begin or end meanwhile.
  */
-function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
+function* listLeases(store: EtcdStore): Steps<LeaseLeasesResponse> {
   const { machine } = store;
   const leases: LeaseStatus[] = [];
   for (let after = 0;;) {

@@ -14,7 +14,7 @@ export function cgroupMemoryLimitBytes(read: ReadText): number {
   const v1 = groups.find(({ controllers }) => controllers.includes("memory"));
   const own = v1 ?? groups.find(({ id }) => id === "0");
   if (own === undefined) return Infinity;
-  const version = v1 === undefined ? V2 : V1;
+  const version = v1 === undefined ? CGROUP_V2_RULES : CGROUP_V1_RULES;
   const texts = parseCgroupMounts(version, read("/proc/self/mountinfo"))
     .flatMap((mount) => groupAndAncestorDirectories(own.path, mount))
     .flatMap((directory) => version.limitsIn((name) => read(`${directory}/${name}`)));
@@ -30,7 +30,7 @@ interface CgroupVersionRules {
   readonly limitsIn: (read: ReadText) => readonly string[];
 }
 
-const V1: CgroupVersionRules = {
+const CGROUP_V1_RULES: CgroupVersionRules = {
   usualPoint: "/sys/fs/cgroup/memory",
   isMount: (type, options) => type === "cgroup" && options.includes("memory"),
   limitsIn: (read) => [
@@ -40,7 +40,7 @@ const V1: CgroupVersionRules = {
   ],
 };
 
-const V2: CgroupVersionRules = {
+const CGROUP_V2_RULES: CgroupVersionRules = {
   usualPoint: "/sys/fs/cgroup",
   isMount: (type) => type === "cgroup2",
   // Above memory.high the kernel all but stops a process whose memory it cannot reclaim.
@@ -50,7 +50,7 @@ const V2: CgroupVersionRules = {
 /**
  * A mounted cgroup file system: the directory `point` shows the cgroup `group` and those below it.
  */
-interface Mount {
+interface CgroupMount {
   readonly group: string;
   readonly point: string;
 }
@@ -62,7 +62,7 @@ interface Mount {
 function parseCgroupMounts(
   { isMount, usualPoint }: CgroupVersionRules,
   mountinfo: string,
-): readonly Mount[] {
+): readonly CgroupMount[] {
   const mounts = mountinfo.split("\n").flatMap((line) => {
     const fields = line.split(" ").map(decodeOctalEscapes);
     const [, , , group = "", point = ""] = fields;
@@ -80,7 +80,10 @@ function decodeOctalEscapes(field: string): string {
  * Returns the directories of a group and of its parents. A container may see its group under the path
  * that the host uses, and have only that group mounted: the mount point is always among them.
  */
-function groupAndAncestorDirectories(path: string, { group, point }: Mount): readonly string[] {
+function groupAndAncestorDirectories(
+  path: string,
+  { group, point }: CgroupMount,
+): readonly string[] {
   const names = pathSegments(path);
   const above = pathSegments(group);
   const isBelow = above.every((name, at) => name === names[at]);

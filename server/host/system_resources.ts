@@ -14,7 +14,7 @@ export const systemResources: Resources = {
     const { user, system } = process.cpuUsage();
     return { residentBytes: rss, heapUsedBytes: heapUsed, cpuMs: (user + system) / 1_000 };
   },
-  freeDescriptors,
+  freeDescriptors: countFreeDescriptors,
 };
 
 /**
@@ -30,7 +30,7 @@ const MEMORY_TO_HEAP_LIMIT_RATIO = 1.75;
  */
 export function readMemoryLimits(): MemoryLimits {
   const heapBytes = getHeapStatistics().heap_size_limit;
-  if (!isGranted({ name: "sys", kind: "systemMemoryInfo" })) {
+  if (!isPermissionGranted({ name: "sys", kind: "systemMemoryInfo" })) {
     return { memoryBytes: Math.floor(heapBytes * MEMORY_TO_HEAP_LIMIT_RATIO), heapBytes };
   }
   const memoryBytes = Math.min(
@@ -39,12 +39,12 @@ export function readMemoryLimits(): MemoryLimits {
     // its directory.
     process.constrainedMemory?.() || Infinity,
     // Without the permission to read, Deno would ask on the terminal.
-    isGranted({ name: "read" }) ? cgroupMemoryLimitBytes(readKernelFile) : Infinity,
+    isPermissionGranted({ name: "read" }) ? cgroupMemoryLimitBytes(readKernelFile) : Infinity,
   );
   return { memoryBytes, heapBytes };
 }
 
-function isGranted(permission: Deno.PermissionDescriptor): boolean {
+function isPermissionGranted(permission: Deno.PermissionDescriptor): boolean {
   return Deno.permissions.querySync(permission).state === "granted";
 }
 
@@ -63,7 +63,7 @@ function readKernelFile(path: string): string {
  * Counts how many more files the process can open by opening them, because the runtime reveals the
  * limit only to programs that have all permissions.
  */
-function freeDescriptors(path: string, countMax: number): number {
+function countFreeDescriptors(path: string, countMax: number): number {
   using files = new DisposableStack();
   for (let count = 0; count < countMax; count++) {
     try {

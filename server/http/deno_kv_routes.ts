@@ -59,8 +59,8 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   const open: ApiHandler = async (c) => await exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
   post(`${OPERATIONS.kvConnect.path}/`, open);
-  post(OPERATIONS.snapshotRead.path, (c) => readRanges(c, callOf(c)));
-  post(OPERATIONS.atomicWrite.path, (c) => atomicWrite(c, callOf(c), writes));
+  post(OPERATIONS.snapshotRead.path, (c) => serveSnapshotRead(c, callOf(c)));
+  post(OPERATIONS.atomicWrite.path, (c) => serveAtomicWrite(c, callOf(c), writes));
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
     const { command } = await runSteps(
@@ -107,7 +107,7 @@ function databaseCallParser({ node, databaseOf }: Databases): (c: ApiContext) =>
         "This is not the database that the client has opened: open it again",
       );
     }
-    let timeoutMs = isWrite(c) ? WRITE_TIMEOUT_MS_DEFAULT : READ_TIMEOUT_MS_DEFAULT;
+    let timeoutMs = isAtomicWriteRequest(c) ? WRITE_TIMEOUT_MS_DEFAULT : READ_TIMEOUT_MS_DEFAULT;
     parseQuery(
       query,
       KNOWN_QUERY_PARAMETERS,
@@ -141,7 +141,7 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
   return replyBytes(c, metadata, { type: "application/json" });
 }
 
-async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> {
+async function serveSnapshotRead(c: ApiContext, call: DatabaseCall): Promise<Response> {
   const wanted = await runSteps(
     decodeReadToStoreRanges(call.database, c.get("raftkv").body),
     call.node.service.host,
@@ -175,7 +175,7 @@ async function replyLargeReadInChunks(
   return replyBytes(c, body, PROTOBUF_REPLY_OPTIONS);
 }
 
-async function atomicWrite(
+async function serveAtomicWrite(
   c: ApiContext,
   call: DatabaseCall,
   writes: AtomicWrites,
@@ -221,7 +221,7 @@ function replyError(c: ApiContext, thrown: unknown, node: DatabaseServingNode): 
   }
   const { status, headers } = failureResponse(failure);
   headers["content-type"] = "text/plain; charset=utf-8";
-  return outcome === "unknown" && isWrite(c)
+  return outcome === "unknown" && isAtomicWriteRequest(c)
     ? replyBytes(c, `The write may or may not have been applied. ${message}`, {
       status: 409,
       headers,
@@ -229,7 +229,7 @@ function replyError(c: ApiContext, thrown: unknown, node: DatabaseServingNode): 
     : replyBytes(c, message, { status: KV_CONNECT_STATUS_BY_HTTP_STATUS[status] ?? 400, headers });
 }
 
-function isWrite(c: ApiContext): boolean {
+function isAtomicWriteRequest(c: ApiContext): boolean {
   return c.req.path.endsWith("/atomic_write");
 }
 

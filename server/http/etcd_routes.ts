@@ -57,7 +57,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
     for (const path of gatewayPaths) {
       const route = monitor.route("POST", `/v3${gatewayPaths[0]}`);
       const handle = withRequestBodyRead((c: ApiContext) =>
-        serve(c, dispatcher, name as MethodName)
+        serveGatewayCall(c, dispatcher, name as MethodName)
       );
       routes.set(path, withMetrics(route, { handle, onError }));
     }
@@ -124,7 +124,11 @@ function grpcMetadataFromHeaders({ headers }: Request): Metadata {
  * Serves one call of the gateway. The headers of a streaming response wait for its first message,
  * so that an early error still gets its own HTTP status.
  */
-async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): Promise<Response> {
+async function serveGatewayCall(
+  c: ApiContext,
+  dispatcher: Dispatcher,
+  name: MethodName,
+): Promise<Response> {
   const { caller, body } = c.get("raftkv");
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);

@@ -20,7 +20,7 @@ export function parseQuery(
   for (const pair of raw.split("&")) {
     if (pair === "") continue;
     const equals = pair.indexOf("=");
-    const name = decode(equals < 0 ? pair : pair.slice(0, equals));
+    const name = decodeQueryComponent(equals < 0 ? pair : pair.slice(0, equals));
     if (!known.has(name)) {
       const names = known.names().join(", ") || "none";
       throw invalidArgumentError(
@@ -29,12 +29,12 @@ export function parseQuery(
     }
     if (seen.has(name)) throw invalidArgumentError(`The query parameter ${name} appears twice.`);
     seen.add(name);
-    onParameter(name, equals < 0 ? "" : decode(pair.slice(equals + 1)));
+    onParameter(name, equals < 0 ? "" : decodeQueryComponent(pair.slice(equals + 1)));
   }
 }
 
 /** Decodes a part of a query, where a `+` is a space. */
-function decode(text: string): string {
+function decodeQueryComponent(text: string): string {
   try {
     return decodeURIComponent(text.replaceAll("+", " "));
   } catch {

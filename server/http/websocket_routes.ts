@@ -26,7 +26,7 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
         "WebSockets need the request of Deno.serve, not a copy: Use app.route or node.handler.",
       );
     }
-    const { socket, response } = upgrade(raw);
+    const { socket, response } = upgradeToWebSocket(raw);
     // Wait for `open`: middleware may still replace the response, and the socket then fires no
     // event at all.
     socket.onopen = () => {
@@ -50,7 +50,7 @@ function isCopiedRequest({ headers }: Request): boolean {
   }
 }
 
-function upgrade(request: Request): Deno.WebSocketUpgrade {
+function upgradeToWebSocket(request: Request): Deno.WebSocketUpgrade {
   const options = request.headers.has("sec-websocket-protocol") ? { protocol: SUBPROTOCOL } : {};
   try {
     return Deno.upgradeWebSocket(request, options);

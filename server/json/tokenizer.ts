@@ -75,7 +75,7 @@ export function numberEnd(text: string, at: number): number {
   if (text.charCodeAt(at) === MINUS) at++;
   const isZero = text.charCodeAt(at) === DIGIT_0;
   at = isZero ? at + 1 : digitsEnd(text, at);
-  if (at !== NO_NUMBER && text.charCodeAt(at) === POINT) at = digitsEnd(text, at + 1);
+  if (at !== NO_NUMBER && text.charCodeAt(at) === DECIMAL_POINT) at = digitsEnd(text, at + 1);
   if (at === NO_NUMBER || (text.charCodeAt(at) | LOWER_CASE_BIT) !== LOWER_E) return at;
   const sign = text.charCodeAt(at + 1);
   return digitsEnd(text, sign === PLUS || sign === MINUS ? at + 2 : at + 1);
@@ -113,7 +113,7 @@ const SPACE = 0x20;
 const QUOTE = 0x22;
 const PLUS = 0x2b;
 const MINUS = 0x2d;
-const POINT = 0x2e;
+const DECIMAL_POINT = 0x2e;
 const SLASH = 0x2f;
 const DIGIT_0 = 0x30;
 const DIGIT_9 = 0x39;

@@ -50,7 +50,7 @@ export class AtomicWrites {
     // The session is opened in a single attempt with the default timeout. Unlike a retried write, a
     // second attempt would not share the log entry of the first, and so would lose its late result.
     const open = async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE_AS_SENDER))
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, OPEN_SESSION_SENDER))
         .session;
     this.#sessions = new SessionPool(open, node.service.host.clock);
   }
@@ -304,7 +304,7 @@ const SMALL_WRITE_BYTES_MAX = 16_384;
  * that starts later risks an unknown outcome.
  */
 const TIMEOUT_FRACTION_FOR_QUEUEING = 2 / 3;
-const NODE_AS_SENDER: WriteSender = {
+const OPEN_SESSION_SENDER: WriteSender = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
   timeoutMs: TIMEOUT_MS_DEFAULT,
 };

@@ -23,7 +23,7 @@ import { readRangesAlreadyAuthorized } from "./snapshot_read.ts";
  * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
  * that embeds the node. `DirectCalls` has already checked the size of such bytes.
  */
-const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
+const ENCODED_MESSAGE_SCHEMA: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
   (given) => typeof given === "string" || given instanceof Uint8Array,
   zodErrorOption("must be a string"),
 ).transform((given, context) => {
@@ -41,12 +41,12 @@ const message: z.ZodType<Uint8Array> = z.custom<string | Uint8Array>(
 
 const SNAPSHOT_READ_SCHEMA = messageSchema("snapshotRead", {
   database: textSchema,
-  message,
+  message: ENCODED_MESSAGE_SCHEMA,
   timeout,
 });
 const ATOMIC_WRITE_SCHEMA = messageSchema("atomicWrite", {
   database: textSchema,
-  message,
+  message: ENCODED_MESSAGE_SCHEMA,
   timeout,
   idempotencyKey,
 });

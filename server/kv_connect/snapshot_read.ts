@@ -96,7 +96,7 @@ export function readRangesAlreadyAuthorized(
 }
 
 /** A store record, with its key in Deno KV's encoding. */
-interface FoundEntry {
+interface RecordWithDenoKey {
   readonly key: string;
   readonly record: KvRecord;
 }
@@ -154,10 +154,10 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
 
   /** Finds the size of the response, and encodes it if it is small. */
   *#encodeIfSmall(): Steps<Uint8Array | DeferredLargeResponse> {
-    const ranges: FoundEntry[][] = [];
+    const ranges: RecordWithDenoKey[][] = [];
     let valueBytes = 0;
     for (const wanted of this.#wanted) {
-      const kept: FoundEntry[] = [];
+      const kept: RecordWithDenoKey[] = [];
       ranges.push(kept);
       for (const found of this.#find(wanted)) {
         if (typeof found === "number") {
@@ -182,7 +182,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     return this;
   }
 
-  *#encode(records: readonly Iterable<FoundEntry | number>[]): Steps<Uint8Array> {
+  *#encode(records: readonly Iterable<RecordWithDenoKey | number>[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];
     for (const [at, wanted] of this.#wanted.entries()) {
       const values: KvEntry[] = [];
@@ -252,7 +252,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     return { count: range.start < range.end! ? this.#reader.count(range) : 0 };
   }
 
-  *#entryOf({ key, record }: FoundEntry, { asked }: RequestedRange): Steps<KvEntry> {
+  *#entryOf({ key, record }: RecordWithDenoKey, { asked }: RequestedRange): Steps<KvEntry> {
     const entry = asked.keysOnly === true
       ? { key, versionstamp: versionstampOf(record.modRevision) }
       : yield* toKvEntry(key, record, this.#call);
@@ -261,18 +261,18 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   }
 
   /** Yields the records of a range. In between it yields numbers: the work done, for the scheduler. */
-  *#find({ range: { start, end }, asked }: RequestedRange): Generator<FoundEntry | number> {
+  *#find({ range: { start, end }, asked }: RequestedRange): Generator<RecordWithDenoKey | number> {
     const { database, node } = this.#call;
     const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
     if (countOnly) return;
     let request: RangeRequest = {
       start,
       end,
-      limit: Math.min(limit, PAGE_KEYS),
+      limit: Math.min(limit, PAGE_KEYS_MAX),
       descending,
       keysOnly,
       asViews: true,
-      bytesMax: PAGE_BYTES,
+      bytesMax: PAGE_BYTES_MAX,
     };
     for (let count = 0;;) {
       const { records, next } = this.#reader.range(request);
@@ -290,7 +290,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       }
       if (next === null) return;
       // Read a full page next: any number of keys in the folder may not be valid Deno KV keys.
-      request = { ...request, after: next, limit: PAGE_KEYS };
+      request = { ...request, after: next, limit: PAGE_KEYS_MAX };
     }
   }
 }
@@ -300,7 +300,7 @@ const SUCCESS_OUTPUT_FIELDS = { readIsStronglyConsistent: true, status: STATUS.s
 const RANGES_PROTOBUF_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */
 const RECORD_OVERHEAD_BYTES = 64;
-const PAGE_KEYS = 256;
-const PAGE_BYTES = 262_144;
+const PAGE_KEYS_MAX = 256;
+const PAGE_BYTES_MAX = 262_144;
 const CHUNK_BYTES = RESPONSE_MEMORY_WINDOW_BYTES / 4;
 const RESPONSE_BYTES_MAX = 134_217_728;

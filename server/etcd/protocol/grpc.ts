@@ -23,7 +23,7 @@ import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
 /** What the calls of one gRPC method share: its message types, metrics and limits. */
-interface Route {
+interface GrpcMethodRoute {
   readonly name: MethodName;
   readonly kind: Method["kind"];
   readonly request: MessageType;
@@ -35,7 +35,7 @@ interface Route {
 
 /** Returns the handler that serves etcd's API over gRPC. */
 export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
-  const routes = new Map<string, Route>();
+  const routes = new Map<string, GrpcMethodRoute>();
   const largeRequests = new Semaphore(LARGE_GRPC_IN_FLIGHT_BYTES_MAX);
   for (const [name, { kind, request, response, grpcPath }] of Object.entries(METHODS)) {
     routes.set(grpcPath, {
@@ -60,7 +60,7 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
 class GrpcCallServer {
   readonly #dispatcher: Dispatcher;
   readonly #scheduler: Scheduler;
-  readonly #route: Route;
+  readonly #route: GrpcMethodRoute;
   readonly #stream: GrpcStream;
   readonly #caller: Caller;
   /** The call's pending measurement for the metrics; null once it has been recorded. */
@@ -73,7 +73,7 @@ class GrpcCallServer {
   constructor(
     dispatcher: Dispatcher,
     { route, stream, caller }: {
-      readonly route: Route;
+      readonly route: GrpcMethodRoute;
       readonly stream: GrpcStream;
       readonly caller: Caller;
     },

@@ -25,25 +25,27 @@ export const {
  */
 export type Decoded<Name extends MessageName> =
   & {
-    readonly [Field in keyof Fields<Name> as IsOptional<Name, Field> extends true ? never : Field]:
-      DecodedValue<TypeOf<Name, Field>>;
+    readonly [
+      Field in keyof DeclaredFields<Name> as IsOptional<Name, Field> extends true ? never : Field
+    ]: DecodedValue<TypeOf<Name, Field>>;
   }
   & {
-    readonly [Field in keyof Fields<Name> as IsOptional<Name, Field> extends true ? Field : never]?:
-      DecodedValue<TypeOf<Name, Field>>;
+    readonly [
+      Field in keyof DeclaredFields<Name> as IsOptional<Name, Field> extends true ? Field : never
+    ]?: DecodedValue<TypeOf<Name, Field>>;
   };
 
 /** A message to encode. Every field may be absent. Bytes may be a binary string, as a key of the store is. */
 export type Encodable<Name extends MessageName> = {
-  readonly [Field in keyof Fields<Name>]?: EncodableValue<TypeOf<Name, Field>> | undefined;
+  readonly [Field in keyof DeclaredFields<Name>]?: EncodableValue<TypeOf<Name, Field>> | undefined;
 };
 
-type Fields<Name extends MessageName> = typeof MESSAGES[Name];
+type DeclaredFields<Name extends MessageName> = typeof MESSAGES[Name];
 
-type TypeOf<Name extends MessageName, Field extends keyof Fields<Name>> =
-  Fields<Name>[Field] extends readonly [number, infer Type, ...unknown[]] ? Type : never;
+type TypeOf<Name extends MessageName, Field extends keyof DeclaredFields<Name>> =
+  DeclaredFields<Name>[Field] extends readonly [number, infer Type, ...unknown[]] ? Type : never;
 
-type IsOptional<Name extends MessageName, Field extends keyof Fields<Name>> =
+type IsOptional<Name extends MessageName, Field extends keyof DeclaredFields<Name>> =
   TypeOf<Name, Field> extends MessageName | `${string}?` ? true : false;
 
 type DecodedValue<Type> = Type extends `${infer Item}[]` ? readonly DecodedValue<Item>[]

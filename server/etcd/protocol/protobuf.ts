@@ -149,7 +149,7 @@ export function maybeEncodeSmallGrpcMessage(
  * read twice.
  */
 export function* encodeInChunks(type: MessageType, message: Message): Generator<Uint8Array | null> {
-  const layout = yield* measure(type, message);
+  const layout = yield* measureInSteps(type, message);
   writeGrpcLengthPrefix(layout.sizeBytes);
   yield* writeInChunks(type, message, layout);
   if (writer.pos > 0) yield writer.finish();
@@ -162,7 +162,10 @@ interface MeasuredMessageSizes {
   readonly nested: ReadonlyMap<number, MeasuredMessageSizes>;
 }
 
-function* measure(type: MessageType, message: Message): Generator<null, MeasuredMessageSizes> {
+function* measureInSteps(
+  type: MessageType,
+  message: Message,
+): Generator<null, MeasuredMessageSizes> {
   const nested = new Map<number, MeasuredMessageSizes>();
   let sizeBytes = 0;
   let steppedBytes = 0;
@@ -174,7 +177,7 @@ function* measure(type: MessageType, message: Message): Generator<null, Measured
       for (const item of page) {
         let itemBytes = sizeOfValue(field, item);
         if (itemBytes > CHUNK_BYTES && field.type !== null) {
-          const layout = yield* measure(field.type, item as Message);
+          const layout = yield* measureInSteps(field.type, item as Message);
           nested.set(position, layout);
           itemBytes = varintBytes(field.tag) + varintBytes(layout.sizeBytes) + layout.sizeBytes;
         }
@@ -207,15 +210,15 @@ function* writeInChunks(
           yield* writeInChunks(field.type!, item as Message, layout);
         } else if (item instanceof Uint8Array && item.length > CHUNK_BYTES) {
           writer.uint32(field.tag).uint32(item.length);
-          yield* flush();
+          yield* flushSharedWriter();
           for (let at = 0; at < item.length; at += CHUNK_BYTES) {
             yield item.subarray(at, at + CHUNK_BYTES);
           }
           writer.pos = 0;
         } else writeValue(field, item);
-        if (writer.pos >= CHUNK_BYTES / 2) yield* flush();
+        if (writer.pos >= CHUNK_BYTES / 2) yield* flushSharedWriter();
       }
-      if (value instanceof PagedList) yield* flush();
+      if (value instanceof PagedList) yield* flushSharedWriter();
     }
   }
 }
@@ -224,7 +227,7 @@ function* writeInChunks(
  * Yields what the shared writer holds, and resets it afterwards. Other messages may use the writer
  * before this one goes on.
  */
-function* flush(): Generator<Uint8Array | null, void> {
+function* flushSharedWriter(): Generator<Uint8Array | null, void> {
   yield writer.pos > 0 ? writer.finish() : null;
   writer.pos = 0;
 }
