@@ -51,7 +51,10 @@ export class TlsStream implements ByteStream {
   /** How many bytes of the first chunk in `#decrypted` were already read. */
   #readBytes = 0;
   #socket: TLSSocket | null = null;
-  /** What is needed to restart the handshake; null once the server has sent its first bytes. */
+  /**
+   * What is needed to restart the handshake; null once the server has sent its first bytes, the
+   * hello has exceeded `HELLO_BYTES_MAX`, or the stream is closed.
+   */
   #restartable: RestartableHandshake | null = null;
   /**
    * Returns whether a handshake that can no longer be restarted passes the check given to `handshake`.
@@ -326,8 +329,8 @@ export class TlsStream implements ByteStream {
 }
 
 /**
- * Frees a large buffer that the `TLSSocket` has allocated, as `freeBytes` does, instead of waiting
- * for the garbage collector.
+ * Frees a large buffer that the `TLSSocket` has allocated, as `freeIfTransient` does, instead of
+ * waiting for the garbage collector.
  */
 function freeChunk(chunk: Uint8Array): void {
   if (chunk.length < FREED_CHUNK_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;

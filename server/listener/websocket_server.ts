@@ -22,7 +22,7 @@ export class WebSocketServer {
   readonly #options: ListenerOptions;
   readonly #peers: Server;
   readonly #clients: Server;
-  /** The clients' sockets, and whether each has sent anything since the last ping. */
+  /** The clients' sockets, and whether each has sent a message or a pong since the last ping. */
   readonly #alive = new Map<WebSocket, boolean>();
   #timer: Pick<Timer, "cancel"> | null = null;
 

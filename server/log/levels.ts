@@ -3,7 +3,9 @@
 import type { LogLevel } from "../config/config.ts";
 import type { NodeReport } from "./reports.ts";
 
-/** The log level of each event. It does not apply to reports for which `isTentative` is true. */
+/**
+ * The log level of each event. It does not apply to reports for which `isTentativeFailure` is true.
+ */
 export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   request: "debug",
   applied: "debug",

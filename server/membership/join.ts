@@ -43,8 +43,8 @@ import { sleep } from "../host/clock.ts";
 /** A node that asks to become a member. */
 interface JoiningNode extends MembersClientOptions {
   /**
-   * The random id of the node's process. The node's HTTP port returns it in a header, so that
-   * others can tell which process a URL leads to.
+   * The random id of the node's process. Until the node runs, its HTTP port returns the id in a
+   * header, so that others can tell which process a URL leads to.
    */
   readonly run: string;
   readonly onEvent: (event: NodeEvent) => void;
@@ -287,6 +287,7 @@ async function askToReplaceLostMember(
  * may need its vote.
  *
  * @throws {NotAMemberError} if the cluster has removed the node since
+ * @throws {JoinRefusedError} if a node refuses the request for good, as for a wrong secret
  */
 export async function fetchMembersAndCheckIdentity(
   { recovered, ...node }: Pick<OwnMembership, "clusterId" | "self"> & { recovered: DurableState },

@@ -107,8 +107,9 @@ export async function sendMembersRequest(
 }
 
 /**
- * Returns the id of the process at `url` that is asking to heal, or the reason why nothing responds
- * there. The request carries no token, since a client has chosen the URL.
+ * Returns the id of the process at `url` if it is asking to join or to heal, a null `run` for any
+ * other process, or the reason why nothing responds there. The request carries no token, since a
+ * client has chosen the URL.
  */
 export async function askProcessId(
   url: string,

@@ -74,7 +74,10 @@ export class PeerDiscovery implements DiscoveryRoundPlanner {
   readonly #options: PeerDiscoveryOptions;
   /** The peers that were admitted for their newer configuration, the most recently heard one last. */
   readonly #admitted = new Map<NodeId, PeerWithNewerConfiguration>();
-  /** The URLs that other nodes have sent since the last round. They are dialed, but not passed on. */
+  /**
+   * The URLs that other nodes have sent since the last round. They are dialed only while this node
+   * is searching for a leader, and are not passed on.
+   */
   #heardUrls = new Set<string>();
 
   constructor(options: PeerDiscoveryOptions) {

@@ -28,8 +28,8 @@ interface StartCheckOptions extends MembersClientOptions {
 
 /**
  * If the node is the only member of its cluster but `--cluster` lists a different one, asks the
- * listed members whether they have bootstrapped that cluster. A member that does not respond delays
- * the decision by 1.5 s, plus its DNS lookup.
+ * listed members whether they have bootstrapped that cluster. A restored or recovered store is
+ * exempt. A member that does not respond delays the decision by 1.5 s, plus its DNS lookup.
  */
 export async function checkListedCluster(
   own: NodeWithClusterSetting,

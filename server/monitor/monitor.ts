@@ -69,7 +69,7 @@ export class Monitor implements RequestLogHook {
     return created;
   }
 
-  /** The time since the node last applied an entry. */
+  /** The time since the node last applied an entry; 0 before the first. */
   get idleMs(): number {
     return this.appliedAtMs === null ? 0 : Math.round(this.#clock.nowMs() - this.appliedAtMs);
   }

@@ -24,7 +24,7 @@ export class AuthTasks {
   readonly #options: AuthTaskOptions;
   /**
    * The index of the last auth change in the log that the node found at its start; 0 if there is
-   * none.
+   * none. If the store uses auth, a corrupt entry counts as such a change.
    */
   #authIndex = 0;
   #isWarningPending: boolean;

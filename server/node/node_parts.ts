@@ -20,8 +20,8 @@ export interface NodePart {
   /** Whether `review` is also called after each cycle that has applied entries. */
   readonly readsState?: true;
   /**
-   * The first step of a graceful stop: refuses new work that takes several requests to the replica.
-   * Returns whether all such work has finished.
+   * The first hook of a graceful stop, after any transfer of the leadership: refuses new work that
+   * takes several requests to the replica. Returns whether all such work has finished.
    */
   readonly drain?: () => boolean;
   /** Refuses new work, and ends work that only waits. The node may call it more than once. */
@@ -40,7 +40,7 @@ export interface FinishedReplicaCycle {
 
 /**
  * The minimum time between two periodic calls of `NodePart.review`. On an idle node, up to the
- * loop's `IDLE_MS_MAX` is added.
+ * loop's `TIME_BETWEEN_CYCLES_MS_MAX` is added.
  */
 const PERIODIC_REVIEW_INTERVAL_MS = 250;
 

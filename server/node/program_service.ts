@@ -49,7 +49,10 @@ export class ProgramService extends MachineService<AnyMachineResult> {
   readonly #firstRevision: number;
   #dryRun = { revision: -1, nextMs: -Infinity, hasFailed: false };
   #isLossReported = false;
-  /** Whether the node has applied all that was committed before its start. */
+  /**
+   * Whether a linearizable read has confirmed the machine version since the start, or since a
+   * command was last refused as superseded.
+   */
   #hasCaughtUp = false;
 
   constructor(options: ProgramServiceOptions) {
@@ -96,7 +99,8 @@ export class ProgramService extends MachineService<AnyMachineResult> {
 
   /**
    * Whether the cluster may already use a later machine version than this node has applied, or is
-   * about to switch to one.
+   * about to switch to one, or must switch because the program does not declare the current
+   * version.
    */
   get #isVersionUnconfirmed(): boolean {
     const { version, versionMax, versions } = this.#machine;

@@ -15,9 +15,10 @@ import { addZodIssue } from "./fields.ts";
 
 /**
  * The schema of an idempotency key: `<session>/<sequence>`, or a name that the client chose. A key
- * that begins with a number and a slash must be a valid session reference, since treating a
- * misspelt one as a name would give a weaker guarantee than the client expects. A name may be in
- * quotes (RFC 9651, §3.3.3), as some libraries send it, and is then never a session reference.
+ * that begins with a number and a slash, or just a slash, must be a valid session reference, since
+ * treating a misspelt one as a name would give a weaker guarantee than the client expects. A name
+ * may be in quotes (RFC 9651, §3.3.3), as some libraries send it, and is then never a session
+ * reference.
  */
 export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().transform(
   (given, context): RequestKey => {

@@ -58,8 +58,7 @@ export const samples = storeOperation("samples", {
     needs: { kind: "right", right: "metrics" },
     respond: ({ host, monitor, events }) => {
       const nowMs = host.clock.nowMs();
-      // Take a sample now if one is due. Samples are normally taken as the replica runs, which it
-      // does not without peers and clients.
+      // Take a sample now if one is due, instead of waiting for the node's next periodic check.
       monitor.sampler.onTime(nowMs, events.revision);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
       return { json: JSON.stringify(response) };

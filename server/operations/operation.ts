@@ -263,7 +263,7 @@ function failureOfIssue(
   return new ApiError(code, `${what}${where} ${text}.`);
 }
 
-/** Returns the failure code that a schema has attached to its issue with `refuse`, if any. */
+/** Returns the failure code that a schema has attached to its issue with `addZodIssue`, if any. */
 function failureCodeOfIssue(issue: z.core.$ZodIssue): FailureCode | undefined {
   return issue.code === "custom" ? issue.params?.code as FailureCode | undefined : undefined;
 }

@@ -78,7 +78,8 @@ export interface CallOptions extends TimeLimit {
   readonly caller?: Caller;
   /**
    * The pipelined connection of a client that sends many calls at a time, such as a WebSocket. Its
-   * calls keep their order.
+   * writes keep their order in the write queue, and its reads keep theirs while they are paced. A
+   * read does not wait for an earlier write.
    */
   readonly client?: PipelinedConnection | undefined;
   /**
@@ -134,8 +135,8 @@ export interface Membership {
 }
 
 /**
- * The result of probing a URL. `run` is the id of the process there if it asks to heal, and null
- * for any other process. `reason` says why nothing responded.
+ * The result of probing a URL. `run` is the id of the process there if it asks to join or to heal,
+ * and null for any other process. `reason` says why nothing responded.
  */
 export type ProcessProbeResult = { readonly run: string | null } | { readonly reason: string };
 
@@ -170,7 +171,7 @@ export interface ServingNode {
   readonly guard: Guard;
   /** The memory for large requests and responses. */
   readonly budget: ByteBudget;
-  /** The audit log; null without a data directory. */
+  /** The audit log; null without a data directory, and with a custom state machine. */
   readonly auditLog: AuditLog | null;
   /** Measures the node and its requests. */
   readonly monitor: Monitor;

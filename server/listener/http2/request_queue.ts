@@ -35,7 +35,7 @@ export class RequestQueue {
   readonly #urgent = createPriorityClassQueue(HTTP2_EXTRA_URGENT_REQUESTS_MAX);
   /**
    * The lease requests, such as grants and revocations, that have not started yet. While there are
-   * any, no renewal may skip the queue.
+   * any, no renewal or health probe may skip the queue.
    */
   readonly #waitingLeaseRequests = new Set<Http2Stream>();
   /** The arrival time that all requests since the last `dispatch` share; null if there are none. */

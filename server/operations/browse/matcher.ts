@@ -161,8 +161,9 @@ export function substringSearcher(part: Uint8Array): (value: Uint8Array) => numb
 
 const ANY_DATABASE = "*";
 /**
- * The maximum size of a value that is parsed in order to display it, which is also the limit of
- * Deno's client. Larger text and JSON would take too long to parse at once.
+ * The maximum size of a value that is converted to Deno KV's display notation, which is also the
+ * limit of Deno's client. Larger text and JSON would take too long to parse at once. Only a search
+ * converts larger values, and only those that Deno's client has serialized.
  */
 export const PARSED_VALUE_BYTES_MAX = 65_536;
 const encoder = new TextEncoder();

@@ -246,8 +246,9 @@ export function permissionsNeededBy(call: ServiceCall<unknown>): readonly Permis
 }
 
 /**
- * Executes a call whose permissions were checked. They are checked once more when it takes effect:
- * by the store when it applies a command, and here when a read sees the state.
+ * Executes a call whose permissions were checked. Those of a write or a read are checked once more
+ * when it takes effect: by the store when it applies the command, and here when the read sees the
+ * state.
  */
 function run<Result>(
   service: StoreService,

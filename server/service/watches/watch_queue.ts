@@ -8,7 +8,7 @@ import type { RangeWatch } from "./revision_feed.ts";
  * arrival.
  */
 interface RevisionBucket<Watch> {
-  /** The next revision of its watches. */
+  /** The next revision of its watches; 0 for the bucket of those that are catching up. */
   readonly revision: number;
   readonly watches: Set<Watch>;
   /** A persistent iterator over `watches`. A new one would have to skip all deleted entries again. */
