@@ -14,7 +14,7 @@ export const RESERVE_CONNECTIONS = 32;
  * How long a connection may stay in the reserve unless it is a peer's: enough for a handshake and a
  * health probe.
  */
-const NON_PEER_STAY_MS_MAX = 5_000;
+const NON_PEER_RESERVE_TIMEOUT_MS = 5_000;
 
 /** The connections of the reserve, from their acceptance to their end. */
 export class ConnectionReserve {
@@ -46,7 +46,7 @@ export class ConnectionReserve {
     }
     this.#unidentified.set(
       incoming,
-      this.#clock.setTimer(NON_PEER_STAY_MS_MAX, () => this.#end(incoming)),
+      this.#clock.setTimer(NON_PEER_RESERVE_TIMEOUT_MS, () => this.#end(incoming)),
     );
     return true;
   }

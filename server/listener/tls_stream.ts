@@ -113,7 +113,7 @@ export class TlsStream implements ByteStream {
       space.set(sizeBytes === bytes.length ? bytes : bytes.subarray(this.#readBytes, end), filled);
       filled += sizeBytes;
       this.#readBytes = end < bytes.length ? end : 0;
-      if (end === bytes.length) freeChunk(this.#decrypted.shift()!);
+      if (end === bytes.length) freeTlsChunkIfLarge(this.#decrypted.shift()!);
     }
     return filled;
   }
@@ -214,7 +214,7 @@ export class TlsStream implements ByteStream {
         if (isCurrent() && this.#failsLateCheck(bytes)) refuse();
         if (!isCurrent() || this.#maybeRestartHandshake(bytes)) return onDone();
         writeAll(this.#raw, bytes).then(() => {
-          freeChunk(bytes);
+          freeTlsChunkIfLarge(bytes);
           onDone();
         }, onDone);
       },
@@ -332,7 +332,7 @@ export class TlsStream implements ByteStream {
  * Frees a large buffer that the `TLSSocket` has allocated, as `freeIfTransient` does, instead of
  * waiting for the garbage collector.
  */
-function freeChunk(chunk: Uint8Array): void {
+function freeTlsChunkIfLarge(chunk: Uint8Array): void {
   if (chunk.length < FREED_CHUNK_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;
   (chunk.buffer as ArrayBuffer).transfer(0);
 }

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 
-type Fields = Record<PropertyKey, unknown>;
+type ObjectWithAnyFields = Record<PropertyKey, unknown>;
 
 /**
  * Whether two states are deeply equal. A field that is `undefined` counts as equal to a missing
@@ -30,6 +30,6 @@ export function areStatesEqual(state: unknown, restored: unknown): boolean {
 }
 
 /** Whether a value is an array, or an object without built-in content such as that of a Map or a Date. */
-function isArrayOrOrdinaryObject(value: unknown): value is Fields {
+function isArrayOrOrdinaryObject(value: unknown): value is ObjectWithAnyFields {
   return Array.isArray(value) || Object.prototype.toString.call(value) === "[object Object]";
 }

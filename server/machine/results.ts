@@ -8,7 +8,7 @@ import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
 /** Describes the nodes that will read or hash an encoded result. */
-interface OlderReleasesOption {
+interface EncodedResultReaders {
   /** Whether some of them may run a release that does not support versioned state machines. */
   readonly isForOlderReleases: boolean;
 }
@@ -48,7 +48,7 @@ export function copyResultForCaller<Result>(
 /** Encodes a result, for the leader to send to the node that forwarded the command. */
 export function encodeResult(
   result: MachineResult<unknown>,
-  readers: OlderReleasesOption,
+  readers: EncodedResultReaders,
 ): Uint8Array {
   const exactText = taggedJsonIfNeeded(result);
   if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
@@ -72,7 +72,7 @@ export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
  */
 export function resultBytesForStateHash(
   result: MachineResult<unknown>,
-  readers: OlderReleasesOption,
+  readers: EncodedResultReaders,
 ): Uint8Array {
   if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
   const message = readers.isForOlderReleases ? result.message : undefined;

@@ -120,7 +120,7 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
     }
     if (change.kind !== "responded") return retryableProblemOrThrow(change);
     const added = unusedLearnerOrThrowIfUrlTaken(request, change.response);
-    return added === null ? REMOVED_AGAIN_PROBLEM : toJoinResult(added, change.list);
+    return added === null ? REMOVED_AFTER_JOIN_PROBLEM : toJoinResult(added, change.list);
   });
 }
 
@@ -176,7 +176,7 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
     const step = verdict.reason;
     const outcome = step.kind === "wait"
       ? problemsBlockingBootstrap(step.member, results)
-      : await rejoin(request, { round, witnesses: step.witnesses, results });
+      : await rejoinUnderNewId(request, { round, witnesses: step.witnesses, results });
     if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
     if (round >= ROUNDS_BEFORE_REPORTING) {
@@ -202,7 +202,7 @@ function problemsBlockingBootstrap(blocking: Member, results: ReadonlyMap<Member
  * Asks a member that has the cluster's data and knows a leader to add this node under a new id.
  * Each round tries the next such member.
  */
-async function rejoin(
+async function rejoinUnderNewId(
   request: HealRequest,
   { round, witnesses, results }: {
     readonly round: number;
@@ -278,7 +278,7 @@ async function askToReplaceLostMember(
   }
   if (result.kind !== "responded") return retryableProblemOrThrow(result);
   const added = unusedLearnerAtUrl(url, result.response);
-  return added === undefined ? REMOVED_AGAIN_PROBLEM : toJoinResult(added, result.list);
+  return added === undefined ? REMOVED_AFTER_JOIN_PROBLEM : toJoinResult(added, result.list);
 }
 
 /**
@@ -445,7 +445,7 @@ const NO_QUORUM_ADVICE =
   "It has the cluster's data, but cannot reach a majority. Start the members that " +
   `have their data. If a majority has lost its data, stop that node and run ${RECOVER_COMMAND_LINE} on its ` +
   `directory; this node then joins automatically. ${MEMBER_TO_RECOVER_ADVICE}`;
-const REMOVED_AGAIN_PROBLEM =
+const REMOVED_AFTER_JOIN_PROBLEM =
   "The cluster added this node as a member, but has already removed it again";
 
 const REQUEST_TIMEOUT_MS = 5_000;

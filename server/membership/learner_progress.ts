@@ -77,7 +77,7 @@ export class LearnerProgressReporter {
     const { replica, registeredUrl, isReceiving, lacksMemory, onEvent } = this.#options;
     const isLeaderless = replica.leaderId === null && this.#role !== "learner" && !isReceiving?.();
     this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
-    const isUnreached = this.#leaderlessCount > LEADERLESS_CHECKS_MAX;
+    const isUnreached = this.#leaderlessCount > LEADERLESS_CHECKS_BEFORE_WARNING;
     const waitsFor = isUnreached ? "connection" : lacksMemory() ? "quota" : null;
     if (waitsFor === this.#waitsFor) return;
     this.#waitsFor = waitsFor;
@@ -113,7 +113,7 @@ const PROGRESS_CHECK_INTERVAL_MS = 1_000;
  * How many checks without a leader pass before a warning. That is longer than a first connection or
  * an election takes.
  */
-const LEADERLESS_CHECKS_MAX = 3;
+const LEADERLESS_CHECKS_BEFORE_WARNING = 3;
 
 type PromotionWaitReason = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 

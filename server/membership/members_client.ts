@@ -103,7 +103,7 @@ export async function sendMembersRequest(
       reason: "The node at this URL has data, but cannot start",
     };
   }
-  return parseResult(text, headers);
+  return parseMembersResult(text, headers);
 }
 
 /**
@@ -202,7 +202,7 @@ function memberListOfResponse(
 /** Extra time beyond the request's timeout, for the response to travel back. */
 export const RESPONSE_TRANSFER_ALLOWANCE_MS = 1_000;
 
-function parseResult(text: string, headers: Headers): MembersResult {
+function parseMembersResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");
   const json = parseJson(text);
   const parsed = MEMBERS_SCHEMA.safeParse(json);

@@ -124,7 +124,7 @@ export class PeerDiscovery implements DiscoveryRoundPlanner {
     this.#admitted.delete(id);
     this.#admitted.set(id, { member, position });
     const [oldest = id] = this.#admitted.keys();
-    if (this.#admitted.size > ADMITTED_PEERS_MAX) this.#admitted.delete(oldest);
+    if (this.#admitted.size > NEWER_CONFIGURATION_PEERS_MAX) this.#admitted.delete(oldest);
     this.#connect();
   }
 
@@ -220,5 +220,5 @@ function isNodeUrl(text: string): boolean {
 }
 
 /** The most peers to admit. No cluster has that many members. */
-const ADMITTED_PEERS_MAX = 64;
+const NEWER_CONFIGURATION_PEERS_MAX = 64;
 const HEARD_URLS_MAX = 128;

@@ -16,7 +16,7 @@ const FAULT_REPORT_DELAY_MS = 5_000;
  * The most time that counts between two calls of `review`, which are normally closer together. A
  * longer gap means that the process was paused.
  */
-const COUNTED_REVIEW_GAP_MS_MAX = 1_000;
+const TIME_COUNTED_PER_CHECK_MS_MAX = 1_000;
 
 export interface LinkObserverOptions {
   readonly replica: {
@@ -101,7 +101,7 @@ export class LinkObserver {
    */
   review(nowMs: number): void {
     if (this.#isStopped) return;
-    this.#runMs += Math.min(nowMs - (this.#reviewedMs ?? nowMs), COUNTED_REVIEW_GAP_MS_MAX);
+    this.#runMs += Math.min(nowMs - (this.#reviewedMs ?? nowMs), TIME_COUNTED_PER_CHECK_MS_MAX);
     this.#reviewedMs = nowMs;
     // The transport does not report the end of a link to a former member.
     for (const peer of this.#links.keys()) {

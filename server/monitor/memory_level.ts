@@ -18,7 +18,7 @@ const REPLAY_SUSPECTED_AFTER_MS = 10_000;
  * While the node may be replaying its log, its memory use must stay unchanged for this long before
  * a higher level is reported.
  */
-const STABLE_USAGE_MS_MIN = 1_000;
+const REPLAY_STABLE_MEMORY_MS_MIN = 1_000;
 
 const MEMORY_LEVEL_RANKS = { ok: 0, high: 1, full: 2 } as const;
 
@@ -49,7 +49,7 @@ export class MemoryObserver {
       this.#revisionAgeMs() > REPLAY_SUSPECTED_AFTER_MS
     ) {
       if (usedBytes !== this.#past.usedBytes) this.#past = { usedBytes, sinceMs: nowMs };
-      if (nowMs < this.#past.sinceMs + STABLE_USAGE_MS_MIN) return null;
+      if (nowMs < this.#past.sinceMs + REPLAY_STABLE_MEMORY_MS_MIN) return null;
     }
     this.#seenMs = nowMs;
     if (level === this.#level) return null;

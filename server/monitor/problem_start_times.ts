@@ -9,7 +9,7 @@ import type { NodeEvent } from "./node_events.ts";
 type Onset = TypeOf<"Onset">;
 
 /** When a problem began, by the wall clock and the monotonic clock. */
-interface StartTime {
+interface ProblemStartTime {
   readonly timeMs: number;
   readonly monotonicMs: number;
   /** Whether the node saw the problem begin. If not, it may have begun earlier. */
@@ -22,15 +22,15 @@ interface StartTime {
  */
 export class ProblemStartTimes {
   readonly #clock: Clock;
-  readonly #start: StartTime;
+  readonly #start: ProblemStartTime;
   /**
    * For each peer, when its link broke; null while the link is up. A peer that was never connected
    * has no entry.
    */
-  readonly #links = new Map<NodeId, StartTime | null>();
-  #leaderless: StartTime | null;
-  #memory: StartTime | null = null;
-  #shortOfRoom: StartTime | null = null;
+  readonly #links = new Map<NodeId, ProblemStartTime | null>();
+  #leaderless: ProblemStartTime | null;
+  #memory: ProblemStartTime | null = null;
+  #shortOfRoom: ProblemStartTime | null = null;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -78,11 +78,11 @@ export class ProblemStartTimes {
     };
   }
 
-  #now({ isExact }: Pick<StartTime, "isExact">): StartTime {
+  #now({ isExact }: Pick<ProblemStartTime, "isExact">): ProblemStartTime {
     return { timeMs: Math.round(this.#clock.dateMs()), monotonicMs: this.#clock.nowMs(), isExact };
   }
 
-  #onsetOf({ timeMs, monotonicMs, isExact }: StartTime): Onset {
+  #onsetOf({ timeMs, monotonicMs, isExact }: ProblemStartTime): Onset {
     return { timeMs, ageMs: Math.round(this.#clock.nowMs() - monotonicMs), isExact };
   }
 }

@@ -16,7 +16,7 @@ const STALL_THRESHOLD_MS = 5_000;
  * The most time that counts between two calls of `review`, which are normally closer together. A
  * longer gap means that the process was paused.
  */
-const COUNTED_REVIEW_GAP_MS_MAX = 1_000;
+const TIME_COUNTED_PER_CHECK_MS_MAX = 1_000;
 
 /** The work for which a node waits. */
 export interface PendingWork {
@@ -68,7 +68,10 @@ export class StallDetector {
    * reports stalls.
    */
   review({ write, status, members, followers }: PendingWork, nowMs: number): void {
-    const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, COUNTED_REVIEW_GAP_MS_MAX) };
+    const time = {
+      nowMs,
+      passedMs: Math.min(nowMs - this.#reviewedMs, TIME_COUNTED_PER_CHECK_MS_MAX),
+    };
     this.#reviewedMs = nowMs;
     const isLeader = status.role === "leader";
     const { commitIndex, lastIndex } = status;

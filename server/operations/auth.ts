@@ -38,7 +38,7 @@ const PREFIXES_PER_ROLE_MAX = 64;
 const ROLES_PER_TOKEN_MAX = 16;
 const TEN_YEARS_SECONDS = 315_360_000;
 
-const name = textSchema.transform((given, context) =>
+const tokenOrRoleNameSchema = textSchema.transform((given, context) =>
   /^\w[\w.@-]{0,63}$/.test(given) ? given : addZodIssue(
     context,
     "must have 1 to 64 letters, digits or _ . @ -, and begin with a letter or digit",
@@ -113,7 +113,7 @@ export const roles = storeOperation("roles", {
 /** Creates or replaces a role. */
 export const putRole = storeOperation("putRole", {
   fields: {
-    name,
+    name: tokenOrRoleNameSchema,
     timeout,
     read: uniqueListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may read.",
@@ -135,7 +135,7 @@ export const putRole = storeOperation("putRole", {
 
 /** Deletes a role. */
 export const deleteRole = storeOperation("deleteRole", {
-  fields: { name, timeout },
+  fields: { name: tokenOrRoleNameSchema, timeout },
   failures: ["role_not_found", "members_outdated"],
   call: (request) =>
     authChangeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
@@ -156,8 +156,8 @@ export const tokens = storeOperation("tokens", {
 
 const NEW_TOKEN_FIELDS = {
   timeout,
-  name: name.meta({ description: "The name of the token, which is not secret." }),
-  roles: uniqueListSchema(name, ROLES_PER_TOKEN_MAX).meta({
+  name: tokenOrRoleNameSchema.meta({ description: "The name of the token, which is not secret." }),
+  roles: uniqueListSchema(tokenOrRoleNameSchema, ROLES_PER_TOKEN_MAX).meta({
     description: "The names of its roles.",
   }),
   ttl: integerSchema(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
@@ -204,7 +204,7 @@ export const bindCertificate = storeOperation("bindCertificate", {
 
 /** Revokes a token. */
 export const revokeToken = storeOperation("revokeToken", {
-  fields: { name, timeout },
+  fields: { name: tokenOrRoleNameSchema, timeout },
   failures: ["token_not_found", "members_outdated"],
   call: (request) => authChangeCall({ kind: "revoke_token", name: request.name }, request),
 });

@@ -143,7 +143,7 @@ export function keyWriteCall(
   // One operation on one key always is a valid transaction.
   if (ifMatch === undefined && ifNoneMatch === undefined) {
     const command: TxnCommand = { kind: "commit", operations, ...requestKeyOf(write) };
-    return proposeCall(command, write, respond);
+    return txnProposeCall(command, write, respond);
   }
   const { key } = operation;
   // The failure message names the present revision of the key.
@@ -153,7 +153,7 @@ export function keyWriteCall(
     ? { operations: reading, otherwise: operations }
     : { operations, otherwise: reading };
   const command: TxnCommand = { kind: "commit", ...requestKeyOf(write), compares, ...branches };
-  return proposeCall(command, write, respond);
+  return txnProposeCall(command, write, respond);
 }
 
 /**
@@ -169,7 +169,7 @@ export function txnCall(
   const fault = validateTxn(command);
   if (fault === "duplicate_key") throw duplicateKeyFailure(command);
   if (fault !== null) throw new ApiError("too_many_operations");
-  return proposeCall(command, call, respond);
+  return txnProposeCall(command, call, respond);
 }
 
 function duplicateKeyFailure(command: TxnCommand): ApiError {
@@ -202,7 +202,7 @@ export function soleOperationResult<Kind extends OperationResult["kind"]>(
     : throwUnexpectedResult(committed);
 }
 
-function proposeCall(
+function txnProposeCall(
   command: TxnCommand,
   fields: CallFields,
   respond: (committed: TxnResponse) => ServiceResponse,
@@ -214,7 +214,7 @@ function proposeCall(
 }
 
 /** Comparisons that must all hold for the write; if negated, the write happens unless all hold. */
-interface Condition {
+interface KeyWriteCondition {
   readonly compares: readonly Compare[];
   readonly isNegated?: true;
 }
@@ -222,7 +222,7 @@ interface Condition {
 function txnConditionOfEntityTags(
   key: Key,
   { ifMatch, ifNoneMatch }: Pick<KeyWriteOptions, "ifMatch" | "ifNoneMatch">,
-): Condition {
+): KeyWriteCondition {
   const range = { start: key, end: keyAfter(key) };
   // A missing key has version 0.
   const isThere: Compare = { ...range, target: "version", relation: ">", operand: 0 };

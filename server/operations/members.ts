@@ -49,7 +49,7 @@ const memberNameSchema = memberIdSchema.refine(
   zodErrorOption(`must have at most ${NAME_LENGTH_MAX} characters`),
 ).meta({ description: "The name of a member.", override: { type: "string" } });
 
-const url: z.ZodType<string, string> = textSchema.transform((value, context) => {
+const memberUrlSchema: z.ZodType<string, string> = textSchema.transform((value, context) => {
   const parsed = value.length > URL_CHARACTERS_MAX ? null : parseNodeUrl(value);
   return parsed ??
     addZodIssue(
@@ -61,7 +61,7 @@ const url: z.ZodType<string, string> = textSchema.transform((value, context) => 
   override: { type: "string" },
 });
 
-const run = textSchema
+const processIdSchema = textSchema
   .refine((value) => /^[\da-f]{32}$/.test(value), zodErrorOption("must be 32 hex digits"))
   .meta({
     description: "The id of the node's process, which must answer at the URL.",
@@ -80,7 +80,7 @@ function optionalListSchema<T extends z.ZodType>(item: T, description: string) {
 }
 
 const memberIdAndUrlSchema = z.strictObject(
-  { id: memberIdSchema, url },
+  { id: memberIdSchema, url: memberUrlSchema },
   zodErrorOption("must be an object"),
 );
 
@@ -103,7 +103,7 @@ const CHANGE_FIELDS = {
   timeout,
   add: optionalListSchema(
     z.strictObject({
-      url,
+      url: memberUrlSchema,
       voter: booleanSchema.optional().meta({
         description: "Whether the node becomes a voter once it has caught up; by default true.",
       }),
@@ -119,7 +119,7 @@ const CHANGE_FIELDS = {
   move: optionalListSchema(memberIdAndUrlSchema, "Members with a new URL."),
   heal: z
     .strictObject(
-      { url, name: memberNameSchema.optional(), run: run.optional() },
+      { url: memberUrlSchema, name: memberNameSchema.optional(), run: processIdSchema.optional() },
       zodErrorOption("must be an object"),
     )
     .optional()

@@ -190,7 +190,7 @@ function buildRequestSchema<Own extends FieldSchemas>(
 ): RequestSchema<ParsedFields<Own>> {
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
-  const derived = fieldLookupsOf(groups);
+  const derived = buildFieldLookupTables(groups);
   // Every WebSocket message may have these fields, which the connection reads itself.
   const own = {
     id: z.unknown().optional(),
@@ -212,11 +212,11 @@ function buildRequestSchema<Own extends FieldSchemas>(
 export function withPathFieldsInQuery<Schema extends RequestSchema>(whole: Schema): Schema {
   const { path, query, header, body } = whole.groups;
   const groups = { path: {}, query: { ...path, ...query }, header, body };
-  return { ...whole, name: `${whole.name}ByQuery`, ...fieldLookupsOf(groups) };
+  return { ...whole, name: `${whole.name}ByQuery`, ...buildFieldLookupTables(groups) };
 }
 
 /** Precomputes the lookup tables for a schema's fields, so that requests need not. */
-function fieldLookupsOf(groups: FieldSchemasByLocation) {
+function buildFieldLookupTables(groups: FieldSchemasByLocation) {
   return {
     groups,
     locations: locationsByFieldName(groups),

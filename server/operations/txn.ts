@@ -72,7 +72,7 @@ const base64EncodingSchema = enumSchema(["base64"]).optional().meta({
 });
 
 /** Converts the field `value` into its stored form, or reports a validation error. */
-function storedValueOrRefuse(
+function storedValueOrZodIssue(
   fields: { readonly value?: unknown; readonly encoding?: "base64" | undefined },
   context: z.core.$RefinementCtx,
 ) {
@@ -134,7 +134,7 @@ const compareSchema: z.ZodType<Compare> = z.discriminatedUnion("target", [
       ...range,
       target: "value",
       relation: result,
-      operand: storedValueOrRefuse(fields, context).value,
+      operand: storedValueOrZodIssue(fields, context).value,
     }
     : { ...range, target: fields.target, relation: result, operand: fields.value };
 }).meta({ id: "Compare", description: "A comparison of a key, or of every key of a range." });
@@ -167,11 +167,11 @@ const prevKv = booleanSchema.optional().meta({
   description: "Whether to return the previous value.",
 });
 
-const get = z.strictObject({ key }, MUST_BE_OBJECT_ERROR).transform(
+const getOperationSchema = z.strictObject({ key }, MUST_BE_OBJECT_ERROR).transform(
   (fields): Operation => ({ kind: "get", key: fields.key }),
 );
 
-const put = z.strictObject({
+const putOperationSchema = z.strictObject({
   key,
   value: z.unknown().meta({ description: "Any JSON; bytes as base64, with `encoding`." }),
   encoding: base64EncodingSchema,
@@ -181,13 +181,16 @@ const put = z.strictObject({
     description: "The time to live of the key, in seconds.",
   }),
 }, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => {
-  const { value, encoding } = storedValueOrRefuse(fields, context);
+  const { value, encoding } = storedValueOrZodIssue(fields, context);
   const lease = leaseOrTtlOptionOf(fields) ??
     addZodIssue(context, "cannot be combined with lease", { path: ["ttl"] });
   return { kind: "put", key: fields.key, value, encoding, ...prevKvOption(fields), ...lease };
 });
 
-const remove = z.strictObject({ ...KEY_OR_RANGE_FIELDS, prevKv }, MUST_BE_OBJECT_ERROR).transform(
+const deleteOperationSchema = z.strictObject(
+  { ...KEY_OR_RANGE_FIELDS, prevKv },
+  MUST_BE_OBJECT_ERROR,
+).transform(
   (fields, context): Operation => {
     const range = parseKeyOrRange(fields, context);
     return fields.key === undefined
@@ -196,7 +199,7 @@ const remove = z.strictObject({ ...KEY_OR_RANGE_FIELDS, prevKv }, MUST_BE_OBJECT
   },
 );
 
-const range = z.strictObject({
+const rangeOperationSchema = z.strictObject({
   ...KEY_OR_RANGE_FIELDS,
   limit: integerSchema(1, LIMITS.listItemsMax).optional().meta({
     description: "The maximum number of keys to return; by default 100.",
@@ -217,7 +220,7 @@ const range = z.strictObject({
   countOnly: fields.countOnly === true,
 }));
 
-const increment = z.strictObject(INCREMENT_FIELDS, MUST_BE_OBJECT_ERROR).transform((
+const incrementOperationSchema = z.strictObject(INCREMENT_FIELDS, MUST_BE_OBJECT_ERROR).transform((
   fields,
   context,
 ): Operation =>
@@ -260,11 +263,13 @@ const ONE_OPERATION_MESSAGE =
   "must have exactly one of the fields get, put, delete, range, increment, txn";
 
 const txnOperationSchema: z.ZodType<Operation> = z.strictObject({
-  get: get.optional().meta({ description: "Reads a key." }),
-  put: put.optional().meta({ description: "Sets the value of a key." }),
-  delete: remove.optional().meta({ description: "Deletes a key, or the keys of a range." }),
-  range: range.optional().meta({ description: "Reads the keys of a range." }),
-  increment: increment.optional().meta({ description: "Adds to a 64-bit integer." }),
+  get: getOperationSchema.optional().meta({ description: "Reads a key." }),
+  put: putOperationSchema.optional().meta({ description: "Sets the value of a key." }),
+  delete: deleteOperationSchema.optional().meta({
+    description: "Deletes a key, or the keys of a range.",
+  }),
+  range: rangeOperationSchema.optional().meta({ description: "Reads the keys of a range." }),
+  increment: incrementOperationSchema.optional().meta({ description: "Adds to a 64-bit integer." }),
   txn: nestedTxnSchema.optional().meta({ description: "Runs a nested transaction." }),
 }, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;

@@ -53,7 +53,8 @@ export type WatchRequest = ReturnType<typeof watch.parse>;
  * @throws {ApiError} `invalid_argument`
  */
 export function watchCall(service: StoreService, request: WatchRequest): ServiceCall<Watch> {
-  const { revision, prevKv = false, only, bookmark: bookmarkMs = BOOKMARK_MS } = request;
+  const { revision, prevKv = false, only, bookmark: bookmarkMs = BOOKMARK_IDLE_MS_DEFAULT } =
+    request;
   const kinds = only === undefined ? ["put", "delete"] as const : [only];
   const range = watchedRange(request);
   const startAt = (first: number): Watch => {
@@ -90,4 +91,4 @@ function watchedRange(request: WatchRequest): KeyRange {
  * The default idle time after which a watch gets a bookmark. It is short enough that no proxy
  * closes the connection.
  */
-const BOOKMARK_MS = 10_000;
+const BOOKMARK_IDLE_MS_DEFAULT = 10_000;

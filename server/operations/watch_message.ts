@@ -28,10 +28,12 @@ export function* eventsMessage(
   for (const event of events) {
     json += json === "" ? "{" : ",{";
     json += event.kind === "put"
-      ? `"type":"put","kv":${yield* finishChunkedText(itemJson(event.record, { keysOnly: false }))}`
+      ? `"type":"put","kv":${yield* chunkedTextToString(
+        itemJson(event.record, { keysOnly: false }),
+      )}`
       : `"type":"delete","key":${keyJson(event.key)}`;
     if (previous !== "none" && event.isBeforeCut !== true) {
-      json += yield* finishChunkedText(prevKvField(event.before));
+      json += yield* chunkedTextToString(prevKvField(event.before));
     }
     json += "}";
     yield EVENT_WORK_UNITS + workUnitsForBytes(keyOfEvent(event).length);
@@ -39,7 +41,7 @@ export function* eventsMessage(
   return `{"type":"events","revision":${revision},"events":[${json}]}`;
 }
 
-function* finishChunkedText(text: ChunkedText): Steps<string> {
+function* chunkedTextToString(text: ChunkedText): Steps<string> {
   const json = typeof text === "string" ? text : yield* text;
   yield workUnitsForBytes(json.length);
   return json;

@@ -97,12 +97,12 @@ export class WebSocketConnections {
   }
 
   /**
-   * Checks each connection's token, at most every `TOKEN_CHECK_MS`. A token can become invalid
-   * without a log entry: it expires, or the node's credential files change.
+   * Checks each connection's token, at most every `TOKEN_CHECK_INTERVAL_MS`. A token can become
+   * invalid without a log entry: it expires, or the node's credential files change.
    */
   #checkTokens(): void {
     const nowMs = this.#service.host.clock.nowMs();
-    if (nowMs - this.#checkedMs < TOKEN_CHECK_MS) return;
+    if (nowMs - this.#checkedMs < TOKEN_CHECK_INTERVAL_MS) return;
     this.#checkedMs = nowMs;
     for (const connection of this.#connections) connection.checkToken(nowMs);
   }
@@ -140,4 +140,4 @@ export class WebSocketConnections {
   }
 }
 
-const TOKEN_CHECK_MS = 500;
+const TOKEN_CHECK_INTERVAL_MS = 500;

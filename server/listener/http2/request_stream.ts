@@ -107,7 +107,7 @@ export class RequestStream extends Http2Stream {
       if (this.isClosed) return;
       const { status } = response;
       const body = typeof response.body === "string"
-        ? bytesOf(response.body)
+        ? encodeUtf8ToScratchIfSmall(response.body)
         : response.body ?? NO_BYTES;
       const isStream = body instanceof ReadableStream;
       if (this.#response === "none") {
@@ -245,7 +245,7 @@ export class RequestStream extends Http2Stream {
  * Encodes a response body as UTF-8. A small one is in a shared buffer, and valid only until the
  * next call.
  */
-function bytesOf(text: string): Uint8Array {
+function encodeUtf8ToScratchIfSmall(text: string): Uint8Array {
   if (3 * text.length > utf8Scratch.length) return Buffer.from(text);
   return utf8Scratch.subarray(0, encoder.encodeInto(text, utf8Scratch).written);
 }

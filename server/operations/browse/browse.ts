@@ -34,7 +34,7 @@ import {
 import type { ReadCall } from "../../service/calls/service_call.ts";
 
 const SCAN_FIELDS = { prefix: RANGE_FIELDS.prefix, revision, limit, ...READ_FIELDS };
-const failures = ["compacted", "future_revision"] as const;
+const SCAN_FAILURES = ["compacted", "future_revision"] as const;
 // A page may end at a key of Deno KV or etcd, which can be longer than `rangeBoundSchema` allows, and need not
 // be UTF-8.
 const pageBoundSchema = z.string(zodErrorOption("must be a string")).transform(unescapeBytes)
@@ -75,7 +75,7 @@ export const folder = storeOperation("folder", {
       description: "Whether each folder has its sizes. The node then reads all their keys.",
     }),
   },
-  failures,
+  failures: SCAN_FAILURES,
   call: ({ delimiter, collapse = false, sizes = false, details = false, ...request }) => {
     const bounds = parsePageBounds(request);
     return scanCall(request, async (scan, scope) => {
@@ -90,7 +90,7 @@ export const folder = storeOperation("folder", {
 /** Finds the largest keys and folders. */
 export const sizes = storeOperation("sizes", {
   fields: { ...SCAN_FIELDS, ...FOLDER_FIELDS },
-  failures,
+  failures: SCAN_FAILURES,
   call: ({ delimiter, collapse = false, ...request }) =>
     scanCall(request, async (scan, scope) => {
       const { total, children } = await readLargestChildren(scan, {
@@ -121,7 +121,7 @@ export const search = storeOperation("search", {
       description: "Whether to ignore the case of Latin, Greek and Cyrillic letters.",
     }),
   },
-  failures,
+  failures: SCAN_FAILURES,
   call: (fields) => {
     const {
       contains,
@@ -145,7 +145,7 @@ export const search = storeOperation("search", {
 /** Lists the latest revisions that changed keys with a prefix. */
 export const changes = storeOperation("changes", {
   fields: SCAN_FIELDS,
-  failures,
+  failures: SCAN_FAILURES,
   call: (request) =>
     scanCall(
       request,
@@ -157,7 +157,7 @@ export const changes = storeOperation("changes", {
 /** Lists the keys with a prefix that differ between two revisions. */
 export const diff = storeOperation("diff", {
   fields: { ...SCAN_FIELDS, from: integerSchema(1).meta({ description: "The earlier revision." }) },
-  failures,
+  failures: SCAN_FAILURES,
   call: (request) =>
     scanCall(request, async (scan, { revision: to, limit }) => {
       const from = readableRevision(scan.view, request.from);

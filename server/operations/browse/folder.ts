@@ -61,7 +61,7 @@ export async function readFolder(scan: Scan, asked: FolderRequest): Promise<Fold
   return { children, count: counts.get(prefix)!, ...neighbours };
 }
 
-type CountRequest = ParentFolder & { readonly prefixes: readonly Key[] };
+type FolderKeyCountRequest = ParentFolder & { readonly prefixes: readonly Key[] };
 
 /**
  * Counts the keys of folders at a past revision, by undoing the later changes in the current
@@ -69,7 +69,7 @@ type CountRequest = ParentFolder & { readonly prefixes: readonly Key[] };
  */
 async function countKeysByUndoingChanges(
   scan: Scan,
-  request: CountRequest,
+  request: FolderKeyCountRequest,
 ): Promise<KeyCountsByPrefix | null> {
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
@@ -88,7 +88,10 @@ async function countKeysByUndoingChanges(
   return counts;
 }
 
-async function countKeysByScanning(scan: Scan, request: CountRequest): Promise<KeyCountsByPrefix> {
+async function countKeysByScanning(
+  scan: Scan,
+  request: FolderKeyCountRequest,
+): Promise<KeyCountsByPrefix> {
   const { prefix, prefixes, revision } = request;
   const counts = new Map(prefixes.map((each) => [each, 0]));
   const add = createKeyCountUpdater(counts, request);

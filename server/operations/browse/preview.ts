@@ -11,7 +11,7 @@ const PREVIEW_LENGTH_MAX = 120;
  * How many bytes of a value a preview looks at: enough for the longest preview, even of four-byte
  * characters.
  */
-const SAMPLE_BYTES = 512;
+const PREVIEW_INPUT_BYTES = 512;
 /**
  * The shortest run of readable characters that a preview of binary data shows. Shorter runs are
  * mostly chance.
@@ -43,7 +43,7 @@ export function previewOf(record: KvRecord, indexIn?: (value: Uint8Array) => num
   if (notation !== "") return toTruncatedLine(notation, { isCut: false });
   const { value, encoding } = record;
   if (indexIn === undefined) {
-    const start = value.subarray(0, (SAMPLE_BYTES + 1) * UNICODE_ESCAPE_BYTES);
+    const start = value.subarray(0, (PREVIEW_INPUT_BYTES + 1) * UNICODE_ESCAPE_BYTES);
     return previewLeadingBytes(withoutNeedlessEscapes({ value: start, encoding }) ?? value, {
       hasMatch: false,
     });
@@ -69,9 +69,9 @@ function previewLeadingBytes(
   value: Uint8Array,
   { hasMatch }: { readonly hasMatch: boolean },
 ): string {
-  let end = Math.min(value.length, SAMPLE_BYTES);
+  let end = Math.min(value.length, PREVIEW_INPUT_BYTES);
   // The sample ends between two characters, if it is text.
-  while (end > SAMPLE_BYTES - 3 && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
+  while (end > PREVIEW_INPUT_BYTES - 3 && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
   const sample = decoder.decode(value.subarray(0, end));
   const isCut = end < value.length;
   if (!UNREADABLE_CHARACTER_PATTERN.test(sample)) return toTruncatedLine(sample, { isCut });
@@ -93,8 +93,10 @@ function denoValuePreview(record: KvRecord): string {
   const { key, value } = record;
   if (value.length > PARSED_VALUE_BYTES_MAX || denoKeyOf(keyText(key)) === null) return "";
   let text = "";
-  for (const chunk of piecesOfValue(record)) if ((text += chunk).length > SAMPLE_BYTES) break;
-  return text.startsWith("Uint8Array") ? "" : text.slice(0, SAMPLE_BYTES);
+  for (const chunk of piecesOfValue(record)) {
+    if ((text += chunk).length > PREVIEW_INPUT_BYTES) break;
+  }
+  return text.startsWith("Uint8Array") ? "" : text.slice(0, PREVIEW_INPUT_BYTES);
 }
 
 function toTruncatedLine(text: string, { isCut }: { readonly isCut: boolean }): string {

@@ -20,7 +20,7 @@ export function withoutNeedlessEscapes(
   let length = 0;
   for (let at = 0; at < value.length;) {
     const point = escapedCodePointAt(value, at);
-    if (point !== NO_ESCAPE) {
+    if (point !== NOT_A_UNICODE_ESCAPE) {
       length = writeCharacter(readable, length, point);
       at += point > 0xffff ? 2 * UNICODE_ESCAPE_BYTES : UNICODE_ESCAPE_BYTES;
       continue;
@@ -39,13 +39,15 @@ function escapedCodePointAt(json: Uint8Array, at: number): number {
   const first = escapedCodeUnitAt(json, at);
   if (first < 0xd800 || first > 0xdfff) return first;
   const second = escapedCodeUnitAt(json, at + UNICODE_ESCAPE_BYTES);
-  if (first > 0xdbff || second < 0xdc00 || second > 0xdfff) return NO_ESCAPE;
+  if (first > 0xdbff || second < 0xdc00 || second > 0xdfff) return NOT_A_UNICODE_ESCAPE;
   return 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
 }
 
 function escapedCodeUnitAt(json: Uint8Array, at: number): number {
   const end = at + UNICODE_ESCAPE_BYTES;
-  if (end > json.length || json[at] !== BACKSLASH || json[at + 1] !== LOWER_U) return NO_ESCAPE;
+  if (end > json.length || json[at] !== BACKSLASH || json[at + 1] !== LOWER_U) {
+    return NOT_A_UNICODE_ESCAPE;
+  }
   let unit = 0;
   for (let digit = at + 2; digit < end; digit++) unit = 16 * unit + HEX_VALUES[json[digit]!]!;
   return unit;
@@ -63,7 +65,7 @@ function writeCharacter(target: Uint8Array, at: number, point: number): number {
   return at;
 }
 
-const NO_ESCAPE = -1;
+const NOT_A_UNICODE_ESCAPE = -1;
 const SLASH = 0x2f;
 const BACKSLASH = 0x5c;
 const LOWER_U = 0x75;

@@ -150,13 +150,15 @@ export function authorizeAndRunCall<Result>(
   pending: PendingCall<Result>,
 ): void {
   const denial = permissionDenialOf(service.guard, call, pending.caller);
-  if (denial === null && call.confirmMs === undefined) return run(service, call, pending);
+  if (denial === null && call.confirmMs === undefined) {
+    return runAuthorizedCall(service, call, pending);
+  }
   const timeoutMs = call.confirmMs ??
     (call.kind === "node" ? PERMISSION_RECHECK_TIMEOUT_MS : call.timeoutMs);
   confirmPermissions(service, { needs: permissionsNeededBy(call), denial, timeoutMs }, {
     caller: pending.caller,
     client: pending.client,
-    resolve: () => run(service, call, pending),
+    resolve: () => runAuthorizedCall(service, call, pending),
     reject: (thrown) => pending.reject(thrown),
   });
 }
@@ -250,7 +252,7 @@ export function permissionsNeededBy(call: ServiceCall<unknown>): readonly Permis
  * when it takes effect: by the store when it applies the command, and here when the read sees the
  * state.
  */
-function run<Result>(
+function runAuthorizedCall<Result>(
   service: StoreService,
   call: ServiceCall<Result>,
   pending: PendingCall<Result>,
@@ -362,7 +364,7 @@ export function repeatRead<Result>(
   caller: Caller,
 ): Promise<CallResult<Result>> {
   return new Promise((resolve, reject) =>
-    run(service, call, {
+    runAuthorizedCall(service, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
       reject,

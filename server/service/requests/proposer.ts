@@ -170,7 +170,7 @@ export class Proposer {
             // The other nodes apply this costly entry only now. Without a delay before the next
             // one, a cheap write would wait behind two such entries.
             else {clock.setTimer(
-                Math.min(clock.nowMs() - startMs, COSTLY_WRITE_DELAY_MS_MAX),
+                Math.min(clock.nowMs() - startMs, PAUSE_AFTER_COSTLY_WRITE_MS_MAX),
                 onEnd,
               );}
           };
@@ -209,4 +209,4 @@ function withEndCallback<Result>(
 }
 
 /** The longest delay before the write queue goes on after one of the costliest writes. */
-const COSTLY_WRITE_DELAY_MS_MAX = 50;
+const PAUSE_AFTER_COSTLY_WRITE_MS_MAX = 50;
