@@ -8,7 +8,7 @@ const RAFTKV_VENDOR_MEDIA_TYPE = "application/vnd.raftkv";
 
 /**
  * Returns the `Accept` media range that names a store by its cluster id and store id, or null if it
- * has neither.
+ * has neither, or neither is a valid token.
  */
 export function encodeStoreMediaRange({ clusterId, storeId }: StoreIdentity): string | null {
   // An id that is not a valid HTTP token is left out.

@@ -21,7 +21,10 @@ export function describeStore(store: StoreIdentity, other: StoreIdentity): strin
 /** What one node reported when a client checked whether the client's store still has a quorum. */
 export interface NodeStoreReport {
   readonly store: StoreIdentity;
-  /** Whether the node's URL has ever served the client's store. */
+  /**
+   * Whether the node's URL has ever served the client's store, or is a configured URL that was in
+   * that store's member list.
+   */
   readonly wasMember: boolean;
   /** Whether the node failed to confirm that its own store has a quorum. */
   readonly lacksQuorum: boolean;

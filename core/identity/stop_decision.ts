@@ -157,7 +157,8 @@ type ExitReason =
 export interface Fence {
   /**
    * What the peer named in `witness` has revealed:
-   * - `other_directory`: the peer has recorded a different data directory for this node.
+   * - `other_directory`: the peer has recorded a different data directory for this node, or lists a
+   *   member that has rejoined under this node's name.
    * - `removed`: this node is empty, and the peer's cluster has removed it.
    * - `restored`: this node is empty, and the peer belongs to a restored or recovered cluster.
    * - `other_cluster`: this node is empty, and the peer has the data of some other cluster.

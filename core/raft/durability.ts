@@ -49,7 +49,7 @@ export class DurabilityTracker {
     this.#corrupt = log.corrupt.map(({ index }) => index);
   }
 
-  /** The durable term. No message may carry a later one. */
+  /** The durable term. Only a pre-vote request or grant may be sent with a later one. */
   get term(): Term {
     return this.#hardState.term;
   }

@@ -5,7 +5,8 @@ import type { LogIndex, LogPosition, Term } from "./ids.ts";
 /**
  * The kind of an entry.
  * - `command`: input for the state machine.
- * - `noop`: the entry that a new leader commits to learn the commit index (§8).
+ * - `noop`: the entry that a new leader commits to learn the commit index (§8). An idle leader also
+ *   appends one if a follower needs a later snapshot.
  * - `configuration`: the members (§6).
  */
 export type EntryKind = "noop" | "command" | "configuration";

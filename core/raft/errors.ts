@@ -104,8 +104,8 @@ export class LogSetBackError extends InvariantViolation {
   override readonly name = "LogSetBackError";
 
   /**
-   * Creates the error from the last index that this node has acknowledged, and the last one in its
-   * log.
+   * Creates the error from the leader's commit index, which this node has acknowledged, and the
+   * last index in its log.
    */
   constructor(detail: { readonly to: LogIndex; readonly last: LogIndex }) {
     super("the commit index stays inside the log", detail);

@@ -116,8 +116,8 @@ export class OutboxBuilder<Token> {
 
 /**
  * Adds a message to those that wait for the disk, and replaces an earlier one of the same type to
- * the same peer. The newest supersedes the others, and repeated requests must not fill the memory
- * while a disk hangs.
+ * the same peer. The newest supersedes the others, unless it acknowledges fewer entries. Repeated
+ * requests must not fill the memory while a disk hangs.
  */
 function holdUntilDurable(waiting: Envelope<RaftMessage>[], envelope: Envelope<RaftMessage>): void {
   const { message, to } = envelope;

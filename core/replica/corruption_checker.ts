@@ -15,7 +15,10 @@ import type { StateMachine } from "./state_machine.ts";
 
 /** The hashes that the members have reported for the state after one log entry. */
 interface MemberHashesAtIndex {
-  /** This replica's hash, or null if it has not applied the entry. */
+  /**
+   * This replica's hash, or null if it has not applied the entry yet, or was already past it when
+   * the first hash for it arrived.
+   */
   own: string | null;
   /** The hashes that other members have sent. */
   readonly heard: Map<NodeId, string>;
@@ -107,7 +110,8 @@ export class StateHashDivergenceChecker {
    *
    * @returns Whether to call it again soon. The other members must receive the hash of this replica
    *   before it stops.
-   * @throws {StateDivergedError} if this replica's state is not that of the majority
+   * @throws {StateDivergedError} if another member's hash differs, and no majority has confirmed
+   *   this replica's in time
    */
   flush(node: RaftNodeView, context: TimeAppliedIndexAndLinks): boolean {
     if (node.role === "leader") this.#maybeAnnounce(node, context);

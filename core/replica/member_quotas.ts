@@ -46,8 +46,8 @@ export class MemberQuotas {
   }
 
   /**
-   * Whether a learner's quota allows its promotion: it has reported a large enough quota, or it is
-   * not asked for reports, as with a release that has no quotas.
+   * Whether a learner's quota allows its promotion: it has reported a quota that the leader knows
+   * to be large enough, or it is not asked for reports, as with a release that has no quotas.
    */
   hasMemory(
     learner: NodeId,

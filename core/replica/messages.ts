@@ -224,7 +224,10 @@ export interface ContentAgreement {
   readonly beganMs: number;
 }
 
-/** The reason why a request failed: a code of `core/api/failures.ts`. */
+/**
+ * The reason why a request failed. Most are codes of `core/api/failures.ts`. The server reports
+ * `lost` and `unknown` as `leadership_lost`, and `snapshot_unloadable` as `internal`.
+ */
 export type RequestFailure =
   | Exclude<ProposalFailure, "not_leader">
   | "timeout"
@@ -351,8 +354,8 @@ export interface ReplicaReady<Result> {
   /** Background tasks to start, in order. */
   readonly tasks: readonly StorageTask[];
   /**
-   * The last applied entry, for the host to pass to `Storage.recordApplied`. Nothing waits for that
-   * write.
+   * A recently applied entry, for the host to pass to `Storage.recordApplied`; null if no record is
+   * due. Nothing waits for that write.
    */
   readonly applied?: LogPosition | null;
   /** Whether the host must call `drain` again soon, without an input, since there is more output. */

@@ -1,4 +1,4 @@
-// The part of the log that a node has in memory. `Durability` tracks which entries are
+// The part of the log that a node has in memory. `DurabilityTracker` tracks which entries are
 // durable.
 
 import { invariant } from "../../assert.ts";
@@ -42,7 +42,10 @@ export class RaftLog {
     return this.#corrupt.includes(index);
   }
 
-  /** Replaces a corrupt entry by its copy from another node; returns whether it was corrupt. */
+  /**
+   * Replaces a corrupt entry by its copy from another node. Returns false unless the log has a
+   * corrupt entry with that index and term.
+   */
   maybeRestore(entry: Entry): boolean {
     if (!this.isCorrupt(entry.index) || this.termAt(entry.index) !== entry.term) return false;
     this.#entries.restore(entry.index - this.#base.index - 1, entry);
@@ -185,7 +188,10 @@ export class RaftLog {
     return low;
   }
 
-  /** Returns the first index from which the entries up to `through` take at most `bytesMax`. */
+  /**
+   * Returns the lowest index such that the entries after it, up to `through`, take at most
+   * `bytesMax`. It is never before the base.
+   */
   firstIndexWithin(bytesMax: number, through: LogIndex): LogIndex {
     let at = through - this.#base.index;
     for (let bytes = 0; at > 0; at--) {

@@ -26,7 +26,7 @@ export interface Configuration {
   readonly votersOutgoing: readonly NodeId[];
   /** Members that receive the log but have no vote. */
   readonly learners: readonly NodeId[];
-  /** Learners that become voters once caught up, in order of their ids (etcd's `LearnersNext`). */
+  /** Learners that become voters once caught up, in order of their ids. */
   readonly candidates: readonly PendingVoter[];
   /**
    * The index of the log entry that holds this configuration, stored here so that a snapshot keeps

@@ -46,7 +46,8 @@ export function appendDueMsOf(state: TimingState, progress: FollowerProgressForT
 
 /**
  * Returns the time at which a follower is due to be told the commit index; infinity if it needs no
- * message. During a stream of writes, the next append carries the index.
+ * message, or while new entries wait for the batch being written. During a stream of writes, the
+ * next append carries the index.
  */
 export function commitNoticeDueMsOf(
   state: TimingState,

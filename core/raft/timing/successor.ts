@@ -68,8 +68,8 @@ export function transferDeadlineMs(state: TimingState): number {
 }
 
 /**
- * Whether the leader is pipelining to a follower, and that one has as many entries as `best` or
- * acknowledges appends at most one round trip later.
+ * Whether the leader is pipelining to a follower, and that one has as many entries as `best` or has
+ * room in its window and acknowledges appends at most one round trip later.
  */
 function keepsUpWithBestFollower(
   progress: FollowerProgressForTiming,
