@@ -31,7 +31,10 @@ export interface Route {
   readonly match?: "case" | undefined;
   /** The character that separates folders in keys; a slash if undefined. */
   readonly delimiter?: typeof EXTRA_FOLDER_DELIMITERS[number] | undefined;
-  /** The cursor for paging forward: the list continues after this item. */
+  /**
+   * The cursor for paging forward: the list continues after this item. On the Changes page, it is
+   * the newest revision to list.
+   */
   readonly after?: string | undefined;
   /** The cursor for paging back: the list ends before this item. */
   readonly before?: string | undefined;

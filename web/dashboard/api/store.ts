@@ -104,7 +104,8 @@ export async function readEntry(
 /**
  * Commits all writes, or none.
  *
- * @param options `conflict` is the reason to give if a key does not have its expected revision.
+ * @param options `conflict` is the reason to give if a key does not have its expected revision. If
+ *   the only write creates a key, the reason is "This key exists" instead.
  * @throws {Error} if a key does not have its expected revision, or the request fails
  */
 export async function commit(

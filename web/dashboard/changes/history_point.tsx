@@ -25,7 +25,10 @@ export function HistoryPointField({ label, name, revision, offersNow }: {
   readonly label: string;
   readonly name: string;
   readonly revision?: number | undefined;
-  /** Whether "now" is a choice, and the default. It has no input field, so it counts as empty. */
+  /**
+   * Whether "now" is a choice, and the default without a `revision`. It has no input field, so it
+   * counts as empty.
+   */
   readonly offersNow?: boolean;
 }): JSX.Element {
   const nowMs = useSession().node.timeMs;

@@ -15,6 +15,7 @@ import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
  */
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
+/** The hunks share `SHOWN_LENGTH_MAX` characters, but none is cut to fewer than this. */
 const HUNK_TRUNCATION_LENGTH_MIN = 2_000;
 const HTML_TAG_AND_SIGN_BY_CHANGE = {
   added: ["ins", "+"],

@@ -8,7 +8,10 @@ import { tryKeyOfText } from "./names.ts";
 export function KeyField({ label, text, folder, onInput }: {
   readonly label: string;
   readonly text: string;
-  /** The open folder. It determines the database of a key that is typed in Deno KV notation. */
+  /**
+   * The open folder, or the key that is copied or renamed. It determines the database of a key that
+   * is typed in Deno KV notation.
+   */
   readonly folder: string;
   readonly onInput: (text: string) => void;
 }): JSX.Element {

@@ -20,7 +20,8 @@ export interface Frame {
   /** The first invariant that the run has broken so far. */
   readonly violation: string | null;
   /**
-   * Describes the first failure so far that a client or operator would notice, such as a lost write.
+   * Describes the first failure so far that a client or operator would notice, such as a lost
+   * write. Always null in the replay of a simulator seed.
    */
   readonly harm: string | null;
   /** The simulator's hash of all events so far. */
@@ -99,7 +100,7 @@ export interface ClientRequest {
   readonly node: string;
   /** A write with the outcome `unknown` may still take effect. */
   readonly outcome: "waiting" | "ok" | "failed" | "unknown";
-  /** The value written or read. */
+  /** The value written or read; 0 for a read that has not succeeded. */
   readonly value: number;
   /** Log index of the entry that wrote the value, once the outcome is `ok`. */
   readonly index: number;

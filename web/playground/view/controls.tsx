@@ -9,7 +9,10 @@ import type { Action } from "../run/scenario.ts";
 /** The label of a button, and its action if that is possible now. */
 export type LabeledAction = readonly [label: string, action: Action | false | undefined];
 
-/** A button that performs an action. Without an action it is `aria-disabled`, so it keeps the focus. */
+/**
+ * A button that performs an action. Without an action it is `aria-disabled`, so it keeps the focus.
+ * It is not shown where the user cannot act at all.
+ */
 export function ActionButton({ player, action, label, isPrimary }: {
   readonly player: Player;
   readonly action: LabeledAction[1];
