@@ -182,22 +182,22 @@ export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityD
     case "survey":
       return decideEmptyNodeStart(facts);
     case "listed_member_response":
-      return checkListedMemberResponse(facts);
+      return decideOnListedMemberResponse(facts);
     case "member_cannot_start":
-      return checkMemberThatCannotStart(facts);
+      return decideOnMemberThatCannotStart(facts);
     case "handshake":
-      return checkHandshakeMemberList(facts);
+      return decideOnHandshakeMemberList(facts);
     case "discovery":
       return continueDecision(
         mayHaveLostDataDirectory(facts.own, facts.members) ? "needs_confirmation" : "no_proof",
       );
     case "conflicting_membership":
-      return checkConflictingMembership(facts);
+      return decideOnConflictingMembership(facts);
     case "member_list":
     case "member_list_at_start":
-      return checkStillMember(facts);
+      return decideWhetherStillMember(facts);
     case "listed_cluster":
-      return checkClusterSetting(facts);
+      return decideOnClusterSetting(facts);
     case "own_url":
       // Two processes on copies of one directory could vote twice in a term.
       return isFromSelf(facts.answer, facts.own)
@@ -313,7 +313,7 @@ function isFromEmptyNodesCluster(node: EmptyNode, answer: RosterAnswer): boolean
     answer.members.some(({ url }) => url === node.url);
 }
 
-function checkListedMemberResponse(
+function decideOnListedMemberResponse(
   { own, member, answer }: ObservationOfKind<"listed_member_response">,
 ): ContinueDecision | FencedByPeer {
   if (recordsIncarnationOf(own, member)) return continueDecision("no_proof");
@@ -333,7 +333,7 @@ function checkListedMemberResponse(
   return fenceDecision(hasSuccessor ? "other_directory" : "removed", member);
 }
 
-function checkMemberThatCannotStart(
+function decideOnMemberThatCannotStart(
   { own, member, clusterId }: ObservationOfKind<"member_cannot_start">,
 ): IdentityDecision {
   const wouldHideData = !recordsIncarnationOf(own, member) &&
@@ -352,7 +352,7 @@ function recordsIncarnationOf(own: Roster, member: NodeId): boolean {
 // Members that lost their data may have bootstrapped a second store despite those checks. They stop
 // when a member of the original store returns.
 
-function checkHandshakeMemberList(
+function decideOnHandshakeMemberList(
   { own, peer }: ObservationOfKind<"handshake">,
 ): ContinueDecision | FencedByPeer {
   const isOnPurpose = isIndexOfRestoredStore(own.index);
@@ -380,7 +380,7 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
  * A sole voter stops in favour of its former peers if they have a quorum. That quorum does not show
  * which store came first, so the decision describes both.
  */
-function checkConflictingMembership(
+function decideOnConflictingMembership(
   { own, witness, list }: ObservationOfKind<"conflicting_membership">,
 ): IdentityDecision {
   if (haveDifferentClusterIds(own, list)) return continueDecision("other_store");
@@ -445,7 +445,7 @@ export interface QuorumConfirmedMemberList
   readonly committed: boolean;
 }
 
-function checkStillMember(
+function decideWhetherStillMember(
   { kind, own, list }: ObservationOfKind<"member_list" | "member_list_at_start">,
 ): IdentityDecision {
   const relation = compareWithOwnStore(list, own);
@@ -521,7 +521,7 @@ export interface NodeWithClusterSetting extends Roster {
   readonly listed: Pick<Roster, "clusterId" | "members">;
 }
 
-function checkClusterSetting(
+function decideOnClusterSetting(
   { own, surveys }: ObservationOfKind<"listed_cluster">,
 ): IdentityDecision {
   const { nodeId, members, listed } = own;

@@ -15,7 +15,7 @@ export function healingChange(
   configuration: Configuration,
   successor: Member,
 ): MembershipChange {
-  const move = urlSwapIfHealerMoved(configuration, successor);
+  const move = movesForUnrecordedUrlChange(configuration, successor);
   const members = configuration.members.map((member) =>
     move.find(({ id }) => id === member.id) ?? member
   );
@@ -48,7 +48,7 @@ export function memberReplacementChange(
  * member's URL, and lost its directory before the log recorded that. The other member may still
  * have its data and must not be replaced, so the two exchange URLs.
  */
-function urlSwapIfHealerMoved(
+function movesForUnrecordedUrlChange(
   { members, candidates }: Configuration,
   successor: Member,
 ): readonly Member[] {

@@ -95,7 +95,9 @@ export class MemberReports {
     if (message.type === "report_request") return this.#respond(from, message.requestId, now);
     const known = this.#latest.get(from);
     if (message.type !== "report_response") {
-      if (known !== undefined) this.#latest.set(from, { ...known, ...extraReportFieldOf(message) });
+      if (known !== undefined) {
+        this.#latest.set(from, { ...known, ...receivedReportFieldOf(message) });
+      }
       return;
     }
     const sent = this.#peers.get(from);
@@ -162,7 +164,7 @@ export class MemberReports {
   }
 }
 
-function extraReportFieldOf(
+function receivedReportFieldOf(
   report: BackupReport | HostReport | MachineReport,
 ): Partial<ReceivedReport> {
   switch (report.type) {

@@ -7,7 +7,7 @@ import type { Random } from "../random.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
-type LeaderHeartbeatView = Pick<RaftNode<unknown>, "heartbeatDueMs">;
+type RaftNodeView = Pick<RaftNode<unknown>, "heartbeatDueMs">;
 
 /**
  * Calls the state machine's `maintenance` on the leader, and proposes the commands that it returns.
@@ -15,7 +15,7 @@ type LeaderHeartbeatView = Pick<RaftNode<unknown>, "heartbeatDueMs">;
  */
 export class MaintenanceCommandProposer {
   readonly #machine: StateMachine<unknown>;
-  readonly #node: LeaderHeartbeatView;
+  readonly #node: RaftNodeView;
   readonly #random: Random;
   #dueMs = -Infinity;
   /**
@@ -27,7 +27,7 @@ export class MaintenanceCommandProposer {
   /** Nothing is ever due if the state machine has no `maintenance`. */
   constructor(
     machine: StateMachine<unknown>,
-    { node, random }: { readonly node: LeaderHeartbeatView; readonly random: Random },
+    { node, random }: { readonly node: RaftNodeView; readonly random: Random },
   ) {
     this.#random = random;
     this.#machine = machine;

@@ -12,7 +12,7 @@ import type { SnapshotPolicy } from "./snapshot_policy.ts";
 import type { StateMachine } from "./state_machine.ts";
 import { verifiedSlices } from "./verified_snapshot.ts";
 
-interface SnapshotRequest {
+interface PendingOperatorRequest {
   /** The last entry that the snapshot must contain. */
   readonly index: LogIndex;
   readonly deadlineMs: number;
@@ -30,7 +30,7 @@ export class SnapshotCoordinator {
   readonly #machine: StateMachine<unknown>;
   readonly #policy: SnapshotPolicy;
   readonly #output: ReplicaOutput<unknown>;
-  readonly #requests = new Map<RequestId, SnapshotRequest>();
+  readonly #requests = new Map<RequestId, PendingOperatorRequest>();
   #newest: SnapshotMeta | null;
   /** A captured state whose last entry is not on this disk yet. */
   #captured: StateSnapshot | null = null;
@@ -75,7 +75,7 @@ export class SnapshotCoordinator {
    * Adds an operator's request. It completes once a stored snapshot includes the entry at
    * `request.index`; a snapshot in progress that ends before that entry does not count.
    */
-  add(requestId: RequestId, request: SnapshotRequest): void {
+  add(requestId: RequestId, request: PendingOperatorRequest): void {
     if (this.#requests.size >= PENDING_SNAPSHOT_REQUESTS_MAX) {
       return this.#fail(requestId, "overloaded");
     }

@@ -118,7 +118,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     appendConfiguration(state, role, { configuration: withIds });
     return;
   }
-  if (role.isIndexDisputed || configurationLacksIndex(state)) {
+  if (role.isIndexDisputed || mustAddIndexToConfiguration(state)) {
     // Append the same configuration again, so that all members agree on its index.
     appendConfiguration(state, role, { configuration });
     return;
@@ -137,7 +137,7 @@ function appendConfiguration<Token>(
     readonly proposal?: ProposalId | undefined;
   },
 ): LogPosition {
-  const isIndexed = state.configuration.index !== undefined || configurationLacksIndex(state);
+  const isIndexed = state.configuration.index !== undefined || mustAddIndexToConfiguration(state);
   const payload = encodeConfiguration(
     isIndexed ? { ...configuration, index: indexAfter(state.log.lastIndex) } : configuration,
   );
@@ -151,7 +151,7 @@ function appendConfiguration<Token>(
  * Whether the latest configuration lacks its `index` field, although every member can read that
  * field by now.
  */
-function configurationLacksIndex(state: NodeState<unknown>): boolean {
+function mustAddIndexToConfiguration(state: NodeState<unknown>): boolean {
   return state.configuration.index === undefined && state.indexesConfigurations?.() === true;
 }
 

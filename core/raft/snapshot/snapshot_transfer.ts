@@ -116,7 +116,7 @@ export function onSnapshotRequest<Token>(
 ): void {
   onLeaderContact(state, from);
   const { meta } = request.chunk;
-  checkHistory(state, from, meta);
+  checkSnapshotAgreesWithCommitted(state, from, meta);
   if (meta.last.index <= state.commitIndex) {
     sendSnapshotResponse(state, from, {
       last: meta.last,
@@ -146,7 +146,11 @@ export function onSnapshotRequest<Token>(
  *
  * @throws {SnapshotConflictError} if it contradicts them
  */
-function checkHistory(state: NodeState<unknown>, from: NodeId, meta: SnapshotMeta): void {
+function checkSnapshotAgreesWithCommitted(
+  state: NodeState<unknown>,
+  from: NodeId,
+  meta: SnapshotMeta,
+): void {
   const committed = commitWithTermHistoryAt(state, state.commitIndex);
   if (committed === null || compareHistories(committed, meta) !== "other") return;
   throw new SnapshotConflictError(committed.last, { sender: from, last: meta.last });
@@ -167,7 +171,7 @@ export function onChunkStaged(
     return;
   }
   // The chunks of a repair arrive without a snapshot request.
-  checkHistory(state, from, meta);
+  checkSnapshotAgreesWithCommitted(state, from, meta);
   // During a repair, a snapshot from another follower may end in a later term. Its entries are
   // committed, but a leader of an earlier term may have different ones at those indexes. Entering the
   // later term keeps such a leader from counting this node.

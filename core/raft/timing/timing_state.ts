@@ -13,7 +13,7 @@ import type { Progress } from "../progress.ts";
 import type { LeaderState, NodeState } from "../state.ts";
 
 /** The fields of a node that timing may change. */
-type Timers = Pick<
+type WritableNodeFields = Pick<
   NodeState<unknown>,
   "electionDeadlineMs" | "votesDueMs" | "detector" | "campaigns" | "isDeposed"
 >;
@@ -37,7 +37,7 @@ type ReadOnlyNodeFields = Pick<
 >;
 
 /** A node as timing sees it. Every {@linkcode NodeState} has this type. */
-export interface TimingState extends Timers, Readonly<ReadOnlyNodeFields> {
+export interface TimingState extends WritableNodeFields, Readonly<ReadOnlyNodeFields> {
   readonly role: LeaderStateForTiming | {
     readonly kind: "follower" | "pre_candidate" | "candidate";
   };

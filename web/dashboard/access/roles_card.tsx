@@ -14,7 +14,7 @@ import { CheckboxGroup, checkedOptionsOf, type FormFields } from "../ui/form.tsx
 import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
 
 /** The built-in role. It has all rights, and cannot be changed. */
-const ROOT = "root";
+const ROOT_ROLE_NAME = "root";
 const BLANK_NEW_ROLE: RoleJson = { name: "", read: [], write: [], rights: [] };
 
 /** Lists the roles. */
@@ -39,7 +39,7 @@ export function RolesCard(
         </thead>
         <tbody>
           {roles.map((role) => (
-            <Row
+            <RoleRow
               key={role.name}
               role={role}
               onEdit={() => setToEdit(role)}
@@ -63,7 +63,7 @@ export function RolesCard(
   );
 }
 
-function Row({ role: { name, read, write, rights }, onEdit, onDelete }: {
+function RoleRow({ role: { name, read, write, rights }, onEdit, onDelete }: {
   readonly role: RoleJson;
   readonly onEdit: () => void;
   readonly onDelete: () => void;
@@ -76,12 +76,12 @@ function Row({ role: { name, read, write, rights }, onEdit, onDelete }: {
       ));
   return (
     <tr>
-      <th scope="row">{name}{name === ROOT && <small>built in</small>}</th>
+      <th scope="row">{name}{name === ROOT_ROLE_NAME && <small>built in</small>}</th>
       <td data-title="Reads">{cell(read)}</td>
       <td data-title="Writes">{cell(write)}</td>
       <td data-title="Rights">{rights.join(", ") || "–"}</td>
       <td>
-        {name !== ROOT && (
+        {name !== ROOT_ROLE_NAME && (
           <div class="row end">
             <button type="button" aria-label={`Edit ${name}`} onClick={onEdit}>Edit</button>
             <button type="button" aria-label={`Delete ${name}`} onClick={onDelete}>Delete</button>
@@ -98,7 +98,7 @@ function RoleEditor({ role, roles, onClose }: {
   readonly onClose: () => void;
 }): JSX.Element {
   const { permissions } = useSession().node;
-  const rights = roles.find(({ name }) => name === ROOT)?.rights ?? permissions.rights;
+  const rights = roles.find(({ name }) => name === ROOT_ROLE_NAME)?.rights ?? permissions.rights;
 
   async function save(_: string, fields: FormFields): Promise<undefined> {
     const { name = role.name, namespace = "", read = "", write = "" } = fields;

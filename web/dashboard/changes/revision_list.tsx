@@ -12,13 +12,13 @@ import { Time } from "../ui/time.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { ChangeLabel } from "./change_row.tsx";
 
-const limit = 50;
+const REVISIONS_PER_PAGE = 50;
 
 /** Lists the revisions that changed a key under the prefix in the URL. */
 export function PrefixHistory(): JSX.Element {
   const { prefix, after } = useSession().route;
   const revision = Number(after) || undefined;
-  const load = () => readStale("changes", { prefix, revision, limit });
+  const load = () => readStale("changes", { prefix, revision, limit: REVISIONS_PER_PAGE });
   return <RevisionList query={useStoreQuery(load, { key: [prefix], revision })} />;
 }
 
@@ -32,7 +32,11 @@ export function KeyHistory({ name: key }: { readonly name: string }): JSX.Elemen
     key: [key],
   });
   const load = async () => {
-    const { versions, ...page } = await readStale("history", { key, revision, limit });
+    const { versions, ...page } = await readStale("history", {
+      key,
+      revision,
+      limit: REVISIONS_PER_PAGE,
+    });
     const revisions = versions.map(({ kv, ...dated }) => {
       // `ChangeLabel` only checks whether `before` and `after` are 0, so `before` need not be exact.
       const change = { key, before: kv?.version === 1 ? 0 : 1, after: kv?.modRevision ?? 0 };

@@ -48,7 +48,9 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
     setPlanned({ to, plan: await planRollback(send, { prefix, to, until, ...options }) });
   }
 
-  if (planned !== null) return <Plan prefix={prefix} {...planned} onClose={onClose} />;
+  if (planned !== null) {
+    return <RollbackPlanDialog prefix={prefix} {...planned} onClose={onClose} />;
+  }
   return (
     <Dialog
       title={`Roll back ${nameOfPrefix(prefix) || "all keys"}`}
@@ -74,7 +76,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
   );
 }
 
-function Plan(
+function RollbackPlanDialog(
   { prefix, to, plan, onClose }: RollbackProps & {
     readonly to: number;
     readonly plan: RollbackPlan;

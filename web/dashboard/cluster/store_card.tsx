@@ -29,8 +29,8 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
   return (
     <Card id="store" title="Store">
       <dl>
-        {memory && <Memory {...memory} />}
-        {host?.disk && <Disk {...host.disk} level={ofDisk?.level} />}
+        {memory && <MemoryGauge {...memory} />}
+        {host?.disk && <DiskGauge {...host.disk} level={ofDisk?.level} />}
         {keys && "count" in keys && (
           <LabeledValue name="Keys">{formatInteger(keys.count)}</LabeledValue>
         )}
@@ -53,7 +53,7 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
 }
 
 /** The severity of the health finding about a displayed value; undefined if there is no finding. */
-interface WithSeverity {
+interface SeverityProps {
   readonly level: Finding["level"] | undefined;
 }
 
@@ -61,7 +61,7 @@ interface WithSeverity {
  * Shows memory use against the quota. The gauge leaves out the history, because compaction can free
  * it and the quota limits only what it cannot.
  */
-function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
+function MemoryGauge({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
   const liveBytes = usedBytes - historyBytes;
   return (
     <LabeledValue name="Memory" note={`plus ${formatByteSize(historyBytes)} of history`}>
@@ -75,8 +75,8 @@ function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX
   );
 }
 
-function Disk(
-  { usedBytes, freeBytes, level }: NonNullable<HostJson["disk"]> & WithSeverity,
+function DiskGauge(
+  { usedBytes, freeBytes, level }: NonNullable<HostJson["disk"]> & SeverityProps,
 ): JSX.Element {
   const part = freeBytes === undefined ? undefined : usedBytes / (usedBytes + freeBytes);
   return (
@@ -90,7 +90,7 @@ function Disk(
  * Shows a value with a bar for the fraction `part` of its limit. A `level` adds "Nearly full" or
  * "Full".
  */
-function Gauge({ level, part, children }: WithSeverity & {
+function Gauge({ level, part, children }: SeverityProps & {
   readonly part: number | undefined;
   readonly children: ComponentChildren;
 }): JSX.Element {
@@ -112,7 +112,7 @@ function Gauge({ level, part, children }: WithSeverity & {
 }
 
 function SeverityLabel(
-  { level, children }: WithSeverity & { readonly children: ComponentChildren },
+  { level, children }: SeverityProps & { readonly children: ComponentChildren },
 ): JSX.Element | null {
   const tone = cssClassOfSeverity(level);
   if (tone === "") return null;
@@ -124,12 +124,12 @@ function SeverityLabel(
   );
 }
 
-function cssClassOfSeverity(level: WithSeverity["level"]): "" | "warning" | "bad" {
+function cssClassOfSeverity(level: SeverityProps["level"]): "" | "warning" | "bad" {
   return level === "critical" ? "bad" : level ?? "";
 }
 
 function LastBackup(
-  { backups, level }: WithSeverity & { readonly backups: ClusterStatusAnswer["backups"] },
+  { backups, level }: SeverityProps & { readonly backups: ClusterStatusAnswer["backups"] },
 ): JSX.Element {
   const { last, intervalMs = 0, failures = [] } = backups ?? {};
   const note = backups === undefined ? "set RAFTKV_BACKUP_DIR" : [

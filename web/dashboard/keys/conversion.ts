@@ -39,12 +39,12 @@ export function convertDraftToForm({ draft, stored }: DraftSource, form: ValueFo
 function draftOfValueInForm(value: Value, form: ValueForm): Draft | null {
   const { bytes } = value;
   if (form === "bytes") return draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY);
-  if (form === "deno") return draftIfInForm(draftOf(value, DUMMY_DENO_KEY), form);
+  if (form === "deno") return draftOrNullIfOtherForm(draftOf(value, DUMMY_DENO_KEY), form);
   const text = decodeUtf8KeepingBom(bytes);
   const isUtf8 = new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]);
   if (!isUtf8) return null;
   if (form === "text") {
-    return draftIfInForm(draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY), form);
+    return draftOrNullIfOtherForm(draftOf({ bytes, encoding: form }, DUMMY_PLAIN_KEY), form);
   }
   const isDocument = tryParseDraft({ text, form })?.encoding === "json";
   if (!isDocument) return { text: printableJson(text), form };
@@ -55,7 +55,7 @@ function draftOfValueInForm(value: Value, form: ValueForm): Draft | null {
     : { ...asText, form };
 }
 
-function draftIfInForm(draft: Draft, form: ValueForm): Draft | null {
+function draftOrNullIfOtherForm(draft: Draft, form: ValueForm): Draft | null {
   return draft.form === form ? draft : null;
 }
 

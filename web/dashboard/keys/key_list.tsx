@@ -14,7 +14,7 @@ import { KeyTable } from "./key_table.tsx";
 /**
  * Limits the load of refreshing folder sizes: the node scans about this many keys per second at most.
  */
-const SCANNED_KEYS_PER_TICK = 20_000;
+const SCANNED_KEYS_PER_POLL_MAX = 20_000;
 
 /**
  * Lists the open folder by name. The sizes of its subfolders are loaded separately, since that is
@@ -141,7 +141,7 @@ function useThrottledScanQuery<T>(
 ): Query<T> {
   const { route, node: { revision }, tick, lastCommit } = useSession();
   const seen = useRef({ revision, tick, lastCommit });
-  const isDue = tick - seen.current.tick >= Math.floor(keys / SCANNED_KEYS_PER_TICK) ||
+  const isDue = tick - seen.current.tick >= Math.floor(keys / SCANNED_KEYS_PER_POLL_MAX) ||
     lastCommit !== seen.current.lastCommit;
   if (isDue && revision !== seen.current.revision) seen.current = { revision, tick, lastCommit };
   return useQuery(load, { key, version: route.revision ?? seen.current.revision });

@@ -10,7 +10,7 @@ import { Icon } from "../ui/icon.tsx";
 import { timeText } from "../ui/time.tsx";
 import { displayNameInFolder } from "./names.ts";
 
-type Entry = FolderJson | FolderAnswer["items"][number];
+type KeyOrFolder = FolderJson | FolderAnswer["items"][number];
 
 /** The folders and keys that a `KeyTable` lists. */
 export interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "earliestMs"> {
@@ -23,7 +23,7 @@ export interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "ea
 /** Lists folders and then keys, or both together by descending memory use if `totalBytes` is set. */
 export function KeyTable(props: TableProps): JSX.Element | null {
   const { folders, items, totalBytes } = props;
-  const entries: Entry[] = [...folders, ...items];
+  const entries: KeyOrFolder[] = [...folders, ...items];
   if (entries.length === 0) return null;
   if (totalBytes !== undefined) entries.sort((a, b) => b.memoryBytes! - a.memoryBytes!);
   const { prefix, after, before } = useSession().route;
@@ -40,14 +40,22 @@ export function KeyTable(props: TableProps): JSX.Element | null {
           </tr>
         </thead>
         <tbody>
-          {entries.map((entry) => <Row key={nameOf(entry)} entry={entry} table={props} />)}
+          {entries.map((entry) => (
+            <KeyOrFolderRow
+              key={nameOf(entry)}
+              entry={entry}
+              table={props}
+            />
+          ))}
         </tbody>
       </table>
     </div>
   );
 }
 
-function Row({ entry, table }: { readonly entry: Entry; readonly table: TableProps }): JSX.Element {
+function KeyOrFolderRow(
+  { entry, table }: { readonly entry: KeyOrFolder; readonly table: TableProps },
+): JSX.Element {
   const { route } = useSession();
   const { prefix: parent = "", revision, sort, delimiter } = route;
   const { totalBytes, earliestMs } = table;
@@ -113,6 +121,6 @@ function Age(
   return <span title={title}>over {formatDuration(nowMs - earliestMs)} ago</span>;
 }
 
-function nameOf(entry: Entry): string {
+function nameOf(entry: KeyOrFolder): string {
   return "key" in entry ? entry.key : entry.prefix;
 }

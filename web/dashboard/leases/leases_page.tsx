@@ -48,7 +48,7 @@ function LeasesCard(): JSX.Element {
                       <th>Time left</th>
                     </tr>
                   </thead>
-                  <tbody>{leases.map((id) => <Row key={id} id={id} />)}</tbody>
+                  <tbody>{leases.map((id) => <LeaseRow key={id} id={id} />)}</tbody>
                 </table>
               )}
             <Pager next={more ? leases.at(-1)! : null} />
@@ -59,7 +59,7 @@ function LeasesCard(): JSX.Element {
   );
 }
 
-function Row({ id }: { readonly id: string }): JSX.Element {
+function LeaseRow({ id }: { readonly id: string }): JSX.Element {
   const lease = useLease(id);
   const [first, ...others] = lease?.keys ?? [];
   return (

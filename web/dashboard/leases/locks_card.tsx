@@ -45,7 +45,7 @@ export function LocksCard(): JSX.Element {
                 </thead>
                 <tbody>
                   {queues.slice(0, ROWS_MAX).map((queue) => (
-                    <Row key={queue.holder.key} {...queue} />
+                    <LockOrElectionRow key={queue.holder.key} {...queue} />
                   ))}
                 </tbody>
               </table>
@@ -61,7 +61,7 @@ export function LocksCard(): JSX.Element {
   );
 }
 
-function Row({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
+function LockOrElectionRow({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
   const { key, lease, createRevision, modRevision } = holder;
   const { value: entry } = useQuery(() => readEntry(key), { key: [key], version: modRevision });
   const value = entry

@@ -78,7 +78,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
             )}
             <ul class="messages">
               {messages.map((message) => (
-                <Message
+                <FailedMessageItem
                   key={message.id}
                   message={message}
                   mayChange={mayChange}
@@ -114,7 +114,7 @@ function PageLinks(
   );
 }
 
-function Message({ message, mayChange, onRetry, onDiscard }: {
+function FailedMessageItem({ message, mayChange, onRetry, onDiscard }: {
   readonly message: QueueMessage;
   readonly mayChange: boolean;
   readonly onRetry: () => void;

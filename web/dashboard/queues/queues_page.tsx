@@ -52,7 +52,7 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
               </thead>
               <tbody>
                 {queues.map((queue) => (
-                  <Row key={queue.database} queue={queue} isOpen={queue === open} />
+                  <QueueRow key={queue.database} queue={queue} isOpen={queue === open} />
                 ))}
               </tbody>
             </table>
@@ -66,7 +66,7 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
 
 const COLUMN_TITLES = ["Ready", "Longest wait", "Running", "Delayed", "Failed"];
 
-function Row(
+function QueueRow(
   { queue, isOpen }: { readonly queue: QueueState; readonly isOpen: boolean },
 ): JSX.Element {
   const { timeMs } = useSession().node;

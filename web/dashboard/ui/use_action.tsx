@@ -23,7 +23,7 @@ export interface ActionRunner {
   readonly outcome: JSX.Element;
 }
 
-interface Failure {
+interface FailedAttempt {
   readonly message: string;
   readonly isOutcomeUnknown: boolean;
   readonly repeat: () => void;
@@ -42,7 +42,7 @@ function isWorthRepeating({ code, retryable, outcome }: KvError): boolean {
 export function useAction(onDone: () => void = () => {}): ActionRunner {
   const { onChanged } = useSession();
   const [isRunning, setRunning] = useState(false);
-  const [failure, setFailure] = useState<Failure | null>(null);
+  const [failure, setFailure] = useState<FailedAttempt | null>(null);
   const [mayRepeat, setMayRepeat] = useState(true);
 
   async function attempt(

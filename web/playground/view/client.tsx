@@ -22,7 +22,7 @@ export function Client({ point, request, pointOf }: {
         <text class="state" y={-36}>{request && requestCaptions(request).state}</text>
       </g>
       {request && (
-        <Arrow
+        <RequestArrow
           way={request.outcome === "ok"
             ? [pointOf(request.node), point]
             : [point, pointOf(request.node)]}
@@ -33,7 +33,7 @@ export function Client({ point, request, pointOf }: {
   );
 }
 
-function Arrow(
+function RequestArrow(
   { way, label }: { readonly way: readonly [Point, Point]; readonly label: string },
 ): VNode {
   const at = (share: number) => pointAlong(way, share, { aside: 0 });

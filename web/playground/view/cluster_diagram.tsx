@@ -28,7 +28,7 @@ import { termClass } from "./term_class.ts";
 type LineSegment = readonly [Point, Point];
 type LinkState = ReturnType<typeof linkStateOf>;
 
-interface Props {
+interface ClusterDiagramProps {
   readonly player: Player;
   readonly shown: VisibleParts;
   /**
@@ -45,7 +45,7 @@ interface Props {
  * halfway.
  */
 export function ClusterDiagram(
-  { player, shown, start, hasMotion, selected, onSelect }: Props,
+  { player, shown, start, hasMotion, selected, onSelect }: ClusterDiagramProps,
 ): VNode {
   usePlayerEvent(player, "tick");
   const { frame } = player;
@@ -68,7 +68,7 @@ export function ClusterDiagram(
     <svg id="ring" viewBox={viewBox} role="group" aria-label="Nodes">
       {ids.flatMap((from) =>
         ids.filter((to) => to !== from).map((to) => (
-          <Link
+          <NetworkLink
             key={`${from} ${to}`}
             way={wayOf(from, to)}
             state={linkStateOf(frame, [from, to])}
@@ -115,7 +115,7 @@ export function ClusterDiagram(
  * Draws one direction of a network link: as half of a shared line if both directions have the same
  * state, and otherwise as a separate arrow.
  */
-function Link(
+function NetworkLink(
   { way, state, back }: {
     readonly way: LineSegment;
     readonly state: LinkState;

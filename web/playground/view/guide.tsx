@@ -18,7 +18,7 @@ const RUN_KIND_LABELS = {
   seed: "Simulator",
 };
 
-interface Props {
+interface GuideProps {
   readonly session: Session;
   readonly hasMotion: boolean;
   /** Whether the reader has asked for all controls in a lesson. */
@@ -27,7 +27,7 @@ interface Props {
 }
 
 /** Shows the text of the scenario for the current frame. */
-export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode {
+export function Guide({ session, hasMotion, showsAll, onShowAll }: GuideProps): VNode {
   const { kind, fields, story, player, hasDiverged } = session;
   const isScripted = story.steps.length > 0 && player.recording.moves.length === 0;
   const isTelling = isScripted && player.index < player.recording.stepEnds.at(-1)!;
@@ -97,7 +97,9 @@ function SafetyStatus(
   );
 }
 
-function SuggestedNextRunLink({ session: { kind, fields } }: Pick<Props, "session">): VNode | null {
+function SuggestedNextRunLink(
+  { session: { kind, fields } }: Pick<GuideProps, "session">,
+): VNode | null {
   const name = fields.get(kind) ?? "";
   if (kind === "bug") {
     return fields.has("fixed")

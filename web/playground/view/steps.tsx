@@ -10,7 +10,7 @@ import { useArrowKeys } from "./hooks.ts";
 import { RuleLink } from "./rule.tsx";
 
 /** Selects Start, Next, Skip ahead or the link to the next lesson. */
-const FORWARD_BUTTON = ".primary, .skip";
+const FORWARD_SELECTOR = ".primary, .skip";
 
 /**
  * Shows the current step of a scenario and its buttons, as long as the user has not acted on the
@@ -38,7 +38,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
   // the focus as a whole, so that one Enter too many does not choose an answer.
   useLayoutEffect(() => {
     if (!hasInteracted.current || document.activeElement !== document.body) return;
-    (find(".question") ?? find(FORWARD_BUTTON) ?? find("#step"))!.focus({ preventScroll: true });
+    (find(".question") ?? find(FORWARD_SELECTOR) ?? find("#step"))!.focus({ preventScroll: true });
   }, [at, isBetween]);
   const proceed = () => {
     if (hasMotion && isBetween) player.play();
@@ -53,13 +53,13 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
     hasInteracted.current = true;
     if (direction < 0) goBack();
     else if (question) find(".question button")!.focus();
-    else find(FORWARD_BUTTON)?.click();
+    else find(FORWARD_SELECTOR)?.click();
   });
   const request = player.frame.requests.at(-1);
   return (
     <div class="steps" ref={root} onClickCapture={() => hasInteracted.current = true}>
       <div id="step" tabIndex={-1} aria-live="polite">
-        {step?.question && <Answer question={step.question} guess={guesses[at]} />}
+        {step?.question && <QuizAnswer question={step.question} guess={guesses[at]} />}
         <p>{step?.text ?? intro} {step?.rule && <RuleLink id={step.rule} isLong />}</p>
         {isBetween && step?.result && <p class="result">{step.result}</p>}
         {!next && kind === "from" && request && (
@@ -68,7 +68,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
           </p>
         )}
       </div>
-      {question && <Choices question={question} onGuess={onGuess} />}
+      {question && <QuizChoices question={question} onGuess={onGuess} />}
       <div class="buttons">
         {!next && onward}
         {next && !question && (
@@ -88,7 +88,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
 }
 
 /** Repeats a question with its answer, and says whether the reader's guess, if any, was right. */
-function Answer({ question: { text, answer }, guess }: {
+function QuizAnswer({ question: { text, answer }, guess }: {
   readonly question: Question;
   readonly guess: string | undefined;
 }): VNode {
@@ -100,7 +100,7 @@ function Answer({ question: { text, answer }, guess }: {
   );
 }
 
-function Choices(
+function QuizChoices(
   { question, onGuess }: {
     readonly question: Question;
     readonly onGuess: (choice: string) => void;
