@@ -10,7 +10,9 @@
 import type { Instant } from "@raftkv/core/raft";
 import type { EventQueue } from "./event_queue.ts";
 
-/** The date that the nodes' wall clocks show when a simulation begins, in milliseconds since 1970. */
+/**
+ * The date that the nodes' wall clocks show when a simulation begins, in milliseconds since 1970.
+ */
 export const SIMULATION_START_DATE_MS: number = 1_700_000_000_000;
 
 /** The monotonic, system and wall clocks of one node, each of which can deviate from true time. */
@@ -20,7 +22,9 @@ export class NodeClock {
   #anchor = { trueMs: 0, ownMs: 0 };
   #wallAheadMs = 0;
   #hasWallJumped = false;
-  /** Each offset from true (virtual) time that the system clock was given, and when it was given. */
+  /**
+   * Each offset from true (virtual) time that the system clock was given, and when it was given.
+   */
   readonly #systemOffsets = [{ sinceMs: 0, aheadMs: 0 }];
 
   /** Creates clocks that show the true time. */
@@ -34,7 +38,9 @@ export class NodeClock {
     return ownMs + (this.#queue.nowMs - trueMs) * this.#rate;
   }
 
-  /** The speed of the monotonic clock relative to the simulation's virtual time. 1 means no drift. */
+  /**
+   * The speed of the monotonic clock relative to the simulation's virtual time. 1 means no drift.
+   */
   get rate(): number {
     return this.#rate;
   }
@@ -79,7 +85,9 @@ export class NodeClock {
     this.setSystem(this.#systemAheadMs + byMs);
   }
 
-  /** Sets the system clock to `aheadMs` ahead of true time, or behind it if `aheadMs` is negative. */
+  /**
+   * Sets the system clock to `aheadMs` ahead of true time, or behind it if `aheadMs` is negative.
+   */
   setSystem(aheadMs: number): void {
     this.#systemOffsets.push({ sinceMs: this.#queue.nowMs, aheadMs });
   }

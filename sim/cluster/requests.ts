@@ -9,8 +9,8 @@
 // 3. The follower still has not replied after a further second of running time.
 //
 // Exceptions:
-// - A node may be late by `DEADLINE_OVERRUN_MS_MAX`, because it checks deadlines only periodically, and may be
-//   busy.
+// - A node may be late by `DEADLINE_OVERRUN_MS_MAX`, because it checks deadlines only periodically,
+//   and may be busy.
 // - The time in which a node is paused does not count.
 
 import { invariant } from "@raftkv/core";
@@ -40,7 +40,9 @@ export interface RequestOptions<Result> {
 export interface OpenRequest {
   /** The id that `Requests.begin` gave the request. The node's reply carries the same id. */
   readonly requestId: RequestId;
-  /** The kind of input that the node was given, such as `propose`, `read` or `change_membership`. */
+  /**
+   * The kind of input that the node was given, such as `propose`, `read` or `change_membership`.
+   */
   readonly kind: Input["kind"];
   /** The node to which the client sent the request. */
   readonly node: NodeId;
@@ -68,7 +70,9 @@ interface TrackedOpenRequest<Result> extends OpenRequest {
  */
 const DEADLINE_OVERRUN_MS_MAX = 1_000;
 
-/** Tracks the client requests of a simulation, and checks that each ends once and by its deadline. */
+/**
+ * Tracks the client requests of a simulation, and checks that each ends once and by its deadline.
+ */
 export class Requests<Result> {
   /** Every reply that a node has sent so far, by request id. */
   readonly replies: Map<RequestId, Reply<Result>> = new Map();
@@ -143,7 +147,9 @@ export class Requests<Result> {
     open.onEnd?.(reply);
   }
 
-  /** Ends the requests of a node that is down. Their clients see the connection break 1 ms later. */
+  /**
+   * Ends the requests of a node that is down. Their clients see the connection break 1 ms later.
+   */
   onNodeEnded(node: NodeId): void {
     for (const [requestId, open] of this.#open) {
       if (open.node !== node) continue;

@@ -17,7 +17,9 @@ import { MessageInterner } from "./messages.ts";
 import { attributeViolationToEvent } from "./rule_broken.ts";
 import { checkNodePair } from "./rules.ts";
 
-/** Limits on what may happen along one path of the search. They keep the number of states finite. */
+/**
+ * Limits on what may happen along one path of the search. They keep the number of states finite.
+ */
 export interface Bounds {
   /** The most terms that the nodes may advance beyond the highest term of the initial state. */
   readonly terms: number;

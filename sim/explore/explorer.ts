@@ -47,7 +47,9 @@ export interface ExploreReport {
   readonly nodeStates: number;
   /** The number of distinct Raft messages that the search has seen. */
   readonly messages: number;
-  /** The number of times that the search gave the Raft core an input whose outcome was not cached. */
+  /**
+   * The number of times that the search gave the Raft core an input whose outcome was not cached.
+   */
   readonly coreSteps: number;
   /**
    * For each coverage mark, the number of states that were first reached by an event with that
@@ -64,7 +66,9 @@ export interface ExploreReport {
 export interface Violation {
   /** The error that names the violated invariant. */
   readonly error: RuleBroken;
-  /** The events from the initial state to the violation. {@linkcode Explorer.tell} describes them. */
+  /**
+   * The events from the initial state to the violation. {@linkcode Explorer.tell} describes them.
+   */
   readonly path: readonly number[];
 }
 

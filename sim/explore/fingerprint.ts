@@ -68,7 +68,9 @@ export class Interner<Value> {
   readonly #ids = new Map<string, number>();
   #lanes = new Uint32Array(1024 * FINGERPRINT_WORDS);
 
-  /** The fingerprints of the interned values in the order of their ids, `FINGERPRINT_WORDS` each. */
+  /**
+   * The fingerprints of the interned values in the order of their ids, `FINGERPRINT_WORDS` each.
+   */
   get lanes(): Uint32Array {
     return this.#lanes;
   }

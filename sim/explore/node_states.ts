@@ -90,7 +90,9 @@ export class NodeStateCache {
   /** The number of inputs whose outcome was not cached. */
   coreSteps = 0;
 
-  /** @param termMax Returns the highest term of the search. Messages of a later term are dropped. */
+  /**
+   * @param termMax Returns the highest term of the search. Messages of a later term are dropped.
+   */
   constructor(messages: MessageInterner, termMax: () => Term) {
     this.#messages = messages;
     this.#termMax = termMax;

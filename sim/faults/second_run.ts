@@ -8,8 +8,8 @@
 // A violation:
 // 1. A member is connected to a peer.
 // 2. A copy of the member starts, and connects to the same peer.
-// 3. After `DUPLICATE_EXIT_MS_MAX`, the copy still runs, the original has exited, or the peer has no link to the
-//    member.
+// 3. After `DUPLICATE_EXIT_MS_MAX`, the copy still runs, the original has exited, or the peer has
+//    no link to the member.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

@@ -25,7 +25,9 @@ import type { ReferenceLease } from "./model_draft.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 
-/** The true times of a run's events, as opposed to the nodes' clocks. Only a simulator knows them. */
+/**
+ * The true times of a run's events, as opposed to the nodes' clocks. Only a simulator knows them.
+ */
 export interface TrueTime {
   /** Returns the true time at which the leader accepted an entry, in milliseconds. */
   readonly trueMsOf: (entry: JournalEntry) => number;

@@ -1,6 +1,6 @@
 // Computes what the mutations of a Deno KV atomic write do to their keys. `model_store.ts`, the
-// simple second implementation that the real store is compared with, calls `computeMutationEffects` once the
-// write's checks have passed, and commits the result.
+// simple second implementation that the real store is compared with, calls `computeMutationEffects`
+// once the write's checks have passed, and commits the result.
 //
 // Only the limits and the encoding of numbers are shared with the real store.
 

@@ -14,7 +14,9 @@
  */
 const LEADER_DATE_TOLERANCE_MS = 3_000;
 
-/** The model store's two times as of the last entry: log time for leases, and the date for tokens. */
+/**
+ * The model store's two times as of the last entry: log time for leases, and the date for tokens.
+ */
 export class ModelClock {
   /**
    * The time by which leases expire, in milliseconds. It starts at the timestamp of the first

@@ -109,7 +109,9 @@ export class ModelStore {
     return this.#version >= STATE_VERSIONS.deadlines;
   }
 
-  /** The time by which leases expire, in milliseconds. It is derived from the entries' timestamps. */
+  /**
+   * The time by which leases expire, in milliseconds. It is derived from the entries' timestamps.
+   */
   get nowMs(): number {
     return this.clock.nowMs;
   }

@@ -22,7 +22,9 @@ import type { JournalEntry } from "./journal.ts";
 import { isRepeated, isSame, type KvOperation } from "./kv_operation.ts";
 import { ModelStore } from "./model_store.ts";
 
-/** The result of applying the cluster's log to the model store, and comparing each entry's result. */
+/**
+ * The result of applying the cluster's log to the model store, and comparing each entry's result.
+ */
 export interface ReplayResult {
   /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;

@@ -46,7 +46,9 @@ export type WatchedMessage =
     readonly at: Moment;
     /** The node that sent the message. */
     readonly node: string;
-    /** The revision of the events, or the revision up to which a bookmark or a compaction reaches. */
+    /**
+     * The revision of the events, or the revision up to which a bookmark or a compaction reaches.
+     */
     readonly revision: number;
   }
   & (

@@ -14,6 +14,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { FollowerResponseTracker } from "./follower_responses.ts";
 import type { NodeStatusChange, Rule } from "./rule.ts";
 
+/** The most entries of the leader's log that a learner may lack when it is promoted. */
 const LAG_ENTRIES_MAX = 1_000;
 
 /** Checks that a new voter has caught up (I16). */

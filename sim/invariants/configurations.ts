@@ -9,7 +9,7 @@
 // 1. The voters are A, B and C.
 // 2. The leader appends a configuration of A to E, without a joint configuration between the two.
 // 3. A and B are a quorum of the old one, and C, D and E of the new one. Each group can elect a
-// leader.
+//    leader.
 //
 // Exceptions:
 // - A node that starts with a corrupt last configuration cannot read it, so its choice is not

@@ -47,6 +47,7 @@ interface NodeProposalState {
   appliedTermAtTick: number;
 }
 
+/** The number and name of the invariant, with which the message of each violation begins. */
 const LEADER_CHANGE_INVARIANT_NAME = "I58 a change of leader fails no write";
 
 /** Checks the reason of each failed write (I58). */

@@ -37,8 +37,8 @@ export class EqualStatesRule implements Rule {
   readonly #ahead = new Map<NodeId, LogIndex>();
 
   /**
-   * @param mayStatesDiffer Returns whether a test has made a state wrong on purpose, which turns the
-   * checks off.
+   * @param mayStatesDiffer Returns whether a test has made a state wrong on purpose, which turns
+   * the checks off.
    */
   constructor(
     node: (id: NodeId) => ObservableNode | undefined,

@@ -29,7 +29,10 @@ import type { NodeStatusChange, Rule } from "./rule.ts";
 interface TermChangeCauses {
   /** The highest term that the node may enter without campaigning. */
   term: Term;
-  /** The highest term in which a leader has asked the node to campaign, with `timeout_now`. */
+  /**
+   * The highest term for which a leader has asked the node to campaign: one more than the term of
+   * its `timeout_now`. Until then, the term in which the node started.
+   */
   transferTerm: Term;
   /** The peers that have granted the node a pre-vote, by term. */
   readonly encouragedBy: Map<Term, Set<NodeId>>;

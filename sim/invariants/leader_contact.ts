@@ -4,8 +4,8 @@
 // - A node must trust its leader until it may suspect it. That is after `suspicionMsMin` of
 //   silence, or after the shortest election timeout if that is shorter or lease reads are on.
 // - A node may trust its leader for the whole of the shortest election timeout.
-// - Both end early when the term ends, the link to the leader breaks, the leader asks for a pre-vote
-//   for a later term, or the node restarts.
+// - Both end early when the term ends, the link to the leader breaks, the leader asks for a
+//   pre-vote for a later term, or the node restarts.
 // - With lease reads, a node may also withhold its vote for that timeout after each heartbeat and
 //   after its start, whatever happens meanwhile.
 

@@ -20,7 +20,9 @@ import type { Rule } from "./rule.ts";
 /** Checks that a node which hears its leader supports no other candidate (I40). */
 export class LeaderStickinessRule implements Rule {
   readonly #contact: LeaderContactTracker;
-  /** For each node, the vote requests since its start that leader stickiness allowed it to grant. */
+  /**
+   * For each node, the vote requests since its start that leader stickiness allowed it to grant.
+   */
   readonly #mayVote = new Map<NodeId, Set<string>>();
   /**
    * For each node, the latest pre-vote requests that leader stickiness allowed it to grant. Only

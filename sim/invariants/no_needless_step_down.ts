@@ -31,7 +31,8 @@ interface DiskWriteSpan {
 export class NoNeedlessStepDownRule implements Rule {
   readonly #timing: RaftTiming;
   /**
-   * When each node last got a response from each peer in its current term, by the node's own clock.
+   * When each node last got a response to an append or a heartbeat from each peer in its current
+   * term, by the node's own clock.
    */
   readonly #heardMs = new Map<NodeId, Map<NodeId, number>>();
   readonly #writing = new Map<NodeId, DiskWriteSpan>();

@@ -58,7 +58,9 @@ interface FollowerReplication {
    * an append, or something else has happened that the top of this file lists.
    */
   cause: "none" | "accepted" | "other";
-  /** The value that `cause` had when the last step ended. It justifies the messages of that step. */
+  /**
+   * The value that `cause` had when the last step ended. It justifies the messages of that step.
+   */
   due: "none" | "accepted" | "other";
 }
 

@@ -23,8 +23,7 @@ export interface NodeStatusChange {
   /** The node's status and configuration after this step. */
   readonly now: NodeView;
   /**
-   * The node's status and configuration after its previous step; null for its first step since it
-   * started.
+   * The `now` of the node's previous `NodeStatusChange`; null for its first step since it started.
    */
   readonly before: NodeView | null;
 }

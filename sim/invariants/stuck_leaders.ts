@@ -16,7 +16,18 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
+/**
+ * How long a leader may keep sending heartbeats while a disk write is unfinished, in multiples of
+ * the longest election timeout.
+ */
 const DISK_HANG_TIMEOUTS_MAX = 3;
+
+/**
+ * A write gets extra time before it counts as hung: this factor times the longer of the node's last
+ * two finished writes. A leader on a disk that is always slow may thus keep leading. The value
+ * equals `SLOWER_DISK_FACTOR` of core/raft/timing/slow_disk.ts, by which the leader itself tells a
+ * stall from its usual speed.
+ */
 const DISK_SLOWDOWN_FACTOR_MAX = 8;
 
 /** Checks that a leader whose disk hangs stops its heartbeats (I41). */

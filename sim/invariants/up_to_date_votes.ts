@@ -29,11 +29,13 @@ import type { Rule } from "./rule.ts";
 /** A vote request, and the voter's log when it arrived. */
 interface ReceivedVoteRequest {
   readonly request: VoteRequest;
-  /** The last entry of the voter's durable log when the request arrived; null if it is not known. */
+  /**
+   * The last entry of the voter's durable log when the request arrived; null if it is not known.
+   */
   readonly own: LogPosition | null;
   /**
-   * Whether a snapshot has replaced the voter's log on disk, and the voter did not know that yet
-   * when the request arrived.
+   * Whether a snapshot has replaced the voter's log on disk, either since the request arrived, or
+   * earlier but unknown to the voter at that time.
    */
   isReplaced: boolean;
 }

@@ -35,8 +35,9 @@ const WRITE_WAIT_MS_MAX = 1_000;
 const SNAPSHOT_WAIT_MS_MAX = 3_000;
 
 /**
- * The constant part of the disk space that a node may need, as in `worstCaseDiskBytes` of the server.
- * The rest depends on the size of the state and on the settings.
+ * The capacity to which `damaged-backup` shrinks a disk, while `small-disk` leaves up to 2 MB more.
+ * The value is the constant part of the space that the log and the snapshots may need
+ * (`worstCaseDiskBytes` of the server), so a node keeps running but may have to skip its backups.
  */
 const LOG_SPACE_BYTES_MIN = 72 * 2 ** 20;
 

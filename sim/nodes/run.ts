@@ -94,7 +94,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
 }
 
 class Run {
-  /** The number of requests that have succeeded. */
+  /** The number of steps of the workloads that have succeeded. */
   answered = 0;
   readonly #site: VirtualCluster;
   readonly #world: World;

@@ -40,7 +40,7 @@ export interface RunOptions extends PlanLimits {
 export interface Load {
   /** The requests that are still in progress and must end. */
   readonly open: ReadonlySet<{ readonly what: string }>;
-  /** Sends one request. */
+  /** Lets a client take one step, which may consist of several requests. */
   act(): Promise<void>;
   /** Ends the requests that never end by themselves, such as watches. */
   endWatches(): void;

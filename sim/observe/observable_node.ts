@@ -17,14 +17,18 @@ import type { NodeClock } from "../clock/clock.ts";
 export interface ObservableDisk {
   /** The durable term and vote. */
   readonly hardState: HardState;
-  /** The index of the last durable entry. If the log is empty, the last index that was compacted. */
+  /**
+   * The index of the last durable entry. If the log is empty, the last index that was compacted.
+   */
   readonly lastIndex: LogIndex;
   /** The durable term at `index`; null if it is before `baseIndex` or after `lastIndex`. */
   termAt(index: LogIndex): Term | null;
   /** The index of the last entry that was removed by log compaction; 0 if there is none. */
   readonly baseIndex: LogIndex;
   /**
-   * The last entry that a snapshot on disk covers, even if the node has not yet been told of it.
+   * The last entry that a snapshot on disk covers, even if the node has not yet been told of it; 0
+   * if there is none. With the production store, it may omit snapshots that the node has saved
+   * itself.
    */
   readonly snapshotIndex: LogIndex;
   /** Whether `index` is before `baseIndex`, so that not even its term is left. */

@@ -1,7 +1,8 @@
-// Ends the fault phase of a run, for `run.ts`. `heal` stops the faults. `drawSurvivingMajority` then picks the
-// "core": a random set of nodes that stay connected and must make progress on their own. The core
-// includes a majority with intact disks of every configuration that may be in use. The run crashes
-// or cuts off all other nodes, which tests that a majority is enough.
+// Ends the fault phase of a run, for `run.ts`. `endFaultsAndRestartNodes` stops the faults.
+// `drawSurvivingMajority` then picks the "core": a random set of nodes that stay connected and must
+// make progress on their own. The core includes a majority with intact disks of every configuration
+// that may be in use. The run crashes or cuts off all other nodes, which tests that a majority is
+// enough.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";

@@ -18,7 +18,9 @@ import { FAULT_CLASSES, SEPARATELY_CHOSEN_FAULTS } from "../faults/faults.ts";
 import { ROLLING_UPGRADE_FAULT } from "../faults/upgrade.ts";
 import { WRONG_CLOCK_FAULT } from "../faults/wrong_clock.ts";
 
-/** The settings and faults of one simulated run, which are derived from its seed before it begins. */
+/**
+ * The settings and faults of one simulated run, which are derived from its seed before it begins.
+ */
 export interface Plan {
   /** The seed from which the plan was derived. */
   readonly seed: number;
@@ -46,7 +48,9 @@ export interface Plan {
   readonly quota: "none" | "ample" | "tight";
 }
 
-/** Restrictions on the plan of a run, with which a failing seed can be repeated in a simpler form. */
+/**
+ * Restrictions on the plan of a run, with which a failing seed can be repeated in a simpler form.
+ */
 export interface PlanLimits {
   /** The names of fault classes that the run must not inject. */
   readonly without?: readonly string[];

@@ -242,7 +242,8 @@ class Run<Result> {
   /**
    * Waits until no membership request is open and no leader is about to promote a learner. The
    * nodes are cut off from each other meanwhile, so that requests time out and leaders step down.
-   * Otherwise a later change could take the majority away from the nodes that `drawSurvivingMajority` picks.
+   * Otherwise a later change could take the majority away from the nodes that
+   * `drawSurvivingMajority` picks.
    */
   async #endChanges(): Promise<void> {
     const { world } = this;
@@ -324,7 +325,9 @@ class Run<Result> {
     isOver = true;
   }
 
-  /** Returns the nodes in `core` that their leader lists as members; none if they have no leader. */
+  /**
+   * Returns the nodes in `core` that their leader lists as members; none if they have no leader.
+   */
   #coreMembers(core: ReadonlySet<NodeId>): NodeId[] {
     const [leader] = this.world.leaders().filter(({ id }) => core.has(id));
     const members = leader === undefined ? [] : this.world.node(leader.id).configuration!.members;

@@ -68,7 +68,10 @@ export interface InFlightWrites {
   readonly writing: PersistBatch | null;
   /** The snapshot that was being installed. */
   readonly installing: SnapshotMeta | null;
-  /** Whether a fault has flipped bits in the node's files since its last start. */
+  /**
+   * Whether a fault may have corrupted the files, and so destroyed the snapshot that was being
+   * installed.
+   */
   readonly isDamaged: boolean;
 }
 

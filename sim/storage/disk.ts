@@ -42,7 +42,9 @@ export class SimulatedDisk {
     return this.#hardState;
   }
 
-  /** The index of the last durable entry. If the log is empty, the last index that was compacted. */
+  /**
+   * The index of the last durable entry. If the log is empty, the last index that was compacted.
+   */
   get lastIndex(): LogIndex {
     return (this.#base.index + this.#entries.length) as LogIndex;
   }

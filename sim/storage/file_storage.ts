@@ -60,7 +60,9 @@ const RESERVE_FILE_BYTES = 2_000;
 
 const DATA_DIRECTORY = "data";
 
-/** Storage for a simulated node that runs the production log and snapshot code on in-memory files. */
+/**
+ * Storage for a simulated node that runs the production log and snapshot code on in-memory files.
+ */
 export class FileStorage implements NodeStorage {
   /**
    * The in-memory file system that holds the node's files. Faults use it to corrupt or fill the
@@ -304,7 +306,9 @@ export class FileStorage implements NodeStorage {
     );
   }
 
-  /** Removes the limit on the disk's size and stops injecting errors. Corrupt data stays corrupt. */
+  /**
+   * Removes the limit on the disk's size and stops injecting errors. Corrupt data stays corrupt.
+   */
   repair(): void {
     this.beforeOperation = () => {};
     this.vfs.capacityBytes = Number.POSITIVE_INFINITY;

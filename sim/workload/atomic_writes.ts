@@ -1,6 +1,6 @@
 // Generates random atomic writes of Deno KV for the simulated clients: checks, sets, deletions and
-// arithmetic, in sizes up to the limits. `generator.ts` lists `sendRandomAtomicWrite` and `sendExpiringWrite`
-// among the actions of a client.
+// arithmetic, in sizes up to the limits. `generator.ts` lists `sendRandomAtomicWrite` and
+// `sendExpiringWrite` among the actions of a client.
 
 import { LIMITS } from "@raftkv/core";
 import {

@@ -14,8 +14,9 @@ const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_LIMITS.nameBytes, ".")];
 const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_LIMITS.nameBytes, ".")];
 
 /**
- * The credential of a client certificate, which all tokens in `CERTIFICATE_TOKEN_NAMES` use. Unlike a generated
- * secret, it can already be in use by another token, and can become valid again after a revocation.
+ * The credential of a client certificate, which all tokens in `CERTIFICATE_TOKEN_NAMES` use. Unlike
+ * a generated secret, it can already be in use by another token, and can become valid again after a
+ * revocation.
  */
 const SHARED_CERTIFICATE_CREDENTIAL = certificateCredential("system:Zoë".padEnd(247, "."))!;
 const CERTIFICATE_TOKEN_NAMES = TOKEN_NAMES.slice(-2);

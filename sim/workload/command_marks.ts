@@ -2,8 +2,8 @@
 // reach, or the batch fails for testing too little. Here, each kind of command must take effect,
 // and each reachable reason for a refusal must occur.
 //
-// `kv_workload.ts` declares these marks, and calls `coverageMarksOfEntry` for each entry of a run's log. Some
-// marks need a "heavy" run, whose sizes go up to the store's limits (`sizes.ts`).
+// `kv_workload.ts` declares these marks, and calls `coverageMarksOfEntry` for each entry of a run's
+// log. Some marks need a "heavy" run, whose sizes go up to the store's limits (`sizes.ts`).
 
 import { LIMITS } from "@raftkv/core";
 import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";

@@ -1,6 +1,6 @@
 // The table of everything that a simulated client can do, with the weight of each action.
-// `kv_workload.ts` selects the actions for a run, and calls `performRandomAction` whenever a client is to
-// act. The simple actions are defined here, and the others in the neighbouring files.
+// `kv_workload.ts` selects the actions for a run, and calls `performRandomAction` whenever a client
+// is to act. The simple actions are defined here, and the others in the neighbouring files.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";

@@ -30,7 +30,9 @@ export const BACKUP_FLAGS = {
   "backup-keep": "2",
 };
 
-/** The time in which a node writes as many backups as it keeps, and so replaces all earlier ones. */
+/**
+ * The time in which a node writes as many backups as it keeps, and so replaces all earlier ones.
+ */
 export const BACKUP_ROTATION_MS = 11_000;
 
 /** Checks which scheduled backups the nodes of one machine keep and delete. */
@@ -43,7 +45,10 @@ export class BackupChecker {
    * store (a stray) wrote it.
    */
   readonly #stores = new Map<string, string | null>();
-  /** The names of the stores that have had a durable backup on this machine. */
+  /**
+   * The names of the stores that must still have an intact backup on this machine: each has had a
+   * durable one, and the run has not corrupted its only one since.
+   */
   readonly #saved = new Set<string>();
   /**
    * The backup files that must not be deleted, because they hold writes which their store has lost.

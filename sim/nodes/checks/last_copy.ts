@@ -7,7 +7,7 @@
 // A violation:
 // 1. A and B commit a write while C is down.
 // 2. B stops, and the disk of A is rolled back to an older copy. A and C elect a leader without the
-// write.
+//    write.
 // 3. B returns, and lets that leader overwrite the last copy.
 //
 // Exceptions:

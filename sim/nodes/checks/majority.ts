@@ -1,6 +1,6 @@
 // I38: A connected majority of the current voters serves, while the other members stay broken. Each
-// voter of that majority must serve a write and a read within `TIME_TO_SERVE_MS_MAX`. The current voters
-// are those of the committed configuration, and of every later one that a log holds.
+// voter of that majority must serve a write and a read within `TIME_TO_SERVE_MS_MAX`. The current
+// voters are those of the committed configuration, and of every later one that a log holds.
 //
 // A violation:
 // 1. D is added as a voter while C is down, so the log of C does not name D.

@@ -7,7 +7,8 @@
 // 2. It dials nobody, so no attempt fails.
 // 3. Its requests fail, and its log does not say why.
 //
-// Exception: time counts only while the node's own machine is healthy, and the node is not stopping.
+// Exception: time counts only while the node's own machine is healthy, and the node is not
+// stopping.
 
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "@raftkv/server";

@@ -22,7 +22,9 @@ import type { Mirror, MirrorState } from "@raftkv/client";
 import type { World } from "../world/world.ts";
 import { describeKeyValueRevisions, type PrefixHistory } from "./prefix_history.ts";
 
-/** What `checkMirrorStatesMatchStore` needs to know about the client program that reads a mirror. */
+/**
+ * What `checkMirrorStatesMatchStore` needs to know about the client program that reads a mirror.
+ */
 export interface MirrorReader {
   readonly name: string;
   readonly world: World;
@@ -33,7 +35,10 @@ export interface MirrorReader {
   readonly wasStoreReplacedUnnoticed: () => boolean;
 }
 
-/** Formats a mirror's keys and values as text, in the format of {@linkcode describeKeyValueRevisions}. */
+/**
+ * Formats a mirror's keys and values as text, in the format of
+ * {@linkcode describeKeyValueRevisions}.
+ */
 export function describeMirrorState(state: MirrorState<string>): string {
   return describeKeyValueRevisions(
     Array.from(state, ([name, value]) => ({ ...state.entry(name)!, name, value })),

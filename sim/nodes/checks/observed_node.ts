@@ -77,7 +77,7 @@ export class ObservedNode implements ObservableNode {
   constructor(
     { world, begun, store }: {
       readonly world: World;
-      /** The names of the faults and operator procedures that have begun so far in this run. */
+      /** The names of the faults and procedures that have begun; see `VirtualCluster.begun`. */
       readonly begun: ReadonlySet<string>;
       readonly store: Store;
     },

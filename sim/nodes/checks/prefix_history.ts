@@ -1,5 +1,5 @@
-// The keys of a prefix at each revision, read from the state machines of all nodes as they apply entries.
-// It shares no code with watches, and outlasts compactions and stores.
+// The keys of a prefix at each revision, read from the state machines of all nodes as they apply
+// entries. It shares no code with watches, and outlasts compactions and stores.
 
 import type { Key, KvStateMachine } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -19,7 +19,9 @@ export interface PrefixChange {
   readonly revision: number;
   readonly before: readonly ObservedKey[];
   readonly after: readonly ObservedKey[];
-  /** Whether this revision comes from a client's revocation of a lease. An expiry does not count. */
+  /**
+   * Whether this revision comes from a client's revocation of a lease. An expiry does not count.
+   */
   readonly isRevocation: boolean;
 }
 

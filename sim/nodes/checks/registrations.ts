@@ -51,7 +51,9 @@ export class RegistrationChecker {
     return hasLease && this.#isOpen.get(value) === true;
   }
 
-  /** Returns the values with which a key was created. There can be several, from different stores. */
+  /**
+   * Returns the values with which a key was created. There can be several, from different stores.
+   */
   creatorsOf({ name, createRevision }: ObservedKey): Set<string> {
     const id = `${name} ${createRevision}`;
     if (!this.#creators.has(id)) this.#creators.set(id, new Set());

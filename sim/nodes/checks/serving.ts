@@ -5,7 +5,9 @@ import { Failure } from "../clients/store_client.ts";
 import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 
-/** The time that connected nodes have to serve, or to exit: ten of the shortest election timeouts. */
+/**
+ * The time that connected nodes have to serve, or to exit: ten of the shortest election timeouts.
+ */
 export const TIME_TO_SERVE_MS_MAX = 10 * DEFAULT_TIMING.electionTimeoutMsMin;
 
 /** Writes and reads at one node. Returns the failure, if there is one. */

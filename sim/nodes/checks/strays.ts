@@ -10,7 +10,7 @@
 //
 // A violation:
 // 1. The first node of a grown cluster loses its disk, and bootstraps a new store with its old
-// settings.
+//    settings.
 // 2. The other members keep serving the real store.
 // 3. `health` asks all of them, and does not report two stores. That breaks I70.
 //
@@ -104,7 +104,9 @@ export async function checkHealthReportsTwoStores(
   site.world.fail("health", `${evidence}\n${site.describe()}`);
 }
 
-/** Checks that a new client gets all its responses from one store, if these nodes all serve (I69). */
+/**
+ * Checks that a new client gets all its responses from one store, if these nodes all serve (I69).
+ */
 export async function checkNewClientUsesOneStore(
   operator: Operator,
   machines: readonly Machine[],

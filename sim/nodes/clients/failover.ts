@@ -4,9 +4,9 @@
 // `../run.ts` checks this with the specialists: programs that each make only one kind of call. They
 // run through a period of faults (the storm), and then lose the nodes that they first connected to.
 //
-// A program could have discovered a member if, for `MEMBER_DISCOVERY_MS` without a fault, the program made
-// progress while that member was in the cluster. The program must make progress as long as one such
-// member, or one of its endpoints, is in the serving majority.
+// A program could have discovered a member if, for `MEMBER_DISCOVERY_MS` without a fault, the
+// program made progress while that member was in the cluster. The program must make progress as
+// long as one such member, or one of its endpoints, is in the serving majority.
 //
 // A violation:
 // 1. A program only watches, and has node A as its only endpoint.

@@ -39,7 +39,9 @@ import { EveryNodeReadChecker, READ_EVERY_NODE_FEATURE } from "./node_reads.ts";
 import { RareChangeWatchChecker } from "./quiet_watch.ts";
 import { failUnlessExpected, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
-/** The workloads that every run has. A run has few of the others, so that each gets enough steps. */
+/**
+ * The workloads that every run has. A run has few of the others, so that each gets enough steps.
+ */
 const MANDATORY_WORKLOADS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a run's plan may enable. With `access`, all clients need tokens. */
@@ -144,7 +146,8 @@ export class VirtualLoad implements Load {
 
   /**
    * Creates the programs' token if the store needs one, and deletes the keys that an earlier load
-   * has left in a restored store. It starts a `RareChangeWatchChecker` if the nodes keep only a short history.
+   * has left in a restored store. It starts a `RareChangeWatchChecker` if the nodes keep only a
+   * short history.
    */
   async prepare(job: ProcedureRun): Promise<void> {
     const { application, plan, world } = this.#site;

@@ -1,9 +1,9 @@
 // I69: A client keeps using its store while that store serves, and moves to a store that replaces
 // it.
 //
-// `../run.ts` checks this with two long-lived real clients that run through all
-// faults and disasters. Each writes one new key after another. Unlike the clients of the workloads,
-// they may connect to a stray, which is a node of another store.
+// `../run.ts` checks this with two long-lived real clients that run through all faults and
+// disasters. Each writes one new key after another. Unlike the clients of the workloads, they may
+// connect to a stray, which is a node of another store.
 //
 // A violation:
 // 1. A client writes a key to the real store.

@@ -78,8 +78,8 @@ export class EveryNodeReadChecker {
   }
 
   /**
-   * Starts a round of a write and reads, about once in `ROUND_INTERVAL_MS_MEAN`. `VirtualLoad` calls it at each
-   * step.
+   * Starts a round of a write and reads, about once in `ROUND_INTERVAL_MS_MEAN`. `VirtualLoad`
+   * calls it at each step.
    */
   async act(): Promise<void> {
     if (!this.#context.prng.chance(this.#site.plan.requestMs / ROUND_INTERVAL_MS_MEAN)) return;

@@ -27,7 +27,10 @@ import { REQUEST_TIMEOUT_MS, WRITTEN_PREFIX } from "./requests.ts";
  * takes about 2 ms, some 25 times as long as usual.
  */
 const CPU_PER_CLOCK_READ_MS = 0.25;
-/** The rate of the flood of writes. It is about twice what three nodes can serve at `CPU_PER_CLOCK_READ_MS`. */
+/**
+ * The rate of the flood of writes. It is about twice what three nodes can serve at
+ * `CPU_PER_CLOCK_READ_MS`.
+ */
 const WRITES_PER_SECOND = 1_700;
 const FLOOD_MS = 8_000;
 const CONNECTIONS_PER_NODE = 10;

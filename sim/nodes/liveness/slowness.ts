@@ -43,8 +43,9 @@ export type MinorityFault = typeof MINORITY_FAULTS[number];
 const CORE_MEAN_SYNC_MS_MAX = 1_000;
 
 /**
- * The highest mean duration of a sync in a run without `slow-disks`. Such a run has small log
- * segments, and starting a segment takes several syncs.
+ * The highest mean duration of a sync in a run without `slow-disks`, except on a disk with the
+ * fault `bad-disk` or `hung-disk`. Such a run has small log segments, and starting a segment takes
+ * several syncs.
  */
 const FAST_DISK_MEAN_SYNC_MS_MAX = 60;
 

@@ -184,7 +184,9 @@ async function writeNewKeysThroughNode(
   return keys;
 }
 
-/** The value that `writeNewKeysThroughNode` gives each key. Eight of them fill a segment of the log. */
+/**
+ * The value that `writeNewKeysThroughNode` gives each key. Eight of them fill a segment of the log.
+ */
 const FILLER_VALUE = "x".repeat(2_500);
 
 function partitionBetween(one: readonly Machine[], other: readonly Machine[]): PartitionPredicate {

@@ -132,7 +132,9 @@ export async function deleteFillerKeys(job: ProcedureRun): Promise<void> {
   await job.retry("the deletion of the ballast", remove);
 }
 
-/** Writes large filler values until the store refuses one, or holds more than `sizeBytes` of them. */
+/**
+ * Writes large filler values until the store refuses one, or holds more than `sizeBytes` of them.
+ */
 async function fillStore(job: ProcedureRun, sizeBytes: number): Promise<void> {
   for (let count = 0; count * FILLER_VALUE.length <= sizeBytes; count++) {
     if (!await maybePutWithinQuota(job, { key: FILLER_PREFIX + count, value: FILLER_VALUE })) {
@@ -141,7 +143,9 @@ async function fillStore(job: ProcedureRun, sizeBytes: number): Promise<void> {
   }
 }
 
-/** Retries a write until it succeeds or fails with `quota_exceeded`. Returns whether it succeeded. */
+/**
+ * Retries a write until it succeeds or fails with `quota_exceeded`. Returns whether it succeeded.
+ */
 function maybePutWithinQuota(
   job: ProcedureRun,
   { key, value }: { readonly key: string; readonly value: string | number },

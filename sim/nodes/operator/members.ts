@@ -246,8 +246,9 @@ function expectRemoval(job: ProcedureRun, machine: Machine): void {
 }
 
 /**
- * Removes the machine of a former member. First it starts the node and waits for its exit, unless the
- * node cannot verify its removal. It skips that for half of the machines whose service is disabled.
+ * Removes the machine of a former member. First it starts the node and waits for its exit, unless
+ * the node cannot verify its removal. It skips that for half of the machines whose service is
+ * disabled.
  */
 async function retireAfterExit(job: ProcedureRun, machine: Machine): Promise<void> {
   const { site } = job;

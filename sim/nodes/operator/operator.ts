@@ -121,7 +121,9 @@ export async function resultOrFailure<T>(request: Promise<T>): Promise<T | Failu
   }
 }
 
-/** What a procedure does to a member that it reserves: restart it, destroy its data, or remove it. */
+/**
+ * What a procedure does to a member that it reserves: restart it, destroy its data, or remove it.
+ */
 export type ReservationPurpose = "restart" | "lose" | "remove";
 
 /** One operator procedure in progress, with the machines that it has reserved. */

@@ -43,7 +43,9 @@ interface SurvivorAndLostMembers {
   readonly lost: readonly Machine[];
 }
 
-/** Lets all members but one lose their data, and recovers. Returns the last revision that is kept. */
+/**
+ * Lets all members but one lose their data, and recovers. Returns the last revision that is kept.
+ */
 export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number> {
   const { site, prng } = job;
   const [survivor, ...lost] = prng.shuffled(site.members) as [Machine, ...Machine[]];
@@ -52,8 +54,8 @@ export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number>
     machine.hasOldSettings = true;
   }
   if (prng.chance(0.5)) await downloadAndCheckStaleBackup(job, survivor);
-  // Nodes that list the survivor can form a second store only with `--heal off`. Few runs have that,
-  // so most of those try this.
+  // Nodes that list the survivor can form a second store only with `--heal off`. Few runs have
+  // that, so most of those try this.
   if (prng.chance(site.plan.heals ? 0.5 : 0.9)) {
     await startWhileSurvivorIsDown(job, { survivor, lost });
   }
@@ -69,7 +71,10 @@ export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number>
   return revision;
 }
 
-/** Does what `raftkv recover --force-new-cluster` does. Returns the state, and the last revision kept. */
+/**
+ * Does what `raftkv recover --force-new-cluster` does. Returns the state, and the last revision
+ * kept.
+ */
 export async function forceNewClusterOnDrive(
   { site, prng }: ProcedureRun,
   { drive, ...member }: Member & { readonly drive: Drive },

@@ -147,7 +147,9 @@ async function wipeAndRejoin(job: ProcedureRun, machine: Machine): Promise<void>
   machine.start();
 }
 
-/** Restarts a node with `--join` if no member is at any URL in its settings or its own member list. */
+/**
+ * Restarts a node with `--join` if no member is at any URL in its settings or its own member list.
+ */
 export async function restartIfPeerUrlsOutdated(
   job: ProcedureRun,
   machine: Machine,

@@ -29,8 +29,8 @@ import { remove, stopAndDisableNode, troubleshootUntilVoter } from "./repair.ts"
 
 /**
  * Returns the backup that `snapshot list --latest` names on a host. Returns null if it names none,
- * or if the host has no good backup of the current store. Among several stores, the operator chooses
- * the id that `member list` has printed.
+ * or if the host has no good backup of the current store. Among several stores, the operator
+ * chooses the id that `member list` has printed.
  */
 export async function chooseAndCheckLatestBackup(
   job: ProcedureRun,
@@ -64,7 +64,9 @@ function nullIfCorrupt(error: unknown): null {
   throw error;
 }
 
-/** Restores a backup with the settings of a host. Returns false if they lack `--id` or `--cluster`. */
+/**
+ * Restores a backup with the settings of a host. Returns false if they lack `--id` or `--cluster`.
+ */
 export async function maybeRestoreOnMachine(
   { flags, drive }: Machine,
   { bytes }: Backup,

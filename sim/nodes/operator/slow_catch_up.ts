@@ -143,7 +143,8 @@ interface CatchUpCheckOptions {
 
 /**
  * Keeps writing until the member is a voter that has the latest write. Fails the run if that takes
- * too long, or if the leader changes, or if a write fails although it need not wait for the member.
+ * too long, if the leader or the term changes, if the member loses touch with its leader, or if a
+ * write fails although it need not wait for the member.
  */
 async function checkCatchUp(
   { site, operator }: ProcedureRun,

@@ -61,7 +61,7 @@ export interface MachineContext {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
-  /** The names of the faults and operator procedures that have begun so far in this run. */
+  /** The names of the faults and procedures that have begun; see `VirtualCluster.begun`. */
   readonly begun: ReadonlySet<string>;
   readonly application: { start(machine: Machine, options: NodeStartOptions): Promise<StoreNode> };
   /** The settings that all machines share. */

@@ -64,8 +64,8 @@ export class NodeRun {
   /** The number of snapshots that the node has installed from a leader. */
   installs = 0;
   /**
-   * The start and end time of each write that the node has acknowledged to a client that never
-   * retries.
+   * The start and end times of the writes that the node has acknowledged to clients that never
+   * retry. It holds only those for which I58 is checked (`../clients/node_checks.ts`).
    */
   readonly plainWrites: { readonly startMs: number; readonly endMs: number }[] = [];
   /** Whether the node has served a stale read to a client that never retries. */

@@ -2,8 +2,9 @@
 // `../clients/node_checks.ts` compares stale reads and new watches with it (I57).
 //
 // After a clean stop, the node must have every revision that it had applied. After a crash or a
-// failure, it may lack those of the last 1.5 seconds, because it records its progress only from time
-// to time. A fault can keep it from doing so. Time in which its machine had a fault is not counted.
+// failure, it may lack those of the last 1.5 seconds, because it records its progress only from
+// time to time. A fault can keep it from doing so. Time in which its machine had a fault is not
+// counted.
 
 import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
@@ -14,7 +15,9 @@ export class RequiredRevisionTracker {
    * The record of all writes that storage has reported as durable. Null until a node has run here.
    */
   ledger: DiskLedger | null = null;
-  /** Whether the directory began as a copy of a corrupt one. `ledger.wasDamaged` is then set too. */
+  /**
+   * Whether the directory began as a copy of a corrupt one. `ledger.wasDamaged` is then set too.
+   */
   beganDamaged = false;
   #revision: number;
   #mustServeStaleReads = false;

@@ -26,7 +26,7 @@ import { DATA_DIRECTORY, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
 
-/** The value of `--quota-bytes` for every node, unless a procedure sets a smaller one. */
+/** The value of `--quota-bytes` for every node, unless a procedure changes or removes that flag. */
 export const QUOTA_BYTES = 1_572_864;
 
 /** A simulated cluster that runs the production server on virtual machines. */
@@ -44,11 +44,12 @@ export class VirtualCluster {
   /** The cluster's current store. A disaster replaces it with a new one. */
   store: Store;
   /**
-   * The names of the faults and operator procedures that have begun. A check may excuse a failure
+   * The names of the faults and of the procedures of a fault phase that have begun, and
+   * `flipped-bit` and `lost-state` once they begin to corrupt a state. A check may excuse a failure
    * only with one of these, and not with one that the plan merely allows.
    */
   readonly begun = new Set<string>();
-  /** The machines whose clocks have been wrong at any time. */
+  /** The machines that the fault `wrong-clock` has ever struck. `clock-jump` adds none. */
   readonly wrongClocks = new Set<Machine>();
   /** The time of the first clock fault. It is infinite until then. */
   driftsSinceMs = Infinity;
@@ -108,8 +109,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Whether all initial members have been seen to know a leader. Operator procedures begin only
-   * after that.
+   * Whether all initial members have been seen to know a leader. A fault phase begins procedures
+   * only after that.
    */
   get isSetUp(): boolean {
     return this.store.isSetUp ||= [...this.members].every(({ run }) => !!run?.status?.leaderId);

@@ -1,11 +1,11 @@
 // The two workloads that test locks. `workload.ts` explains how workloads run.
 //
 // I29: Only the current holder of a lock can write under it, and fencing tokens only increase.
-// `LOCKS_WORKLOAD` tests this with a counter that nothing but a lock protects, in each protocol that has
-// locks.
+// `LOCKS_WORKLOAD` tests this with a counter that nothing but a lock protects, in each protocol
+// that has locks.
 //
-// I76: A holder learns that it has lost a lock before a rival acquires the lock. `LOST_LOCKS_WORKLOAD` tests
-// this by cutting a holder off from the cluster.
+// I76: A holder learns that it has lost a lock before a rival acquires the lock.
+// `LOST_LOCKS_WORKLOAD` tests this by cutting a holder off from the cluster.
 //
 // A violation:
 // 1. A holds the lock, reads 5 from the counter, and stalls until its lock expires.

@@ -40,7 +40,10 @@ export const UNIQUE_NUMBERS_WORKLOAD: Workload = {
   create: ({ ledger }) => new UniqueNumbersScenario(ledger),
 };
 
-/** The steps and the final check of the `UNIQUE_NUMBERS_WORKLOAD` workload, with the state that its clients share. */
+/**
+ * The steps and the final check of `UNIQUE_NUMBERS_WORKLOAD`, with the state that its clients
+ * share.
+ */
 export class UniqueNumbersScenario implements Scenario {
   readonly #ledger: WriteLedger;
   readonly #counts: (KeyCountAtRevision & { readonly prefix: string })[] = [];

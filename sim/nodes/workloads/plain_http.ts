@@ -19,7 +19,9 @@ import type { Workload } from "./workload.ts";
 
 const BINARY_CONTENT_TYPE = "application/octet-stream";
 
-/** The workload that tests idempotency keys with plain HTTP requests, without the client library. */
+/**
+ * The workload that tests idempotency keys with plain HTTP requests, without the client library.
+ */
 export const PLAIN_HTTP_WORKLOAD: Workload = {
   rule: "exactlyOnce",
   users: 3,

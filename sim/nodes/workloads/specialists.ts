@@ -38,8 +38,8 @@ interface ProgressReporter {
 }
 
 /**
- * The kinds of calls, one for each program of `SingleCallClients`. A program repeats its call whenever
- * the call ends or fails.
+ * The kinds of calls, one for each program of `SingleCallClients`. A program repeats its call
+ * whenever the call ends or fails.
  */
 const CALLS_BY_CLIENT_KIND = {
   async "watch"({ kv }, { report }) {

@@ -58,7 +58,9 @@ export const TRANSACTIONS_WORKLOAD: Workload = {
   }),
 };
 
-/** Asserts that one transaction wrote all the entries, and returns them as `ObservedValuesByKey`. */
+/**
+ * Asserts that one transaction wrote all the entries, and returns them as `ObservedValuesByKey`.
+ */
 function toValuesAssertingOneRevision(entries: readonly StoredEntry[]): ObservedValuesByKey {
   const revisions = new Set(entries.map(({ modRevision }) => modRevision));
   assert(

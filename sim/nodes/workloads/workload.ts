@@ -35,9 +35,14 @@ export interface Workload<Context = WorkloadContext> {
    * its own.
    */
   readonly rule: InvariantKey;
-  /** The number of concurrent users. */
+  /**
+   * The number of concurrent users in the endurance tests. The simulator takes it as the limit on
+   * the open steps of any workload other than `numbers`.
+   */
   readonly users: number;
-  /** The mean pause of a user between two steps. */
+  /**
+   * The mean pause of a user between two steps in the endurance tests. The simulator ignores it.
+   */
   readonly pauseMs: number;
   /**
    * Whether the users get the root token, instead of a token that covers only the workloads'
@@ -67,7 +72,10 @@ export interface WorkloadContext {
 export interface Scenario {
   /** Makes a few requests, and checks their responses. It throws if a request fails. */
   step(user: User): Promise<void>;
-  /** Makes the final checks that the `WriteLedger` does not cover. It runs as root, while no step runs. */
+  /**
+   * Makes the final checks that the `WriteLedger` does not cover. It runs as root, while no step
+   * runs.
+   */
   verify?(user: User): Promise<void>;
   /** Whether the workload has work left, so that the run needs another round of steps. */
   isUnfinished?(): boolean;

@@ -12,7 +12,9 @@ import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { INVARIANT_NAMES, type InvariantKey, type Mark } from "../rules.ts";
 import { Prng } from "./prng.ts";
 
-/** The event loop of one simulated run, with its virtual time, its trace and its first violation. */
+/**
+ * The event loop of one simulated run, with its virtual time, its trace and its first violation.
+ */
 export class World {
   readonly queue = new EventQueue();
   readonly trace = new Trace(this.queue);
