@@ -70,7 +70,7 @@ const UNORDERED_FIELDS: ReadonlySet<string> = new Set([
  * Matches the names of fields that hold a point in time. The canonical text has only the distance
  * of such a time from now, in election timeouts and at most `TIME_DISTANCE_TIMEOUTS_MAX`.
  */
-const TIME_FIELD_NAME =
+const TIME_FIELD_NAME_PATTERN =
   /^(?:heartbeatDue|leaderContact|electionDeadline|deadline|lastContact|\w*[sS]ince|sentAt)Ms$/;
 
 /**
@@ -91,8 +91,8 @@ function serializeValue(value: unknown, key: string, writing: CanonicalOptions):
     case "string":
       return `"${writing.rename.get(value) ?? value}"`;
     case "number":
-      return TIME_FIELD_NAME.test(key)
-        ? String(toClampedTimeoutCount(value - writing.nowMs))
+      return TIME_FIELD_NAME_PATTERN.test(key)
+        ? String(msToClampedElectionTimeouts(value - writing.nowMs))
         : String(value);
     case "object":
       return value === null ? "null" : serializeObject(value, key, writing);
@@ -101,7 +101,7 @@ function serializeValue(value: unknown, key: string, writing: CanonicalOptions):
   }
 }
 
-function toClampedTimeoutCount(ms: number): number {
+function msToClampedElectionTimeouts(ms: number): number {
   return Math.max(
     -TIME_DISTANCE_TIMEOUTS_MAX,
     Math.min(TIME_DISTANCE_TIMEOUTS_MAX, Math.round(ms / ELECTION_TIMEOUT_MS)),

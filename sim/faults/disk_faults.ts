@@ -27,7 +27,7 @@ function pickFileStorageNode(phase: FaultPhase): FileStorageNode | null {
  * Calls `happen` with a random running node, on average once in `meanMs`. It skips the call if that
  * node does not use `FileStorage`.
  */
-function repeatOnFileStorageNode(
+function repeatFaultOnFileStorageNodes(
   phase: FaultPhase,
   meanMs: number,
   happen: (found: FileStorageNode) => void,
@@ -71,7 +71,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "crash_writing",
     what: "a node ends right before one of its disk operations (on files)",
     begin(phase) {
-      repeatOnFileStorageNode(phase, phase.between(1_000, 20_000), ({ id, storage }) => {
+      repeatFaultOnFileStorageNodes(phase, phase.between(1_000, 20_000), ({ id, storage }) => {
         beforeRandomDiskOperation(phase, { storage }, () => {
           phase.note(`crash_writing: ${id}`);
           phase.world.crash(id);
@@ -84,7 +84,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "io_error",
     what: "a disk operation fails: the node must end, and is started again (on files)",
     begin(phase) {
-      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
+      repeatFaultOnFileStorageNodes(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
         phase.state.harmed.add(id);
         beforeRandomDiskOperation(phase, { storage }, () => {
           phase.note(`io_error: ${id}`);
@@ -98,15 +98,19 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "full_disk",
     what: "a disk has no room left for a while (on files)",
     begin(phase) {
-      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage: { vfs } }) => {
-        vfs.capacityBytes = vfs.usedBytes + Math.floor(phase.between(1, 8_000));
-        vfs.isQuota = phase.random() < 0.5;
-        phase.note(`full_disk: ${id}`);
-        phase.after(phase.between(100, 20_000), () => {
-          phase.note(`full_disk: room again at ${id}`);
-          vfs.capacityBytes = Number.POSITIVE_INFINITY;
-        });
-      });
+      repeatFaultOnFileStorageNodes(
+        phase,
+        phase.between(3_000, 40_000),
+        ({ id, storage: { vfs } }) => {
+          vfs.capacityBytes = vfs.usedBytes + Math.floor(phase.between(1, 8_000));
+          vfs.isQuota = phase.random() < 0.5;
+          phase.note(`full_disk: ${id}`);
+          phase.after(phase.between(100, 20_000), () => {
+            phase.note(`full_disk: room again at ${id}`);
+            vfs.capacityBytes = Number.POSITIVE_INFINITY;
+          });
+        },
+      );
     },
   },
   {
@@ -136,7 +140,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
     name: "blank_flip",
     what: "bits turn over in room that is written ahead: nobody is harmed (on files)",
     begin(phase) {
-      repeatOnFileStorageNode(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
+      repeatFaultOnFileStorageNodes(phase, phase.between(3_000, 40_000), ({ id, storage }) => {
         phase.world.crash(id);
         const place = storage.files.flipBlankBit(phase.random);
         if (place !== null) {
@@ -157,7 +161,7 @@ export const FAILED_SYNC_FAULT: FaultClass = {
   name: "failed_sync",
   what: "a sync fails, and what was written is there until the power is cut (on files)",
   begin(phase) {
-    repeatOnFileStorageNode(phase, phase.between(2_000, 30_000), ({ id, storage }) => {
+    repeatFaultOnFileStorageNodes(phase, phase.between(2_000, 30_000), ({ id, storage }) => {
       phase.state.harmed.add(id);
       beforeRandomDiskOperation(phase, { storage, isSync: true }, () => {
         phase.note(`failed_sync: ${id}`);

@@ -30,7 +30,7 @@ export interface EntryRevisions {
  * A log entry, with the request that must have been sent before any client can see the entry's
  * effect.
  */
-interface CausalBound extends EntryRevisions {
+interface EntryWithLatestRequest extends EntryRevisions {
   /**
    * The request sent last, among those of this entry and all earlier ones; null if there is none.
    */
@@ -48,7 +48,7 @@ export function checkCausality(
 ): Finding[] {
   const bounds = computeCausalBounds(history, places);
   const byIndex = new Map(bounds.map((bound) => [bound.entry.index, bound]));
-  const placeSeenBy = (operation: KvOperation): CausalBound | undefined => {
+  const placeSeenBy = (operation: KvOperation): EntryWithLatestRequest | undefined => {
     const applied = appliedOf(operation);
     if (applied !== null) return byIndex.get(applied.index);
     const { outcome } = operation;
@@ -73,7 +73,7 @@ export function checkCausality(
 
 function checkWatchCausality(
   { messages, name }: WatchRecord,
-  bounds: readonly CausalBound[],
+  bounds: readonly EntryWithLatestRequest[],
 ): Finding[] {
   return messages.flatMap((message) => {
     const seen = entryRevealedByWatchMessage(message, bounds);
@@ -88,7 +88,7 @@ function checkWatchCausality(
 
 function entryRevealedByWatchMessage(
   { kind, revision }: WatchedMessage,
-  bounds: readonly CausalBound[],
+  bounds: readonly EntryWithLatestRequest[],
 ) {
   return firstEntryReachingRevision(
     bounds,
@@ -100,7 +100,7 @@ function entryRevealedByWatchMessage(
 function computeCausalBounds(
   history: readonly KvOperation[],
   places: readonly EntryRevisions[],
-): CausalBound[] {
+): EntryWithLatestRequest[] {
   const operations = new Map(history.map((operation) => [operation.id, operation]));
   let request: KvOperation | null = null;
   return places.map((place) => {
@@ -121,10 +121,10 @@ const INITIAL_REVISIONS = { revision: 1, compactRevision: 0 } as const;
  * only grow, so the search is binary.
  */
 function firstEntryReachingRevision(
-  bounds: readonly CausalBound[],
+  bounds: readonly EntryWithLatestRequest[],
   which: "revision" | "compactRevision",
   least: number,
-): CausalBound | undefined {
+): EntryWithLatestRequest | undefined {
   if (least <= INITIAL_REVISIONS[which]) return undefined;
   let [from, to] = [0, bounds.length];
   while (from < to) {
@@ -137,13 +137,13 @@ function firstEntryReachingRevision(
 
 function isSeenBeforeRequest(
   seenAt: Moment | null,
-  place: CausalBound | undefined,
-): place is CausalBound {
+  place: EntryWithLatestRequest | undefined,
+): place is EntryWithLatestRequest {
   if (seenAt === null || place === undefined || place.request === null) return false;
   return seenAt.order < place.request.invoked.order;
 }
 
-function describeSeenTooEarly({ entry, request }: CausalBound): string {
+function describeSeenTooEarly({ entry, request }: EntryWithLatestRequest): string {
   const { index, command } = entry;
   const later = request === null || request.id === entry.operation
     ? "it was asked for"

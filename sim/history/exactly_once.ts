@@ -85,7 +85,7 @@ function checkFailedHadNoEffect(
   operation: KvOperation,
   entries: readonly JournalEntry[],
 ): Finding[] {
-  const [entry] = entries.filter(isEffective);
+  const [entry] = entries.filter(hasEntryTakenEffect);
   if (operation.outcome.kind !== "failed" || entry === undefined) return [];
   return [{
     rule: HISTORY_RULES.phantom,
@@ -100,7 +100,7 @@ function checkAppliedAtMostOnce(
   operation: KvOperation,
   entries: readonly JournalEntry[],
 ): Finding[] {
-  const effects = entries.filter(isEffective);
+  const effects = entries.filter(hasEntryTakenEffect);
   if (effects.length <= 1) return [];
   return [{
     rule: HISTORY_RULES.exactlyOnce,
@@ -112,6 +112,6 @@ function checkAppliedAtMostOnce(
   }];
 }
 
-function isEffective({ result }: JournalEntry): boolean {
+function hasEntryTakenEffect({ result }: JournalEntry): boolean {
   return result.kind !== "refused" && !isRepeated(result);
 }

@@ -70,7 +70,7 @@ export function journalOf(history: readonly KvOperation[]): JournalEntry[] {
     (isRepeated(result) ? repeated : entries).push(entry);
   }
   entries.sort((a, b) => a.index - b.index);
-  for (const entry of repeated) insertAtRevision(entries, entry);
+  for (const entry of repeated) insertReplayedEntryByRevision(entries, entry);
   return entries;
 }
 
@@ -79,7 +79,7 @@ export function journalOf(history: readonly KvOperation[]): JournalEntry[] {
  * index in such a response may be that of the retry, so the revision decides where the command took
  * effect.
  */
-function insertAtRevision(entries: JournalEntry[], entry: JournalEntry): void {
+function insertReplayedEntryByRevision(entries: JournalEntry[], entry: JournalEntry): void {
   const revision = revisionOf(entry);
   const found = entries.findIndex((each) => revisionOf(each) >= revision);
   const place = found === -1 ? entries.length : found;

@@ -50,7 +50,9 @@ export function checkRealTime(
     number,
     { readonly index: HighestSeenIndexOrRevision; readonly revision: HighestSeenIndexOrRevision }
   >();
-  for (const { operation, observation, isEnd } of buildSortedMoments(history, observations)) {
+  for (
+    const { operation, observation, isEnd } of buildSortedRealTimeEvents(history, observations)
+  ) {
     if (operation === null) {
       if (observation > revision.value) revision = { value: observation, by: null };
     } else if (!isEnd) {
@@ -126,18 +128,18 @@ function realTimeOrderFinding(
   };
 }
 
-interface HistoryMoment {
+interface RealTimeEvent {
   readonly order: number;
   readonly operation: KvOperation | null;
   readonly observation: number;
   readonly isEnd: boolean;
 }
 
-function buildSortedMoments(
+function buildSortedRealTimeEvents(
   history: readonly KvOperation[],
   observations: readonly ObservedRevision[],
-): HistoryMoment[] {
-  const moments: HistoryMoment[] = observations.map(({ at, revision }) => {
+): RealTimeEvent[] {
+  const moments: RealTimeEvent[] = observations.map(({ at, revision }) => {
     return { order: at.order, operation: null, observation: revision, isEnd: false };
   });
   for (const operation of history) {

@@ -32,7 +32,7 @@ interface AcknowledgedIndex {
 }
 
 /** Counts the requests from one sender whose term was already over when they arrived. */
-interface OutdatedRequests {
+interface StaleTermRequestCount {
   /** The receiver's term when the requests arrived. */
   readonly term: Term;
   /**
@@ -48,7 +48,7 @@ export class AcknowledgedEntriesRule implements Rule {
   /**
    * The requests with an outdated term that each node has received, by receiver and then by sender.
    */
-  readonly #outdated = new Map<NodeId, Map<NodeId, OutdatedRequests>>();
+  readonly #outdated = new Map<NodeId, Map<NodeId, StaleTermRequestCount>>();
   /**
    * Messages that were held back until a disk write finished. The node created them earlier,
    * perhaps in another order than it sends them.
@@ -62,7 +62,7 @@ export class AcknowledgedEntriesRule implements Rule {
       case "snapshot_request": {
         const term = node.status()?.term;
         if (term === undefined || message.term >= term) return;
-        const counts = this.#outdated.get(node.id) ?? new Map<NodeId, OutdatedRequests>();
+        const counts = this.#outdated.get(node.id) ?? new Map<NodeId, StaleTermRequestCount>();
         const known = counts.get(from);
         const count = known?.term === term ? known.count + 1 : 1;
         this.#outdated.set(node.id, counts.set(from, { term, count }));

@@ -15,7 +15,7 @@ import type { FollowerResponseTracker } from "./follower_responses.ts";
 import type { NodeStatusChange, Rule } from "./rule.ts";
 
 /** The most entries of the leader's log that a learner may lack when it is promoted. */
-const LAG_ENTRIES_MAX = 1_000;
+const PROMOTED_LEARNER_LAG_ENTRIES_MAX = 1_000;
 
 /** Checks that a new voter has caught up (I16). */
 export class CaughtUpBeforePromotionRule implements Rule {
@@ -52,7 +52,7 @@ export class CaughtUpBeforePromotionRule implements Rule {
       const lacking = now.configurationIndex - 1 - (responses?.upTo ?? 0);
       invariant(
         responses?.hasAccepted === true && nowMs - responses.atMs < this.#timeoutMs &&
-          lacking <= LAG_ENTRIES_MAX,
+          lacking <= PROMOTED_LEARNER_LAG_ENTRIES_MAX,
         "I16 configurations: who comes to vote has caught up",
         () => ({ leader: id, term, voter, lacking, responses, nowMs }),
       );

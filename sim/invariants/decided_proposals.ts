@@ -48,7 +48,7 @@ interface NodeProposalState {
 }
 
 /** The number and name of the invariant, with which the message of each violation begins. */
-const LEADER_CHANGE_INVARIANT_NAME = "I58 a change of leader fails no write";
+const VIOLATION_MESSAGE_PREFIX = "I58 a change of leader fails no write";
 
 /** Checks the reason of each failed write (I58). */
 export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver> {
@@ -112,25 +112,25 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
     if (reason === "stopping") {
       invariant(
         run.isStopping,
-        `${LEADER_CHANGE_INVARIANT_NAME}: only a node that stops says so`,
+        `${VIOLATION_MESSAGE_PREFIX}: only a node that stops says so`,
         detail,
       );
     } else if (reason === "unknown" || reason === "lost") {
       invariant(
         mayBeHidden || run.isStopping,
-        `${LEADER_CHANGE_INVARIANT_NAME}: the log tells its outcome`,
+        `${VIOLATION_MESSAGE_PREFIX}: the log tells its outcome`,
         detail,
       );
     } else if (reason === "no_leader" || reason === "timeout") {
       invariant(
         clock.monotonicMs >= deadlineMs,
-        `${LEADER_CHANGE_INVARIANT_NAME}: it waits until its deadline`,
+        `${VIOLATION_MESSAGE_PREFIX}: it waits until its deadline`,
         detail,
       );
       const isPassed = reason === "timeout" && term < run.appliedTermAtTick;
       invariant(
         !isPassed || mayBeHidden,
-        `${LEADER_CHANGE_INVARIANT_NAME}: it is proposed again in a later term`,
+        `${VIOLATION_MESSAGE_PREFIX}: it is proposed again in a later term`,
         detail,
       );
     }

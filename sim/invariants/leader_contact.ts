@@ -15,7 +15,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** The last contact of a node with a leader. */
-interface Contact {
+interface LastLeaderContact {
   readonly leader: NodeId;
   readonly term: Term;
   /** The time of the contact, by the node's own clock. */
@@ -27,7 +27,7 @@ export class LeaderContactTracker implements Rule {
   readonly #timeoutMs: number;
   readonly #suspicionMs: number;
   readonly #hasLeases: boolean;
-  readonly #contacts = new Map<NodeId, Contact>();
+  readonly #contacts = new Map<NodeId, LastLeaderContact>();
   /** With lease reads, the time until which each node may refuse all votes, by its own clock. */
   readonly #withheldUntilMs = new Map<NodeId, number>();
 

@@ -71,11 +71,11 @@ export class ResendLostAppendsRule implements Rule {
     switch (message.type) {
       case "append_accepted":
         if (message.matchIndex > sent.acknowledged) sent.acknowledged = message.matchIndex;
-        restartWait(sent, nowMs);
+        restartResponseWait(sent, nowMs);
         break;
       case "append_rejected":
       case "snapshot_response":
-        restartWait(sent, nowMs);
+        restartResponseWait(sent, nowMs);
         break;
       case "heartbeat_response":
         sent.isOwed = sent.acknowledged < sent.end && nowMs - sent.quietSinceMs > this.#timeoutMs &&
@@ -100,7 +100,7 @@ export class ResendLostAppendsRule implements Rule {
     const { kind } = input;
     if (kind !== "peer_up" && kind !== "peer_down" && kind !== "part_arrived") return;
     const sent = this.#sent.get(id)?.get(input.peer);
-    if (sent !== undefined) restartWait(sent, clock.monotonicMs);
+    if (sent !== undefined) restartResponseWait(sent, clock.monotonicMs);
   }
 
   onCycle({ id }: ObservableNode, { role, term }: NodeStatus): void {
@@ -125,7 +125,7 @@ export class ResendLostAppendsRule implements Rule {
   }
 }
 
-function restartWait(sent: FollowerAppendProgress, nowMs: number): void {
+function restartResponseWait(sent: FollowerAppendProgress, nowMs: number): void {
   sent.quietSinceMs = nowMs;
   sent.isOwed = false;
 }

@@ -20,7 +20,7 @@ import type { Rule } from "./rule.ts";
  * How long a leader may keep sending heartbeats while a disk write is unfinished, in multiples of
  * the longest election timeout.
  */
-const DISK_HANG_TIMEOUTS_MAX = 3;
+const HUNG_WRITE_ELECTION_TIMEOUTS_MAX = 3;
 
 /**
  * A write gets extra time before it counts as hung: this factor times the longer of the node's last
@@ -42,7 +42,7 @@ export class HungLeaderStepsDownRule implements Rule {
 
   /** @param timeoutMs The longest election timeout. */
   constructor(timeoutMs: number) {
-    this.#limitMs = DISK_HANG_TIMEOUTS_MAX * timeoutMs;
+    this.#limitMs = HUNG_WRITE_ELECTION_TIMEOUTS_MAX * timeoutMs;
   }
 
   onWriting({ id, clock }: ObservableNode, { ticket }: PersistBatch): void {

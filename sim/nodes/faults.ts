@@ -29,17 +29,17 @@ export interface FaultInjection {
 }
 
 /** The longest time that a fault waits for the disk write or the response that triggers it. */
-const WRITE_WAIT_MS_MAX = 1_000;
+const FAULT_TRIGGER_WAIT_MS_MAX = 1_000;
 
 /** The timeout of the request with which a fault makes a node save a snapshot. */
-const SNAPSHOT_WAIT_MS_MAX = 3_000;
+const SNAPSHOT_REQUEST_TIMEOUT_MS = 3_000;
 
 /**
  * The capacity to which `damaged-backup` shrinks a disk, while `small-disk` leaves up to 2 MB more.
  * The value is the constant part of the space that the log and the snapshots may need
  * (`worstCaseDiskBytes` of the server), so a node keeps running but may have to skip its backups.
  */
-const LOG_SPACE_BYTES_MIN = 72 * 2 ** 20;
+const SMALL_DISK_CAPACITY_BYTES = 72 * 2 ** 20;
 
 /**
  * The groups of disk operations that can fail. One `io-error` fault makes the operations of one
@@ -87,7 +87,7 @@ export const FAULTS: readonly Fault[] = [
         site.world.spawn(() => site.startAfter(machine, durationMs));
         return false;
       };
-      await site.world.sleep(WRITE_WAIT_MS_MAX);
+      await site.world.sleep(FAULT_TRIGGER_WAIT_MS_MAX);
       process.beforeSend = () => true;
     },
   },
@@ -228,7 +228,8 @@ export const FAULTS: readonly Fault[] = [
     what: "other files leave a disk about the room that the log may need",
     share: 0.3,
     async cause(site, { machine, durationMs, prng }) {
-      machine.drive.files.capacityBytes = LOG_SPACE_BYTES_MIN + prng.logUniform(10_000, 2_000_000);
+      machine.drive.files.capacityBytes = SMALL_DISK_CAPACITY_BYTES +
+        prng.logUniform(10_000, 2_000_000);
       await site.endAfter(
         site.world.sleep(durationMs),
         () => machine.drive.files.capacityBytes = CAPACITY_BYTES,
@@ -249,7 +250,10 @@ export const FAULTS: readonly Fault[] = [
         );
         files.isQuota = prng.chance(0.5);
       }
-      const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      const duration = Promise.all([
+        site.world.sleep(durationMs),
+        sometimesRestartNode(site, target),
+      ]);
       await site.endAfter(duration, () => {
         for (const files of disks) files.capacityBytes = CAPACITY_BYTES;
       });
@@ -268,7 +272,10 @@ export const FAULTS: readonly Fault[] = [
         if (fails) site.world.note(`${machine.name} fails to ${kind}`);
         return fails;
       };
-      const duration = Promise.all([site.world.sleep(durationMs / 2), maybeRestart(site, target)]);
+      const duration = Promise.all([
+        site.world.sleep(durationMs / 2),
+        sometimesRestartNode(site, target),
+      ]);
       await site.endAfter(duration, () => {
         machine.drive.fails = null;
       });
@@ -289,7 +296,10 @@ export const FAULTS: readonly Fault[] = [
         clock.rate = 1 + prng.between(-DRIFT_MAX, DRIFT_MAX);
         site.world.note(`${name} is ${clock.aheadMs} ms ahead`);
       }
-      const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      const duration = Promise.all([
+        site.world.sleep(durationMs),
+        sometimesRestartNode(site, target),
+      ]);
       await site.endAfter(duration, () => {
         for (const { clock } of machines) clock.correct();
       });
@@ -303,7 +313,7 @@ export const FAULTS: readonly Fault[] = [
       if (!site.plan.hasBackups) return;
       machine.cutPower();
       if (machine.backups.maybeCorruptLast()) site.world.hit("the latest backup is damaged");
-      machine.drive.files.capacityBytes = LOG_SPACE_BYTES_MIN;
+      machine.drive.files.capacityBytes = SMALL_DISK_CAPACITY_BYTES;
       const duration = site.startAfter(machine, durationMs / 4).then(() =>
         site.world.sleep(durationMs)
       );
@@ -335,7 +345,7 @@ function pickTargetOrAllMachines(
 }
 
 /** Sometimes restarts the node, so that its shutdown and startup run under the fault too. */
-async function maybeRestart(
+async function sometimesRestartNode(
   site: VirtualCluster,
   { machine, prng }: FaultInjection,
 ): Promise<void> {
@@ -372,7 +382,7 @@ async function triggerAndAwaitSnapshot(
     prng,
     token,
     endpoints: [machine.url],
-    timeoutMs: SNAPSHOT_WAIT_MS_MAX,
+    timeoutMs: SNAPSHOT_REQUEST_TIMEOUT_MS,
   };
   world.spawn(async () => {
     await resultOrFailure(plainClientOf(program).request("POST", "/v1/snapshot"));
@@ -386,7 +396,7 @@ async function triggerAndAwaitSnapshot(
 async function waitForNextDiskChange({ world }: VirtualCluster, { drive }: Machine): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   drive.onChange = resolve;
-  await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
+  await Promise.race([promise, world.sleep(FAULT_TRIGGER_WAIT_MS_MAX)]);
 }
 
 function drawPartition(

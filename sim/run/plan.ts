@@ -63,13 +63,13 @@ export interface PlanLimits {
  * `failing` applies to plans with disk faults, since most of those need that store. `sound` applies
  * to the other plans.
  */
-const FILE_STORAGE_SHARES = { failing: 0.5, sound: 0.05 };
+const FILE_STORAGE_PROBABILITIES = { failing: 0.5, sound: 0.05 };
 
 /** One in this many seeds sends large requests. Such a run takes as long as several others. */
 const SEEDS_PER_LARGE_REQUEST_RUN = 12;
 
 /** The share of the runs on the production store in which syncs fail. */
-const FAILED_SYNC_SHARE = 0.3;
+const FAILED_SYNC_PROBABILITY = 0.3;
 
 /**
  * The probability that a run has the fault `set_back` (a rolled-back data directory). `run_twice`
@@ -81,7 +81,7 @@ const DIRECTORY_FAULT_PROBABILITY = 0.1;
  * The probability that a run has the fault `wrong_clock`. The fault `upgrade` is chosen
  * independently, with the same probability.
  */
-const CLOCK_AND_UPGRADE_SHARE = 0.3;
+const CLOCK_OR_UPGRADE_FAULT_PROBABILITY = 0.3;
 
 /** The smallest memory quota of a node. `quotaOf` multiplies it by 1, 2 or 3. */
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
@@ -142,7 +142,9 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   )
     .map(({ name }) => name);
   const filesFail = DISK_FAULTS.some(({ name }) => drawn.includes(name));
-  const filesShare = filesFail ? FILE_STORAGE_SHARES.failing : FILE_STORAGE_SHARES.sound;
+  const filesShare = filesFail
+    ? FILE_STORAGE_PROBABILITIES.failing
+    : FILE_STORAGE_PROBABILITIES.sound;
   const calm = Math.round(randomLogUniform(random, { least: 25_000, most: 400_000 }));
   const plan = {
     seed,
@@ -157,13 +159,13 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     actMsMean: randomLogUniform(random, { least: 110, most: 2_750 }),
   };
   const apart = pcg32(2 * seed);
-  const failsSyncs = apart() < FAILED_SYNC_SHARE && plan.segmentBytesMax !== undefined;
+  const failsSyncs = apart() < FAILED_SYNC_PROBABILITY && plan.segmentBytesMax !== undefined;
   if (failsSyncs) drawn.push(FAILED_SYNC_FAULT.name);
   for (const { name } of [DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT]) {
     if (apart() < DIRECTORY_FAULT_PROBABILITY) drawn.push(name);
   }
   for (const { name } of [WRONG_CLOCK_FAULT, ROLLING_UPGRADE_FAULT]) {
-    if (random() < CLOCK_AND_UPGRADE_SHARE) drawn.push(name);
+    if (random() < CLOCK_OR_UPGRADE_FAULT_PROBABILITY) drawn.push(name);
   }
   const { without = [], stormMsMax = Infinity } = limits;
   const isHeavy = seed % SEEDS_PER_LARGE_REQUEST_RUN === 0;

@@ -39,7 +39,7 @@ export const MUTATION_GENERATORS: Readonly<Record<KeyMutation["kind"], MutationG
     kind: "set_versionstamped",
     key: keyOf(client.sizes.padded("deno/log/", KEY_BYTES_MAX, 16)),
   }),
-  delete: (client) => ({ kind: "delete", key: anyKey(client) }),
+  delete: (client) => ({ kind: "delete", key: randomMutationKey(client) }),
   delete_prefix: (client) => {
     const key = keyOf(client.oneOf(["deno/", "deno/log/", "deno/log/", "deno/key/"]));
     return { kind: "delete_prefix", key };
@@ -99,19 +99,19 @@ function randomSetMutations(
 }
 
 /** Returns a key of Deno KV, or at times a leased key, which native transactions write too. */
-function anyKey({ random }: KvClient): Key {
+function randomMutationKey({ random }: KvClient): Key {
   return random() < 0.9 ? randomDenoKey(random) : randomLeasedKey(random);
 }
 
 function randomRevisionCheck(client: KvClient): RevisionCheck {
-  const key = anyKey(client);
+  const key = randomMutationKey(client);
   return { key, relation: client.oneOf(RELATIONS), revision: client.seen.get(key) ?? 0 };
 }
 
 function randomSetMutation(client: KvClient, expireAtMs: number): SetMutation {
   return {
     kind: "set",
-    key: anyKey(client),
+    key: randomMutationKey(client),
     value: { encoding: "bytes", value: client.value() },
     expireAtMs: client.random() < 0.9 ? expireAtMs : client.deadlineMs(),
   };
@@ -129,7 +129,7 @@ function randomArithmeticMutation(
   const number = () =>
     randomEncodedNumeric(client, random() < 0.93 ? type : client.oneOf(NUMERIC_TYPES));
   const bound = () => type !== "KvU64" && random() < 0.3 ? number() : null;
-  const key = random() < 0.95 ? keyOf(`deno/${type}`) : anyKey(client);
+  const key = random() < 0.95 ? keyOf(`deno/${type}`) : randomMutationKey(client);
   return { kind, key, operand: number(), min: bound(), max: bound(), clamps: random() < 0.4 };
 }
 

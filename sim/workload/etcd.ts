@@ -32,11 +32,11 @@ import type { KvClient } from "./kv_client.ts";
 export const ETCD_OPERATION_GENERATORS: Readonly<
   Record<EtcdOperation["kind"], (client: KvClient, depth: number) => EtcdOperation>
 > = {
-  put: (client) => put(client, anyKey(client)),
+  put: (client) => put(client, randomEtcdKey(client)),
   range,
   delete_range: (client) => {
     const keys = client.random() < 0.7
-      ? singleKeyRange(anyKey(client))
+      ? singleKeyRange(randomEtcdKey(client))
       : under(client.oneOf(RANGE_KEY_PREFIXES));
     return { kind: "delete_range", ...keys, ...client.random() < 0.5 ? { prevKv: true } : {} };
   },
@@ -86,7 +86,7 @@ export function sendLargeEtcdPut(client: KvClient): void {
 
 /** Grants a lease with an id that the client chooses: a small, a negative or a very large one. */
 export function grantEtcdLease(client: KvClient): void {
-  const id = anyLeaseId(client);
+  const id = randomEtcdLeaseId(client);
   // For a negative or very large id, the store derives another, and keeps etcd's as an alias.
   const alias = leaseAliasOf(id);
   const ttlMs = client.random() < 0.1
@@ -125,7 +125,7 @@ function randomEtcdTxn(client: KvClient, depth: number): EtcdTxn {
   };
 }
 
-function anyKey({ random }: KvClient): Key {
+function randomEtcdKey({ random }: KvClient): Key {
   const dice = random();
   if (dice < 0.8) return keyOf(`etcd/${Math.floor(random() * random() * 30)}`);
   return dice < 0.95 ? randomLeasedKey(random) : randomDenoKey(random);
@@ -133,16 +133,16 @@ function anyKey({ random }: KvClient): Key {
 
 function randomKeyRange(client: KvClient): KeyRange {
   const dice = client.random();
-  if (dice < 0.4) return singleKeyRange(anyKey(client));
+  if (dice < 0.4) return singleKeyRange(randomEtcdKey(client));
   return dice < 0.85 ? under(client.oneOf(RANGE_KEY_PREFIXES)) : anyRange(client.random);
 }
 
-function anyLeaseId(client: KvClient): number | bigint {
+function randomEtcdLeaseId(client: KvClient): number | bigint {
   const small = 1 + Math.floor(client.random() * 4);
   return client.oneOf([1_000 + small, -small, 2n ** 62n + BigInt(small)]);
 }
 
-function anyRevision({ sharedState, random }: KvClient): number {
+function randomRecentRevision({ sharedState, random }: KvClient): number {
   return Math.max(1, sharedState.revision + 2 - Math.floor(random() * random() * 60));
 }
 
@@ -160,12 +160,12 @@ function put(client: KvClient, key: Key): EtcdPut {
 
 function range(client: KvClient): EtcdRange {
   const { random } = client;
-  const bound = (absent: number) => random() < 0.6 ? absent : anyRevision(client);
+  const bound = (absent: number) => random() < 0.6 ? absent : randomRecentRevision(client);
   const { MAX_SAFE_INTEGER: most } = Number;
   return {
     kind: "range",
     ...randomKeyRange(client),
-    revision: random() < 0.75 ? 0 : anyRevision(client),
+    revision: random() < 0.75 ? 0 : randomRecentRevision(client),
     limit: client.oneOf([0, 1, 3]),
     sortTarget: client.oneOf(["key", "key", "version", "create", "mod", "value"]),
     sortOrder: client.oneOf(["none", "ascend", "descend"]),
@@ -184,7 +184,7 @@ function randomCompare(client: KvClient): EtcdCompare {
   };
   const target = client.oneOf(["value", "version", "create", "mod", "lease"] as const);
   if (target === "value") return { ...keys, target, operand: client.filledValue(2) };
-  const any = target === "lease" ? anyLeaseId(client) : anyRevision(client);
+  const any = target === "lease" ? randomEtcdLeaseId(client) : randomRecentRevision(client);
   return { ...keys, target, operand: client.oneOf([0, 1, any, any]) };
 }
 

@@ -263,24 +263,26 @@ function transferBetweenAccounts(client: KvClient): void {
 }
 
 function grantLease(client: KvClient): void {
-  const lease = client.random() < 0.7 ? 0 : anyLease(client);
+  const lease = client.random() < 0.7 ? 0 : randomRecentLeaseId(client);
   client.lease({ kind: "lease_grant", lease, ttlMs: client.ttlMs() });
 }
 
 function renewLease(client: KvClient): void {
-  client.lease({ kind: "lease_keep_alive", lease: anyLease(client) }, (alive) => {
+  client.lease({ kind: "lease_keep_alive", lease: randomRecentLeaseId(client) }, (alive) => {
     client.marks.hit(alive === null ? "a renewal was refused" : "a lease was renewed");
   });
 }
 
 function revokeLease(client: KvClient): void {
-  client.lease({ kind: "lease_revoke", lease: anyLease(client) });
+  client.lease({ kind: "lease_revoke", lease: randomRecentLeaseId(client) });
 }
 
 function putLeased(client: KvClient): void {
   const key = randomLeasedKey(client.random);
   const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
-  const life = client.random() < 0.4 ? { ttlMs: client.ttlMs() } : { lease: anyLease(client) };
+  const life = client.random() < 0.4
+    ? { ttlMs: client.ttlMs() }
+    : { lease: randomRecentLeaseId(client) };
   client.txn({ operations: [{ ...put, ...life }] });
 }
 
@@ -288,7 +290,7 @@ function putLeased(client: KvClient): void {
  * Returns the id of a recent lease, or at times the next id. The store may have assigned that next
  * id to the private lease of a key with a time to live.
  */
-function anyLease(client: KvClient): number {
+function randomRecentLeaseId(client: KvClient): number {
   const lease = client.oneOf(client.sharedState.leases.slice(-5)) ?? 1;
   return client.random() < 0.85 ? lease : lease + 1;
 }

@@ -116,7 +116,7 @@ export class Watcher {
     }
   }
 
-  #take(source: WatchSource, steps: number = POLL_STEPS_MAX): WatchNotice | null {
+  #take(source: WatchSource, steps: number = CURSOR_STEPS_PER_CALL_MAX): WatchNotice | null {
     return this.#cursor.take(source, steps) ??
       (this.#cursor.next <= source.revision ? this.#cursor.bookmark(source) : null);
   }
@@ -136,4 +136,4 @@ const NOTICES_PER_POLL_MAX = 16;
  * The most work that the cursor may do in one call. It is small, so that reading one revision often
  * takes several polls, with a crash or a compaction between them.
  */
-const POLL_STEPS_MAX = 16;
+const CURSOR_STEPS_PER_CALL_MAX = 16;

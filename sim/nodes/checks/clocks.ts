@@ -24,7 +24,7 @@ const HOUR_MS = 3_600_000;
 const KEY_LIFETIMES_MS = { short: 2_000, long: HOUR_MS };
 
 /** The time in which the members compare their clocks, and the leader deletes what is due. */
-const CLOCK_JUMP_REACTION_MS = 2_500;
+const SKEW_AND_EXPIRY_WAIT_MS = 2_500;
 
 /**
  * The operator procedure that makes clocks jump. It checks that keys still expire on time, and that
@@ -40,7 +40,7 @@ export const CLOCK_JUMP_PROCEDURE: Procedure = {
     const members = [...site.members];
     await job.until("a leader", () => site.leader !== undefined);
     if (site.leader!.run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) return;
-    await world.sleep(CLOCK_JUMP_REACTION_MS);
+    await world.sleep(SKEW_AND_EXPIRY_WAIT_MS);
     using denoKv = await openKv(
       connectOptionsOf(operator.programFor(members.map(({ url }) => url))),
     );
@@ -53,7 +53,7 @@ export const CLOCK_JUMP_PROCEDURE: Procedure = {
     }
     const wrong = prng.chance(0.25) ? members : [site.leader ?? members[0]!];
     await jumpClocksAndMaybeMoveLeader(job, wrong);
-    await world.sleep(KEY_LIFETIMES_MS.short + CLOCK_JUMP_REACTION_MS);
+    await world.sleep(KEY_LIFETIMES_MS.short + SKEW_AND_EXPIRY_WAIT_MS);
     for (const key of Object.keys(KEY_LIFETIMES_MS)) {
       const check = (kind: string, isThere: boolean) => {
         if (isThere === (key === "long")) return;
@@ -101,7 +101,7 @@ async function checkClockSkewReports(
       machine.run?.skewedPeers.has(peer.nodeId!) ===
         (wrong.includes(machine) !== wrong.includes(peer))
     );
-  if (await site.world.until(() => members.every(reportsRightly), CLOCK_JUMP_REACTION_MS)) return;
+  if (await site.world.until(() => members.every(reportsRightly), SKEW_AND_EXPIRY_WAIT_MS)) return;
   const reports = members.map(({ nodeId, run }) =>
     `${nodeId} reports ${[...run?.skewedPeers ?? []]}`
   );

@@ -15,7 +15,7 @@ import type { NodeEvent } from "@raftkv/server";
 import type { ReplicaLoopParts } from "@raftkv/server/internal";
 import type { World } from "../world/world.ts";
 
-const REPORT_DELAY_MS_MAX = 10_000;
+const MAJORITY_REPORT_DELAY_MS_MAX = 10_000;
 
 /**
  * Checks that one node's process reports `no_majority` and `has_majority` correctly and in time
@@ -62,7 +62,7 @@ export class MajorityReportChecker {
       ? leaderId !== null
       : leaderId === null && configuration.voters.length > 0 && !isQuorum(configuration, isRunning);
     this.#owedMs = isOwed ? this.#owedMs + passedMs : 0;
-    if (this.#owedMs <= REPORT_DELAY_MS_MAX) return;
+    if (this.#owedMs <= MAJORITY_REPORT_DELAY_MS_MAX) return;
     this.#fail(`does not report ${this.#lacksMajority ? "has_majority" : "no_majority"}`);
   }
 

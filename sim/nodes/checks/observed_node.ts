@@ -42,7 +42,7 @@ import type { World } from "../world/world.ts";
 import type { DiskLedger } from "./disk_ledger.ts";
 
 /** A node that has opened its storage, and whose event loop is about to start. */
-interface StartedNodeParts {
+interface StartingNodeContext {
   readonly machine: Machine;
   readonly parts: ReplicaLoopParts;
   readonly ledger: DiskLedger;
@@ -81,7 +81,7 @@ export class ObservedNode implements ObservableNode {
       readonly begun: ReadonlySet<string>;
       readonly store: Store;
     },
-    { machine, parts, ledger }: StartedNodeParts,
+    { machine, parts, ledger }: StartingNodeContext,
   ) {
     this.id = parts.replica.id;
     this.incarnation = parts.incarnation!;

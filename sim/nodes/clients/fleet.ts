@@ -62,13 +62,13 @@ const KEY_TAMPER_INTERVAL_MS_MEAN = 700;
 const POLL_MS = 200;
 
 /** The time in which a service must recover, even if some of its endpoints do not respond. */
-const RECOVERY_MS_MAX = 40_000;
+const SERVICE_RECOVERY_MS_MAX = 40_000;
 
 /**
  * If closing a service takes less than this, no request can have timed out, so the close must have
  * revoked the lease.
  */
-const CLOSE_WITHOUT_TIMEOUT_MS_MAX = 900;
+const QUICK_SERVICE_CLOSE_MS_MAX = 900;
 
 interface Service {
   /** The name of the service, which is also the value that it registers. */
@@ -138,7 +138,7 @@ export class ServiceFleet {
     if (service !== undefined) {
       const startMs = world.nowMs;
       await this.#close(service);
-      if (world.nowMs - startMs < CLOSE_WITHOUT_TIMEOUT_MS_MAX && isListed(service)) {
+      if (world.nowMs - startMs < QUICK_SERVICE_CLOSE_MS_MAX && isListed(service)) {
         world.fail("registration", `${service.name} is listed after its close`);
       }
     }
@@ -247,11 +247,11 @@ export class ServiceFleet {
 
   /**
    * Waits until the keys in the store match the services and their mirrors. Fails the run if that
-   * takes longer than `RECOVERY_MS_MAX`.
+   * takes longer than `SERVICE_RECOVERY_MS_MAX`.
    */
   async #settle(): Promise<void> {
     const { world } = this.#site;
-    const endMs = world.nowMs + RECOVERY_MS_MAX;
+    const endMs = world.nowMs + SERVICE_RECOVERY_MS_MAX;
     for (;;) {
       for (const service of this.#services) if (this.#isExcused(service)) this.#kill(service);
       const rows = this.#history.current;

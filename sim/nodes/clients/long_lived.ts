@@ -213,7 +213,7 @@ export class LongLivedClients {
     for (const machine of machines) {
       const { run } = machine;
       if (run === null) continue;
-      if (!isCalm || !leadsQuorum(machine)) this.#steadyMs.delete(run);
+      if (!isCalm || !isLeaderLinkedToQuorum(machine)) this.#steadyMs.delete(run);
       else if (!this.#steadyMs.has(run)) this.#steadyMs.set(run, world.nowMs);
     }
     if (!this.#isOver) world.queue.after(LEADER_POLL_INTERVAL_MS, this.#observe);
@@ -231,7 +231,7 @@ export class LongLivedClients {
   }
 }
 
-function leadsQuorum({ run, configuration, nodeId }: Machine): boolean {
+function isLeaderLinkedToQuorum({ run, configuration, nodeId }: Machine): boolean {
   if (run?.status?.role !== "leader" || run.isStopping) return false;
   const { voters, votersOutgoing } = configuration!;
   const linked = voters.filter((id) => id === nodeId || run.peers.has(id));

@@ -96,7 +96,7 @@ export function withResponseChecksAndTracing(client: StoreClient, caller: Caller
       return traced(`${consistency} count`, checked);
     }),
     watch: client.watch && async function* (prefix, signal) {
-      const checkRevision = minimumRevisionCheckOf(caller);
+      const checkRevision = createMinimumRevisionCheck(caller);
       for await (const message of client.watch!(prefix, signal)) {
         // The real client may start a watch at the revision of its own last write, and not at the
         // node's current one. Only plain clients are therefore checked.
@@ -136,7 +136,7 @@ async function checkSurvivesLeaderChange<T>(
     if (before?.leaderId && run.status!.term > before.term) {
       world.hit("a plain write outlives a change of leader");
     }
-  } else if (code !== null && LEADER_CHANGE_CODES.has(code)) {
+  } else if (code !== null && LEADER_CHANGE_ERROR_CODES.has(code)) {
     const leftMs = Math.round(startMs + timeoutMs - world.nowMs);
     check.leaderChange(world.nowMs >= endMs, `${code} with ${leftMs} ms left`);
     // The request had reached the node by `arrivedMs`. A node proposes writes in the order of their
@@ -155,7 +155,7 @@ async function checkStaleRead(
   request: CallerAndDestination,
 ): Promise<KeyCountAtRevision> {
   const { site, destination } = request;
-  const checkRevision = minimumRevisionCheckOf(request);
+  const checkRevision = createMinimumRevisionCheck(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
     destination.machine.isHealthy;
   const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
@@ -173,7 +173,9 @@ async function checkStaleRead(
 }
 
 /** Returns a function that fails if a revision is older than the caller's node may show (I57). */
-function minimumRevisionCheckOf({ site, program, isPinned }: Caller): (revision: number) => void {
+function createMinimumRevisionCheck(
+  { site, program, isPinned }: Caller,
+): (revision: number) => void {
   const past = machineAtFirstEndpoint(site, program)?.past;
   const least = past?.revision ?? 0;
   return (revision) => {
@@ -190,7 +192,7 @@ function machineAtFirstEndpoint(
   return [...machines].find(({ url }) => url === endpoints[0]);
 }
 
-const LEADER_CHANGE_CODES: ReadonlySet<string> = new Set([
+const LEADER_CHANGE_ERROR_CODES: ReadonlySet<string> = new Set([
   "no_leader",
   "leadership_lost",
   "overloaded",

@@ -70,7 +70,7 @@ export async function floodAndCheckStability(operator: Operator): Promise<FloodO
   if (lost > 0 || store.term !== term) {
     world.fail("flood", `${lost} leases were lost, and ${store.term - term} terms have passed`);
   }
-  await checkFloodOutcomesAreTrue(operator, outcomes);
+  await checkAppliedFloodWriteCount(operator, outcomes);
   if (outcomes.not_applied + outcomes.unknown > 0) world.hit("a flood of writes costs no lease");
   return outcomes;
 }
@@ -97,7 +97,7 @@ async function sendWriteFlood(operator: Operator, urls: readonly string[]): Prom
   return outcomes;
 }
 
-async function checkFloodOutcomesAreTrue(
+async function checkAppliedFloodWriteCount(
   operator: Operator,
   { applied, unknown }: FloodOutcomes,
 ): Promise<void> {

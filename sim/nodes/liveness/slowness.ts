@@ -40,7 +40,7 @@ export type MinorityFault = typeof MINORITY_FAULTS[number];
  * The highest mean duration of a sync on the machines that must keep serving (the core). A single
  * sync takes up to 1.5 times the mean.
  */
-const CORE_MEAN_SYNC_MS_MAX = 1_000;
+const MAJORITY_MEAN_SYNC_MS_MAX = 1_000;
 
 /**
  * The highest mean duration of a sync in a run without `slow-disks`, except on a disk with the
@@ -98,7 +98,7 @@ export class SlownessInjector {
     const upTo = (most: number) =>
       prng.chance(0.5) ? prng.between(0.7 * most, most) : prng.logUniform(1, most);
     const syncMsMax = faults.includes("slow-disks")
-      ? CORE_MEAN_SYNC_MS_MAX
+      ? MAJORITY_MEAN_SYNC_MS_MAX
       : FAST_DISK_MEAN_SYNC_MS_MAX;
     const equalMs = faults.includes("equal-disks") ? upTo(syncMsMax) : null;
     for (const machine of this.#site.members) {
@@ -106,7 +106,7 @@ export class SlownessInjector {
       const fate = this.#minorityFaults.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
       network.delaysMs.set(address, faults.includes("slow-links") ? upTo(LINK_DELAY_MS_MAX) : 0);
-      if (fate === "bad-disk") drive.syncMs = prng.logUniform(CORE_MEAN_SYNC_MS_MAX, 13_000);
+      if (fate === "bad-disk") drive.syncMs = prng.logUniform(MAJORITY_MEAN_SYNC_MS_MAX, 13_000);
       if (fate === "bad-link") {
         network.delaysMs.set(address, prng.logUniform(LINK_DELAY_MS_MAX, 2_000));
       }

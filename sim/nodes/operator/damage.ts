@@ -40,7 +40,8 @@ export const CORRUPT_DISK_PROCEDURE: Procedure = {
     const names = harm(machine, job.prng);
     machine.past.ledger.wasDamaged ||= names.length > 0;
     job.note(`${machine.name}: ${harm.name} in ${names}`);
-    const isRepairable = (harm === damageSnapshots && knowsPeers(machine)) || names.length === 0;
+    const isRepairable = (harm === damageSnapshots && canFindPeersWithoutLog(machine)) ||
+      names.length === 0;
     if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
     if (names.includes("incarnation")) {
       // Its peers identify it by that file, so they must now take it for another directory.
@@ -73,7 +74,11 @@ export const CORRUPT_SNAPSHOT_PROCEDURE: Procedure = {
       await job.retry("a snapshot", () => operator.curl(leader).request("POST", "/v1/snapshot"));
     }
     leader.past.ledger!.wasDamaged = true;
-    rewrite(leader, dataFileNames(leader, ".bin").at(-1)!, (bytes) => flipRandomBit(bytes, prng));
+    rewriteDataFile(
+      leader,
+      dataFileNames(leader, ".bin").at(-1)!,
+      (bytes) => flipRandomBit(bytes, prng),
+    );
     machine.expectedReports = ["Check the disk of its sender"];
     machine.start();
     await job.ready(machine);
@@ -101,7 +106,7 @@ const SECTOR_BYTES = 512;
  * Whether a node can find other members without its log. A node that bootstrapped the cluster alone
  * cannot, because its settings name no other member.
  */
-function knowsPeers(machine: Machine): boolean {
+function canFindPeersWithoutLog(machine: Machine): boolean {
   return machine.flags["cluster"]?.includes(",") || dataFileNames(machine, "joining").length > 0;
 }
 
@@ -137,19 +142,21 @@ function blankSector(machine: Machine, prng: Prng): string[] {
   const sectors = Math.floor((machine.past.ledger!.provenBytes.get(name) ?? 0) / SECTOR_BYTES);
   if (sectors === 0) return [];
   const start = Math.floor(prng.between(0, sectors)) * SECTOR_BYTES;
-  rewrite(machine, name, (bytes) => bytes.fill(0, start, start + SECTOR_BYTES));
+  rewriteDataFile(machine, name, (bytes) => bytes.fill(0, start, start + SECTOR_BYTES));
   return [name];
 }
 
 function damageSnapshots(machine: Machine, prng: Prng): string[] {
   const names = dataFileNames(machine, ".bin");
-  for (const name of names) rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
+  for (const name of names) {
+    rewriteDataFile(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
+  }
   return names;
 }
 
 function damageRecord(machine: Machine, prng: Prng): string[] {
   const name = prng.pick(dataFileNames(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
-  rewrite(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
+  rewriteDataFile(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return [name];
 }
 
@@ -178,7 +185,7 @@ function dataFileNames({ drive }: Machine, suffix: string): string[] {
   );
 }
 
-function rewrite(
+function rewriteDataFile(
   { drive: { files } }: Machine,
   name: string,
   change: (bytes: Uint8Array) => Uint8Array,

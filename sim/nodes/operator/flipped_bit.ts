@@ -26,7 +26,7 @@ import { stopAndDisableNode, troubleshootUntilVoter, wipeAndRestart } from "./re
  * The time within which the members of a small store must detect that their contents differ. It
  * allows for one pause between two comparisons, and an election.
  */
-const DETECTION_MS_MAX = 9_000;
+const DIVERGENCE_DETECTION_MS_MAX = 9_000;
 
 const KEY = "balance";
 
@@ -35,7 +35,7 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
   name: "flipped-bit",
   what: "at the end, a bit of a stored value flips in the memory of a member",
   share: 0.12,
-  pausesMs: 2 * BACKUP_ROTATION_MS + DETECTION_MS_MAX + DETECTION_MS_MAX / 3,
+  pausesMs: 2 * BACKUP_ROTATION_MS + DIVERGENCE_DETECTION_MS_MAX + DIVERGENCE_DETECTION_MS_MAX / 3,
   async run(job) {
     const { site, operator, prng } = job;
     await job.retry("a write", () => operator.command((kv) => kv.put(KEY, 100)));
@@ -46,7 +46,7 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
     // The pause after a comparison grows with the time that it took. One at full speed restores the
     // shortest pause.
     if (site.begun.has("slow-cpu")) {
-      await victim.run!.node!.api.admin.compareContents({ timeoutMs: DETECTION_MS_MAX });
+      await victim.run!.node!.api.admin.compareContents({ timeoutMs: DIVERGENCE_DETECTION_MS_MAX });
     }
     const others = prng.shuffled(site.members).filter((member) => member !== victim);
     if (site.plan.hasBackups) await site.world.sleep(BACKUP_ROTATION_MS);
@@ -59,9 +59,9 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
     victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
     await flipBit(victim);
     if (absent.length > 0) {
-      await site.world.sleep(DETECTION_MS_MAX);
+      await site.world.sleep(DIVERGENCE_DETECTION_MS_MAX);
       if (victim.hasFailed) {
-        failContentsInvariant(job, `${victim.name} stops without a majority against it`);
+        failDivergenceCheck(job, `${victim.name} stops without a majority against it`);
       }
       await checkHealthDivergenceFinding(job, true);
       for (const member of absent) member.start();
@@ -74,14 +74,14 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
 
     await wipeAndRestart(job, victim);
     await troubleshootUntilVoter(job, victim);
-    await site.world.sleep(DETECTION_MS_MAX / 3);
+    await site.world.sleep(DIVERGENCE_DETECTION_MS_MAX / 3);
     await checkHealthDivergenceFinding(job, false);
     site.world.hit("an outvoted member is replaced");
   },
 };
 
 async function flipBit({ run }: Machine): Promise<void> {
-  const read = { consistency: "stale", timeoutMs: DETECTION_MS_MAX } as const;
+  const read = { consistency: "stale", timeoutMs: DIVERGENCE_DETECTION_MS_MAX } as const;
   const store = await run!.node!.service.readable(read) as KvReader;
   const range = { start: keyFromText(KEY)!, end: null, limit: 1, bytesMax: Infinity };
   store.range({ ...range, asViews: true }).records[0]!.value[0]! ^= 8;
@@ -92,8 +92,8 @@ async function checkDivergedNodeExits(
   machine: Machine,
   otherwise: string,
 ): Promise<void> {
-  if (await job.site.world.until(() => machine.hasFailed, DETECTION_MS_MAX)) return;
-  failContentsInvariant(job, `${machine.name} ${otherwise}`);
+  if (await job.site.world.until(() => machine.hasFailed, DIVERGENCE_DETECTION_MS_MAX)) return;
+  failDivergenceCheck(job, `${machine.name} ${otherwise}`);
 }
 
 async function checkHealthDivergenceFinding(job: ProcedureRun, isExpected: boolean): Promise<void> {
@@ -102,7 +102,7 @@ async function checkHealthDivergenceFinding(job: ProcedureRun, isExpected: boole
     level === "critical" && problem.includes("contents")
   );
   if (isFound !== isExpected) {
-    failContentsInvariant(job, `health finds ${JSON.stringify(findings)}`);
+    failDivergenceCheck(job, `health finds ${JSON.stringify(findings)}`);
   }
 }
 
@@ -119,10 +119,10 @@ async function checkEarlierBackupsKept(
   for (const [at, { name, backups }] of machines.entries()) {
     // The node's first backup of its store may stay for another reason.
     if (earlier[at]!.slice(-2).some((backup) => backups.good.includes(backup))) continue;
-    failContentsInvariant(job, `${name} keeps no backup from before the last agreement`);
+    failDivergenceCheck(job, `${name} keeps no backup from before the last agreement`);
   }
 }
 
-function failContentsInvariant({ site }: ProcedureRun, evidence: string): void {
+function failDivergenceCheck({ site }: ProcedureRun, evidence: string): void {
   site.world.fail("contents", `${evidence}\n${site.describe()}`);
 }

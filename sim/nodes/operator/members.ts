@@ -55,7 +55,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (former === null) return;
       job.machines.delete(machine);
       former.isEnabled = true;
-      await retireAfterExit(job, former);
+      await awaitExitAndRetireMachine(job, former);
       job.site.world.hit("the old directory of a healed member returns in vain");
     },
   },
@@ -100,11 +100,11 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
         ? job.take("remove")
         : undefined;
       if (machine === undefined) return;
-      expectRemoval(job, machine);
+      allowVoteLossAndRemovalExit(job, machine);
       await remove(job, machine.nodeId!);
       site.members.delete(machine);
       site.world.hit("a member is removed");
-      await retireAfterExit(job, machine);
+      await awaitExitAndRetireMachine(job, machine);
     },
   },
   {
@@ -179,7 +179,7 @@ export async function joinPlannedMembers(job: ProcedureRun): Promise<void> {
 
 /** Replaces a member by a new machine. */
 export async function replaceMemberWithNewMachine(job: ProcedureRun, old: Machine): Promise<void> {
-  expectRemoval(job, old);
+  allowVoteLossAndRemovalExit(job, old);
   if (job.prng.chance(0.25)) {
     old.isEnabled = false;
     old.cutPower();
@@ -189,7 +189,7 @@ export async function replaceMemberWithNewMachine(job: ProcedureRun, old: Machin
   job.site.members.add(machine);
   job.machines.delete(machine);
   job.site.world.hit("a member is replaced");
-  await retireAfterExit(job, old);
+  await awaitExitAndRetireMachine(job, old);
 }
 
 function changeAddress(machine: Machine, address: string): void {
@@ -240,7 +240,7 @@ async function joinNewMachineAsVoter(job: ProcedureRun, flags: Flags): Promise<M
   return machine;
 }
 
-function expectRemoval(job: ProcedureRun, machine: Machine): void {
+function allowVoteLossAndRemovalExit(job: ProcedureRun, machine: Machine): void {
   allowLossOfVote(job, machine);
   machine.expectedErrors = ["NotAMemberError"];
 }
@@ -250,7 +250,7 @@ function expectRemoval(job: ProcedureRun, machine: Machine): void {
  * the node cannot verify its removal. It skips that for half of the machines whose service is
  * disabled.
  */
-async function retireAfterExit(job: ProcedureRun, machine: Machine): Promise<void> {
+async function awaitExitAndRetireMachine(job: ProcedureRun, machine: Machine): Promise<void> {
   const { site } = job;
   await site.untilReleased();
   if (machine.isEnabled || job.prng.chance(0.5)) {

@@ -35,7 +35,7 @@ export const CATCH_UP_EXTRA_MS_MAX = 120_000;
 const BACKGROUND_WRITE = { text: "w".repeat(3_000), pauseMs: 300 };
 
 /** The factor by which catching up may take longer than the missed bytes alone. */
-const TRANSFER_TIME_FACTOR_MAX = 1.5;
+const CATCH_UP_TIME_MARGIN_FACTOR = 1.5;
 
 /**
  * The writes that a member misses before it catches up over a slow link, and which member that is.
@@ -98,7 +98,7 @@ export async function catchUpSlowly(job: ProcedureRun, backlog: CatchUpScenario)
     member,
     leader,
     isNeeded,
-    limitMs: TRANSFER_TIME_FACTOR_MAX * link.durationMsOf(missedBytes),
+    limitMs: CATCH_UP_TIME_MARGIN_FACTOR * link.durationMsOf(missedBytes),
   });
   site.members.add(member);
   operator.inRepair.delete(member);

@@ -29,7 +29,7 @@ export const SMALLER_HOSTS_PROCEDURE: Procedure = {
     const { site, operator } = job;
     const { "quota-bytes": _explicit, ...flags } = site.flags;
     site.flags = flags;
-    for (const member of site.members) await restart(job, member);
+    for (const member of site.members) await restartMemberAndAwaitReady(job, member);
     for (let count = 0; count < 9; count++) {
       // The larger quotas count once the leader has recorded them.
       await job.retry(
@@ -39,7 +39,7 @@ export const SMALLER_HOSTS_PROCEDURE: Procedure = {
     }
     for (const member of job.prng.shuffled(site.members)) {
       member.memoryBytes = SMALL_MEMORY_BYTES;
-      await restart(job, member);
+      await restartMemberAndAwaitReady(job, member);
       await checkQuotaAllowsWrite(job, member);
     }
     await job.retry(
@@ -57,7 +57,7 @@ export const SMALLER_HOSTS_PROCEDURE: Procedure = {
   },
 };
 
-async function restart(job: ProcedureRun, member: Machine): Promise<void> {
+async function restartMemberAndAwaitReady(job: ProcedureRun, member: Machine): Promise<void> {
   if (job.prng.chance(0.5)) await stopAndDisableNode(job, member);
   else member.cutPower();
   member.start();

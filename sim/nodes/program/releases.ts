@@ -29,7 +29,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
         program.release === NEWEST_BANK_RELEASE || !hasNoOtherReleaseJobRunning(job) ||
         machines.size > members.size
       ) return;
-      await upgrade(job, program);
+      await upgradeAllMembers(job, program);
     },
   },
   {
@@ -51,7 +51,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
 ];
 
 /** Installs the next release on every member, and restarts each. */
-async function upgrade(job: ProcedureRun, program: BankProgram): Promise<void> {
+async function upgradeAllMembers(job: ProcedureRun, program: BankProgram): Promise<void> {
   const { site, prng } = job;
   const release = ++program.release;
   for (;;) {

@@ -187,7 +187,7 @@ export class VirtualCluster {
    * machines and the network, until its next `await`.
    */
   async untilReleased(): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_HOLD_POLL_MS);
+    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_CONTROL_POLL_MS);
   }
 
   /**
@@ -195,7 +195,7 @@ export class VirtualCluster {
    * `untilReleased` wait meanwhile.
    */
   async hold(work: () => Promise<void>): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_HOLD_POLL_MS);
+    while (this.#isHeld) await this.world.sleep(EXCLUSIVE_CONTROL_POLL_MS);
     this.#isHeld = true;
     this.endFaults();
     try {
@@ -347,7 +347,7 @@ export class VirtualCluster {
   }
 }
 
-const EXCLUSIVE_HOLD_POLL_MS = 50;
+const EXCLUSIVE_CONTROL_POLL_MS = 50;
 
 function sharedFlags(plan: Plan): Flags {
   return {

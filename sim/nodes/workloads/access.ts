@@ -24,7 +24,7 @@ const KEPT_CREDENTIALS_MAX = 6;
  * A token or a client certificate, with the expected result of a read that uses it. Its role has
  * the same name.
  */
-interface CredentialExpectation {
+interface CredentialWithExpectedAnswer {
   readonly name: string;
   readonly credentials: Pick<ConnectOptions, "token" | "tls">;
   readonly answer: "allowed" | "permission_denied" | "unauthenticated";
@@ -40,7 +40,7 @@ export const ACCESS_CONTROL_WORKLOAD: Workload = {
   pauseMs: 2_000,
   isRoot: true,
   create({ certify }) {
-    const kept: CredentialExpectation[] = [];
+    const kept: CredentialWithExpectedAnswer[] = [];
     return {
       async step(user) {
         const { kv: { auth }, draw } = user;
@@ -92,7 +92,7 @@ function ignoreRefusalOfDuplicate(user: User, code: KvError["code"]): (error: un
 
 async function checkReadWithCredential(
   user: User,
-  { name, credentials, answer }: CredentialExpectation,
+  { name, credentials, answer }: CredentialWithExpectedAnswer,
 ): Promise<void> {
   const { token: _, fetch: send, ...common } = user.options.connect;
   // The user's own `fetch` presents no certificate, so a read with a certificate cannot use it.

@@ -62,7 +62,7 @@ export const QUEUES_WORKLOAD: Workload = {
         await using kv = await user.openKv("own");
         // A message that listeners have lost twice may be delayed by an hour, by the listeners'
         // clocks. So each round here runs a listener whose date is one more hour ahead.
-        for (let aheadMs = HOUR_MS; !await isEmpty(kv); aheadMs += HOUR_MS) {
+        for (let aheadMs = HOUR_MS; !await isQueueEmpty(kv); aheadMs += HOUR_MS) {
           const end = waitForEmpty(kv, user);
           await awaitAllAndThrowWorst([
             end,
@@ -117,7 +117,7 @@ async function runListenerWithFaults(
     isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
   await using program = user.forkDisconnectable(
     death.signal,
-    withWriteTiming(withOutageRecording(send, { user, listener }), { user, listener }),
+    fetchRecordingWriteTimes(fetchRecordingOutages(send, { user, listener }), { user, listener }),
   );
   let rival = Promise.resolve();
   const { connect, connect: { timers } } = program.options;
@@ -165,7 +165,7 @@ async function runListenerWithFaults(
 }
 
 /** Returns a `fetch` that notes how long each write of a listener takes. */
-function withWriteTiming(
+function fetchRecordingWriteTimes(
   send: Fetch,
   { user, listener }: { user: User; listener: Listener },
 ): Fetch {
@@ -183,7 +183,7 @@ function withWriteTiming(
 }
 
 /** Returns a `fetch` that records the periods in which a listener reaches no node. */
-function withOutageRecording(
+function fetchRecordingOutages(
   send: Fetch,
   { user, listener }: { user: User; listener: Listener },
 ): Fetch {
@@ -203,7 +203,7 @@ function withOutageRecording(
   };
 }
 
-async function isEmpty(kv: DenoKv): Promise<boolean> {
+async function isQueueEmpty(kv: DenoKv): Promise<boolean> {
   const { ready, delayed, running } = await kv.queueStats();
   return ready + delayed + running === 0;
 }
@@ -214,7 +214,7 @@ async function isEmpty(kv: DenoKv): Promise<boolean> {
  */
 async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
   const endMs = user.nowMs() + 3 * LEASE_MS;
-  while (user.nowMs() < endMs && !await isEmpty(kv)) await user.sleep(300);
+  while (user.nowMs() < endMs && !await isQueueEmpty(kv)) await user.sleep(300);
 }
 
 /**

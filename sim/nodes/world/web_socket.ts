@@ -62,7 +62,7 @@ export class VirtualWebSocket {
     if (this.readyState !== OPEN) return;
     this.readyState = CLOSING;
     this.#sendFrame(OPCODE.close, Uint8Array.of(code >> 8, code));
-    this.#process.after(CLOSE_MS_MAX, () => this.terminate());
+    this.#process.after(CLOSE_HANDSHAKE_TIMEOUT_MS, () => this.terminate());
   }
 
   /** Closes the connection at once. */
@@ -164,7 +164,7 @@ const CLOSE_CODE = { normal: 1_000, noStatus: 1_005, abnormal: 1_006 } as const;
 const OPCODE = { text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 const FIN_BIT = 0x80;
 const MASK_BIT = 0x80;
-const CLOSE_MS_MAX = 30_000;
+const CLOSE_HANDSHAKE_TIMEOUT_MS = 30_000;
 
 const UPGRADE_HEADERS = {
   "connection": "Upgrade",
