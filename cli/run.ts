@@ -77,7 +77,7 @@ export async function translateIfEtcdctl(
     return null;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return (await import("./parse/etcdctl.ts")).fromEtcdctl(args);
+    return (await import("./parse/etcdctl.ts")).translateEtcdctlLine(args);
   }
 }
 

@@ -8,15 +8,15 @@ import type { Fetch } from "./connection/http.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { EndpointPicker } from "./nodes/endpoint_picker.ts";
 import type { ConnectOptions } from "./options.ts";
-import { reporterOf } from "./request/reporter.ts";
+import { createRetryErrorReporter } from "./request/reporter.ts";
 import { Requester, type RequesterContext } from "./request/requester.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
-import { transportOf } from "./runtime/transport.ts";
+import { createClientTransport } from "./runtime/transport.ts";
 import { systemTimers, type Timers } from "./time/timers.ts";
 
-/** The components that every kind of client needs to reach a cluster, from {@linkcode createParts}. */
-export interface ClientParts {
-  readonly context: RequesterContext & ReturnType<typeof reporterOf>;
+/** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
+export interface ClientRequestStack {
+  readonly context: RequesterContext & ReturnType<typeof createRetryErrorReporter>;
   readonly connections: Connections;
   readonly requester: Requester;
   /** The client's `fetch`, which applies its token and certificates. */
@@ -32,7 +32,7 @@ export interface ClientParts {
  * @param options `direct`, `inOrder` and `alarms` are internal: only an embedded node passes them.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
-export function createParts(
+export function createRequestStack(
   options: ConnectOptions<TokenSource> & {
     readonly direct?: DirectChannel;
     readonly inOrder?: WriteOrderingHook;
@@ -41,14 +41,14 @@ export function createParts(
   { needsFetch, ...own }:
     & Pick<RequesterContext, "closed" | "attemptStepMs">
     & Pick<ConnectionsContext, "needsFetch">,
-): ClientParts {
+): ClientRequestStack {
   const random = options.random ?? Math.random;
   const timers = options.timers ?? systemTimers;
   const endpoints = new EndpointPicker(options.endpoints, random);
   const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
   const token = new AccessToken(options.token, timers);
-  const reporter = reporterOf(timers, options.onError);
-  const transport = transportOf({ ...options, token });
+  const reporter = createRetryErrorReporter(timers, options.onError);
+  const transport = createClientTransport({ ...options, token });
   const connections = new Connections(transport, {
     timers,
     random,

@@ -47,7 +47,7 @@ export {
   type RebuiltEvent,
 } from "./kv/mvcc/resumption.ts";
 export { partitionPoint } from "./kv/records/sorted.ts";
-export { memoryBytesOf } from "./kv/memory/key_memory.ts";
+export { estimateKeyMemoryBytes } from "./kv/memory/key_memory.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
 export { generateStoreId } from "./kv/store_id.ts";
 export {
@@ -64,7 +64,7 @@ export {
   formatStateHash,
   INITIAL_MACHINE_HEAD,
   isMachineSnapshot,
-  MACHINE_MAGIC_BYTES,
+  MACHINE_MAGIC_LENGTH_BYTES,
   type MachineSnapshot,
   type MachineSnapshotHeader,
 } from "./machine/snapshot.ts";
@@ -76,7 +76,7 @@ export {
 } from "./machine/tagged_json.ts";
 export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
-export { finishSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
+export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
 export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_range.ts";
 export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
 export {

@@ -17,7 +17,7 @@ export function workUnitsForBytes(sizeBytes: number): number {
 }
 
 /** Runs all remaining steps at once, and returns their result. */
-export function finishSteps<Result>(steps: Steps<Result>): Result {
+export function runRemainingSteps<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;

@@ -4,7 +4,7 @@ import { type Steps, WORK_UNITS_PER_STEP } from "@raftkv/core/internal";
 import type { Scheduler } from "./scheduler.ts";
 
 export {
-  finishSteps,
+  runRemainingSteps,
   type Steps,
   WORK_UNITS_PER_STEP,
   workUnitsForBytes,

@@ -52,7 +52,7 @@ import {
   executeRecoveryPlan,
   initializeLog,
   type OpenedLogAndSnapshots,
-  removeUnfinished,
+  removeUnfinishedFiles,
 } from "./recovery/repair.ts";
 import { ProgressMeter, type ReadProgress } from "./read_progress.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery/recovery_plan.ts";
@@ -236,7 +236,7 @@ async function recoverDirectory(
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
   const plan = await planRecoveryAndLoadSnapshot(directory, { ...options, names });
-  await removeUnfinished(directory, names);
+  await removeUnfinishedFiles(directory, names);
   // If the log is new, a record of the last applied entry belongs to a discarded log, and is
   // removed. So is a file of that name that is no valid record, since it may be large.
   const lastApplied = plan === null ? null : await readAppliedRecord(directory, identity);

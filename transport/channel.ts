@@ -24,7 +24,7 @@ export interface ChannelEvents {
   readonly onGone: (reason: string) => void;
 }
 
-export interface ChannelContext {
+export interface ChannelTimersAndLimits {
   readonly timers: Timers;
   readonly limits: MeshLimits;
 }
@@ -33,12 +33,12 @@ export interface ChannelContext {
  * How long a partly received frame may take before this side reports the progress, and sends the
  * peer a receipt. A fast link therefore sends no receipts.
  */
-export const PARTIAL_FRAME_ACK_DELAY_MS = 25;
+export const PARTIAL_FRAME_RECEIPT_DELAY_MS = 25;
 
 /** Sends and receives messages over a socket whose handshake has succeeded. */
 export class Channel {
   readonly #socket: PeerSocket;
-  readonly #context: ChannelContext;
+  readonly #context: ChannelTimersAndLimits;
   readonly #events: ChannelEvents;
   readonly #keepalive: Keepalive;
   #ticks = 0;
@@ -50,7 +50,7 @@ export class Channel {
   #readCount = 0;
   #cancelReceipt: (() => void) | null = null;
 
-  constructor(socket: PeerSocket, events: ChannelEvents, context: ChannelContext) {
+  constructor(socket: PeerSocket, events: ChannelEvents, context: ChannelTimersAndLimits) {
     this.#socket = socket;
     this.#events = events;
     this.#context = context;
@@ -98,7 +98,7 @@ export class Channel {
     this.#readCount += 1;
     if (!this.isReceiving) return;
     this.#keepalive.onReceived();
-    this.#cancelReceipt ??= this.#context.timers.setTimer(PARTIAL_FRAME_ACK_DELAY_MS, () => {
+    this.#cancelReceipt ??= this.#context.timers.setTimer(PARTIAL_FRAME_RECEIPT_DELAY_MS, () => {
       this.#cancelReceipt = null;
       this.#socket.sendReceipt?.();
       this.#events.onPartArrived("inbound");

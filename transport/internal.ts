@@ -15,7 +15,7 @@ export type {
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";
 export { SocketMesh } from "./mesh.ts";
 export { LINK_ID_HEADER_NAMES, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
-export { type DialHeadersAndCallbacks, dialWsWithExtras } from "./open_mesh.ts";
+export { type DialHeadersAndCallbacks, dialWsWithHeadersAndCallbacks } from "./open_mesh.ts";
 export { peerSocketOfWs, type WsPackageWebSocket } from "./peer_socket.ts";
 export { connectTcp, hasTls } from "./tcp.ts";
 export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";

@@ -43,7 +43,7 @@ export interface DialCertificates {
  * @throws {SyntaxError} if `url` is not a WebSocket URL
  */
 export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
-  return dialWsWithExtras(url, tls, {});
+  return dialWsWithHeadersAndCallbacks(url, tls, {});
 }
 
 /** Extra headers and callbacks for a socket that a node dials. */
@@ -55,7 +55,7 @@ export interface DialHeadersAndCallbacks extends Pick<ConnectTlsOptions, "onServ
 }
 
 /** Opens a WebSocket like {@linkcode dialWs}, with extra headers and callbacks. */
-export function dialWsWithExtras(
+export function dialWsWithHeadersAndCallbacks(
   url: string,
   tls: DialCertificates,
   { headers = {}, onServer, onEnd }: DialHeadersAndCallbacks,

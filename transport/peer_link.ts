@@ -4,7 +4,7 @@
 import { type NodeId, type Peer, type TransportEvents, unreachable } from "@raftkv/core";
 import { isIncarnationMismatch } from "@raftkv/core/identity/internal";
 import { Backoff } from "./backoff.ts";
-import { Channel, type ChannelContext } from "./channel.ts";
+import { Channel, type ChannelTimersAndLimits } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
 import { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
@@ -13,7 +13,7 @@ import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./lin
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
 
 /** The options that all links of a mesh share. */
-export interface SharedLinkDependencies extends ChannelContext {
+export interface SharedLinkDependencies extends ChannelTimersAndLimits {
   /** The identity of this node. */
   readonly self: Identity;
   /** Receiver of messages and connection changes. */

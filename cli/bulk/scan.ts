@@ -3,7 +3,7 @@
 import type { Client, NodeAnswer, ReadOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
 import { resolvePrefixArgument } from "../parse/keys.ts";
-import { readOptionsOf } from "../parse/read_options.ts";
+import { resolveReadOptions } from "../parse/read_options.ts";
 import { parseDurationMsFlag } from "../parse/units.ts";
 
 /**
@@ -35,7 +35,7 @@ export async function planScan(
 ): Promise<ScanPlan> {
   const { flags, output } = invocation;
   const timeoutMs = parseDurationMsFlag(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
-  const options = { ...await readOptionsOf(client, flags), timeoutMs };
+  const options = { ...await resolveReadOptions(client, flags), timeoutMs };
   const prefix = await resolvePrefixArgument(client, argument);
   const node = await client.describeNode();
   const prefixes = permittedReadPrefixes(prefix, node.permissions.read);

@@ -60,8 +60,8 @@ async function cluster(
   checkDataNotLeftInProject(plan.dataDir, context);
   if (listNodeDirectories(plan.dataDir).length > 0) {
     // Loaded when needed: a new cluster and the help start faster without the storage.
-    const { fitToMembers } = await import("./cluster/existing_members.ts");
-    plan = await fitToMembers(plan, invocation);
+    const { dropNonMembersFromPlan } = await import("./cluster/existing_members.ts");
+    plan = await dropNonMembersFromPlan(plan, invocation);
   }
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);

@@ -4,7 +4,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { resolvePrefixArgument } from "../parse/keys.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { AT_FLAG, resolveReadOptions, STALE_FLAG } from "../parse/read_options.ts";
 import { noteWildcard } from "./list.ts";
 
 /** Prints the number of keys with a prefix. */
@@ -25,7 +25,7 @@ export const countCommand: Command = defineCommand({
 async function count(invocation: Invocation<"stale", "at">, argument = ""): Promise<ExitCode> {
   const { flags, output } = invocation;
   await using client = openCommandClient(invocation);
-  const options = await readOptionsOf(client, flags);
+  const options = await resolveReadOptions(client, flags);
   const count = await client.count({
     ...options,
     prefix: await resolvePrefixArgument(client, argument),

@@ -15,7 +15,7 @@ import {
   type Pair,
   printableKey,
 } from "../terminal/printable.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { AT_FLAG, resolveReadOptions, STALE_FLAG } from "../parse/read_options.ts";
 
 /** Reads a key and shows it as `key = value`. */
 export const getCommand: Command = defineCommand({
@@ -53,7 +53,7 @@ async function get(invocation: Invocation<"raw" | "stale", "at">): Promise<ExitC
   const { positionals: [argument = ""], flags, output, context } = invocation;
   await using client = openCommandClient(invocation);
   const key = await resolveKeyArgument(client, argument);
-  const response = await client.get(key, await readOptionsOf(client, flags));
+  const response = await client.get(key, await resolveReadOptions(client, flags));
   if (response === null) throw keyNotFoundFailure(key, flags.get("at"));
   const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {

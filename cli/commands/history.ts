@@ -14,7 +14,7 @@ import {
   type RevisionOrTime,
   WHEN_ARGUMENT_HELP,
 } from "../parse/revision_or_time.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { AT_FLAG, resolveReadOptions, STALE_FLAG } from "../parse/read_options.ts";
 import { parseCountFlag } from "../parse/units.ts";
 import { formatPairForSink, printableKey, shortened } from "../terminal/printable.ts";
 import { keyNotFoundFailure } from "./get.ts";
@@ -53,7 +53,7 @@ async function history(
   let left = parseCountFlag(flags, "limit", { min: 1 }) ?? Infinity;
   const since = parseRevisionOrTimeFlag(flags, "since") ?? { revision: 0 };
   await using client = openCommandClient(invocation, { isLong: true });
-  const options = await readOptionsOf(client, flags);
+  const options = await resolveReadOptions(client, flags);
   const key = await resolveKeyArgument(client, argument);
   const first = await firstRevisionSince(client, since, options);
   let revision: number | null | undefined = options.revision;

@@ -4,8 +4,8 @@ import type { Client } from "@raftkv/client";
 import { UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient, timeoutMsOf } from "../connect/connection.ts";
-import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
-import { ETCD_FLAGS, etcdFlagIn, type EtcdFlagName, isEtcdServer } from "../etcd/location.ts";
+import { DATABASE_FLAG, detectSqliteHeader, isServerUrl } from "../deno_kv/location.ts";
+import { detectEtcdServer, ETCD_FLAGS, etcdFlagIn, type EtcdFlagName } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
 import { asEtcdOnlyPair, needsEtcdApi } from "./import/etcd_only_pairs.ts";
 import { countWithNoun, describeSeconds, parseCountFlag } from "../parse/units.ts";
@@ -98,7 +98,7 @@ async function importFileOrServer(
     if (prefix !== "") {
       throw new UsageError("Cannot use --prefix with a URL: Export to a file first");
     }
-    const kind = format ?? (await isEtcdServer(invocation, path) ? "etcd" : "deno-kv");
+    const kind = format ?? (await detectEtcdServer(invocation, path) ? "etcd" : "deno-kv");
     if (kind === "deno-kv") return await importDenoKv(invocation, path);
     if (kind === "etcd") {
       const { importEtcd } = await import("./import/import_etcd.ts");
@@ -115,7 +115,7 @@ async function importFileOrServer(
   // Ctrl-C also ends the wait for more input.
   const stoppable = stream.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal });
   const [head, content] = stoppable.tee();
-  if (await isSqlite(head) || format === "deno-kv") {
+  if (await detectSqliteHeader(head) || format === "deno-kv") {
     await content.cancel().catch(() => {});
     if (prefix !== "") {
       throw new UsageError("Cannot use --prefix with Deno KV: Choose a --database");
@@ -182,8 +182,8 @@ async function beginUndoCheckAndConfirm(
 }
 
 async function estimateImportEffect(client: Client, { input, skip, signal }: OpenedImport) {
-  const { ImportSizes } = await import("./import/sizes.ts");
-  const sizes = new ImportSizes();
+  const { ImportSizeEstimator } = await import("./import/sizes.ts");
+  const sizes = new ImportSizeEstimator();
   let read = 0;
   try {
     for await (const { pair } of input.pairs) {

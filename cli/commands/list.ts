@@ -4,7 +4,7 @@ import type { Client, ListPageOptions } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { DENO_KEY_HELP, resolvePrefixArgument } from "../parse/keys.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { AT_FLAG, resolveReadOptions, STALE_FLAG } from "../parse/read_options.ts";
 import { parseCountFlag } from "../parse/units.ts";
 import { type Output, stringifyWithExactValues } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -86,7 +86,7 @@ export async function printKeysPageByPage<Item>(
   },
 ): Promise<number> {
   await using client = openCommandClient(invocation, { isLong: true });
-  const options = await readOptionsOf(client, invocation.flags);
+  const options = await resolveReadOptions(client, invocation.flags);
   const prefix = await resolvePrefixArgument(client, invocation.positionals[0] ?? "");
   let count = 0;
   let cursor: string | null | undefined;

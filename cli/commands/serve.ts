@@ -9,7 +9,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
 import { EXIT, type ExitCode, NO_RESTART_EXIT_CODES } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
-import { detectMemoryLimits, memoryShareOf } from "./serve/memory_share.ts";
+import { detectMemoryLimits, resolveNodeMemoryBytes } from "./serve/memory_share.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = defineCommand({
@@ -191,7 +191,7 @@ async function serve(
     // Only a process with all permissions may read the limits of its cgroup's parents.
     const memory = await detectMemoryLimits();
     invocation.context.giveUpPermissions?.({ measuresDisk: true });
-    const foundMemoryBytes = memoryShareOf(invocation, memory);
+    const foundMemoryBytes = resolveNodeMemoryBytes(invocation, memory);
     sources = await readConfigSources(invocation);
     await runNode(invocation, { sources, foundMemoryBytes, stopped: stop.promise, log });
     return EXIT.ok;

@@ -30,7 +30,7 @@ export function etcdFlagIn({ flags }: Invocation<never, EtcdFlagName>): string |
  * tell, it requests `/version`. If that request fails, it assumes etcd unless
  * `DENO_KV_ACCESS_TOKEN` is set.
  */
-export async function isEtcdServer(
+export async function detectEtcdServer(
   invocation: Invocation<never, EtcdFlagName | "database">,
   url: string,
 ): Promise<boolean> {

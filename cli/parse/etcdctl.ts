@@ -22,7 +22,7 @@ const UNTRANSLATED_COMMANDS: readonly string[] = ["serve", "cluster", "proxy", "
  *
  * @throws {UsageError} with advice, for an etcdctl command or flag that has no translation
  */
-export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
+export function translateEtcdctlLine(args: readonly string[]): readonly string[] | null {
   const end = args.includes("--") ? args.indexOf("--") : args.length;
   const given = tokenizeArguments(args.slice(0, end));
   if (UNTRANSLATED_COMMANDS.includes(positionalWordsOf(given)[0] ?? "")) return null;

@@ -19,7 +19,7 @@ export const STALE_FLAG = {
 } as const satisfies Flag;
 
 /** Returns the options that `--at` and `--stale` stand for. */
-export async function readOptionsOf(
+export async function resolveReadOptions(
   client: Client,
   flags: FlagValues<"stale", "at">,
 ): Promise<ReadOptions> {

@@ -12,7 +12,7 @@ import {
   type YAMLError,
 } from "yaml";
 import { BadLine } from "../failures.ts";
-import { MemoryBudget, TooComplex } from "./yaml_memory.ts";
+import { MemoryBudget, YamlTooComplex } from "./yaml_memory.ts";
 
 /**
  * The maximum length of a YAML text. It bounds the time to count its tokens, and the memory for a
@@ -36,10 +36,10 @@ export class BoundedYamlParser {
   readonly #text: string;
   readonly #lines = new LineCounter();
 
-  /** @throws {TooComplex} if parsing it would take too much memory */
+  /** @throws {YamlTooComplex} if parsing it would take too much memory */
   constructor(text: string, budget: MemoryBudget = new MemoryBudget()) {
     if (text.length > YAML_TEXT_LENGTH_MAX) {
-      throw new TooComplex(
+      throw new YamlTooComplex(
         1,
         "The YAML file is larger than 8 MiB: split it, or convert it to JSON",
       );
@@ -55,7 +55,7 @@ export class BoundedYamlParser {
    * the first warning in the text is recorded.
    *
    * @throws {BadLine} at the first error
-   * @throws {TooComplex} if the parser or the function overflows the stack
+   * @throws {YamlTooComplex} if the parser or the function overflows the stack
    */
   forEachDocument(onDocument: (document: Document.Parsed) => void, options?: SchemaOptions): void {
     // The package reads two variables for each token, and prints the whole input if LOG_STREAM is set.
@@ -82,7 +82,7 @@ export class BoundedYamlParser {
    */
   refusalOf({ code, message, pos }: YAMLError): BadLine {
     const { line } = this.#lines.linePos(pos[0]);
-    if (code === "RESOURCE_EXHAUSTION") return new TooComplex(line, TOO_DEEP_MESSAGE);
+    if (code === "RESOURCE_EXHAUSTION") return new YamlTooComplex(line, TOO_DEEP_MESSAGE);
     return new BadLine(
       line,
       `Invalid YAML: ${MESSAGES_BY_YAML_ERROR_CODE[code] ?? message.split(/: |\n/)[0]}`,
@@ -98,13 +98,13 @@ export class BoundedYamlParser {
 /**
  * Runs a function that recurses into a document, and turns a stack overflow into a clear error.
  *
- * @throws {TooComplex} if it overflows the stack
+ * @throws {YamlTooComplex} if it overflows the stack
  */
 export function withStackOverflowGuard<Result>(descend: () => Result): Result {
   try {
     return descend();
   } catch (error) {
-    throw error instanceof RangeError ? new TooComplex(1, TOO_DEEP_MESSAGE) : error;
+    throw error instanceof RangeError ? new YamlTooComplex(1, TOO_DEEP_MESSAGE) : error;
   }
 }
 

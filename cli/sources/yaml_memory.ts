@@ -58,7 +58,7 @@ const SCALAR_LINE_BYTES = 170;
 const QUOTED_CHARACTER_BYTES = 34;
 
 /** The error for a YAML text that may be valid, but would take too much memory or stack. */
-export class TooComplex extends BadLine {}
+export class YamlTooComplex extends BadLine {}
 
 /** The remaining memory that reading one YAML text may use. */
 export class MemoryBudget {
@@ -71,7 +71,7 @@ export class MemoryBudget {
   /**
    * Deducts the estimated memory for parsing a text. It scans the tokens without keeping them.
    *
-   * @throws {TooComplex} if that is too much
+   * @throws {YamlTooComplex} if that is too much
    */
   takeForParsing(text: string): void {
     let previous: CST.TokenType | null = null;
@@ -103,12 +103,12 @@ export class MemoryBudget {
   /**
    * Deducts a number of bytes from the budget.
    *
-   * @throws {TooComplex} if fewer are left
+   * @throws {YamlTooComplex} if fewer are left
    */
   take(bytes: number): void {
     this.#bytes -= bytes;
     if (this.#bytes >= 0) return;
-    throw new TooComplex(
+    throw new YamlTooComplex(
       1,
       "The YAML file would take too much memory to read: split it, or convert it to JSON",
     );

@@ -4,7 +4,7 @@ import { isAlias, isMap, isScalar, type ParsedNode } from "yaml";
 import { BadLine } from "../failures.ts";
 import { LineCounter } from "./pair.ts";
 import { BoundedYamlParser } from "./yaml_documents.ts";
-import { TooComplex } from "./yaml_memory.ts";
+import { YamlTooComplex } from "./yaml_memory.ts";
 
 /** The first syntax error in a YAML text. */
 export interface SyntaxFault {
@@ -30,7 +30,7 @@ export function syntaxFaultOf(text: string): SyntaxFault | null {
     );
     return null;
   } catch (error) {
-    const isFault = error instanceof BadLine && !(error instanceof TooComplex);
+    const isFault = error instanceof BadLine && !(error instanceof YamlTooComplex);
     return isFault ? { line: error.line, reason: error.message } : null;
   }
 }

@@ -1,7 +1,7 @@
 // Finds the writes that bring a prefix back to an earlier state.
 
 import type { TypeOf } from "@raftkv/core/api";
-import { rawOf, type RawValue } from "../wire/raw_json.ts";
+import { type RawValue, rawValueOf } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
 import { mergeByKey } from "./key_order.ts";
@@ -174,7 +174,12 @@ async function* readEntriesAtRevision(
       "Page"
     >;
     for (const item of page.items) {
-      yield { key: item.key, raw: rawOf(item), lease: item.lease, modRevision: item.modRevision };
+      yield {
+        key: item.key,
+        raw: rawValueOf(item),
+        lease: item.lease,
+        modRevision: item.modRevision,
+      };
     }
     cursor = page.cursor;
   }

@@ -2,7 +2,7 @@
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
 import { KeyPrefix } from "../wire/key_prefix.ts";
-import { attachRawValue, rawOf } from "../wire/raw_json.ts";
+import { attachRawValue, rawValueOf } from "../wire/raw_json.ts";
 import {
   type ListOptions,
   PAGE_SIZE_MAX,
@@ -282,6 +282,6 @@ export class Collection<Input, Output> {
   async #typed(entry: Entry): Promise<StoredEntry<Output>> {
     const key = this.#prefix.remove(entry.key);
     const value = await validated(this.#schema, { key, value: entry.value });
-    return attachRawValue({ ...entry, key, value }, rawOf(entry));
+    return attachRawValue({ ...entry, key, value }, rawValueOf(entry));
   }
 }

@@ -17,7 +17,7 @@ import type { Attempt, AttemptResult } from "./attempt.ts";
 import { Channel, type ChannelContext, type Transport } from "./channel.ts";
 import type { Fetch } from "./http.ts";
 import { REFERENCED_SOCKET_IDLE_MS_MAX, SLOW_RESPONSE_THRESHOLD_MS } from "./limits.ts";
-import type { OpenWatch } from "./watch_stream.ts";
+import type { WatchOpener } from "./watch_stream.ts";
 
 export type ConnectionsContext = Pick<
   ChannelContext,
@@ -61,7 +61,7 @@ export class Connections {
   };
 
   /** Opens a watch. The caller must abort the signal when it is done, to release the watch's slot. */
-  readonly watch: OpenWatch = this.#watch.bind(this);
+  readonly watch: WatchOpener = this.#watch.bind(this);
 
   /** Closes all sockets, and aborts all dials. The caller must have ended all attempts and watches. */
   async close(): Promise<void> {
@@ -78,7 +78,7 @@ export class Connections {
     cancel();
   }
 
-  async *#watch(...[endpoint, fields, signal]: Parameters<OpenWatch>): ReturnType<OpenWatch> {
+  async *#watch(...[endpoint, fields, signal]: Parameters<WatchOpener>): ReturnType<WatchOpener> {
     signal.throwIfAborted();
     const channel = this.#channelOf(endpoint, (each) => each.hasRoom);
     yield* await this.#inUse(channel.openWatch(fields, signal));

@@ -4,7 +4,7 @@ import { type OperationName, specOf } from "@raftkv/core/api";
 import { encodeStoreMediaRange } from "@raftkv/core/identity/internal";
 import { httpRequestOf } from "../wire/operation.ts";
 import { isFailureBody, isStream, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
-import { sourceOf } from "../wire/response_source.ts";
+import { responseSourceOf } from "../wire/response_source.ts";
 import {
   ABORT_REASONS,
   type Attempt,
@@ -103,7 +103,7 @@ export async function readAttemptResult(
 ): Promise<AttemptResult> {
   const { media = {}, statuses = {} } = specOf(op);
   const { headers, ok, status } = response;
-  const from = sourceOf(headers);
+  const from = responseSourceOf(headers);
   const type = Object.keys(media).find((each) => headers.get("content-type")?.startsWith(each));
   if (ok && type !== undefined) {
     return { kind: "success", body: await contentOf(response, type), status, from };

@@ -6,7 +6,7 @@
 // a probe, which is a health request. The probe continues after they time out, and leaves an open
 // connection for later requests.
 
-import { LimitError } from "../time/request_scope.ts";
+import { TimeLimitExceededError } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import {
   ABORT_REASONS,
@@ -213,6 +213,6 @@ export class HttpChannel {
 
   #end(running: RunningExchange): void {
     this.#detached.delete(running);
-    running.connection.abort(new LimitError());
+    running.connection.abort(new TimeLimitExceededError());
   }
 }

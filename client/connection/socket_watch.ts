@@ -3,7 +3,7 @@
 import { isApiErrorObject, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognizedResponseFailure } from "./attempt.ts";
 import { SOCKET_SILENCE_MS_MAX } from "./limits.ts";
-import { LimitError } from "../time/request_scope.ts";
+import { TimeLimitExceededError } from "../time/request_scope.ts";
 import type { SocketMessage } from "./socket.ts";
 import type { SocketConnection } from "./subchannel.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
@@ -37,7 +37,10 @@ export class SocketWatch {
     signal.addEventListener("abort", () => {
       this.#push(null);
       // Retire a silent socket, or the next watch would wait on it for just as long.
-      if (signal.reason instanceof LimitError && subchannel.quietMs >= SOCKET_SILENCE_MS_MAX) {
+      if (
+        signal.reason instanceof TimeLimitExceededError &&
+        subchannel.quietMs >= SOCKET_SILENCE_MS_MAX
+      ) {
         subchannel.retire();
       }
       // A consumer that has stopped reading would leave the socket busy.

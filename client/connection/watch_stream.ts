@@ -11,7 +11,7 @@ import {
 import type { HttpChannel } from "./http_channel.ts";
 import { classifyNetworkError } from "../wire/network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
-import { sourceOf } from "../wire/response_source.ts";
+import { responseSourceOf } from "../wire/response_source.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 
 /** Thrown when the connection of a watch fails, or a node refuses the watch. */
@@ -33,7 +33,7 @@ export type WatchFields = Readonly<Record<string, string>>;
  * if the connection breaks or the node refuses the watch. Once the signal is aborted, it may end or
  * throw any error, so the caller must check the signal.
  */
-export type OpenWatch = (
+export type WatchOpener = (
   endpoint: string,
   fields: WatchFields,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ export async function* httpWatch(
     async run(): Promise<AttemptResult> {
       try {
         const body = await fetch(url, { headers: { accept: "application/x-ndjson" }, signal });
-        return { kind: "success", body, status: body.status, from: sourceOf(body.headers) };
+        return { kind: "success", body, status: body.status, from: responseSourceOf(body.headers) };
       } catch (error) {
         return noResponseResult(classifyNetworkError(error));
       }

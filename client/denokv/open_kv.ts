@@ -28,7 +28,7 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');
     }
     const { database = "default" } = options;
-    resolve(openHandle(database, () => {
+    resolve(openKvWithClient(database, () => {
       const client = new KvConnectClient(options);
       return { client, release: () => client.close() };
     }));
@@ -39,7 +39,7 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
  * Opens a database handle. It calls `acquire` for a client only after validating the name and the
  * runtime.
  */
-export function openHandle(database: string, acquire: () => ClientReference): DenoKv {
+export function openKvWithClient(database: string, acquire: () => ClientReference): DenoKv {
   checkDatabaseName(database);
   checkV8SerializerWorks();
   return new ClusterKv(new Database(new Connection(acquire(), database)));

@@ -23,7 +23,7 @@ import { ClusterKv } from "./cluster_kv.ts";
 import type { DenoKv } from "./deno_kv.ts";
 import { KvU64 } from "./kv_u64.ts";
 import { ListIterator } from "./list_iterator.ts";
-import { openHandle, openKv, type OpenKvOptions } from "./open_kv.ts";
+import { openKv, type OpenKvOptions, openKvWithClient } from "./open_kv.ts";
 import { SharedClient } from "./shared_client.ts";
 
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
@@ -69,7 +69,7 @@ function openInCluster(database: string): DenoKv | Promise<DenoKv> {
   const options = readConnectOptionsFromEnv();
   // The sanitizer expects a test's close() to free all that the test has opened, and nothing else.
   if (isTestRun()) return openKv({ ...options, database });
-  return openHandle(database, () => {
+  return openKvWithClient(database, () => {
     const credentials = credentialsCacheKey(options);
     if (latestSharedClient?.credentials !== credentials || !latestSharedClient.client.isReusable) {
       latestSharedClient = { credentials, client: new SharedClient(options) };

@@ -21,7 +21,7 @@ import type { Timers } from "../time/timers.ts";
 import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
-import { createParts } from "../parts.ts";
+import { createRequestStack } from "../parts.ts";
 import { createInterceptionCheck } from "../runtime/choice.ts";
 import { framesOf, skipToLatestFrames } from "./watch_frames.ts";
 import { WatchPools } from "./watch_pools.ts";
@@ -82,7 +82,7 @@ export class KvConnectClient implements AsyncDisposable {
     const needsFetch = options.webSocket === undefined
       ? createInterceptionCheck(options.tls)
       : undefined;
-    const { context, connections: { send }, requester, fetch, release } = createParts(
+    const { context, connections: { send }, requester, fetch, release } = createRequestStack(
       { ...options, discover: Boolean(discover) },
       { closed: this.#closing.signal, attemptStepMs: HEDGE_DELAY_MS_MAX, needsFetch },
     );

@@ -3,11 +3,11 @@
 // With a custom `fetch`, or in a runtime that cannot be told to use HTTP/2, all use the usual one.
 
 import type { Fetch } from "../connection/http.ts";
-import { transportOf, type TransportOptions } from "../runtime/transport.ts";
+import { createClientTransport, type TransportOptions } from "../runtime/transport.ts";
 import { http2Fetch } from "../runtime/choice.ts";
 
 /** A group of watches that use the same `fetch`, and so the same connection pool. */
-export interface Pool {
+export interface WatchConnectionPool {
   readonly fetch: Fetch;
   /**
    * Whether the pool's watches share HTTP/2 connections, so that an unread watch would block the
@@ -25,9 +25,9 @@ const SHARED_WATCHES_MAX = 4_000;
 /** Assigns the KV Connect watches of one client to connection pools. */
 export class WatchPools {
   readonly #options: TransportOptions;
-  readonly #usual: Pool;
+  readonly #usual: WatchConnectionPool;
   /** The number of watches in each pool. */
-  readonly #counts = new Map<Pool, number>();
+  readonly #counts = new Map<WatchConnectionPool, number>();
 
   /** @param fetch The client's normal `fetch`, which the first few watches use. */
   constructor(options: TransportOptions, fetch: Fetch) {
@@ -37,7 +37,7 @@ export class WatchPools {
   }
 
   /** Adds a watch to a pool that has capacity, opening a new pool if needed, and returns that pool. */
-  enter(): Pool {
+  enter(): WatchConnectionPool {
     const [pool = this.#open()] =
       [...this.#counts].find(([{ isShared }, count]) =>
         count < (isShared ? SHARED_WATCHES_MAX : UNSHARED_WATCHES_MAX)
@@ -46,13 +46,13 @@ export class WatchPools {
     return pool;
   }
 
-  #open(): Pool {
+  #open(): WatchConnectionPool {
     const { endpoints, token, tls, fetch: custom } = this.#options;
     // A custom `fetch` must receive all requests.
     const shared = custom === undefined ? http2Fetch(tls) : null;
     if (shared === null) return this.#usual;
-    const { fetch } = transportOf({ endpoints, token, fetch: shared.fetch });
-    const pool: Pool = {
+    const { fetch } = createClientTransport({ endpoints, token, fetch: shared.fetch });
+    const pool: WatchConnectionPool = {
       // A proxy may speak only HTTP/1.1.
       fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),
       isShared: true,
@@ -65,7 +65,7 @@ export class WatchPools {
     return pool;
   }
 
-  #count(pool: Pool, change: number): number {
+  #count(pool: WatchConnectionPool, change: number): number {
     const count = (this.#counts.get(pool) ?? 0) + change;
     this.#counts.set(pool, count);
     return count;

@@ -3,7 +3,7 @@
 
 import { type Deferred, deferred } from "../time/deferred.ts";
 import { valueFields } from "../txn/value.ts";
-import { rawOf, RawValue } from "../wire/raw_json.ts";
+import { RawValue, rawValueOf } from "../wire/raw_json.ts";
 
 /** A value that the program passed to `register` or `Registration.set`, and the state of its write. */
 export interface RegisteredValue {
@@ -39,7 +39,7 @@ export class RegisteredValues {
   /** @throws {TypeError} if JSON cannot express the value */
   add(value: unknown): RegisteredValue {
     const fields = valueFields(value);
-    const raw = fields.value instanceof RawValue ? fields.value : rawOf(fields);
+    const raw = fields.value instanceof RawValue ? fields.value : rawValueOf(fields);
     // Drop values that nobody waits for, so that an outage does not pile them up. The last such
     // value is kept, as the fallback if the newer ones are refused.
     while (this.#values[1]?.isAbandoned && this.#values[2]?.isAbandoned) this.#values.splice(1, 1);

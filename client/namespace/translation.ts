@@ -20,7 +20,7 @@ type KeySelectionFields = Selection & { readonly key?: string };
 const OPERATIONS: readonly string[] = ["get", "put", "delete", "range", "increment"];
 
 /** Adds a namespace's prefix to the keys of requests, and removes it from the keys of responses. */
-export class Translation {
+export class NamespaceKeyTranslator {
   readonly prefix: KeyPrefix;
   readonly #name: string;
   /** The exclusive end of the namespace's key range. */

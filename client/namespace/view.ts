@@ -5,7 +5,7 @@
 
 import type { ConnectedClient, Namespace } from "../client.ts";
 import { Collection } from "../collection/collection.ts";
-import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
+import { WatchBroken, type WatchOpener } from "../connection/watch_stream.ts";
 import { KvError } from "../kv_error.ts";
 import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
 import type { Leases } from "../lease/leases.ts";
@@ -20,7 +20,7 @@ import { iterateRangeEntries, listWatchedEntries } from "../watch/listing.ts";
 import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
-import { Translation } from "./translation.ts";
+import { NamespaceKeyTranslator } from "./translation.ts";
 
 /** The parts of a client that its namespace views share. */
 export interface ViewContext extends ClaimContext {
@@ -32,9 +32,9 @@ export interface ViewContext extends ClaimContext {
 }
 
 /** Creates the view of a namespace. It holds nothing that would have to be closed. */
-export function viewOf(context: ViewContext, name: string): Namespace {
+export function createNamespaceView(context: ViewContext, name: string): Namespace {
   const { kv, requester, leases, claims: { places } } = context;
-  const translation = new Translation(name);
+  const translation = new NamespaceKeyTranslator(name);
   const requests = createNamespacedKvMethods(context, translation);
   const updater = context.updater.within(requests, translation.prefix.text);
   const watching: LifecycleContext = {
@@ -76,7 +76,7 @@ type NamespacedKvMethods = Pick<
 
 function createNamespacedKvMethods(
   { kv, requester }: ViewContext,
-  translation: Translation,
+  translation: NamespaceKeyTranslator,
 ): NamespacedKvMethods {
   const { prefix } = translation;
   const sendTxn: SendTxn = async (fields, options) => {
@@ -127,7 +127,7 @@ function createNamespacedKvMethods(
   };
 }
 
-function translatedWatch(open: OpenWatch, translation: Translation): OpenWatch {
+function translatedWatch(open: WatchOpener, translation: NamespaceKeyTranslator): WatchOpener {
   return async function* (endpoint, fields, signal) {
     try {
       for await (const message of open(endpoint, translation.fullRange(fields), signal)) {

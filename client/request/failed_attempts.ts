@@ -63,7 +63,7 @@ export class FailedAttempts {
 }
 
 /** Returns the error of a request that is not retried after a failure. */
-export function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
+export function errorOfFinalFailure(failure: AttemptFailure, outcome: Outcome): KvError {
   const { message } = failure;
   if (failure.kind !== "responded") {
     return new KvError(message, { code: "unrecognized", retryable: false, outcome });

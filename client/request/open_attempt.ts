@@ -65,7 +65,7 @@ export const STORE_REPLACED_FAILURE: AttemptFailure = {
 };
 
 /** Accepts a response only from the client's store, and only in the shape that the call expects. */
-export function checkResult<T>(
+export function checkResultStoreAndShape<T>(
   result: AttemptResult,
   { call, store, hasSession }: {
     readonly call: Call<T>;

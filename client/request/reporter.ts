@@ -23,7 +23,7 @@ const NON_TLS_PORT_ERROR_PATTERN = /InvalidContentType|wrong version number/;
 export type OnRetryWait = (cause: KvError, waitedMs: number) => void;
 
 /** The functions through which the parts of a client report problems to `onError` or the console. */
-export interface Reporter {
+export interface RetryErrorReporter {
   /**
    * Reports why a call is still waiting. Undefined without `onError`, to avoid creating unused errors.
    */
@@ -40,8 +40,11 @@ export interface Reporter {
   readonly warn: ((error: Error) => void) | undefined;
 }
 
-/** Creates a client's {@linkcode Reporter}, which reports each cause only once while it lasts. */
-export function reporterOf(timers: Timers, onError?: (error: Error) => void): Reporter {
+/** Creates a client's {@linkcode RetryErrorReporter}, which reports each cause only once while it lasts. */
+export function createRetryErrorReporter(
+  timers: Timers,
+  onError?: (error: Error) => void,
+): RetryErrorReporter {
   /** The last time at which each cause occurred, oldest first. */
   const seen = new Map<string, number>();
   const tell = async (error: Error) => {

@@ -40,14 +40,14 @@ function hasNodeModules(): boolean {
  */
 export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
   const runtime = detectRuntime();
-  if (runtime === "deno") return deno.networkOf(tls, endpoints);
-  if (runtime === "node" && hasNodeModules()) return node.networkOf(tls);
+  if (runtime === "deno") return deno.createDenoNetwork(tls, endpoints);
+  if (runtime === "node" && hasNodeModules()) return node.createNodeNetwork(tls);
   if (tls === undefined) {
     return runtime === "node"
       ? { ...web.createWebNetwork(), lookups: node.fetchDnsTracker }
       : web.createWebNetwork();
   }
-  if (hasNodeModules()) return { ...node.networkOf(tls), webSocket: false };
+  if (hasNodeModules()) return { ...node.createNodeNetwork(tls), webSocket: false };
   throw new TypeError(
     "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
   );
@@ -76,7 +76,7 @@ export function createInterceptionCheck(
 ): (endpoint: string) => boolean {
   const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"
-    ? deno.interception()
+    ? deno.createDenoInterceptionCheck()
     : () => runtime !== "node" || !hasNodeModules() || node.isIntercepted(tls);
   return (endpoint) => web.hasTracer() || isIntercepted(endpoint);
 }

@@ -23,7 +23,10 @@ import { isFetchReplaced, isWebSocketMocked } from "./web.ts";
 const HTTP1_ONLY = { http2: false };
 
 /** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Deno. */
-export function networkOf(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
+export function createDenoNetwork(
+  tls: TlsOptions | undefined,
+  endpoints: readonly string[],
+): Network {
   let client = tls && httpClientOf({ ...tls, ...HTTP1_ONLY });
   const bypass = new ProxyBypass();
   const clientFor = (url: string) =>
@@ -82,7 +85,7 @@ export function denoSocketOpener(
  * If the program may not read the proxy variables, every endpoint except loopback counts as
  * proxied. Under `deno test` the function always returns true.
  */
-export function interception(): (endpoint: string) => boolean {
+export function createDenoInterceptionCheck(): (endpoint: string) => boolean {
   if (isTestRun()) return () => true;
   const proxied = new Map<string, boolean>();
   return (endpoint) => {

@@ -25,7 +25,7 @@ interface NodeGlobals {
 const nodeGlobals = globalThis as unknown as NodeGlobals;
 
 /** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Node. */
-export function networkOf(tls: TlsOptions | undefined): Network {
+export function createNodeNetwork(tls: TlsOptions | undefined): Network {
   const webSocket = nodeSocketOpener(tls);
   return tls === undefined
     ? { ...GLOBAL_FETCH, webSocket, lookups: fetchDnsTracker }

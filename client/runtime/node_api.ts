@@ -3,7 +3,7 @@
 import type { TcpConnection } from "./network.ts";
 
 interface BuiltInModulesByName {
-  "node:dns": { readonly lookup: LookUp };
+  "node:dns": { readonly lookup: DnsLookupFunction };
   "node:http2": { connect(origin: string, options: object): Http2Session };
   "node:https": HttpsModule;
   "node:net": NetOrTlsModule & { isIP(host: string): number };
@@ -14,7 +14,7 @@ interface BuiltInModulesByName {
 export type LookupResult = readonly [error: Error | null, ...addresses: unknown[]];
 
 /** A function like `dns.lookup`. */
-export type LookUp = (
+export type DnsLookupFunction = (
   host: string,
   options: object,
   onDone: (...answer: LookupResult) => void,
@@ -35,13 +35,13 @@ interface HttpsModule {
 }
 
 /** The body of an HTTP response, as a readable stream of Node. */
-export interface Body extends AsyncIterable<Uint8Array> {
+export interface NodeResponseBody extends AsyncIterable<Uint8Array> {
   resume(): void;
   destroy(): void;
 }
 
 /** A response of `node:https`. */
-export interface HttpsIncomingMessage extends Body {
+export interface HttpsIncomingMessage extends NodeResponseBody {
   readonly statusCode: number;
   readonly headers: Record<string, string>;
 }
@@ -55,7 +55,7 @@ export interface Http2Session {
   destroy(): void;
 }
 
-interface Http2Stream extends Body {
+interface Http2Stream extends NodeResponseBody {
   on(event: "response", listener: (headers: Record<string, string>) => void): Http2Stream;
   on(event: "error" | "close", listener: (error?: Error) => void): Http2Stream;
   end(body: unknown): void;

@@ -3,10 +3,10 @@
 
 import type { Fetch } from "../connection/http.ts";
 import {
-  type Body,
   type Http2Session,
   type HttpsIncomingMessage,
   loadBuiltInModule,
+  type NodeResponseBody,
 } from "./node_api.ts";
 import { sharedDnsResolver } from "./node_lookups.ts";
 import type { FetchPool } from "./network.ts";
@@ -59,14 +59,17 @@ export function http2Fetch(tls: TlsOptions): FetchPool {
 /** The statuses for which the constructor of `Response` refuses a body. */
 const NULL_BODY_STATUSES: readonly number[] = [204, 205, 304];
 
-function responseOf(incoming: Body, head: ResponseInit & { readonly status: number }): Response {
+function responseOf(
+  incoming: NodeResponseBody,
+  head: ResponseInit & { readonly status: number },
+): Response {
   if (!NULL_BODY_STATUSES.includes(head.status)) return new Response(bodyOf(incoming), head);
   // Node reuses a connection only after the end of its response has been read.
   incoming.resume();
   return new Response(null, head);
 }
 
-function bodyOf(incoming: Body): ReadableStream<Uint8Array> {
+function bodyOf(incoming: NodeResponseBody): ReadableStream<Uint8Array> {
   const chunks = incoming[Symbol.asyncIterator]();
   return new ReadableStream({
     async pull(controller) {

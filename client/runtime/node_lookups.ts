@@ -7,7 +7,7 @@
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { SLOW_RESPONSE_THRESHOLD_MS } from "../connection/limits.ts";
 import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
-import { loadBuiltInModule, type LookUp, type LookupResult } from "./node_api.ts";
+import { type DnsLookupFunction, loadBuiltInModule, type LookupResult } from "./node_api.ts";
 
 interface HostLookupState {
   /**
@@ -26,17 +26,17 @@ interface HostLookupState {
  * last known addresses if that is slow. All callers must pass the same options.
  */
 export class CachingDnsResolver implements DnsLookupTracker {
-  readonly #lookUp: LookUp;
+  readonly #lookUp: DnsLookupFunction;
   readonly #timers: Timers;
   readonly #hosts = new Map<string, HostLookupState>();
 
-  constructor(lookUp: LookUp, timers: Timers = systemTimers) {
+  constructor(lookUp: DnsLookupFunction, timers: Timers = systemTimers) {
     this.#lookUp = lookUp;
     this.#timers = timers;
   }
 
   /** The function to pass as the `lookup` option of a Node connection. */
-  readonly lookup: LookUp = (name, options, onDone) => {
+  readonly lookup: DnsLookupFunction = (name, options, onDone) => {
     const host = this.#hosts.get(name) ?? { known: undefined, pending: undefined };
     this.#hosts.set(name, host);
     const { startMs, waiters } = host.pending ?? this.#begin(host, { name, options });

@@ -36,7 +36,7 @@ export interface OwnedTransport extends Transport, FetchPool {
  *
  * @throws {TypeError} if the certificates cannot be used
  */
-export function transportOf(options: TransportOptions): OwnedTransport {
+export function createClientTransport(options: TransportOptions): OwnedTransport {
   if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }

@@ -2,7 +2,7 @@
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { base64Of } from "../wire/base64.ts";
-import { findLossyNumbers, isBytes, jsonOf, rawOf, RawValue } from "../wire/raw_json.ts";
+import { findLossyNumbers, isBytes, jsonOf, RawValue, rawValueOf } from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
 export type Value = Json | Uint8Array;
@@ -51,7 +51,7 @@ export function valueFields(value: unknown, before?: RawValue): ValueFields {
  * JSON.
  */
 export function bytesOf(entry: Pick<KeyValueJson, "value" | "encoding">): Uint8Array {
-  return rawOf(entry).bytes;
+  return rawValueOf(entry).bytes;
 }
 
 function valueFieldsOfRawValue(value: RawValue): ValueFields {

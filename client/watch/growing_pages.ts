@@ -7,7 +7,7 @@ import { nullOnErrorCode } from "../kv_error.ts";
 import { PAGE_SIZE_MAX } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import type { Timers } from "../time/timers.ts";
-import { rawOf } from "../wire/raw_json.ts";
+import { rawValueOf } from "../wire/raw_json.ts";
 
 /** The number of entries in a page if the request sets no limit. */
 const PAGE_SIZE_DEFAULT = 100;
@@ -71,6 +71,8 @@ export function adaptivePageReader(listPage: Kv["listPage"], client: PageTiming)
 
 function bytesOf({ items }: ListPage): number {
   let bytes = 0;
-  for (const item of items) bytes += ENTRY_BYTES_MIN + item.key.length + rawOf(item).json.length;
+  for (const item of items) {
+    bytes += ENTRY_BYTES_MIN + item.key.length + rawValueOf(item).json.length;
+  }
   return bytes;
 }

@@ -3,13 +3,18 @@
 import type { Outcome } from "@raftkv/core/api";
 import type { Connections } from "../connection/connections.ts";
 import { KvError, withCause } from "../kv_error.ts";
-import { NO_LEADER_FAILURE, reportableErrorOf, type Reporter } from "../request/reporter.ts";
+import {
+  NO_LEADER_FAILURE,
+  reportableErrorOf,
+  type RetryErrorReporter,
+} from "../request/reporter.ts";
 import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { WatcherContext } from "./watcher.ts";
 
 /** The parts of a client that mirrors and registrations use. */
-export interface LifecycleContext extends WatcherContext, Pick<Reporter, "report" | "warn"> {
+export interface LifecycleContext
+  extends WatcherContext, Pick<RetryErrorReporter, "report" | "warn"> {
   /** The time limit of the client's requests. */
   readonly timeoutMs: number;
   /** Tells a list whether a large page is still arriving. */

@@ -6,7 +6,7 @@ import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { adaptivePageReader, type PageTiming } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
-import type { ListedState } from "./watcher.ts";
+import type { EntriesAtRevision } from "./watcher.ts";
 
 /** Iterates over the entries of a range, page by page, up to `maxItems`. */
 export async function* iterateRangeEntries<T>(
@@ -35,7 +35,7 @@ export async function listAllAtOneRevision(
   listPage: Kv["listPage"],
   selection: Selection,
   options: ReadOptions,
-): Promise<ListedState> {
+): Promise<EntriesAtRevision> {
   const page = { ...options, ...selectionFields(selection), limit: PAGE_SIZE_MAX };
   const entries: StoredEntry[] = [];
   let { revision, items, cursor } = await listPage(page);
@@ -52,7 +52,7 @@ export function listWatchedEntries(
   listPage: Kv["listPage"],
   watched: WatchOptions,
   limit: ReadOptions = {},
-): Promise<ListedState> {
+): Promise<EntriesAtRevision> {
   const { key, signal } = watched;
   // Select a single key as a range: no other key sorts between it and the same key plus a zero byte.
   const selection = key === undefined ? watched : { start: key, end: `${key}\0` };

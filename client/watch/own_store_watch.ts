@@ -3,16 +3,16 @@
 
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
-import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
+import { WatchBroken, type WatchOpener } from "../connection/watch_stream.ts";
 
 /**
  * Wraps `open` so that a watch ends as soon as its node turns out to belong to another store. The
  * caller must abort the signal of each watch when it is done.
  */
 export function withStoreIdentityCheck(
-  open: OpenWatch,
+  open: WatchOpener,
   { endpoints, discovery }: { readonly endpoints: EndpointPicker; readonly discovery: Discovery },
-): OpenWatch {
+): WatchOpener {
   return async function* (endpoint, fields, signal) {
     let isAnnounced = false;
     let hasEvents = false;

@@ -105,7 +105,7 @@ const BYTES_PROPERTY_DESCRIPTOR = {
  * Returns the exact stored value of an entry. For a copy that has lost `raw`, it serializes `value`
  * instead.
  */
-export function rawOf(entry: Pick<KeyValueJson, "value" | "encoding">): RawValue {
+export function rawValueOf(entry: Pick<KeyValueJson, "value" | "encoding">): RawValue {
   if ("raw" in entry && entry.raw instanceof RawValue) return entry.raw;
   return new RawValue(JSON.stringify(entry.value), entry.encoding);
 }

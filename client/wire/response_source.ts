@@ -14,7 +14,7 @@ export interface ResponseSource {
 }
 
 /** Reads the responding node's identity from the `RaftKV-*` headers. */
-export function sourceOf(headers: Headers): ResponseSource {
+export function responseSourceOf(headers: Headers): ResponseSource {
   const index = headers.get("RaftKV-Members-Index");
   return {
     nodeId: headers.get("RaftKV-Node"),

@@ -12,7 +12,7 @@ import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
 import { ENCODING } from "../kv_connect/constants.ts";
 import { isPrimitive, type Primitive, type Token } from "./token.ts";
-import { TAG } from "./v8_format.ts";
+import { V8_FORMAT_TAGS } from "./v8_format.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { v8OfTokens } from "./v8_writer.ts";
 
@@ -111,7 +111,7 @@ function storedObjectFromV8(serialized: Uint8Array): StoredObjectProperties | nu
       const kept = properties.filter(({ name, tokens }) =>
         !names.includes(name) || !isPrimitive(tokens[0])
       );
-      const end = Uint8Array.of(TAG.objectEnd, kept.length);
+      const end = Uint8Array.of(V8_FORMAT_TAGS.objectEnd, kept.length);
       return wrapOpaque(concatBytes([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
     },
   };

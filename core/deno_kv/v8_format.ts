@@ -13,7 +13,7 @@ export const READABLE_V8_VERSIONS: readonly number[] = [15, 16];
  * The tag bytes of V8's serialization format: those that begin each type of value, and those that
  * end containers.
  */
-export const TAG = {
+export const V8_FORMAT_TAGS = {
   padding: 0x00,
   undefined: 0x5f,
   null: 0x30,

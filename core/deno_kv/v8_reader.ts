@@ -22,7 +22,7 @@ import {
   LENGTH_TRACKING_VIEW_FLAG,
   READABLE_V8_VERSIONS,
   REGEXP_FLAGS_IN_BIT_ORDER,
-  TAG,
+  V8_FORMAT_TAGS,
   VIEW_TAGS,
   VIEW_TYPES,
 } from "./v8_format.ts";
@@ -119,14 +119,18 @@ export class V8Reader implements Iterable<Token> {
     const { start } = open;
     switch (start.kind) {
       case "object":
-        return reader.skip(TAG.objectEnd) ? this.#close(open.count) : this.#name(open, this.#key());
+        return reader.skip(V8_FORMAT_TAGS.objectEnd)
+          ? this.#close(open.count)
+          : this.#name(open, this.#key());
       case "array":
         return this.#inArray(open, start);
       case "map":
-        if (open.count % 2 === 0 && reader.skip(TAG.mapEnd)) return this.#close(open.count);
+        if (open.count % 2 === 0 && reader.skip(V8_FORMAT_TAGS.mapEnd)) {
+          return this.#close(open.count);
+        }
         break;
       case "set":
-        if (reader.skip(TAG.setEnd)) return this.#close(open.count);
+        if (reader.skip(V8_FORMAT_TAGS.setEnd)) return this.#close(open.count);
         break;
       case "error":
         // Node 20 writes the stack after the cause.
@@ -151,7 +155,9 @@ export class V8Reader implements Iterable<Token> {
       open.index++;
       return null;
     }
-    const isEnd = this.#reader.skip(isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd);
+    const isEnd = this.#reader.skip(
+      isSparse ? V8_FORMAT_TAGS.sparseArrayEnd : V8_FORMAT_TAGS.denseArrayEnd,
+    );
     const key = isEnd ? "" : this.#key();
     const isItem = typeof key === "number";
     if (isItem && !(Number.isInteger(key) && key >= open.index && key < length)) {
@@ -184,45 +190,45 @@ export class V8Reader implements Iterable<Token> {
     const reader = this.#reader;
     const tag = this.#tag();
     switch (tag) {
-      case TAG.object:
+      case V8_FORMAT_TAGS.object:
         return this.#start({ kind: "object" });
-      case TAG.denseArray:
+      case V8_FORMAT_TAGS.denseArray:
         return this.#start({ kind: "array", length: reader.count(1), isSparse: false });
-      case TAG.sparseArray:
+      case V8_FORMAT_TAGS.sparseArray:
         return this.#start({ kind: "array", length: reader.varint(), isSparse: true });
-      case TAG.map:
+      case V8_FORMAT_TAGS.map:
         return this.#start({ kind: "map" });
-      case TAG.set:
+      case V8_FORMAT_TAGS.set:
         return this.#start({ kind: "set" });
-      case TAG.error:
+      case V8_FORMAT_TAGS.error:
         return this.#start(this.#error());
-      case TAG.date:
+      case V8_FORMAT_TAGS.date:
         return this.#object({ kind: "date", timeMs: readV8Double(reader) });
-      case TAG.regexp:
+      case V8_FORMAT_TAGS.regexp:
         return this.#object({ kind: "regexp", source: this.#string(), flags: this.#flags() });
-      case TAG.boxedTrue:
-      case TAG.boxedFalse:
-        return this.#object({ kind: "boxed", value: tag === TAG.boxedTrue });
-      case TAG.boxedNumber:
+      case V8_FORMAT_TAGS.boxedTrue:
+      case V8_FORMAT_TAGS.boxedFalse:
+        return this.#object({ kind: "boxed", value: tag === V8_FORMAT_TAGS.boxedTrue });
+      case V8_FORMAT_TAGS.boxedNumber:
         return this.#object({ kind: "boxed", value: readV8Double(reader) });
-      case TAG.boxedBigint:
+      case V8_FORMAT_TAGS.boxedBigint:
         return this.#object({ kind: "boxed", value: this.#bigint() });
-      case TAG.boxedString:
+      case V8_FORMAT_TAGS.boxedString:
         return this.#object({ kind: "boxed", value: this.#string() });
-      case TAG.buffer:
-      case TAG.resizableBuffer: {
+      case V8_FORMAT_TAGS.buffer:
+      case V8_FORMAT_TAGS.resizableBuffer: {
         const sizeBytes = reader.varint();
-        if (tag === TAG.resizableBuffer) reader.varint();
+        if (tag === V8_FORMAT_TAGS.resizableBuffer) reader.varint();
         const buffer = reader.raw(sizeBytes);
         this.#objects.push(buffer);
         return this.#bufferOrView(buffer);
       }
-      case TAG.reference: {
+      case V8_FORMAT_TAGS.reference: {
         const object = this.#objects[reader.varint()] ?? reader.fail("Reference to no object");
         if (typeof object === "number") return { kind: "reference", ordinal: object };
         return this.#bufferOrView(object);
       }
-      case TAG.host: {
+      case V8_FORMAT_TAGS.host: {
         const index = reader.varint();
         if (index === DENO_HOST_OBJECT_MARKER) return this.#start({ kind: "host" });
         this.hasNodeForms = true;
@@ -235,18 +241,18 @@ export class V8Reader implements Iterable<Token> {
 
   #primitive(tag: number): Primitive {
     switch (tag) {
-      case TAG.oneByteString:
+      case V8_FORMAT_TAGS.oneByteString:
         return toBinaryString(this.#reader.bytes());
-      case TAG.twoByteString:
+      case V8_FORMAT_TAGS.twoByteString:
         return this.#twoByteString();
-      case TAG.undefined:
+      case V8_FORMAT_TAGS.undefined:
         return undefined;
-      case TAG.null:
+      case V8_FORMAT_TAGS.null:
         return null;
-      case TAG.true:
-      case TAG.false:
-        return tag === TAG.true;
-      case TAG.bigint:
+      case V8_FORMAT_TAGS.true:
+      case V8_FORMAT_TAGS.false:
+        return tag === V8_FORMAT_TAGS.true;
+      case V8_FORMAT_TAGS.bigint:
         return this.#bigint();
       default:
         return readV8Number(this.#reader, tag) ?? this.#reader.fail(`Unknown tag ${tag}`);
@@ -270,7 +276,7 @@ export class V8Reader implements Iterable<Token> {
    */
   #bufferOrView(buffer: Uint8Array): Leaf {
     const reader = this.#reader;
-    if (!reader.skip(TAG.view)) {
+    if (!reader.skip(V8_FORMAT_TAGS.view)) {
       this.#ordinals++;
       return this.#binary("ArrayBuffer", buffer);
     }
@@ -301,7 +307,7 @@ export class V8Reader implements Iterable<Token> {
   }
 
   #tag(): number {
-    this.#reader.skip(TAG.padding);
+    this.#reader.skip(V8_FORMAT_TAGS.padding);
     return this.#reader.u8();
   }
 

@@ -15,7 +15,7 @@ import {
   ERROR_CLASS_NAMES_BY_TAG,
   ERROR_FIELD_TAGS,
   REGEXP_FLAGS_IN_BIT_ORDER,
-  TAG,
+  V8_FORMAT_TAGS,
   VIEW_TAGS,
   VIEW_TYPES,
 } from "./v8_format.ts";
@@ -81,7 +81,7 @@ export class V8Writer {
         return writeContainerEnd(writer, this.#open.pop()!);
       case "reference":
         this.#beforeValue(open);
-        writer.u8(TAG.reference);
+        writer.u8(V8_FORMAT_TAGS.reference);
         return writer.varint(this.#ids[token.ordinal]!);
       default:
         this.#beforeValue(open);
@@ -110,10 +110,10 @@ export class V8Writer {
     const writer = this.#writer;
     switch (token.kind) {
       case "date":
-        writeV8Double(writer, token.timeMs, TAG.date);
+        writeV8Double(writer, token.timeMs, V8_FORMAT_TAGS.date);
         break;
       case "regexp":
-        writer.u8(TAG.regexp);
+        writer.u8(V8_FORMAT_TAGS.regexp);
         writePrimitive(writer, token.source);
         writer.varint(
           [...token.flags].reduce((bits, f) => bits | 1 << REGEXP_FLAGS_IN_BIT_ORDER.indexOf(f), 0),
@@ -135,13 +135,13 @@ export class V8Writer {
   #binary({ type, bytes }: Leaf & { readonly kind: "binary" }): void {
     const writer = this.#writer;
     const index = VIEW_TYPES.indexOf(type);
-    writer.u8(type === "Buffer" ? TAG.host : TAG.buffer);
+    writer.u8(type === "Buffer" ? V8_FORMAT_TAGS.host : V8_FORMAT_TAGS.buffer);
     if (type === "Buffer") writer.varint(index);
     writer.bytes(bytes);
     if (type === "Buffer" || type === "ArrayBuffer") return;
     // The buffer of a view has an id of its own.
     this.#nextId++;
-    writer.u8(TAG.view);
+    writer.u8(V8_FORMAT_TAGS.view);
     writer.u8(VIEW_TAGS.charCodeAt(index));
     for (const offsetSizeOrFlags of [0, bytes.length, 0]) writer.varint(offsetSizeOrFlags);
   }
@@ -160,20 +160,20 @@ function writePrimitive(writer: ByteWriter, value: Primitive): void {
       return writeString(writer, value);
     case "number":
       if (!Object.is(value | 0, value)) return writeV8Double(writer, value);
-      writer.u8(TAG.int32);
+      writer.u8(V8_FORMAT_TAGS.int32);
       return writer.varint(((value << 1) ^ (value >> 31)) >>> 0);
     case "bigint":
       return writeV8BigInt(writer, value);
     case "boolean":
-      return writer.u8(value ? TAG.true : TAG.false);
+      return writer.u8(value ? V8_FORMAT_TAGS.true : V8_FORMAT_TAGS.false);
     default:
-      return writer.u8(value === null ? TAG.null : TAG.undefined);
+      return writer.u8(value === null ? V8_FORMAT_TAGS.null : V8_FORMAT_TAGS.undefined);
   }
 }
 
 function writeString(writer: ByteWriter, text: string): void {
   const isWide = /[\u0100-\uffff]/.test(text);
-  writer.u8(isWide ? TAG.twoByteString : TAG.oneByteString);
+  writer.u8(isWide ? V8_FORMAT_TAGS.twoByteString : V8_FORMAT_TAGS.oneByteString);
   if (!isWide) return writer.byteString(text);
   const bytes = new Uint8Array(2 * text.length);
   for (let at = 0; at < text.length; at++) {
@@ -185,19 +185,21 @@ function writeString(writer: ByteWriter, text: string): void {
 }
 
 function writeBoxed(writer: ByteWriter, value: NonNullable<Primitive>): void {
-  if (typeof value === "number") return writeV8Double(writer, value, TAG.boxedNumber);
-  if (typeof value === "bigint") return writeV8BigInt(writer, value, TAG.boxedBigint);
-  if (typeof value === "boolean") return writer.u8(value ? TAG.boxedTrue : TAG.boxedFalse);
-  writer.u8(TAG.boxedString);
+  if (typeof value === "number") return writeV8Double(writer, value, V8_FORMAT_TAGS.boxedNumber);
+  if (typeof value === "bigint") return writeV8BigInt(writer, value, V8_FORMAT_TAGS.boxedBigint);
+  if (typeof value === "boolean") {
+    return writer.u8(value ? V8_FORMAT_TAGS.boxedTrue : V8_FORMAT_TAGS.boxedFalse);
+  }
+  writer.u8(V8_FORMAT_TAGS.boxedString);
   writeString(writer, value);
 }
 
 function writeContainerStart(writer: ByteWriter, start: Start): void {
   if (start.kind === "array") {
-    writer.u8(start.isSparse ? TAG.sparseArray : TAG.denseArray);
+    writer.u8(start.isSparse ? V8_FORMAT_TAGS.sparseArray : V8_FORMAT_TAGS.denseArray);
     return writer.varint(start.length);
   }
-  writer.u8(TAG[start.kind]);
+  writer.u8(V8_FORMAT_TAGS[start.kind]);
   if (start.kind === "host") writer.varint(DENO_HOST_OBJECT_MARKER);
   if (start.kind === "error") writeErrorFields(writer, start);
 }
@@ -215,9 +217,13 @@ function writeContainerEnd(writer: ByteWriter, { start, count }: OpenContainer):
   if (start.kind === "host") return;
   if (start.kind === "error") return writer.u8(ERROR_FIELD_TAGS.end);
   if (start.kind !== "array") writer.u8(END_TAGS[start.kind]);
-  else writer.u8(start.isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd);
+  else writer.u8(start.isSparse ? V8_FORMAT_TAGS.sparseArrayEnd : V8_FORMAT_TAGS.denseArrayEnd);
   writer.varint(count);
   if (start.kind === "array") writer.varint(start.length);
 }
 
-const END_TAGS = { object: TAG.objectEnd, map: TAG.mapEnd, set: TAG.setEnd };
+const END_TAGS = {
+  object: V8_FORMAT_TAGS.objectEnd,
+  map: V8_FORMAT_TAGS.mapEnd,
+  set: V8_FORMAT_TAGS.setEnd,
+};

@@ -1,6 +1,6 @@
 // Prints and parses stored values as Deno KV programs see them, in a human-readable notation.
 
-import { finishSteps } from "../steps.ts";
+import { runRemainingSteps } from "../steps.ts";
 import { bytesOf } from "../codec/byte_string.ts";
 import { DecodeError } from "../codec/decode_error.ts";
 import { readUtf8, toUtf8BinaryString } from "../codec/utf8.ts";
@@ -86,7 +86,7 @@ export function parseValue(text: string): EncodedValue {
     return wrapOpaque(first.bytes, ENCODING.bytes);
   }
   const v8 = v8OfTokens(tokens);
-  const asText = finishSteps(readableOfV8(v8));
+  const asText = runRemainingSteps(readableOfV8(v8));
   const readable = asText &&
     { encoding: asText.encoding, value: bytesOf(toUtf8BinaryString(asText.text)) };
   return readable !== null && storedKvU64Of(readable) === null

@@ -62,7 +62,7 @@ export const INITIAL_MACHINE_HEAD: MachineSnapshotHeader = {
 const MAGIC = Uint8Array.from("RaftKVsm", (character) => character.charCodeAt(0));
 
 /** The number of leading bytes that {@linkcode isMachineSnapshot} needs to see. */
-export const MACHINE_MAGIC_BYTES: number = MAGIC.length;
+export const MACHINE_MAGIC_LENGTH_BYTES: number = MAGIC.length;
 
 /**
  * Size of the slices in which a snapshot's state is passed to storage, which may pause between

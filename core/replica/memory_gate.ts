@@ -9,7 +9,7 @@ import type { Admission, StateMachine } from "./state_machine.ts";
  * Admits commands against the memory quota, and reserves memory for those that are appended but not
  * applied.
  */
-export class MemoryGate {
+export class MemoryQuotaGate {
   readonly #machine: StateMachine<unknown>;
   readonly #own: Pick<Reporting, "quotaBytes">;
   #term: Term | null = null;

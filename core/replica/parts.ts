@@ -25,7 +25,7 @@ import { SnapshotCoordinator } from "./snapshots.ts";
 import { StatusQueries } from "./status_queries.ts";
 
 /** Creates and holds the components of one replica. */
-export class ReplicaParts<Result> {
+export class ReplicaComponents<Result> {
   readonly node: RaftNode<ReadIndexRecipient>;
   readonly open: UnansweredRequestTracker = new UnansweredRequestTracker();
   readonly ids: ProposalIdAssignerAndStripper;

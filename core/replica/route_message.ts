@@ -5,7 +5,7 @@ import { unreachable } from "../assert.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
 import type { NodeStatus, ReplicaMessage } from "../raft/message.ts";
-import type { ReplicaParts } from "./parts.ts";
+import type { ReplicaComponents } from "./parts.ts";
 
 /** A received message, with the time and the node's state at its arrival. */
 interface ReceivedMessage {
@@ -20,7 +20,7 @@ interface ReceivedMessage {
 
 /** Passes a message to the component that handles its type. */
 export function routeMessage<Result>(
-  parts: ReplicaParts<Result>,
+  parts: ReplicaComponents<Result>,
   { from, message, now, stateIndex, status }: ReceivedMessage,
 ): void {
   const timing = { nowMs: now.monotonicMs, backoffMs: parts.heartbeatMs / 2 };

@@ -18,7 +18,7 @@ export type Handshake = (certificates: Certificates, options: {
   readonly signal: AbortSignal;
 }) => Promise<void>;
 
-export interface ValidatorOptions {
+export interface CertificateValidatorOptions {
   readonly use: CertificateUse;
   readonly clock: Clock;
   /** Runs the trial handshake; null to rely on the static checks of the chain alone. */
@@ -44,12 +44,12 @@ const HANDSHAKE_MS_MAX = 10_000;
 export class CertificateValidator implements Disposable {
   readonly certificates: Certificates;
   readonly chain: CertificateChain;
-  readonly #options: ValidatorOptions;
+  readonly #options: CertificateValidatorOptions;
   #handshakeStatus: CertificateStatus = { kind: "pending" };
   #running: AbortController | null = null;
   #isDisposed = false;
 
-  constructor(certificates: Certificates, options: ValidatorOptions) {
+  constructor(certificates: Certificates, options: CertificateValidatorOptions) {
     this.certificates = certificates;
     this.chain = new CertificateChain(certificates, options.clock.dateMs());
     this.#options = options;

@@ -12,8 +12,8 @@ import type { SecurityConfig, TlsMode } from "../config/security.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
   CertificateValidator,
+  type CertificateValidatorOptions,
   type Handshake,
-  type ValidatorOptions,
 } from "./certificate_validator.ts";
 import { deriveMemberToken, hashToken } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
@@ -65,7 +65,7 @@ export class Credentials implements Disposable {
    */
   readonly #problems = new Map<keyof ReloadableCredentials, string>();
   readonly #watchers: ((certificates: Certificates) => void)[] = [];
-  readonly #validatorOptions: ValidatorOptions;
+  readonly #validatorOptions: CertificateValidatorOptions;
   /** The certificates in use; null without TLS. */
   #inUse: CertificateValidator | null;
   /**

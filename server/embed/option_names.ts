@@ -29,7 +29,7 @@ export function optionNameOfSetting({ name }: Setting<unknown>): string {
 }
 
 /** Returns the names that a setting may have in `settings`. */
-export function spellingsOf(setting: Setting<unknown>): readonly string[] {
+export function settingNameSpellingsOf(setting: Setting<unknown>): readonly string[] {
   return [...new Set([setting.name, fieldOf(setting.name), optionNameOfSetting(setting)])];
 }
 
@@ -60,7 +60,7 @@ export function warnOrThrowOnUnknownOptions(
     }
     warnOfUnknownOption(name, nearestOption(name, known));
   }
-  const spellings = SETTINGS.flatMap(spellingsOf);
+  const spellings = SETTINGS.flatMap(settingNameSpellingsOf);
   for (const name of Object.keys(options.settings ?? {})) {
     if (!spellings.includes(name)) {
       warnOfUnknownOption(formatSettingsEntryName(name), nearestOption(name, known));

@@ -14,8 +14,8 @@ import { ROOT_TOKEN_SETTING, SettingReader } from "@raftkv/server/config/interna
 import {
   formatSettingsEntryName,
   optionNameOfSetting,
+  settingNameSpellingsOf,
   SETTINGS,
-  spellingsOf,
   warnOrThrowOnUnknownOptions,
 } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
@@ -138,7 +138,7 @@ function optionEntriesForSetting(
 ): [string, unknown][] {
   const { settings = {} } = options;
   const option = optionNameOfSetting(setting);
-  const mentions = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
+  const mentions = settingNameSpellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
     .map((name): [string, unknown] => [formatSettingsEntryName(name), settings[name]]);
   return option in options ? [[option, Reflect.get(options, option)], ...mentions] : mentions;
 }

@@ -18,7 +18,7 @@ import {
   type TxnResponse,
   unreadableReason,
 } from "@raftkv/core/kv";
-import { finishSteps } from "../steps.ts";
+import { runRemainingSteps } from "../steps.ts";
 import type { RequestOp } from "./protocol/messages.ts";
 import { CHUNK_BYTES } from "./protocol/message_type.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
@@ -47,7 +47,7 @@ export function kvMethods(
     async put(request, call) {
       const put = toPutOperation(request);
       try {
-        const { results, revision } = await commitOne(store, put, call);
+        const { results, revision } = await commitSingleOperation(store, put, call);
         return putResponse(results[0] as PutResult, store.header(revision));
       } catch (thrown) {
         // Outside a transaction, etcd looks for the lease before the key.
@@ -63,7 +63,11 @@ export function kvMethods(
     },
 
     async deleteRange(request, call) {
-      const { results, revision } = await commitOne(store, toDeleteOperation(request), call);
+      const { results, revision } = await commitSingleOperation(
+        store,
+        toDeleteOperation(request),
+        call,
+      );
       return deleteResponse(results[0] as DeleteResult, store.header(revision));
     },
 
@@ -117,7 +121,7 @@ export function commitTxn(store: EtcdStore, txn: EtcdTxn, call: Call): Promise<T
 }
 
 /** Commits one operation. */
-export function commitOne(
+export function commitSingleOperation(
   store: EtcdStore,
   operation: EtcdOperation,
   call: Call,
@@ -155,7 +159,9 @@ function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResul
   if (isOneKey(range)) {
     // Taking a view would make the next write copy its path in the tree. Copying a small value
     // costs less.
-    const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
+    const { records: views, count, more, keysOnly } = runRemainingSteps(
+      readEtcdRange(machine, range),
+    );
     if (views.every(({ value }) => value.length <= CHUNK_BYTES)) {
       const records = views.map((record) => ({ ...record, value: record.value.slice() }));
       return { kind: "range", records, count, more, keysOnly, revision };

@@ -8,7 +8,7 @@
 
 import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { type FairItem, fairnessKeyOf, FairQueue, type Sender } from "./fair_queue.ts";
+import { fairnessKeyOf, FairQueue, type FairQueueItem, type Sender } from "./fair_queue.ts";
 import {
   ADMISSION_COST_MIN,
   ADMITTED_COST_PER_SLICE_MAX,
@@ -28,7 +28,7 @@ export interface AdmissionHost {
  */
 export type Admit = (cost: number) => Promise<void> | null;
 
-interface WaitingWork extends FairItem {
+interface WaitingWork extends FairQueueItem {
   readonly sender: Sender;
   /** The cost without the surcharge for the connection's backlog (`BACKLOG_SURCHARGE_FRACTION`). */
   readonly ownCost: number;

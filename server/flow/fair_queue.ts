@@ -17,7 +17,7 @@ export function fairnessKeyOf({ credential, address }: Sender): string {
 }
 
 /** An item of a fair queue. */
-export interface FairItem {
+export interface FairQueueItem {
   readonly owner: string;
   readonly cost: number;
 }
@@ -26,7 +26,7 @@ export interface FairItem {
  * A queue that shares service fairly, by cost: first among owners, then among the items of each
  * owner.
  */
-export class FairQueue<Item extends FairItem> {
+export class FairQueue<Item extends FairQueueItem> {
   readonly #owners = new VirtualFinishTimeHeap<string>();
   readonly #itemsOf = new Map<string, VirtualFinishTimeHeap<Item>>();
 

@@ -20,7 +20,7 @@ export const REQUESTS_PER_ADMISSION_BATCH = 16;
  */
 export const SOCKET_READ_COST = 1;
 /** A socket read is charged one more unit of cost for this many bytes. */
-export const BYTES_PER_COST = 1_024;
+export const SOCKET_BYTES_PER_COST_UNIT = 1_024;
 /** The admission cost of starting a small request, which takes some 50 µs. */
 export const REQUEST_COST = 4 * SOCKET_READ_COST;
 /** The admission cost of a TLS handshake, not counting its socket reads. */

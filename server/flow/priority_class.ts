@@ -1,6 +1,6 @@
 // A priority class of the write queue: the writes that wait, and the cost of those under way.
 
-import { type FairItem, FairQueue } from "./fair_queue.ts";
+import { FairQueue, type FairQueueItem } from "./fair_queue.ts";
 
 /** The waiting writes of one connection, which leave in the order of their arrival. */
 export interface ConnectionWriteFlow<Write> {
@@ -13,10 +13,10 @@ export interface ConnectionWriteFlow<Write> {
  * One priority class of the write queue. It serves connections (flows) by fair queueing, while the
  * total cost of its writes in flight is below a limit.
  */
-export class WritePriorityClassQueue<Write extends FairItem> {
+export class WritePriorityClassQueue<Write extends FairQueueItem> {
   readonly #costMax: number;
   readonly #bytesMax: number;
-  readonly #flows = new FairQueue<FairItem & { readonly flow: ConnectionWriteFlow<Write> }>();
+  readonly #flows = new FairQueue<FairQueueItem & { readonly flow: ConnectionWriteFlow<Write> }>();
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
   /**

@@ -9,12 +9,12 @@ import type { EventLoop } from "../scheduler.ts";
  * How long an embedding program may make calls without yielding to the event loop. It also limits
  * how long one such break lasts.
  */
-export const BUSY_MS_MAX = 25;
+export const EMBEDDED_BUSY_MS_MAX = 25;
 /** Deno polls the sockets at least once in this many turns of the event loop (../scheduler.ts). */
 const LOOP_TURNS_PER_SOCKET_POLL = 64;
 
 /**
- * Makes an embedding program's calls yield to the event loop after each `BUSY_MS_MAX` of continuous
+ * Makes an embedding program's calls yield to the event loop after each `EMBEDDED_BUSY_MS_MAX` of continuous
  * calls. Such a pause is called a break.
  */
 export class EventLoopYielder {
@@ -34,12 +34,12 @@ export class EventLoopYielder {
   }
 
   /**
-   * Records that a call begins, and starts a break if calls have run for `BUSY_MS_MAX` without one.
+   * Records that a call begins, and starts a break if calls have run for `EMBEDDED_BUSY_MS_MAX` without one.
    */
   onBegin(): void {
     const nowMs = this.#loop.nowMs();
     if (this.#calls++ === 0) this.#busySinceMs = nowMs;
-    if (nowMs - this.#busySinceMs >= BUSY_MS_MAX) this.#break ??= this.#pause(nowMs);
+    if (nowMs - this.#busySinceMs >= EMBEDDED_BUSY_MS_MAX) this.#break ??= this.#pause(nowMs);
   }
 
   /**
@@ -67,13 +67,13 @@ export class EventLoopYielder {
   }
 
   /**
-   * Waits for enough turns of the event loop that the sockets are polled, at most `BUSY_MS_MAX`. It
+   * Waits for enough turns of the event loop that the sockets are polled, at most `EMBEDDED_BUSY_MS_MAX`. It
    * uses no timer, which would never fire in a test that mocks `setTimeout`.
    */
   async #pause(startMs: number): Promise<void> {
     for (let turns = 0; turns < LOOP_TURNS_PER_SOCKET_POLL; turns++) {
       await this.nextTurn();
-      if (this.#loop.nowMs() >= startMs + BUSY_MS_MAX) break;
+      if (this.#loop.nowMs() >= startMs + EMBEDDED_BUSY_MS_MAX) break;
     }
     this.#break = null;
     this.#busySinceMs = this.#loop.nowMs();

@@ -2,10 +2,10 @@
 // to all groups below it.
 
 /** Returns the text of a file; empty if it cannot be read. */
-export type ReadText = (path: string) => string;
+export type ReadTextFile = (path: string) => string;
 
 /** Returns the smallest limit of the process's cgroup and its visible parents, or infinity. */
-export function cgroupMemoryLimitBytes(read: ReadText): number {
+export function cgroupMemoryLimitBytes(read: ReadTextFile): number {
   const groups = read("/proc/self/cgroup").split("\n").map((line) => {
     const [id, controllers = "", ...path] = line.split(":");
     return { id, controllers: controllers.split(","), path: path.join(":") };
@@ -27,7 +27,7 @@ interface CgroupVersionRules {
   readonly usualPoint: string;
   readonly isMount: (type: string, options: readonly string[]) => boolean;
   /** Returns the limits in the files of one group. */
-  readonly limitsIn: (read: ReadText) => readonly string[];
+  readonly limitsIn: (read: ReadTextFile) => readonly string[];
 }
 
 const CGROUP_V1_RULES: CgroupVersionRules = {

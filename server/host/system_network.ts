@@ -1,9 +1,9 @@
 // The ports and connections of this machine.
 
 import { hostAndPortOf } from "@raftkv/core/api/address/internal";
-import { dialWsWithExtras, hasTls, systemLookups } from "@raftkv/transport/internal";
+import { dialWsWithHeadersAndCallbacks, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
-import { fetchPlain } from "./system_plain_fetch.ts";
+import { fetchWithoutTls } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
@@ -21,7 +21,7 @@ export const systemNetwork: Network = {
   },
   async fetch(url, init, certificates) {
     if (!hasTls(url)) {
-      const response = await fetchPlain(url, init);
+      const response = await fetchWithoutTls(url, init);
       // A redirected request has had no effect. The runtime sends it again, and follows.
       if (!REDIRECT_STATUSES.includes(response.status)) return response;
     }
@@ -36,7 +36,8 @@ export const systemNetwork: Network = {
     return response.body === null ? response : new Response(await response.bytes(), response);
   },
   isLookingUp: (signal) => systemLookups.isAwaitedBy(signal),
-  dialPeer: (url, certificates, extras = {}) => dialWsWithExtras(url, certificates ?? {}, extras),
+  dialPeer: (url, certificates, extras = {}) =>
+    dialWsWithHeadersAndCallbacks(url, certificates ?? {}, extras),
 };
 
 function openPort({ host, port }: PortAddress): Deno.TcpListener {

@@ -8,7 +8,7 @@ import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
 import { allowOnlyMethods, withMetrics, withRequestBodyRead } from "./middleware.ts";
 
 /** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
-export interface RoutesOptions<Service, Call> {
+export interface OperationRoutesOptions<Service, Call> {
   readonly handlerOf: (route: Route<Call>) => RouteHandler<Service, Call>;
   readonly monitor: Monitor;
   readonly onError: ApiErrorHandler<Service>;
@@ -20,7 +20,7 @@ export interface RoutesOptions<Service, Call> {
  */
 export function operationRoutes<Service extends ServingNode, Call>(
   routes: readonly Route<Call>[],
-  { handlerOf, monitor, onError }: RoutesOptions<Service, Call>,
+  { handlerOf, monitor, onError }: OperationRoutesOptions<Service, Call>,
 ): Hono<ApiEnv<Service>> {
   const app = new Hono<ApiEnv<Service>>();
   // Shorter paths come first: `/v1/kv/*` also matches `/v1/kv`, and the first match responds.

@@ -8,14 +8,14 @@ import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseUnsupportedIfMatch, requestFields } from "./request_fields.ts";
-import { finishSteps, runSteps } from "../steps.ts";
+import { runRemainingSteps, runSteps } from "../steps.ts";
 import { rangeToNdjson } from "../operations/ndjson.ts";
 import {
   type CallResult,
   execute,
   permissionsNeededBy,
   type ReadCall,
-  repeatRead,
+  repeatAuthorizedRead,
   type ServiceCall,
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
@@ -103,7 +103,7 @@ async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promis
   return replyHoldingMemoryWindow(
     c,
     window,
-    async () => replyOperationResult(c, await repeatRead(service, call, caller)),
+    async () => replyOperationResult(c, await repeatAuthorizedRead(service, call, caller)),
   );
 }
 
@@ -134,7 +134,7 @@ function replyOperationResult(
   // Writing the JSON in later time slices keeps the value and its text in memory. If the budget has
   // no capacity for that, the node writes it at once.
   const heldBytes = 3 * valueBytes;
-  if (!budget.maybeTake(heldBytes)) return replyJson(c, finishSteps(json), options);
+  if (!budget.maybeTake(heldBytes)) return replyJson(c, runRemainingSteps(json), options);
   return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
     .finally(() => budget.release(heldBytes))
     .then((text) => replyJson(c, text, options));

@@ -5,7 +5,7 @@
 
 /**
  * The entries of the transition table that are actions instead of states. They are smaller than
- * {@linkcode LOWEST_STATE}.
+ * {@linkcode LOWEST_PARSER_STATE}.
  */
 export const PARSER_ACTION = {
   refuse: 0,
@@ -19,7 +19,7 @@ export const PARSER_ACTION = {
 const TRANSITIONS_PER_STATE = 256;
 
 /** The smallest number that is a state. Smaller entries of the transition table are actions. */
-export const LOWEST_STATE: number = TRANSITIONS_PER_STATE;
+export const LOWEST_PARSER_STATE: number = TRANSITIONS_PER_STATE;
 
 /**
  * Where in the JSON text a state is: between tokens, in a string, in an escape, or in an incomplete

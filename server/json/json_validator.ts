@@ -3,7 +3,7 @@
 import {
   ARRAY_STATES,
   kindOfState,
-  LOWEST_STATE,
+  LOWEST_PARSER_STATE,
   OBJECT_STATES,
   PARSER_ACTION,
   TRANSITIONS,
@@ -77,7 +77,7 @@ export class JsonValidator {
     const { written } = encoder.encodeInto(this.#text.slice(this.at, until), utf8Scratch);
     // Local copies, since the loop would otherwise load and check each import at every use.
     const { close, skipSpace, endNumber, refuse, openArray } = PARSER_ACTION;
-    const [table, firstState, open] = [TRANSITIONS, LOWEST_STATE, this.#open];
+    const [table, firstState, open] = [TRANSITIONS, LOWEST_PARSER_STATE, this.#open];
     let state = this.#state;
     for (let at = 0; at < written; at++) {
       const next = table[state + utf8Scratch[at]!]!;

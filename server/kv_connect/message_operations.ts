@@ -8,7 +8,7 @@ import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/
 import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
 import { type MessageOperation, messageSchema } from "../operations/operation.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
-import { finishSteps, runSteps } from "../steps.ts";
+import { runRemainingSteps, runSteps } from "../steps.ts";
 import { LINEARIZABLE } from "./call.ts";
 import type { Databases } from "./databases.ts";
 import {
@@ -67,7 +67,7 @@ export function denoKvOperations(
         fields,
       );
     const database = databaseOf(name);
-    const wanted = finishSteps(decodeReadToStoreRanges(database, message));
+    const wanted = runRemainingSteps(decodeReadToStoreRanges(database, message));
     return {
       kind: "read",
       needs: wanted,

@@ -5,7 +5,7 @@
 // one with a lease renewal. So once many reads end in one poll, further readers wait here, in a fair
 // order. The runtime then polls often, and keeps no backlog.
 
-import { BYTES_PER_COST, SOCKET_READ_COST } from "../flow/limits.ts";
+import { SOCKET_BYTES_PER_COST_UNIT, SOCKET_READ_COST } from "../flow/limits.ts";
 import type { Admit } from "../flow/mod.ts";
 import type { ByteStream } from "../host/host.ts";
 
@@ -44,7 +44,7 @@ export class AdmissionControlledStream implements ByteStream {
 
   readonly #whenAdmitted = (sizeBytes: number | null): Promise<number | null> | number | null => {
     if (this.isPeer || sizeBytes === null) return sizeBytes;
-    const admission = this.#admit(SOCKET_READ_COST + sizeBytes / BYTES_PER_COST);
+    const admission = this.#admit(SOCKET_READ_COST + sizeBytes / SOCKET_BYTES_PER_COST_UNIT);
     if (admission === null) return sizeBytes;
     return admission.then(() => {
       if (this.#isClosed) throw CONNECTION_CLOSED_ERROR;

@@ -7,7 +7,7 @@ import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
  * The most bytes that are copied in order to save a socket write. Copying this much costs about as
  * much as a write.
  */
-export const JOINED_BYTES_MAX = 262_144;
+export const JOINED_WRITE_BYTES_MAX = 262_144;
 
 /** Returns the total size of all parts. */
 export function totalBytesOfParts(parts: readonly Uint8Array[]): number {
@@ -15,7 +15,7 @@ export function totalBytesOfParts(parts: readonly Uint8Array[]): number {
 }
 
 /**
- * Groups consecutive parts so that each group has at most {@linkcode JOINED_BYTES_MAX}. A larger
+ * Groups consecutive parts so that each group has at most {@linkcode JOINED_WRITE_BYTES_MAX}. A larger
  * part is a group of its own.
  */
 export function groupPartsForWrites(parts: readonly Uint8Array[]): Uint8Array[][] {
@@ -23,7 +23,7 @@ export function groupPartsForWrites(parts: readonly Uint8Array[]): Uint8Array[][
   let runBytes = Infinity;
   for (const part of parts) {
     runBytes += part.length;
-    if (runBytes <= JOINED_BYTES_MAX) runs.at(-1)!.push(part);
+    if (runBytes <= JOINED_WRITE_BYTES_MAX) runs.at(-1)!.push(part);
     else {
       runs.push([part]);
       runBytes = part.length;

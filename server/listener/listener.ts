@@ -55,7 +55,7 @@ import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, ListeningPort } from "../host/host.ts";
 import { Admission, type Admit } from "../flow/mod.ts";
 import { FileDescriptorGuard } from "./open_files.ts";
-import { ConnectionReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
+import { ConnectionReserve, RESERVE_CONNECTIONS_MAX } from "./port_reserve.ts";
 import { isPublicProbePath, mayUseConnectionReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
@@ -183,7 +183,7 @@ class PortListener implements NodeListener {
   }
 
   #maybeAdmitToReserve(incoming: IncomingConnection): boolean {
-    return this.#reserve.maybeAdmit(incoming, this.#files?.reserveMax ?? RESERVE_CONNECTIONS);
+    return this.#reserve.maybeAdmit(incoming, this.#files?.reserveMax ?? RESERVE_CONNECTIONS_MAX);
   }
 
   #report(reason: string): void {

@@ -1,7 +1,7 @@
 // Decides how many file descriptors of the process the connections may use.
 
 import type { Resources } from "../host/host.ts";
-import { RESERVE_CONNECTIONS } from "./port_reserve.ts";
+import { RESERVE_CONNECTIONS_MAX } from "./port_reserve.ts";
 
 /** The number of file descriptors that connections must leave free. */
 const FREE_DESCRIPTORS_MIN = 32;
@@ -42,12 +42,13 @@ export class FileDescriptorGuard {
    */
   allows(connections: number, { inReserve, nowMs }: { inReserve: number; nowMs: number }): boolean {
     if (connections > this.#connectionsMax && nowMs >= this.#recheckAtMs) {
-      const wanted = FREE_DESCRIPTORS_MIN + RESERVE_CONNECTIONS + CONNECTIONS_PER_DESCRIPTOR_CHECK;
+      const wanted = FREE_DESCRIPTORS_MIN + RESERVE_CONNECTIONS_MAX +
+        CONNECTIONS_PER_DESCRIPTOR_CHECK;
       const free = this.#resources.freeDescriptors(this.#path, wanted);
       const all = connections + inReserve + free;
       // With a very low limit, connections get half of what there is.
       const share = Math.max(all - FREE_DESCRIPTORS_MIN, all / 2);
-      this.#reserveMax = Math.min(RESERVE_CONNECTIONS, Math.floor(share / 2));
+      this.#reserveMax = Math.min(RESERVE_CONNECTIONS_MAX, Math.floor(share / 2));
       this.#connectionsMax = share - this.#reserveMax;
       if (free < wanted) this.#recheckAtMs = nowMs + DESCRIPTOR_RECHECK_MS;
     }

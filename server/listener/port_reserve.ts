@@ -8,7 +8,7 @@ import type { Clock, IncomingConnection, Timer } from "../host/host.ts";
 import { closeQuietly } from "./connection.ts";
 
 /** Most connections in the reserve. */
-export const RESERVE_CONNECTIONS = 32;
+export const RESERVE_CONNECTIONS_MAX = 32;
 
 /**
  * How long a connection may stay in the reserve unless it is a peer's: enough for a handshake and a

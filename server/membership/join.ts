@@ -26,9 +26,9 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import { ALSO_JOINING_PROBLEM, JoinReporter, OWN_URL_PROBLEM } from "./join_reporter.ts";
 import { checkOwnUrlMatchesList, isOwnUrlConsistentWithList } from "./listed_cluster.ts";
 import {
+  memberListWithSenderOf,
   type MembersClientOptions,
   type MembersResult,
-  responderMemberList,
   sendMembersRequest,
 } from "./members_client.ts";
 import {
@@ -159,7 +159,10 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
           isStale: true,
         });
         results.set(member, result);
-        return { member, answer: result.kind === "empty" ? "empty" : responderMemberList(result) };
+        return {
+          member,
+          answer: result.kind === "empty" ? "empty" : memberListWithSenderOf(result),
+        };
       }),
     );
     const verdict = decideWhetherNodeMustStop({

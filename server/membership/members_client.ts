@@ -172,14 +172,14 @@ export async function askMemberList(
   url: string,
   request: MembersRequest,
 ): Promise<RosterAnswer | null> {
-  return responderMemberList(await sendMembersRequest(url, { ...request, isStale: true }));
+  return memberListWithSenderOf(await sendMembersRequest(url, { ...request, isStale: true }));
 }
 
 /**
  * Returns the member list in a result, with the id of its sender; null if the node did not send
  * both.
  */
-export function responderMemberList(result: MembersResult): RosterAnswer | null {
+export function memberListWithSenderOf(result: MembersResult): RosterAnswer | null {
   if (result.kind !== "responded" || result.from === null) return null;
   const { clusterId, index, members } = result.list;
   return { clusterId, nodeId: result.from, index, members };

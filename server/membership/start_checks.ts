@@ -12,8 +12,8 @@ import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
   askMemberList,
+  memberListWithSenderOf,
   type MembersClientOptions,
-  responderMemberList,
   sendMembersRequest,
   UNLIMITED_DNS_WAIT_OPTION,
 } from "./members_client.ts";
@@ -106,7 +106,7 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
           }),
         );
       }
-      guard.onAnswer(member, responderMemberList(result));
+      guard.onAnswer(member, memberListWithSenderOf(result));
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };

@@ -15,7 +15,7 @@ import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
 import { execute, type ReadCall, type ServiceCall } from "../service/calls/service_call.ts";
 import type { Services } from "../service/services.ts";
-import { finishSteps, runSteps } from "../steps.ts";
+import { runRemainingSteps, runSteps } from "../steps.ts";
 
 /**
  * A response longer than this is handed to the embedding program only in a new turn of the event
@@ -185,7 +185,7 @@ function withResponseTextBuiltAtOnce(call: ReadCall): ReadCall {
   const respond: ReadCall["respond"] = (reader, context) => {
     const response = call.respond(reader, context);
     if (response instanceof Promise || typeof response.json === "string") return response;
-    return { ...response, json: finishSteps(response.json) };
+    return { ...response, json: runRemainingSteps(response.json) };
   };
   return { ...call, respond };
 }

@@ -12,7 +12,7 @@ import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
 import { ProgramMachine } from "../machine/program_machine.ts";
 
 /** The storage and the state machine whose versions the gate follows. */
-export interface VersionGateOptions {
+export interface ClusterVersionGateOptions {
   readonly store: Pick<Storage, "stateVersion" | "raiseStateVersion">;
   readonly machine: StateMachine<unknown>;
 }
@@ -22,16 +22,16 @@ export interface VersionGateOptions {
  * rises, the gate marks the log files and closes links to older peers. An older release skips
  * commands that it does not know, so it must never get `set_version` from a file or a link.
  */
-export class VersionGate {
-  readonly #store: VersionGateOptions["store"];
+export class ClusterVersionGate {
+  readonly #store: ClusterVersionGateOptions["store"];
   readonly #machine: StateMachine<unknown>;
   /** Returns the version that an entry sets; null for a machine without versions. */
   readonly #versionSetBy: ((entry: Entry) => number) | null;
   readonly #onRaised: () => void;
   #version: number;
 
-  /** @param onRaised Must close the links below {@linkcode VersionGate.peerVersionMin}. */
-  constructor({ store, machine }: VersionGateOptions, onRaised: () => void) {
+  /** @param onRaised Must close the links below {@linkcode ClusterVersionGate.peerVersionMin}. */
+  constructor({ store, machine }: ClusterVersionGateOptions, onRaised: () => void) {
     this.#store = store;
     this.#machine = machine;
     this.#versionSetBy = machine instanceof KvStateMachine

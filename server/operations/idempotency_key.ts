@@ -48,7 +48,7 @@ export function requestKeyOf(
 }
 
 /** Creates the response to a write. */
-export function responseToWrite(
+export function serviceResponseOfWrite(
   { revision, replayed }: Exclude<CacheableResult, Refused>,
   json: ChunkedText,
 ): ServiceResponse {

@@ -20,7 +20,7 @@ import {
   leaseIdSchema,
   ttlSecondsSchema,
 } from "./fields.ts";
-import { idempotencyKey, requestKeyOf, responseToWrite } from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, serviceResponseOfWrite } from "./idempotency_key.ts";
 import { storeOperation } from "./operation.ts";
 import { rangeReadPermission, READ_FIELDS, readCall } from "./read.ts";
 import { parseKeyRange } from "./keys.ts";
@@ -134,11 +134,14 @@ function leaseResponse(accepted: AcceptedResult): ServiceResponse {
     case "lease_renewed": {
       const { lease, ttlMs, revision } = accepted;
       const json = JSON.stringify({ lease: `${lease}`, ttl: ttlMs / 1_000, revision });
-      return responseToWrite(accepted, json);
+      return serviceResponseOfWrite(accepted, json);
     }
     case "lease_revoked": {
       const { lease, deleted, revision } = accepted;
-      return responseToWrite(accepted, JSON.stringify({ lease: `${lease}`, deleted, revision }));
+      return serviceResponseOfWrite(
+        accepted,
+        JSON.stringify({ lease: `${lease}`, deleted, revision }),
+      );
     }
     default:
       return throwUnexpectedResult(accepted);

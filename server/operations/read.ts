@@ -136,7 +136,7 @@ export function rereadKeyWithoutCopy(
 const valueSlab = new ByteSlab();
 
 function findKey(reader: KvReader, request: GetRequest): FoundKey {
-  const revision = readableRevision(reader, request.revision);
+  const revision = requireReadableRevision(reader, request.revision);
   const record = reader.get(request.key, revision, valueSlab);
   if (record === undefined) throw new ApiError("key_not_found");
   return { record, revision };
@@ -192,7 +192,7 @@ export const unlimitedRangeOperation = storeOperation("range", {
 export function rangeViewCall(request: ListRequest): ReadCall<RangeInImmutableView> {
   const { requested, range } = parseList(request, Number.MAX_SAFE_INTEGER);
   return readCall(request, rangeReadPermission(range), (reader) => {
-    const revision = readableRevision(reader, requested);
+    const revision = requireReadableRevision(reader, requested);
     return { view: reader.view(), range: { ...range, revision } };
   });
 }
@@ -240,7 +240,7 @@ function listPageResponse(
   { requested, range, countOnly }: ParsedListRequest,
   scheduler: Scheduler,
 ) {
-  const revision = readableRevision(reader, requested);
+  const revision = requireReadableRevision(reader, requested);
   const request = { ...range, revision };
   if (countOnly) return countResponse(reader, request, scheduler);
   const { records, next } = reader.range(request);
@@ -272,7 +272,7 @@ async function countResponse(
  *
  * @throws {ApiError} `compacted` or `future_revision`
  */
-export function readableRevision(reader: KvReader, requested: number | undefined): number {
+export function requireReadableRevision(reader: KvReader, requested: number | undefined): number {
   const { revision, compactRevision } = reader;
   if (requested === undefined) return revision;
   if (requested > revision) {

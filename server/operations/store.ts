@@ -4,7 +4,7 @@ import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
 import { type AcceptedResult, throwUnexpectedResult } from "../service/calls/service_call.ts";
 import { CALL_FIELDS, callOptionsOf, integerSchema, timeout } from "./fields.ts";
-import { idempotencyKey, requestKeyOf, responseToWrite } from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, serviceResponseOfWrite } from "./idempotency_key.ts";
 import { storeOperation } from "./operation.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 
@@ -47,7 +47,7 @@ export const raiseRevision = storeOperation("raiseRevision", {
 function compactOrRaiseRevisionResponse(accepted: AcceptedResult) {
   if (accepted.kind !== "compacted") return throwUnexpectedResult(accepted);
   const { compactRevision, revision } = accepted;
-  return responseToWrite(accepted, JSON.stringify({ compactRevision, revision }));
+  return serviceResponseOfWrite(accepted, JSON.stringify({ compactRevision, revision }));
 }
 
 /** Opens a session, within which a repeated write takes effect once. */

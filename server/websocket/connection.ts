@@ -8,7 +8,7 @@ import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error
 import { type JsonFields, requireJsonObject } from "../json/json_input.ts";
 import type { Services } from "../service/services.ts";
 import { type ResponseInfo, servedJsonField } from "../service/response_info.ts";
-import { finishSteps, runSteps } from "../steps.ts";
+import { runRemainingSteps, runSteps } from "../steps.ts";
 import {
   authorizeAndRunCall,
   type ReadCall,
@@ -260,7 +260,7 @@ export class Connection {
     // Write it at once: a thousand responses of one turn could take gigabytes while they wait to be
     // written.
     if (this.#writing >= INCREMENTAL_RESPONSES_MAX) {
-      return this.#respond(request, finishSteps(json), { response, served });
+      return this.#respond(request, runRemainingSteps(json), { response, served });
     }
     this.#writing++;
     this.#writingBytes += valueBytes;

@@ -9,7 +9,7 @@ import type { ResponseInfo } from "../service/response_info.ts";
 import type { PipelinedConnection } from "../flow/mod.ts";
 
 /** The connection that sends the response. */
-export interface Responder extends PipelinedConnection {
+export interface RespondingConnection extends PipelinedConnection {
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void;
   onFailure(request: PendingRequest, thrown: unknown): void;
 }
@@ -22,12 +22,12 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
   readonly id: number;
   readonly sizeBytes: number;
   readonly caller: Caller;
-  readonly client: Responder;
+  readonly client: RespondingConnection;
   readonly #route: RouteMonitor;
   readonly #observation: RequestInProgress;
 
   constructor(
-    responder: Responder,
+    responder: RespondingConnection,
     route: RouteMonitor,
     { id, sizeBytes, caller }: Pick<PendingRequest, "id" | "sizeBytes" | "caller">,
   ) {

@@ -4,7 +4,7 @@
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
-import { mayLeave, mayLoseDisk } from "./fault_budget.ts";
+import { mayLoseDisk, mayRemoveVoter } from "./fault_budget.ts";
 import {
   findLeaderConfiguration,
   MEMBERS_MAX,
@@ -29,7 +29,7 @@ function changeMembershipAtRandom(phase: FaultPhase): void {
     return;
   }
   const promote = dice < 0.8 ? [] : members.learners.slice(0, 1);
-  const remove = promote.includes(some) || !mayLeave(phase, some, members) ? [] : [some];
+  const remove = promote.includes(some) || !mayRemoveVoter(phase, some, members) ? [] : [some];
   phase.note(`membership: promote ${promote}, remove ${remove}`);
   requestMembershipChange(phase, found, { promote, remove });
 }

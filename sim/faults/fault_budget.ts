@@ -43,7 +43,7 @@ export function mayRollBackDisk(phase: FaultPhase, id: NodeId): boolean {
  * Whether the voter `id` may leave, so that the remaining voters still have a majority with intact
  * disks.
  */
-export function mayLeave(
+export function mayRemoveVoter(
   { world, state }: FaultPhase,
   id: NodeId,
   configuration: Configuration,

@@ -16,7 +16,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { type Mesh, openMeshOver } from "@raftkv/transport/links";
 import type { FaultPhase } from "./fault.ts";
 import { CLUSTER_ID } from "./impostor.ts";
-import { dialMesh, type LinkTiming, scheduleCancellable } from "./virtual_socket.ts";
+import { dialMesh, scheduleCancellable, type VirtualSocketTiming } from "./virtual_socket.ts";
 
 /** The ids by which peers recognize a node. */
 interface NodeIdentity {
@@ -43,7 +43,7 @@ export function checkDuplicateProcessExits(
   { member, peer }: { readonly member: NodeIdentity; readonly peer: NodeIdentity },
 ): void {
   const { marks, random, world: { queue } } = phase;
-  const link: LinkTiming = { queue, frameMs: () => random() * FRAME_DELAY_MS_MAX };
+  const link: VirtualSocketTiming = { queue, frameMs: () => random() * FRAME_DELAY_MS_MAX };
   const host = startTransportOnlyProcess(peer, { link, random });
   const start = () => startTransportOnlyProcess(member, { link, random, host: host.mesh });
   host.mesh.setPeers([{ id: member.id, url: urlOf(member) }]);
@@ -82,7 +82,7 @@ interface TransportOnlyProcess {
 function startTransportOnlyProcess(
   { id, incarnation }: NodeIdentity,
   { host, link, random }: {
-    readonly link: LinkTiming;
+    readonly link: VirtualSocketTiming;
     readonly random: () => number;
     /** The transport that this process dials. Without it, the process only listens. */
     readonly host?: Mesh;

@@ -10,7 +10,7 @@ import {
 import type { EventQueue } from "../clock/event_queue.ts";
 
 /** The timing of a connection: the event queue, and a function that draws each frame's delay. */
-export interface LinkTiming {
+export interface VirtualSocketTiming {
   readonly queue: EventQueue;
   readonly frameMs: () => number;
 }
@@ -19,7 +19,7 @@ export interface LinkTiming {
  * Opens a socket to the mesh that `listener` returns when the connection request arrives. The
  * socket closes if there is no such mesh.
  */
-export function dialMesh(link: LinkTiming, listener: () => Mesh | undefined): PeerSocket {
+export function dialMesh(link: VirtualSocketTiming, listener: () => Mesh | undefined): PeerSocket {
   const [near, far] = LinkEnd.pair(link);
   near.later(() => {
     const mesh = listener();
@@ -33,17 +33,17 @@ export function dialMesh(link: LinkTiming, listener: () => Mesh | undefined): Pe
 /** One end of a connection; what it sends arrives in order. */
 class LinkEnd implements PeerSocket {
   readonly bufferedBytes = 0;
-  readonly #link: LinkTiming;
+  readonly #link: VirtualSocketTiming;
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
   #other: LinkEnd | null = null;
   #isClosed = false;
   #arrivesMs = 0;
 
-  constructor(link: LinkTiming) {
+  constructor(link: VirtualSocketTiming) {
     this.#link = link;
   }
 
-  static pair(link: LinkTiming): [LinkEnd, LinkEnd] {
+  static pair(link: VirtualSocketTiming): [LinkEnd, LinkEnd] {
     const near = new LinkEnd(link);
     const far = new LinkEnd(link);
     near.#other = far;

@@ -55,7 +55,7 @@ export interface ReferenceLease {
 }
 
 /** Returns the fields `lease` and `leaseAlias` for a record. Lease 0 means that it has no lease. */
-export function leaseFieldsOf(
+export function recordLeaseFields(
   { leases }: StateBeforeTransaction,
   lease: number = 0,
 ): Pick<KvRecord, "lease" | "leaseAlias"> {
@@ -249,7 +249,7 @@ export class ModelTransactionDraft {
     const modRevision = this.#store.revision + 1;
     const createRevision = before?.createRevision ?? modRevision;
     const place = { createRevision, modRevision, version: (before?.version ?? 0) + 1 };
-    const lease = leaseFieldsOf(this.#store, content.lease);
+    const lease = recordLeaseFields(this.#store, content.lease);
     this.written.set(key, { key, ...content, ...lease, ...place });
     return place;
   }

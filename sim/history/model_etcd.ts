@@ -24,7 +24,7 @@ import {
 } from "@raftkv/core/kv";
 import { isRelationTrue, toByteString } from "./key_model.ts";
 import { isWithin } from "./kv_operation.ts";
-import { leaseFieldsOf, type StateBeforeTransaction } from "./model_draft.ts";
+import { recordLeaseFields, type StateBeforeTransaction } from "./model_draft.ts";
 
 /** The state of the model store before an etcd transaction. */
 export interface StateBeforeEtcdTransaction extends StateBeforeTransaction {
@@ -115,7 +115,7 @@ export class EtcdDraft {
     const createRevision = before?.createRevision ?? modRevision;
     const place = { createRevision, modRevision, version: (before?.version ?? 0) + 1 };
     const { value, encoding } = put.ignoreValue ? before! : put;
-    const lease = leaseFieldsOf(this.#store, put.ignoreLease ? before!.lease : put.lease);
+    const lease = recordLeaseFields(this.#store, put.ignoreLease ? before!.lease : put.lease);
     this.written.set(key, { key, value, encoding, ...place, ...lease });
     if (!put.prevKv) return { kind: "put", ...place };
     return {

@@ -35,7 +35,7 @@ export interface Plan {
   readonly syncMs: number;
   /** The simulated CPU time that a node spends between two readings of its clock. */
   readonly workMs: number;
-  /** The mean time between two steps of the clients (`Load.act`) in a fault phase. */
+  /** The mean time between two steps of the clients (`FaultPhaseClientLoad.act`) in a fault phase. */
   readonly requestMs: number;
   /** The mean time between two faults. */
   readonly faultMs: number;

@@ -11,7 +11,7 @@
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import {
-  checkRestored,
+  checkRestoredEntriesMatch,
   checkRevisionAndVotersAgree,
   listWriteOnceEntries,
 } from "./checks/agreement.ts";
@@ -149,7 +149,7 @@ class Run {
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
       const after = await listWriteOnceEntries(job);
-      checkRestored(this.#world, { before, after, revision });
+      checkRestoredEntriesMatch(this.#world, { before, after, revision });
       // The backup may still hold the filler keys with which the `quota` procedure filled the
       // store.
       if (this.#site.begun.has("quota")) await deleteFillerKeys(job);

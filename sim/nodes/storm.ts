@@ -37,7 +37,7 @@ export interface RunOptions extends PlanLimits {
 }
 
 /** The clients that send requests during a fault phase. */
-export interface Load {
+export interface FaultPhaseClientLoad {
   /** The requests that are still in progress and must end. */
   readonly open: ReadonlySet<{ readonly what: string }>;
   /** Lets a client take one step, which may consist of several requests. */
@@ -89,13 +89,13 @@ export class Storm {
   }
 
   /** Runs one fault phase, and resolves when all its requests and procedures have ended. */
-  async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
+  async run(load: FaultPhaseClientLoad, storm: { name: string; stormMs: number }): Promise<void> {
     await this.#runFaultPhase(load, storm);
     await this.calmDown(load);
   }
 
   async #runFaultPhase(
-    load: Load,
+    load: FaultPhaseClientLoad,
     { name, stormMs }: { name: string; stormMs: number },
   ): Promise<void> {
     const operator = this.operator;
@@ -142,7 +142,7 @@ export class Storm {
    * Ends the faults, and waits for all procedures and requests to end. Fails the run if they take
    * too long.
    */
-  async calmDown(load: Load): Promise<void> {
+  async calmDown(load: FaultPhaseClientLoad): Promise<void> {
     const { site, jobs } = this.operator;
     const { world } = site;
     world.note("the storm is over");

@@ -83,7 +83,7 @@ const DIRECTORY_FAULT_PROBABILITY = 0.1;
  */
 const CLOCK_OR_UPGRADE_FAULT_PROBABILITY = 0.3;
 
-/** The smallest memory quota of a node. `quotaOf` multiplies it by 1, 2 or 3. */
+/** The smallest memory quota of a node. `memoryQuotaOfNode` multiplies it by 1, 2 or 3. */
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
 
 /**
@@ -197,7 +197,10 @@ function largeRequestPlanOverrides(plan: Omit<Plan, "faults" | "isHeavy" | "quot
  * Returns the memory quota of the node that was added at position `place`, counted from 0.
  * Consecutive nodes get different quotas.
  */
-export function quotaOf({ quota, seed }: Plan, place: number): { readonly quotaBytes?: number } {
+export function memoryQuotaOfNode(
+  { quota, seed }: Plan,
+  place: number,
+): { readonly quotaBytes?: number } {
   return quota === "none" ? {} : { quotaBytes: QUOTA_BYTES[quota] * (1 + (seed + place) % 3) };
 }
 

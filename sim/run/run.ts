@@ -35,7 +35,7 @@ import { WritesSurviveLeaderChangeRule } from "../invariants/decided_proposals.t
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
 import { FileStorage } from "../storage/file_storage.ts";
-import { describePlan, type Plan, type PlanLimits, planOf, quotaOf } from "./plan.ts";
+import { describePlan, memoryQuotaOfNode, type Plan, type PlanLimits, planOf } from "./plan.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 
@@ -131,7 +131,7 @@ class Run<Result> {
     const createMachine = () => this.#snapshots.createMachine();
     const { stateVersion } = workload;
     const reportOf = (place: number) =>
-      stateVersion === undefined ? null : { stateVersion, ...quotaOf(plan, place) };
+      stateVersion === undefined ? null : { stateVersion, ...memoryQuotaOfNode(plan, place) };
     this.world = new Cluster<Result>({ ...plan, createMachine, reportOf });
     this.world.trace.onLine = onLine ?? null;
     this.#coverage = new CoverageMarks(this.world, this.marks);

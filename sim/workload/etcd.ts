@@ -17,10 +17,10 @@ import {
   validateEtcdTxn,
 } from "@raftkv/core/kv";
 import {
-  anyRange,
   keyOf,
   randomDenoKey,
   randomLeasedKey,
+  randomPrefixRange,
   singleKeyRange,
   under,
 } from "./keyspace.ts";
@@ -134,7 +134,7 @@ function randomEtcdKey({ random }: KvClient): Key {
 function randomKeyRange(client: KvClient): KeyRange {
   const dice = client.random();
   if (dice < 0.4) return singleKeyRange(randomEtcdKey(client));
-  return dice < 0.85 ? under(client.oneOf(RANGE_KEY_PREFIXES)) : anyRange(client.random);
+  return dice < 0.85 ? under(client.oneOf(RANGE_KEY_PREFIXES)) : randomPrefixRange(client.random);
 }
 
 function randomEtcdLeaseId(client: KvClient): number | bigint {

@@ -21,13 +21,13 @@ import {
 } from "./etcd.ts";
 import {
   ALL_KEYS_RANGE,
-  anyRange,
   keyOf,
   randomAccountKey,
   randomCounterKey,
   randomDenoKey,
   randomHotOrColdKey,
   randomLeasedKey,
+  randomPrefixRange,
   singleKeyRange,
   under,
 } from "./keyspace.ts";
@@ -149,7 +149,7 @@ function readRange(client: KvClient): void {
   const limit = client.random() < 0.8
     ? LIMITS.listItemsMax
     : client.sizes.upTo(LIMITS.listItemsMax, 4);
-  readWithRandomConsistency(client, { ...anyRange(client.random), limit });
+  readWithRandomConsistency(client, { ...randomPrefixRange(client.random), limit });
 }
 
 function readWithRandomConsistency(
@@ -164,7 +164,7 @@ function readWithRandomConsistency(
 function readPast(client: KvClient): void {
   const { sharedState, random } = client;
   const revision = Math.max(1, sharedState.revision - Math.floor(random() * random() * 200));
-  const range = { ...anyRange(random), limit: 1_000 };
+  const range = { ...randomPrefixRange(random), limit: 1_000 };
   client.ask({ kind: "read", ...range, revision, isLinearizable: true }, {
     onEnd: (answer) => answer === null || client.marks.hit("the past was read"),
   });
@@ -319,7 +319,7 @@ export function randomWatchScope(client: KvClient): {
     ? ALL_KEYS_RANGE
     : random() < 0.5
     ? singleKeyRange(randomHotOrColdKey(random))
-    : anyRange(random);
+    : randomPrefixRange(random);
   const ahead = Math.floor(client.oneOf([-100, 0, 0, 20]) * random());
   const revision = Math.max(2, sharedState.revision + 1 + ahead);
   const both = ["put", "delete"] as const;

@@ -68,7 +68,7 @@ export function keyGuardedByLock(lock: Key): Key {
 }
 
 /** Returns the range of one of the prefixes, or at times the range of all keys. */
-export function anyRange(random: Random): KeyRange {
+export function randomPrefixRange(random: Random): KeyRange {
   const dice = random();
   if (dice < 0.3) return under("hot/");
   if (dice < 0.5) return under("cold/");

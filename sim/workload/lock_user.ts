@@ -12,7 +12,7 @@ import type { Marks } from "../observe/marks.ts";
 import { keyGuardedByLock, randomLockKey, singleKeyRange } from "./keyspace.ts";
 
 /** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
-export type Acquisition = Omit<LockHolding, "invoked" | "ended">;
+export type LockAcquisition = Omit<LockHolding, "invoked" | "ended">;
 
 /** The parts of a client that a `LockUser` needs. */
 export interface LockClient {
@@ -39,7 +39,7 @@ export interface LockClient {
 /** The locking behaviour of one client, which uses one lock at a time. */
 export class LockUser {
   /** All successful acquisitions so far. */
-  readonly holdings: Acquisition[] = [];
+  readonly holdings: LockAcquisition[] = [];
   /** All writes that succeeded under a lock. */
   readonly writes: FencedWrite[] = [];
   readonly #client: LockClient;

@@ -107,7 +107,7 @@ export async function executeRecoveryPlan(
 const WHOLE_SEGMENT_COPY_BYTES_MAX = 262_144;
 
 /** Removes files that a crash left unfinished. */
-export async function removeUnfinished(
+export async function removeUnfinishedFiles(
   directory: Directory,
   names: readonly string[],
 ): Promise<void> {

@@ -1,7 +1,10 @@
 // The loop that drives one user of a workload in real time.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { isExpected, isFailure } from "../../sim/nodes/workloads/checkers/failures.ts";
+import {
+  isExpectedFailure,
+  isRequestFailure,
+} from "../../sim/nodes/workloads/checkers/failures.ts";
 import { within } from "./deadline.ts";
 
 const REST_MS_MAX = 3_000;
@@ -36,7 +39,7 @@ export async function drive(step: () => Promise<void>, options: DriveOptions): P
         onStep("ok");
         if (ending.aborted) return;
       } catch (error) {
-        if (!isFailure(error) || !isExpected(error)) throw error;
+        if (!isRequestFailure(error) || !isExpectedFailure(error)) throw error;
         lastFailure = error.message;
         onStep(`${error.code} (${error.outcome})`);
       }

@@ -1,7 +1,7 @@
 // The requests that the test itself sends in each repetition: probes, workloads and foreign clients.
 
 import { WriteLedger } from "../../sim/nodes/workloads/checkers/ledger.ts";
-import { isFailure } from "../../sim/nodes/workloads/checkers/failures.ts";
+import { isRequestFailure } from "../../sim/nodes/workloads/checkers/failures.ts";
 import { COUNTERS_WORKLOAD } from "../../sim/nodes/workloads/counters.ts";
 import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
 import { UPDATES_WORKLOAD } from "../../sim/nodes/workloads/updates.ts";
@@ -44,7 +44,7 @@ export class Load {
     const steps = [...this.#probes, ...isIdle ? [] : [...this.#workloads, ...this.#foreign]];
     for (const step of steps.filter((step) => !this.#running.has(step))) {
       const running = step().catch((error) => {
-        if (this.#workloads.includes(step) && !isFailure(error)) throw error;
+        if (this.#workloads.includes(step) && !isRequestFailure(error)) throw error;
       });
       this.#running.set(step, running.finally(() => this.#running.delete(step)));
     }

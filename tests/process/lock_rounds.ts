@@ -1,7 +1,10 @@
 // Rounds in which programs compete for a lock, and the leader, the holder or the whole cluster is
 // killed.
 
-import { awaitAllAndThrowWorst, isExpected } from "../../sim/nodes/workloads/checkers/failures.ts";
+import {
+  awaitAllAndThrowWorst,
+  isExpectedFailure,
+} from "../../sim/nodes/workloads/checkers/failures.ts";
 import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
 import { LockedCounter } from "../../sim/nodes/workloads/locks.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
@@ -107,7 +110,7 @@ class Workers implements AsyncDisposable {
     death.signal.addEventListener("abort", () => void worker.kv.close());
     while (!death.signal.aborted) {
       await this.#counter.step(worker).catch((error) => {
-        if (!death.signal.aborted && !isExpected(error)) throw error;
+        if (!death.signal.aborted && !isExpectedFailure(error)) throw error;
       });
     }
   }

@@ -2,7 +2,7 @@ import { assertEquals, assertGreater } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { DEFAULT_FLOW_CONTROL } from "@raftkv/core/raft";
 import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
-import { Channel, PARTIAL_FRAME_ACK_DELAY_MS } from "../../transport/channel.ts";
+import { Channel, PARTIAL_FRAME_RECEIPT_DELAY_MS } from "../../transport/channel.ts";
 import { encodePingFrame } from "../../transport/frame.ts";
 import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";
 import { VirtualTimers } from "./virtual.ts";
@@ -49,7 +49,7 @@ Deno.test("a channel stays open while parts of a large frame keep arriving, and 
 Deno.test("a channel sends no progress receipt for a frame that completes quickly, or in reply to a receipt", async () => {
   const { handlers, timers, log } = openChannel();
   handlers.onRead!();
-  await timers.advance(PARTIAL_FRAME_ACK_DELAY_MS - 1);
+  await timers.advance(PARTIAL_FRAME_RECEIPT_DELAY_MS - 1);
   handlers.onMessage(encodePingFrame());
   handlers.onRead!();
   await timers.advance(1_000);

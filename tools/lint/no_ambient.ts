@@ -41,7 +41,7 @@ const SYSTEM_DEFAULTS: readonly string[] = [
   "pauseFor",
   "systemTimers",
   "dialWs",
-  "dialWsWithExtras",
+  "dialWsWithHeadersAndCallbacks",
   "connectTls",
   "directWay",
   "readMemoryLimits",

@@ -1,7 +1,7 @@
 // Collects the rules that the playground cites, their code, and the patches of its bugs.
 
 import {
-  type Patch,
+  type BugSourcePatch,
   type RuleBook,
   type RuleText,
   SOURCE_FUNCTION_BY_RULE,
@@ -39,7 +39,7 @@ export function readRuleBook(): RuleBook {
 }
 
 /** Widens an edit to whole lines. */
-function patchOf({ file, anchor, replacement }: Edit): Patch {
+function patchOf({ file, anchor, replacement }: Edit): BugSourcePatch {
   const source = read(file);
   const at = source.indexOf(anchor);
   const end = source.indexOf("\n", at + anchor.length - 1) + 1;

@@ -10,10 +10,10 @@ import {
   sequenceFieldReader,
   TAG,
 } from "./der.ts";
-import { type DistinguishedName, latin1Of, parseName } from "./distinguished_name.ts";
+import { type DistinguishedName, latin1Of, parseDistinguishedName } from "./distinguished_name.ts";
 
 /** The parsed fields of an X.509 certificate. */
-export interface Certificate extends Extensions {
+export interface Certificate extends CertificateExtensions {
   /** The whole certificate in Base64, which serves as its identity. */
   readonly id: string;
   /** The X.509 version: 1, 2 or 3. */
@@ -39,7 +39,7 @@ export interface Certificate extends Extensions {
  * The extensions of a certificate. A missing one gives null, an empty list, or a `pathLengthMax` of
  * Infinity.
  */
-export interface Extensions {
+export interface CertificateExtensions {
   /** Whether its basic constraints make it a CA. */
   readonly isAuthority: boolean | null;
   /** The pathLenConstraint: the most intermediate CAs between this CA and a peer's certificate. */
@@ -97,12 +97,12 @@ function readCertificate(der: Uint8Array): Certificate {
     X509_VERSIONS_DER_HEX.indexOf(fields.optional(0xa0)?.toHex() ?? X509_VERSIONS_DER_HEX[0]!) + 1;
   fields.next(TAG.integer);
   requireWellFormed(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
-  const issuer = parseName(fields.next().encoded);
+  const issuer = parseDistinguishedName(fields.next().encoded);
   const validity = sequenceFieldReader(fields.next().encoded);
   const startsMs = parseDerTimeMs(validity.next());
   const expiresMs = parseDerTimeMs(validity.next());
   validity.end();
-  const subject = parseName(fields.next().encoded);
+  const subject = parseDistinguishedName(fields.next().encoded);
   const publicKey = fields.next().encoded;
   const keyFields = sequenceFieldReader(publicKey);
   keyFields.next(TAG.sequence);
@@ -137,7 +137,7 @@ function parseDerTimeMs({ tag, content }: DerElement): number {
   return Date.parse(iso);
 }
 
-function readExtensions(list: Uint8Array | null): Extensions {
+function readExtensions(list: Uint8Array | null): CertificateExtensions {
   const values = new Map<string, Uint8Array>();
   const unknownCritical = [];
   for (const { content } of list === null ? [] : sequenceFieldReader(list).rest(TAG.sequence)) {

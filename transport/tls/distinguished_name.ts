@@ -18,7 +18,7 @@ export interface DistinguishedName {
  *
  * @throws {RangeError} if the bytes are malformed
  */
-export function parseName(encoded: Uint8Array): DistinguishedName {
+export function parseDistinguishedName(encoded: Uint8Array): DistinguishedName {
   const attributes = sequenceFieldReader(encoded).rest(TAG.set)
     .flatMap(({ content }) => new DerReader(content).rest(TAG.sequence))
     .map(({ content }) => {

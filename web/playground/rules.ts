@@ -40,7 +40,7 @@ export type RuleId = keyof typeof SOURCE_FUNCTION_BY_RULE;
 export interface RuleBook {
   readonly rules: Readonly<Record<string, RuleText>>;
   /** The change of the source that makes each bug, by the name of the bug. */
-  readonly patches: Readonly<Record<string, Patch>>;
+  readonly patches: Readonly<Record<string, BugSourcePatch>>;
 }
 
 /** A rule and the function that keeps it. */
@@ -54,7 +54,7 @@ export interface RuleText {
 }
 
 /** Lines of a file, and the lines in their place. */
-export interface Patch {
+export interface BugSourcePatch {
   readonly file: string;
   readonly removed: string;
   readonly added: string;

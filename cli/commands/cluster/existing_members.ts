@@ -16,7 +16,7 @@ import type { ClusterPlan } from "./plan.ts";
  *
  * @throws {UsageError} if `--nodes` asks for such new nodes
  */
-export async function fitToMembers(
+export async function dropNonMembersFromPlan(
   plan: ClusterPlan,
   { flags, output }: Invocation<never, "nodes">,
 ): Promise<ClusterPlan> {

@@ -8,7 +8,7 @@ import { countWithNoun } from "../../parse/units.ts";
 import { formatPairForSink, printableKey, shortened } from "../../terminal/printable.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { needsEtcdApi } from "./etcd_only_pairs.ts";
-import { ImportSizes } from "./sizes.ts";
+import { ImportSizeEstimator } from "./sizes.ts";
 import { toImportCommandFailure } from "./failure.ts";
 import type { Input } from "../../sources/input.ts";
 import { describeSkippedLeasedKeys } from "../../sources/pair.ts";
@@ -33,7 +33,7 @@ export async function dryRun(
   const { output, context: { stdout } } = invocation;
   const first: string[] = [];
   const refusals: string[] = [];
-  const sizes = new ImportSizes();
+  const sizes = new ImportSizeEstimator();
   const counts = { read: 0, count: 0, leased: 0, refused: 0 };
   try {
     for await (const { pair } of pairs) {
@@ -83,7 +83,7 @@ export async function dryRun(
 export async function fetchImportWarnings(
   invocation: Invocation,
   { sizes, signal, compacts }: {
-    readonly sizes: ImportSizes;
+    readonly sizes: ImportSizeEstimator;
     readonly signal: AbortSignal;
     readonly compacts: boolean;
   },

@@ -17,7 +17,7 @@ const TXN_BATCH_LIMITS: BatchLimits<EtcdPair> = {
 const LEASES_AT_ONCE = 16;
 
 /** Copies the keys and leases of a running etcd into the cluster, and counts them. */
-export class EtcdCopy implements ImportCounts {
+export class EtcdCopier implements ImportCounts {
   /**
    * The number of keys without a lease that are stored or skipped. Another attempt also copies
    * those keys first, so this is the value for `--skip`.

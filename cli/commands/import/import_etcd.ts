@@ -21,8 +21,8 @@ import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeCountsAndHowToResume } from "./stop_report.ts";
 import type { CallTimeoutAndSignal } from "../../etcd/calls.ts";
 import { describeCountAndKeys, fetchImportWarnings } from "./dry_run.ts";
-import { ImportSizes } from "./sizes.ts";
-import { EtcdCopy } from "./etcd_copy.ts";
+import { ImportSizeEstimator } from "./sizes.ts";
+import { EtcdCopier } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
 import { nullIfRefused, UndoCheck } from "../../bulk/undo_check.ts";
 import { describeKey, EtcdTarget } from "../../etcd/target.ts";
@@ -71,7 +71,7 @@ async function copyEtcdIntoCluster(
   let first = { revision: 0, count: 0 };
   let last = { revision: 0 };
   let replaced: readonly string[] | null;
-  const copy: EtcdCopy = new EtcdCopy(source, {
+  const copy: EtcdCopier = new EtcdCopier(source, {
     target,
     onStored() {
       const { stored: count, expired } = copy;
@@ -141,7 +141,7 @@ async function findKeysToBeReplaced(
 async function collectEtcdKeyStats({ source, revision, skip }: EtcdKeySelection) {
   const firstKeys: string[] = [];
   const leases = new Set<number | bigint>();
-  const sizes = new ImportSizes();
+  const sizes = new ImportSizeEstimator();
   let unleased = 0;
   for await (const pair of source.pairs(revision)) {
     if (firstKeys.length < KEYS_SHOWN) firstKeys.push(describeKey(pair));

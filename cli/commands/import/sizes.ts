@@ -10,7 +10,7 @@ import type { Pair } from "../../sources/pair.ts";
 import { PairBatch } from "./batch.ts";
 
 /** The keys of an import, and the sizes of their values. */
-export class ImportSizes {
+export class ImportSizeEstimator {
   readonly #sizes = new Map<string, number>();
   #batch: PairBatch | null = null;
   #batches = 0;

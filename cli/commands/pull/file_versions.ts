@@ -20,6 +20,6 @@ export function readFileVersions(folder: string, names: Iterable<string>): Inode
 }
 
 /** Whether two `InodeAndMtimeByName` list the same files in the same versions. */
-export function areSame(a: InodeAndMtimeByName, b: InodeAndMtimeByName): boolean {
+export function areSameFileVersions(a: InodeAndMtimeByName, b: InodeAndMtimeByName): boolean {
   return a.size === b.size && a.entries().every(([name, version]) => b.get(name) === version);
 }

@@ -6,7 +6,7 @@ import { retryPauseMs } from "../../pause.ts";
 const SETTLE_PERIODS_MAX = 10;
 
 /** The part of a mirror that `actOnStateChanges` needs: the current state, and the stream of later states. */
-export interface StateSource<State> {
+export interface MirrorStateSource<State> {
   readonly state: State;
   states(): AsyncIterator<State>;
 }
@@ -28,7 +28,7 @@ export interface FollowOptions<State> {
  * fix the failure.
  */
 export async function actOnStateChanges<State>(
-  mirror: StateSource<State>,
+  mirror: MirrorStateSource<State>,
   { act, settleMs, pause, signal }: FollowOptions<State>,
 ): Promise<void> {
   const states = mirror.states();

@@ -8,7 +8,11 @@ import type { pause } from "../../pause.ts";
 import { formatNameList } from "../../terminal/names.ts";
 import { printable, printableKey } from "../../terminal/printable.ts";
 import { isDoubleEncodedJson, type WantedFile } from "./file_content.ts";
-import { areSame, type InodeAndMtimeByName, readFileVersions } from "./file_versions.ts";
+import {
+  areSameFileVersions,
+  type InodeAndMtimeByName,
+  readFileVersions,
+} from "./file_versions.ts";
 import { StagingAndMarkerFiles } from "./work_files.ts";
 import { planPull, type PullPlan, type TargetFolder } from "./plan.ts";
 import { writePlan } from "./write.ts";
@@ -161,7 +165,7 @@ export class FolderUpdaterAndReloader {
   async #reload({ files }: PullPlan, loaded: InodeAndMtimeByName): Promise<void> {
     const { folder, command } = this.#goal;
     const present = readFileVersions(folder, [...loaded.keys(), ...files]);
-    this.#isReloadDue ||= this.#own.isReloadPending || !areSame(loaded, present);
+    this.#isReloadDue ||= this.#own.isReloadPending || !areSameFileVersions(loaded, present);
     if (!this.#isReloadDue) return;
     await this.#own.markReload();
     const signal = this.#signal;

@@ -24,7 +24,7 @@ export interface ProcessAndMachineMemory {
  *
  * @throws {UsageError} if the value is neither a size nor a fraction
  */
-export function memoryShareOf(
+export function resolveNodeMemoryBytes(
   { flags, context }: Pick<Invocation<never, "memory-share">, "flags" | "context">,
   { limitBytes, machineBytes }: ProcessAndMachineMemory,
 ): number {

@@ -92,7 +92,7 @@ export function fileFailure(error: unknown, action: string): CommandFailure {
 }
 
 /** The warning that is printed for a backup that was saved with `--stale`. */
-export const STALE_WARNING =
+export const STALE_BACKUP_WARNING =
   "possibly stale: saved without a majority, it may lack acknowledged writes";
 
 /** Returns the description of a backup as JSON. */
@@ -126,7 +126,7 @@ export function describeBackup(
     `of cluster ${clusterId}`,
     `written by ${nodeId} at ${new Date(takenAtMs).toISOString()}`,
     `revision ${revision}, entry ${last.index} of term ${last.term}`,
-    ...header.isStale ? [STALE_WARNING] : [],
+    ...header.isStale ? [STALE_BACKUP_WARNING] : [],
     ...configuration.members.map(({ id, url }) => `member ${id} ${url}`),
     `SHA-256 ${sha256}`,
   ];

@@ -10,7 +10,7 @@ import {
   jsonOfBackup,
   loadBackup,
   type LoadedBackup,
-  STALE_WARNING,
+  STALE_BACKUP_WARNING,
 } from "./backup_file.ts";
 import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
 import { OpaqueMachineState } from "./saved_machine.ts";
@@ -94,7 +94,7 @@ function dataLossWarnings({ summary: { header }, machine }: LoadedBackup): reado
   const takenAt = new Date(header.takenAtMs).toISOString();
   return [
     `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
-    ...header.isStale ? [`the backup is ${STALE_WARNING}`] : [],
+    ...header.isStale ? [`the backup is ${STALE_BACKUP_WARNING}`] : [],
     ...!(machine instanceof OpaqueMachineState) && machine.auth.isUsed
       ? [
         "tokens and roles are those of that time: tokens revoked since are valid again, and " +

@@ -10,7 +10,7 @@ import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { fileFailure, jsonOfBackup, STALE_WARNING } from "./backup_file.ts";
+import { fileFailure, jsonOfBackup, STALE_BACKUP_WARNING } from "./backup_file.ts";
 import {
   checkBackup,
   type CheckedBackup,
@@ -68,7 +68,7 @@ function savedBackupReport(
       `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
       `${summary.sizeBytes} bytes) to ${name}`,
       `of cluster ${clusterId}, from node ${nodeId}`,
-      ...isStale ? [STALE_WARNING] : [],
+      ...isStale ? [STALE_BACKUP_WARNING] : [],
       checksum,
     ].join("\n"),
   };

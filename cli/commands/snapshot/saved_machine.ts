@@ -7,7 +7,7 @@ import {
   encodeMachineSnapshot,
   formatStateHash,
   isMachineSnapshot,
-  MACHINE_MAGIC_BYTES,
+  MACHINE_MAGIC_LENGTH_BYTES,
   type MachineSnapshot,
   VERSIONS,
 } from "@raftkv/core/internal";
@@ -90,7 +90,7 @@ export function storeOrCustomMachineRestorer(
     push(slice) {
       if (chosen !== null) return chosen.push(slice);
       start = concatBytes([start, slice]);
-      if (start.length >= MACHINE_MAGIC_BYTES) choose();
+      if (start.length >= MACHINE_MAGIC_LENGTH_BYTES) choose();
     },
     finish: () => (chosen ?? choose()).finish(),
   };

@@ -3,7 +3,7 @@
 import type { PastEntry, RawValue } from "@raftkv/client";
 import { compareKeys } from "@raftkv/client/bulk/internal";
 import type { Invocation } from "../../command.ts";
-import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
+import { detectSqliteHeader, isServerUrl } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { createExcludeMatcher, type IsExcluded } from "../../sources/exclusion.ts";
@@ -91,7 +91,7 @@ async function readSourceFile(
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);
   if (isServerUrl(path)) throw noFile;
   const [head, content] = (await openSource(context, path)).stream.tee();
-  if (await isSqlite(head)) {
+  if (await detectSqliteHeader(head)) {
     await content.cancel();
     throw noFile;
   }

@@ -19,7 +19,7 @@ import {
   remove,
   setMutation,
 } from "./layout.ts";
-import { type Change, type ChangeOutcome, Outbox } from "./outbox.ts";
+import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
 export interface DeliveryRunnerContext {
@@ -141,7 +141,7 @@ export class DeliveryRunner {
   }
 
   /** Returns the change that marks a lease so that its expiry uses up no attempt of its messages. */
-  async #excuseLeaseChange({ key }: ClaimLease): Promise<Change> {
+  async #excuseLeaseChange({ key }: ClaimLease): Promise<QueueChange> {
     const value = await encodeLeaseTerms({ leaseMs: this.#context.leaseMs, usesAttempt: false });
     return { check: keyExistsCheck(key), mutations: [setMutation(key, value)] };
   }
@@ -190,7 +190,7 @@ export class DeliveryRunner {
   }
 
   async #write(
-    changeOf: () => Change | Promise<Change>,
+    changeOf: () => QueueChange | Promise<QueueChange>,
     onEnd: (outcome: ChangeOutcome) => void = () => {},
   ): Promise<void> {
     let outcome: ChangeOutcome = "unknown";

@@ -13,7 +13,7 @@ import { KV_LIMITS } from "../refusal.ts";
 import { CONSUMER_RETRY_PAUSE_MS, InterruptibleSleep, isTransient } from "./alarm.ts";
 
 /** Mutations that are applied together. Applying them twice must do no harm. */
-export interface Change {
+export interface QueueChange {
   /** An optional condition. If it does not hold, the change is dropped. */
   readonly check?: Check;
   readonly mutations: readonly Mutation[];
@@ -25,7 +25,7 @@ export interface Change {
  */
 export type ChangeOutcome = "applied" | "dropped" | "unknown";
 
-interface PendingChange extends Change {
+interface PendingChange extends QueueChange {
   readonly resolve: (outcome: ChangeOutcome) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -55,7 +55,7 @@ export class Outbox {
    * Writes a change, retrying through an outage. Rejects if the store refuses it, or if it fails
    * after the close.
    */
-  send(change: Change): Promise<ChangeOutcome> {
+  send(change: QueueChange): Promise<ChangeOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...change, resolve, reject });
       if (this.#isSending) return;
@@ -109,7 +109,7 @@ export class Outbox {
 }
 
 /** Returns how many of the first changes fit into one write; at least one. */
-function countChangesFittingOneWrite(changes: readonly Change[]): number {
+function countChangesFittingOneWrite(changes: readonly QueueChange[]): number {
   let checks = 0;
   let count = 0;
   let sizeBytes = 0;

@@ -23,7 +23,7 @@ export interface EtcdReader extends Pick<KvReader, "revision" | "range" | "count
 export const PAGE_KEYS = 1_024;
 
 /** One page of the records of a range. */
-export interface Page {
+export interface EtcdRangePage {
   /** The records. Their values are views of the store's memory. */
   readonly records: readonly KvRecord[];
   /** The work of reading this page, where one unit is the visit of one key. */
@@ -37,7 +37,7 @@ export function* pagesOf(
   reader: EtcdReader,
   request: Omit<RangeRequest, "after" | "asViews" | "bytesMax">,
   { pageKeys = PAGE_KEYS }: { readonly pageKeys?: number } = {},
-): Generator<Page, undefined> {
+): Generator<EtcdRangePage, undefined> {
   const { start, end, revision = reader.revision, descending = false, keysOnly = false } = request;
   // A read at a past revision also visits keys that did not exist then, so a page counts as full
   // work.

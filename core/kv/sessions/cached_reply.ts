@@ -92,7 +92,7 @@ export function replyKeyAndValueBytesOf({ result }: CachedReply): number {
 }
 
 /** Returns the memory of a reply. */
-export function memoryBytesOf(encoded: EncodedReply): number {
+export function encodedReplyMemoryBytes(encoded: EncodedReply): number {
   const bufferBytes = typeof encoded === "string" ? 0 : HEAP_OVERHEAD_BYTES_BY_ITEM.buffer;
   return encoded.length + HEAP_OVERHEAD_BYTES_BY_ITEM.reply + bufferBytes;
 }

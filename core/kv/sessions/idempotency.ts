@@ -16,9 +16,9 @@ import { LIMITS } from "../../limits.ts";
 import {
   type CachedReply,
   type EncodedReply,
+  encodedReplyMemoryBytes,
   encodeReply,
   matchCachedReply,
-  memoryBytesOf,
   replyKeyAndValueBytesOf,
   type ReplyLookup,
   type RequestDigestCallerAndTime,
@@ -190,7 +190,8 @@ export class IdempotencyTableSnapshot {
 }
 
 function entryMemoryBytesOf(kept: IdempotencyEntry): number {
-  return kept.key.length + HEAP_OVERHEAD_BYTES_BY_ITEM.idempotencyKey + memoryBytesOf(kept.encoded);
+  return kept.key.length + HEAP_OVERHEAD_BYTES_BY_ITEM.idempotencyKey +
+    encodedReplyMemoryBytes(kept.encoded);
 }
 
 function isExpired({ atMs }: IdempotencyEntry, clockMs: number): boolean {

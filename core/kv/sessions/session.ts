@@ -11,9 +11,9 @@ import type { SessionRef } from "../commands/request_key.ts";
 import {
   type CachedReply,
   type EncodedReply,
+  encodedReplyMemoryBytes,
   encodeReply,
   matchCachedReply,
-  memoryBytesOf,
   readCachedReply,
   replyKeyAndValueBytesOf,
   type ReplyLookup,
@@ -317,7 +317,7 @@ function dropRepliesOverBudget(session: Session, bytesMax: number, newest: numbe
 }
 
 function replyMemoryBytes(kept: SessionReply | undefined): number {
-  return kept === undefined || kept.encoded === null ? 0 : memoryBytesOf(kept.encoded);
+  return kept === undefined || kept.encoded === null ? 0 : encodedReplyMemoryBytes(kept.encoded);
 }
 
 function hasIdleTimeoutExpired(session: Session, clockMs: number): boolean {

@@ -6,7 +6,7 @@ import { decodeConfiguration } from "../../codec/configuration_codec.ts";
 import { type Entry, entrySizeBytes } from "../entry.ts";
 import type { LogPosition } from "../ids.ts";
 import type { SnapshotMeta } from "../snapshot/snapshot.ts";
-import { lastIntactIndexOf, type NodeState, restoreCommit } from "../state.ts";
+import { lastIntactIndexOf, type NodeState, restoreCommitIndex } from "../state.ts";
 
 /** Most entries in one request. */
 const ENTRIES_PER_REPAIR_REQUEST_MAX = 1_024;
@@ -93,6 +93,6 @@ export function replaceCorruptEntries(
     const configuration = decodeConfiguration(entry.payload);
     state.configurations.restore({ index: entry.index, configuration });
   }
-  if (hasRestored) restoreCommit(state);
+  if (hasRestored) restoreCommitIndex(state);
   return hasRestored;
 }

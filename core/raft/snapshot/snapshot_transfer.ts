@@ -11,7 +11,7 @@ import type { SnapshotRequest, SnapshotResponse } from "../message.ts";
 import type { Progress, SnapshotProgress } from "../progress.ts";
 import { becomeFollower, onLeaderContact } from "../roles.ts";
 import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
-import { applyConfigurationEntry, type NodeState, restoreCommit } from "../state.ts";
+import { applyConfigurationEntry, type NodeState, restoreCommitIndex } from "../state.ts";
 
 /** Most times that the wait for the response to a chunk doubles. */
 const CHUNK_TIMEOUT_DOUBLINGS_MAX = 2;
@@ -226,7 +226,7 @@ export function onInstalled(
   }
   state.commitIndex = meta.last.index;
   state.applyingIndex = meta.last.index;
-  restoreCommit(state);
+  restoreCommitIndex(state);
   sendSnapshotResponse(state, from, {
     last: meta.last,
     nextOffsetBytes: meta.sizeBytes,

@@ -4,7 +4,7 @@
 import { isUpToDate, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
 import { isVoter } from "../membership/configuration.ts";
 import { campaignSoon } from "./election_timer.ts";
-import { isDiskHanging, timeForPeerSyncsMs } from "./slow_disk.ts";
+import { allowanceForPeerDiskSyncsMs, isDiskHanging } from "./slow_disk.ts";
 import type { TimingState } from "./timing_state.ts";
 
 /**
@@ -64,9 +64,9 @@ function isDiskCatchingUp({ durability, nowMs, timing }: TimingState): boolean {
  * Voters that have just heard from this node ignore the candidate of that term, so it may not win.
  * Those that do vote began their syncs when this node did, and get the time for one more.
  */
-export function campaignIfDeposed(state: TimingState): void {
+export function campaignSoonIfDeposed(state: TimingState): void {
   if (!state.isDeposed || !state.durability.holds(state.term, state.votedFor)) return;
-  state.votesDueMs = state.nowMs + timeForPeerSyncsMs(state, DISK_SYNCS_PER_VOTE - 1);
+  state.votesDueMs = state.nowMs + allowanceForPeerDiskSyncsMs(state, DISK_SYNCS_PER_VOTE - 1);
   campaignSoon(state);
 }
 
@@ -75,7 +75,7 @@ export function postponeCampaignForVoteSyncs(state: TimingState): void {
   const { durability, nowMs } = state;
   // On a disk that has just turned slow, the last finished batch was still a quick one.
   const hangingMs = isDiskHanging(state) ? durability.writingForMs(nowMs) : 0;
-  const graceMs = timeForPeerSyncsMs(state, DISK_SYNCS_PER_VOTE, { syncMsMin: hangingMs });
+  const graceMs = allowanceForPeerDiskSyncsMs(state, DISK_SYNCS_PER_VOTE, { syncMsMin: hangingMs });
   state.votesDueMs = nowMs + graceMs;
   state.electionDeadlineMs += graceMs;
 }

@@ -94,7 +94,7 @@ export function isDiskHanging({ durability, nowMs, timing }: TimingState): boole
  * node's last batch, or `syncMsMin` if that is longer, but at most the longest election timeout, so
  * that one stall cannot delay the next election much.
  */
-export function timeForPeerSyncsMs(
+export function allowanceForPeerDiskSyncsMs(
   { durability, timing }: TimingState,
   syncs: number,
   { syncMsMin = 0 } = {},

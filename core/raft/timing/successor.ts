@@ -4,7 +4,7 @@
 import type { NodeId } from "../ids.ts";
 import { isVoter } from "../membership/configuration.ts";
 import { isRecentlyActive } from "../state.ts";
-import { timeForPeerSyncsMs } from "./slow_disk.ts";
+import { allowanceForPeerDiskSyncsMs } from "./slow_disk.ts";
 import type {
   FollowerProgressForTiming,
   LeaderStateForTiming,
@@ -64,7 +64,7 @@ export function transferTargetOf(
 /** Returns the time at which a transfer that begins now is given up. */
 export function transferDeadlineMs(state: TimingState): number {
   return state.nowMs + state.timing.electionTimeoutMsMin +
-    timeForPeerSyncsMs(state, TRANSFER_TARGET_DISK_SYNCS);
+    allowanceForPeerDiskSyncsMs(state, TRANSFER_TARGET_DISK_SYNCS);
 }
 
 /**

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";
 import { freeIfTransient } from "@raftkv/core/internal";
-import { JOINED_BYTES_MAX, joinParts, totalBytesOfParts } from "../joined_parts.ts";
+import { JOINED_WRITE_BYTES_MAX, joinParts, totalBytesOfParts } from "../joined_parts.ts";
 import type { HttpResponse } from "../message.ts";
 
 /** Properties of a response that its request and its connection decide. */
@@ -100,7 +100,7 @@ export class ResponseBuffer {
     this.#flushText();
     const parts = this.#parts;
     this.#parts = [];
-    if (parts.length <= 1 || totalBytesOfParts(parts) > JOINED_BYTES_MAX) return parts;
+    if (parts.length <= 1 || totalBytesOfParts(parts) > JOINED_WRITE_BYTES_MAX) return parts;
     const joined = joinParts(parts);
     this.release();
     this.#owned.push(joined);

@@ -18,7 +18,7 @@ import {
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "./frames.ts";
-import { parseRequestHead, type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
+import { parseRequestHead, type RequestHead, SMALL_REQUEST_HEAD_BYTES_MAX } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { GrpcCallStream } from "./call_stream.ts";
 import { RequestQueue } from "./request_queue.ts";
@@ -261,7 +261,9 @@ export class Http2Connection implements Connection {
     const head = fields === this.#last?.fields
       ? this.#last.head
       : parseRequestHead(fields, this.#owner.limits.headerBytesMax);
-    this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
+    this.#last = head !== null && head.sizeBytes <= SMALL_REQUEST_HEAD_BYTES_MAX
+      ? { fields, head }
+      : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
       const code = head === null ? HTTP2_ERROR_CODE.protocol : HTTP2_ERROR_CODE.refusedStream;
       return this.#output.control({ type: FRAME_TYPE.reset, streamId: id }, [code]);

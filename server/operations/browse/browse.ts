@@ -11,7 +11,7 @@ import { foldersField, itemsJsonFields, pagingFields } from "./listing.ts";
 import { valueSearcher } from "./matcher.ts";
 import { type PageBounds, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
-import { matchesOf } from "./search.ts";
+import { findMatchingKeys } from "./search.ts";
 import { readLargestChildren } from "./sizes.ts";
 import {
   booleanSchema,
@@ -27,9 +27,9 @@ import {
   limit,
   rangeReadPermission,
   READ_FIELDS,
-  readableRevision,
   readCall,
   type ReadFields,
+  requireReadableRevision,
 } from "../read.ts";
 import type { ReadCall } from "../../service/calls/service_call.ts";
 
@@ -134,7 +134,7 @@ export const search = storeOperation("search", {
     const bounds = parsePageBounds(request);
     return scanCall(request, async (scan, scope) => {
       const wanted = { ...scope, ...bounds, contains, values, wholeKey, ignoreCase };
-      const page = await takePage(matchesOf(scan, wanted), wanted);
+      const page = await takePage(findMatchingKeys(scan, wanted), wanted);
       const indexIn = values ? valueSearcher(wanted) : undefined;
       const items = await itemsJsonFields(scan, page.entries, { ...scope, details, indexIn });
       return `{${items},${pagingFields(page)}}`;
@@ -160,7 +160,7 @@ export const diff = storeOperation("diff", {
   failures: SCAN_FAILURES,
   call: (request) =>
     scanCall(request, async (scan, { revision: to, limit }) => {
-      const from = readableRevision(scan.view, request.from);
+      const from = requireReadableRevision(scan.view, request.from);
       if (from > to) throw new ApiError("invalid_argument", `Revision ${from} is after ${to}.`);
       return JSON.stringify(await readDiff(scan, parseKeyRange(request), { from, to, limit }));
     }),
@@ -186,7 +186,7 @@ function scanCall(
     request,
     rangeReadPermission(parseKeyRange({ prefix })),
     async (reader, { service }) => {
-      const revision = readableRevision(reader, request.revision);
+      const revision = requireReadableRevision(reader, request.revision);
       const scan = new Scan(reader, service, callOptionsOf(request));
       return { json: await respond(scan, { prefix, revision, limit }), revision };
     },

@@ -1,6 +1,6 @@
 // The JSON of the keys and folders in a list.
 
-import { memoryBytesOf } from "@raftkv/core/internal";
+import { estimateKeyMemoryBytes } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";
 import { keyJson, keyOnlyItemJson } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
@@ -69,7 +69,7 @@ async function detailedItemJson(
   const details = JSON.stringify({
     preview: previewOf(record, indexIn),
     sizeBytes: record.value.length,
-    memoryBytes: memoryBytesOf(record),
+    memoryBytes: estimateKeyMemoryBytes(record),
     timeMs: view.times.timeOf(record.modRevision),
   });
   return `${keyOnlyItemJson(record).slice(0, -1)},${details.slice(1)}`;

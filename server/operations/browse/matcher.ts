@@ -33,7 +33,7 @@ export interface SearchCriteria {
 }
 
 /** Decides for each record whether it matches one search. */
-export class Matcher {
+export class SearchMatcher {
   readonly #wanted: SearchCriteria;
   readonly #text: string;
   readonly #isFoundIn: (value: Uint8Array) => boolean;

@@ -12,7 +12,7 @@ import {
 import { itemJson } from "../../json/kv_json.ts";
 import { integerSchema, key, revision } from "../fields.ts";
 import { storeOperation } from "../operation.ts";
-import { limit, READ_FIELDS, readableRevision, readCall } from "../read.ts";
+import { limit, READ_FIELDS, readCall, requireReadableRevision } from "../read.ts";
 import { revisionWithTime } from "./changes.ts";
 
 /** Lists the changes of a key. */
@@ -21,7 +21,7 @@ export const history = storeOperation("history", {
   failures: ["compacted", "future_revision"],
   call: ({ key, limit = LIMITS.listItemsDefault, ...request }) =>
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
-      const revision = readableRevision(reader, request.revision);
+      const revision = requireReadableRevision(reader, request.revision);
       return {
         json: finishTextIfOneStep(historyJson(reader.view(), { key, revision, limit })),
         revision,

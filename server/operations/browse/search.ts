@@ -1,7 +1,7 @@
 // Finds keys by a part of their name or value.
 
 import { type Child, rangeOfPrefix } from "./children.ts";
-import { Matcher, type SearchCriteria } from "./matcher.ts";
+import { type SearchCriteria, SearchMatcher } from "./matcher.ts";
 import type { PageBounds } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
@@ -14,9 +14,9 @@ export interface SearchRequest extends SearchCriteria, PageBounds {
  * Yields the keys that match a search, without their values: forwards from `after`, or backwards
  * from `before`.
  */
-export async function* matchesOf(scan: Scan, request: SearchRequest): AsyncGenerator<Child> {
+export async function* findMatchingKeys(scan: Scan, request: SearchRequest): AsyncGenerator<Child> {
   const { prefix, values, revision, after, before } = request;
-  const matcher = new Matcher(request);
+  const matcher = new SearchMatcher(request);
   const bound = before ?? after;
   const pages = scan.pages({
     ...rangeOfPrefix(prefix),

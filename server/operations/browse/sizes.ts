@@ -1,6 +1,6 @@
 // Adds up the keys of folders, and finds the largest children of one. Both read every key once.
 
-import { memoryBytesOf } from "@raftkv/core/internal";
+import { estimateKeyMemoryBytes } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import {
   type Child,
@@ -93,5 +93,5 @@ function zeroSizes(): Sizes {
 function addRecordToSizes(sizes: Sizes, record: KvRecord): void {
   sizes.count++;
   sizes.sizeBytes += record.value.length;
-  sizes.memoryBytes += memoryBytesOf(record);
+  sizes.memoryBytes += estimateKeyMemoryBytes(record);
 }

@@ -358,7 +358,7 @@ export function execute<Result>(
  *
  * @throws {ApiError} if it is refused or times out
  */
-export function repeatRead<Result>(
+export function repeatAuthorizedRead<Result>(
   service: StoreService,
   call: ReadCall<Result>,
   caller: Caller,

@@ -77,7 +77,7 @@ export function listWriteOnceEntries(job: ProcedureRun): Promise<readonly Entry[
  * Checks that a restored or recovered store (`after`) has exactly the entries that the old store
  * (`before`) had up to `revision`.
  */
-export function checkRestored(
+export function checkRestoredEntriesMatch(
   world: World,
   { before, after, revision }: {
     before: readonly Entry[];

@@ -37,7 +37,7 @@ import type { OptionalRunFeature } from "../plan.ts";
 import type { InvariantKey } from "../rules.ts";
 import type { Store } from "../site/store.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { isFailure } from "../workloads/checkers/failures.ts";
+import { isRequestFailure } from "../workloads/checkers/failures.ts";
 import type { Prng } from "../world/prng.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
@@ -203,7 +203,7 @@ export class ServiceFleet {
 
   #onRejected(service: Service, { error, rule }: { error: unknown; rule: InvariantKey }): void {
     if (!this.#services.has(service) && error instanceof DOMException) return;
-    const isSplit = isFailure(error) && error.code === "different_clusters";
+    const isSplit = isRequestFailure(error) && error.code === "different_clusters";
     if (!isSplit || !this.#mayHaveMoved(service)) {
       failUnlessExpected(this.#site, error, { who: service.name, rule });
     }

@@ -21,7 +21,7 @@ import type { ProcedureRun } from "../operator/operator.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { InvariantKey } from "../rules.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import type { Load } from "../storm.ts";
+import type { FaultPhaseClientLoad } from "../storm.ts";
 import { WriteLedger } from "../workloads/checkers/ledger.ts";
 import {
   compareWithLedger,
@@ -90,7 +90,7 @@ interface RunningStep {
  * The simulated client programs that run the workloads against one store, and the record of their
  * writes.
  */
-export class VirtualLoad implements Load {
+export class VirtualLoad implements FaultPhaseClientLoad {
   readonly ledger: WriteLedger;
   /** The number of steps that have succeeded. */
   answered = 0;

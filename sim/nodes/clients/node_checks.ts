@@ -31,11 +31,11 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { check, isFailure } from "../workloads/checkers/failures.ts";
+import { check, isRequestFailure } from "../workloads/checkers/failures.ts";
 import type { ClientProgram, KeyCountAtRevision, StoreClient } from "./store_client.ts";
 
 /** The node that a request goes to, as it was when the request began. */
-export interface Destination {
+export interface DestinationNode {
   readonly machine: Machine;
   readonly run: NodeRun;
 }
@@ -50,7 +50,10 @@ export interface Caller {
 }
 
 /** Returns the node at the first endpoint of a program, or null if it is down or still starting. */
-export function destinationOf(site: VirtualCluster, program: ClientProgram): Destination | null {
+export function destinationOf(
+  site: VirtualCluster,
+  program: ClientProgram,
+): DestinationNode | null {
   const machine = machineAtFirstEndpoint(site, program);
   return machine?.run?.node ? { machine, run: machine.run } : null;
 }
@@ -59,7 +62,7 @@ export function destinationOf(site: VirtualCluster, program: ClientProgram): Des
  * Whether the process that got a request is still running, as a member that is not expected to
  * stop.
  */
-export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destination): boolean {
+export function hasStayedUp({ store }: VirtualCluster, { machine, run }: DestinationNode): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
     machine.expectedErrors.length === 0 && !machine.isStray;
 }
@@ -112,7 +115,7 @@ interface CallerAndDestination extends Caller {
    * The node of the request. It is null if the node is down or still starting, or if the client
    * retries, which hides the node's responses.
    */
-  readonly destination: Destination | null;
+  readonly destination: DestinationNode | null;
 }
 
 /** Checks that a write or a linearizable read does not fail because the leader changes (I58). */
@@ -129,7 +132,10 @@ async function checkSurvivesLeaderChange<T>(
   const { installs, status: before } = run;
   const startMs = world.nowMs;
   const endMs = startMs + timeoutMs - EARLY_TIMEOUT_MARGIN_MS;
-  const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
+  const code = await response.then(
+    () => null,
+    (error) => isRequestFailure(error) ? error.code : "",
+  );
   if (!hasStayedUp(site, destination) || run.installs > installs) return response;
   if (code === null && isWrite) {
     run.plainWrites.push({ startMs, endMs: world.nowMs });
@@ -158,7 +164,10 @@ async function checkStaleRead(
   const checkRevision = createMinimumRevisionCheck(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
     destination.machine.isHealthy;
-  const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
+  const code = await response.then(
+    () => null,
+    (error) => isRequestFailure(error) ? error.code : "",
+  );
   if (destination !== null && hasStayedUp(site, destination)) {
     const { machine, run } = destination;
     const isRefused = isOwed && machine.isHealthy && code === "no_leader";

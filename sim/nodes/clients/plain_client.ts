@@ -26,7 +26,7 @@ interface WatchLine {
 }
 
 /** The URL of the node, and the token, timeout, timers and `fetch` that the client uses. */
-export interface PlainOptions extends Pick<ClientProgram, "token" | "timeoutMs"> {
+export interface PlainClientOptions extends Pick<ClientProgram, "token" | "timeoutMs"> {
   readonly url: string;
   readonly timers: Timers;
   readonly send: Fetch;
@@ -43,9 +43,9 @@ export function plainClientOf(
 /** A minimal client of the HTTP API. Like `curl`, it talks to one node and never retries. */
 export class PlainClient implements StoreClient {
   readonly isPlain = true;
-  readonly #options: PlainOptions;
+  readonly #options: PlainClientOptions;
 
-  constructor(options: PlainOptions) {
+  constructor(options: PlainClientOptions) {
     this.#options = options;
   }
 

@@ -25,7 +25,7 @@ import { check } from "../workloads/checkers/failures.ts";
 import type { WriteLedger } from "../workloads/checkers/ledger.ts";
 import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
 import { EtcdClient, type EtcdResponse, toWatchMessages } from "./etcd_client.ts";
-import { type Destination, destinationOf, hasStayedUp } from "./node_checks.ts";
+import { type DestinationNode, destinationOf, hasStayedUp } from "./node_checks.ts";
 import type { ClientProgram } from "./store_client.ts";
 import { failUnlessExpected } from "./virtual_user.ts";
 
@@ -58,7 +58,7 @@ export class RareChangeWatchChecker {
   /** Ends the watch's current connection. */
   #leave = new AbortController();
   #isDraining = false;
-  #destination: Destination | null = null;
+  #destination: DestinationNode | null = null;
 
   constructor(
     site: VirtualCluster,

@@ -17,7 +17,7 @@
 import { AssertionError } from "@std/assert";
 import type { InvariantKey } from "../rules.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { BrokenRule, isExpected, isFailure } from "../workloads/checkers/failures.ts";
+import { BrokenRule, isExpectedFailure, isRequestFailure } from "../workloads/checkers/failures.ts";
 import { RandomDataSource } from "../workloads/draw.ts";
 import { CLIENT_FACTORY_BY_PROTOCOL, User } from "../workloads/user.ts";
 import { HttpClient } from "../world/fetch.ts";
@@ -126,13 +126,15 @@ export function failUnlessExpected(
   { who, rule }: { readonly who: string; readonly rule: InvariantKey },
 ): void {
   if (error instanceof BrokenRule) return world.fail(error.rule, `${who}: ${error.message}`);
-  if (!isFailure(error)) {
+  if (!isRequestFailure(error)) {
     const broken = error instanceof AssertionError ? rule : "exception";
     return world.fail(broken, `${who}: ${stackOf(error)}`);
   }
   const { code, outcome, message } = error;
   world.note(`${who}: ${code}, ${outcome}`);
-  if (isExpected(error) || EXCUSING_FAULTS_BY_ERROR_CODE[code]?.some((name) => begun.has(name))) {
+  if (
+    isExpectedFailure(error) || EXCUSING_FAULTS_BY_ERROR_CODE[code]?.some((name) => begun.has(name))
+  ) {
     return;
   }
   const isRefusal = code === "unauthenticated" || code === "permission_denied";

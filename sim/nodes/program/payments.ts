@@ -29,7 +29,7 @@ import { resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import type { Load } from "../storm.ts";
+import type { FaultPhaseClientLoad } from "../storm.ts";
 import { UNAVAILABLE_ERROR_CODES } from "../workloads/checkers/failures.ts";
 import type { Prng } from "../world/prng.ts";
 import { type BankState, feeForVersion, type Receipt, receiptsOf } from "./bank.ts";
@@ -47,7 +47,7 @@ interface PaymentAmountAndOutcome {
 }
 
 /** Makes payments and queries in the bank program on all members, and records their results. */
-export class PaymentLoad implements Load {
+export class PaymentLoad implements FaultPhaseClientLoad {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
   answered = 0;

@@ -14,7 +14,7 @@
 // Exceptions:
 // - A program that the caller has deleted from `users` need not make progress.
 
-import { check, isExpected } from "./checkers/failures.ts";
+import { check, isExpectedFailure } from "./checkers/failures.ts";
 import type { User } from "./user.ts";
 
 const PROBE_ROUND_KEY = "own/round";
@@ -124,7 +124,9 @@ export class SingleCallClients<U extends User> implements AsyncDisposable {
 
   async #repeat(user: U, call: () => Promise<void>, onError: (error: unknown) => void) {
     while (!user.resources.disposed) {
-      await call().catch((error) => user.resources.disposed || isExpected(error) || onError(error));
+      await call().catch((error) =>
+        user.resources.disposed || isExpectedFailure(error) || onError(error)
+      );
       await user.sleep(1_000);
     }
   }

@@ -15,7 +15,7 @@ import type { World } from "./world.ts";
 export type PartitionPredicate = (from: string, to: string) => boolean;
 
 /** A listening port. Like a kernel, it queues new connections even while its process is paused. */
-export class Port implements SocketOrPortResource {
+export class VirtualListeningPort implements SocketOrPortResource {
   readonly process: Process;
   readonly #onClose: () => void;
   readonly #backlog: Socket[] = [];
@@ -79,7 +79,7 @@ export class Network {
   readonly #world: World;
   readonly #prng: Prng;
   readonly #latencyMs: number;
-  readonly #ports = new Map<string, Port>();
+  readonly #ports = new Map<string, VirtualListeningPort>();
   /** The links with limited bandwidth, by the IP address of their machine. */
   readonly #slowLinks = new Map<
     string,
@@ -128,10 +128,10 @@ export class Network {
   }
 
   /** Listens on a port for a process. Returns null if the port is in use. */
-  listen(process: Process, number: number): Port | null {
+  listen(process: Process, number: number): VirtualListeningPort | null {
     const name = `${process.address}:${number}`;
     if (this.#ports.has(name)) return null;
-    const port = new Port(process, () => this.#ports.delete(name));
+    const port = new VirtualListeningPort(process, () => this.#ports.delete(name));
     this.#ports.set(name, port);
     return port;
   }

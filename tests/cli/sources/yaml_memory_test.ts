@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { readYaml } from "../../../cli/sources/yaml.ts";
 import { BoundedYamlParser } from "../../../cli/sources/yaml_documents.ts";
-import { MemoryBudget, TooComplex } from "../../../cli/sources/yaml_memory.ts";
+import { MemoryBudget, YamlTooComplex } from "../../../cli/sources/yaml_memory.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const ADVICE = "too much memory to read: split it, or convert it to JSON";
@@ -11,7 +11,7 @@ const smallBudget = () => new MemoryBudget(1_120_000);
 
 Deno.test("YAML that would take too much memory is refused before it is parsed", heavy, () => {
   // The parser would refuse it for its depth.
-  assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), TooComplex, ADVICE);
+  assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), YamlTooComplex, ADVICE);
 });
 
 Deno.test("every memory-hungry YAML construct counts against the memory budget", () => {
@@ -32,7 +32,7 @@ Deno.test("every memory-hungry YAML construct counts against the memory budget",
   for (const text of texts) {
     assertThrows(
       () => new BoundedYamlParser(text, smallBudget()),
-      TooComplex,
+      YamlTooComplex,
       ADVICE,
       text.slice(0, 9),
     );
@@ -57,7 +57,7 @@ Deno.test("YAML merges and nesting count against the memory budget that remains 
   ];
   for (const text of texts) {
     new BoundedYamlParser(text, smallBudget());
-    assertThrows(() => readYaml(text, smallBudget()), TooComplex, ADVICE);
+    assertThrows(() => readYaml(text, smallBudget()), YamlTooComplex, ADVICE);
     assertEquals(readYaml(text).length, 1);
   }
 });

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
-import type { LookUp } from "../../../client/runtime/node_api.ts";
+import type { DnsLookupFunction } from "../../../client/runtime/node_api.ts";
 import { CachingDnsResolver } from "../../../client/runtime/node_lookups.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** Returns lookups that have found the address `old`, and whose further answers the test gives. */
 async function afterFirstLookup() {
   const time = new VirtualTime();
-  const answers: Parameters<LookUp>[2][] = [];
+  const answers: Parameters<DnsLookupFunction>[2][] = [];
   const lookups = new CachingDnsResolver((_name, _options, onDone) => answers.push(onDone), time);
   const lookUp = () =>
     new Promise((resolve) =>
@@ -44,7 +44,7 @@ Deno.test("the last known address is used after EAI_AGAIN, but not after ENOTFOU
 });
 
 Deno.test("a failed first DNS lookup fails all its waiters, and the next connection starts a new lookup", () => {
-  const answers: Parameters<LookUp>[2][] = [];
+  const answers: Parameters<DnsLookupFunction>[2][] = [];
   const lookups = new CachingDnsResolver(
     (_, __, onDone) => answers.push(onDone),
     new VirtualTime(),

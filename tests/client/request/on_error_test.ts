@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { type ConnectedClient, KvError } from "@raftkv/client";
-import { reporterOf } from "../../../client/request/reporter.ts";
+import { createRetryErrorReporter } from "../../../client/request/reporter.ts";
 import { failure } from "../../support/client/fake_cluster.ts";
 import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
@@ -105,7 +105,7 @@ Deno.test("a lease reports rejected renewals to onError once", async () => {
 });
 
 Deno.test("without onError, a permanent error is logged once and a timeout is not logged", () => {
-  const { report } = reporterOf(new VirtualTime());
+  const { report } = createRetryErrorReporter(new VirtualTime());
   const { warn } = console;
   const lines: string[] = [];
   console.warn = (line) => lines.push(line);

@@ -1,7 +1,7 @@
 // A range of etcd's API that is read page by page has the result of one that is read whole.
 
 import { assert, assertEquals } from "@std/assert";
-import { createPagedRangeReader, finishSteps } from "@raftkv/core/internal";
+import { createPagedRangeReader, runRemainingSteps } from "@raftkv/core/internal";
 import {
   type EtcdRange,
   type EtcdReader,
@@ -48,8 +48,8 @@ Deno.test(
       records.map(({ key, value }) => `${key}=${value}`).join(" ");
     for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
       const asked = range(under("k/"), each);
-      const whole = finishSteps(readEtcdRange(reader, asked));
-      const { pages, count, more } = finishSteps(createPagedRangeReader(2)(reader, asked));
+      const whole = runRemainingSteps(readEtcdRange(reader, asked));
+      const { pages, count, more } = runRemainingSteps(createPagedRangeReader(2)(reader, asked));
       assertEquals(
         [count, more, summaryOf([...pages!.read()].flat())],
         [whole.count, whole.more, summaryOf(whole.records)],
@@ -62,17 +62,17 @@ Deno.test(
 Deno.test("the ranges of one request share a budget of records in memory, and larger ones are paged", () => {
   const [reader, read] = [filled(), createPagedRangeReader(1_000)];
   const results = [600, 600, 400, 1].map((limit) =>
-    finishSteps(read(reader, range(under("k/"), { limit })))
+    runRemainingSteps(read(reader, range(under("k/"), { limit })))
   );
   assertEquals(results.map(({ records }) => records.length), [600, 0, 400, 0]);
-  const { pages } = finishSteps(read(reader, range(under("k/"))));
+  const { pages } = runRemainingSteps(read(reader, range(under("k/"))));
   assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
 });
 
 Deno.test("a request caches only its most recently sorted range, and rereads it without sorting", () => {
   const [reader, read] = [filled(), createPagedRangeReader(0)];
   const [first, second] = [1, 2].map(() =>
-    finishSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!
+    runRemainingSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!
   );
   const sorts = [first, first, second, first].map((pages) =>
     [...pages!.read()].some(({ length }) => length === 0)

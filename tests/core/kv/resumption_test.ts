@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { EventHistory, finishSteps, missedEventsIfResumable } from "@raftkv/core/internal";
+import { EventHistory, missedEventsIfResumable, runRemainingSteps } from "@raftkv/core/internal";
 import {
   type Command,
   type Key,
@@ -69,7 +69,7 @@ class Store {
   /** Returns the events that a resumed watch gets, or null if it is refused. */
   resume(watch: KeyRange & Partial<WatchScope> & { needsPrevious?: true }, next: number) {
     const { needsPrevious = false } = watch;
-    return missedEventsIfResumable(finishSteps(this.spanOf(watch)), { next, needsPrevious })
+    return missedEventsIfResumable(runRemainingSteps(this.spanOf(watch)), { next, needsPrevious })
       ?.map(({ key, record }) => `${record === null ? "delete" : "put"} ${key}`) ?? null;
   }
 }
@@ -110,7 +110,7 @@ Deno.test(
             const later = own.find((each) =>
               each.revision > compactRevision && kinds.includes(each.kind)
             );
-            const span = finishSteps(store.spanOf({ ...range, kinds }));
+            const span = runRemainingSteps(store.spanOf({ ...range, kinds }));
             assertEquals(span.next, later?.revision ?? store.machine.revision + 1);
             for (let next = 1; next <= compactRevision; next++) {
               const lost = own.filter(({ revision }) =>
@@ -221,7 +221,7 @@ Deno.test("quietSpanOf scans a large range in steps, and ignores changes made af
   assertEquals(proof.next().done, false);
   store.commit(del("kz"));
   store.compact();
-  assertEquals(finishSteps(proof).after, revision);
+  assertEquals(runRemainingSteps(proof).after, revision);
 });
 
 const RAISES: Readonly<Record<string, (store: Store) => void>> = {

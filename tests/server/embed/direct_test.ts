@@ -5,7 +5,7 @@ import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import type { StoreNode } from "@raftkv/server/internal";
 import type { NodeEvent } from "@raftkv/server";
-import { BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
+import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
@@ -112,14 +112,14 @@ Deno.test("EventLoopYielder pauses a caller only if it has stayed busy without y
   });
   const waits = [true, true, false].map((hasYielded) => {
     if (hasYielded) later.splice(0).forEach((callback) => callback());
-    nowMs += BUSY_MS_MAX;
+    nowMs += EMBEDDED_BUSY_MS_MAX;
     breaks.onBegin();
     breaks.onEnd();
     return breaks.pending !== null;
   });
   assertEquals(waits, [false, false, true]);
   // Other work fills the first turn, which ends the break.
-  nowMs += BUSY_MS_MAX;
+  nowMs += EMBEDDED_BUSY_MS_MAX;
   later.splice(0).forEach((callback) => callback());
   await breaks.pending;
   assertEquals(breaks.pending, null);

@@ -4,7 +4,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { BUSY_MS_MAX } from "../../../server/flow/yield_timer.ts";
+import { EMBEDDED_BUSY_MS_MAX } from "../../../server/flow/yield_timer.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
@@ -55,7 +55,7 @@ Deno.test("a busy loop of large embedded reads lets a request on the node's port
   let reads = 0;
   for (; !isServed; reads++) {
     await kv.get("long", { consistency: "stale" });
-    for (const endMs = performance.now() + BUSY_MS_MAX; performance.now() < endMs;);
+    for (const endMs = performance.now() + EMBEDDED_BUSY_MS_MAX; performance.now() < endMs;);
   }
   await served;
   // Without breaks, Deno would poll its sockets once in about 60 reads.

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { type FairItem, FairQueue } from "../../../server/flow/fair_queue.ts";
+import { FairQueue, type FairQueueItem } from "../../../server/flow/fair_queue.ts";
 
-type Item = FairItem & { readonly name: string };
+type Item = FairQueueItem & { readonly name: string };
 
 function turnsOf(items: readonly Item[]): FairQueue<Item> {
   const turns = new FairQueue<Item>();

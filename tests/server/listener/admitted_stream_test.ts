@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { BYTES_PER_COST, SOCKET_READ_COST } from "../../../server/flow/limits.ts";
+import { SOCKET_BYTES_PER_COST_UNIT, SOCKET_READ_COST } from "../../../server/flow/limits.ts";
 import { AdmissionControlledStream } from "../../../server/listener/admitted_stream.ts";
 
 const ENDLESS = {
@@ -12,7 +12,9 @@ const ENDLESS = {
 Deno.test("AdmissionControlledStream charges each read a base cost plus a cost proportional to its bytes", async () => {
   const costs: number[] = [];
   const stream = new AdmissionControlledStream(ENDLESS, (cost) => (costs.push(cost), null));
-  for (const units of [1, 100]) await stream.read(new Uint8Array(units * BYTES_PER_COST));
+  for (const units of [1, 100]) {
+    await stream.read(new Uint8Array(units * SOCKET_BYTES_PER_COST_UNIT));
+  }
   assertEquals(costs, [SOCKET_READ_COST + 1, SOCKET_READ_COST + 100]);
 });
 

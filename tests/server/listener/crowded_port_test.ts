@@ -15,7 +15,10 @@ import type { Http2Stream } from "../../../server/listener/http2/stream.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { FileDescriptorGuard } from "../../../server/listener/open_files.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
-import { ConnectionReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
+import {
+  ConnectionReserve,
+  RESERVE_CONNECTIONS_MAX,
+} from "../../../server/listener/port_reserve.ts";
 import { TlsServer } from "../../../server/listener/tls_server.ts";
 import { HANDSHAKE_RECORD_TYPE } from "../../../server/listener/tls_stream.ts";
 import { Scheduler } from "../../../server/scheduler.ts";
@@ -170,11 +173,11 @@ Deno.test("at the connection limit, a peer connection is kept and silent connect
   await using port = await serveFull({ host: { ...systemHost, clock } });
   const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
   await new Promise((resolve) => peer.onopen = resolve);
-  for (let count = 0; count < 2 * RESERVE_CONNECTIONS; count++) {
+  for (let count = 0; count < 2 * RESERVE_CONNECTIONS_MAX; count++) {
     port.clients.use(await rawConnect(port.listener.port));
   }
   assertEquals((await rawExchange(port.listener.port, head("GET /livez"))).status, 200);
-  assertLessOrEqual(port.listener.connections, 1 + RESERVE_CONNECTIONS);
+  assertLessOrEqual(port.listener.connections, 1 + RESERVE_CONNECTIONS_MAX);
   clock.advance(5_000);
   await until("the silent ones to end", () => port.listener.connections === 2);
   peer.send(Uint8Array.of(1));

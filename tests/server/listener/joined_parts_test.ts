@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import {
   groupPartsForWrites,
-  JOINED_BYTES_MAX as MAX,
+  JOINED_WRITE_BYTES_MAX as MAX,
 } from "../../../server/listener/joined_parts.ts";
 
 Deno.test("groupPartsForWrites groups consecutive buffers in order, up to the maximum joined size", () => {

@@ -4,11 +4,11 @@ import { assertEquals } from "@std/assert";
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
 import { type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
-import { VersionGate } from "../../../server/node/version_gate.ts";
+import { ClusterVersionGate } from "../../../server/node/version_gate.ts";
 import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
 import { JournalMachine } from "../../support/core/journal_machine.ts";
 
-type Ready = Parameters<VersionGate["onReady"]>[0];
+type Ready = Parameters<ClusterVersionGate["onReady"]>[0];
 
 const ENTRY = { ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: 3 }) };
 const NOTHING: Ready = { persist: null, sendNow: [] };
@@ -18,7 +18,7 @@ const RAISED = ["store 3", "links 4"];
 function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMachine()): string[] {
   const effects: string[] = [];
   const store = { raiseStateVersion: (version: number) => effects.push(`store ${version}`) };
-  const gate: VersionGate = new VersionGate(
+  const gate: ClusterVersionGate = new ClusterVersionGate(
     { store, machine },
     () => effects.push(`links ${gate.peerVersionMin}`),
   );
@@ -26,7 +26,7 @@ function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMac
   return effects;
 }
 
-Deno.test("VersionGate raises the minimum versions when a set_version entry is about to be written or sent, or is applied", () => {
+Deno.test("ClusterVersionGate raises the minimum versions when a set_version entry is about to be written or sent, or is applied", () => {
   assertEquals(effectsOf(WRITTEN), RAISED);
   const message = {
     type: "append_request" as const,
@@ -41,15 +41,15 @@ Deno.test("VersionGate raises the minimum versions when a set_version entry is a
   assertEquals(effectsOf(NOTHING, machine), RAISED);
 });
 
-Deno.test("VersionGate ignores other commands, and set_version bytes meant for a custom machine", () => {
+Deno.test("ClusterVersionGate ignores other commands, and set_version bytes meant for a custom machine", () => {
   const payload = encodeCommand({ kind: "maintain", compactRevision: 3 });
   assertEquals(effectsOf({ ...NOTHING, persist: batchOf([{ ...ENTRY, payload }]) }), []);
   assertEquals(effectsOf(WRITTEN, new JournalMachine()), []);
 });
 
-Deno.test("VersionGate derives the minimum peer version from the stored state version before the log is applied", () => {
+Deno.test("ClusterVersionGate derives the minimum peer version from the stored state version before the log is applied", () => {
   for (const [stateVersion, peerVersion] of [[3, 4], [4, 5], [5, 6]] as const) {
     const parts = { store: { stateVersion }, machine: new KvStateMachine() };
-    assertEquals(new VersionGate(parts, () => {}).peerVersionMin, peerVersion);
+    assertEquals(new ClusterVersionGate(parts, () => {}).peerVersionMin, peerVersion);
   }
 });

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
-import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
+import { checkRestoredEntriesMatch } from "../../../sim/nodes/checks/agreement.ts";
 import { BACKUP_DIRECTORY, BackupChecker } from "../../../sim/nodes/checks/backups.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
 import { INVARIANT_NAMES, type InvariantKey } from "../../../sim/nodes/rules.ts";
@@ -18,10 +18,10 @@ function assertBreaks(rule: InvariantKey | null, act: (world: World) => void): v
 
 const STORED: Entry = { key: "k0", value: 0, version: 1, revision: 5 };
 
-Deno.test("checkRestored requires exactly the keys written up to the backup's revision", () => {
+Deno.test("checkRestoredEntriesMatch requires exactly the keys written up to the backup's revision", () => {
   const later = { ...STORED, key: "k1", revision: 6 };
   const restored = (keys: Entry[]) => (world: World) =>
-    checkRestored(world, {
+    checkRestoredEntriesMatch(world, {
       before: [STORED, later],
       after: keys,
       revision: 5,

@@ -3,7 +3,7 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import type { DenoKv } from "@raftkv/denokv";
-import { openHandle } from "../../../client/denokv/open_kv.ts";
+import { openKvWithClient } from "../../../client/denokv/open_kv.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { heavy } from "../../support/heavy.ts";
 import { embeddedOptionsOf, withThreeNodes } from "./three_nodes.ts";
@@ -26,7 +26,11 @@ for (const transport of ["HTTP", "WebSocket", "in process"] as const) {
             ),
           );
           const open = (): DenoKv =>
-            openHandle("default", () => ({ client, caller: {}, release: () => Promise.resolve() }));
+            openKvWithClient("default", () => ({
+              client,
+              caller: {},
+              release: () => Promise.resolve(),
+            }));
           const kv = open();
           const importers = importer === "its own handle" ? [kv] : Array.from({ length: 40 }, open);
           const runs: string[] = [];

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { HttpClient } from "../../../sim/nodes/world/fetch.ts";
-import { Network, type Port } from "../../../sim/nodes/world/network.ts";
+import { Network, type VirtualListeningPort } from "../../../sim/nodes/world/network.ts";
 import { Process } from "../../../sim/nodes/world/process.ts";
 import { SocketReader } from "../../../sim/nodes/world/socket_reader.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
@@ -14,7 +14,7 @@ interface Scene {
   readonly network: Network;
   readonly server: Process;
   readonly client: Process;
-  readonly port: Port;
+  readonly port: VirtualListeningPort;
 }
 
 async function play(script: (scene: Scene) => Promise<void>): Promise<World> {

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import type { Step } from "../../../web/playground/run/scenario.ts";
-import { BASICS } from "../../../web/playground/scenarios/basics.ts";
+import { BASICS_LESSON } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import type { BrowserPage } from "../../process/browser_page.ts";
@@ -62,13 +62,13 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
 
   "each step of the first lesson matches the diagram, shows few controls and no unexplained word":
     async (page) => {
-      const texts = textsOf(BASICS);
+      const texts = textsOf(BASICS_LESSON);
       for (const [at, text] of texts.entries()) {
-        const next = BASICS.steps[at];
+        const next = BASICS_LESSON.steps[at];
         assertAgrees(text, await page.evaluate<Picture>(READ_PICTURE));
         assertExplained(await page.evaluate<string>(READ_WORDS), [
           NAVIGATION,
-          BASICS.title,
+          BASICS_LESSON.title,
           next ? next.question?.text ?? "" : OFFER,
           ...texts.slice(0, at + 1),
         ]);
@@ -94,7 +94,7 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     page,
   ) => {
     await page.click("Lessons");
-    await page.click(BASICS.title);
+    await page.click(BASICS_LESSON.title);
     await page.shows("#step", /^The circle is a node/);
     await page.click("Motion");
     const whilePlaying = await page.evaluate<string>(`(async () => {
@@ -102,13 +102,13 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
       await null;
       return document.querySelector("#step").textContent.trim();
     })()`);
-    assertEquals(whilePlaying, BASICS.steps[0]!.text);
+    assertEquals(whilePlaying, BASICS_LESSON.steps[0]!.text);
     await page.shows("#step", /n1 has x=2/);
     await page.shows("#cluster", /x=2 done/);
     await page.click("Motion");
     await page.evaluate(`document.querySelector("#guide .primary").focus()`);
-    for (let number = 2; number <= BASICS.steps.length; number++) {
-      if (BASICS.steps[number - 1]!.question) {
+    for (let number = 2; number <= BASICS_LESSON.steps.length; number++) {
+      if (BASICS_LESSON.steps[number - 1]!.question) {
         assert(await page.evaluate(`document.activeElement.matches(".question")`));
         await page.press("Tab");
       } else assertEquals(await page.evaluate(FOCUSED_TEXT), "Next");

@@ -2,10 +2,14 @@
 
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { ALL_PARTS } from "../../../web/playground/parts.ts";
-import { linkTo, type Session, simulateLinkedRun } from "../../../web/playground/play/link.ts";
+import {
+  linkTo,
+  type PlaygroundSession,
+  simulateLinkedRun,
+} from "../../../web/playground/play/link.ts";
 import { progressOf, visiblePartsOf } from "../../../web/playground/play/progress.ts";
 import type { NodeView } from "../../../web/playground/record/frame.ts";
-import { BASICS } from "../../../web/playground/scenarios/basics.ts";
+import { BASICS_LESSON } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import {
   activeRequest,
@@ -15,7 +19,7 @@ import {
 } from "../../../web/playground/view/captions.ts";
 import { assertAgrees, assertExplained, type Picture, PLAIN_LESSONS, textsOf } from "./claims.ts";
 
-function pictureOf(session: Session): Picture {
+function pictureOf(session: PlaygroundSession): Picture {
   const { frame } = session.player;
   const request = activeRequest(frame, progressOf(session).start);
   return {
@@ -66,14 +70,17 @@ Deno.test("the first lesson's diagram never shows a word that its text has not i
     );
     const shown = [client, ...nodes.flatMap(Object.values), ...labels].join(" ");
     const { at, doneCount } = progressOf(session);
-    const texts = [...textsOf(BASICS).slice(0, doneCount + 1), BASICS.steps[at]?.text ?? ""];
+    const texts = [
+      ...textsOf(BASICS_LESSON).slice(0, doneCount + 1),
+      BASICS_LESSON.steps[at]?.text ?? "",
+    ];
     assertExplained(shown, texts);
     assert(!shown.includes("?") || texts.join().includes("question mark"), shown);
   }
 });
 
 Deno.test("the first lesson introduces its concepts in order, and avoids terms from later lessons", () => {
-  const firstUse = (word: RegExp) => textsOf(BASICS).findIndex((text) => word.test(text));
+  const firstUse = (word: RegExp) => textsOf(BASICS_LESSON).findIndex((text) => word.test(text));
   const uses = [/second machine/, /majority/, /leader/, /election/, /Raft/].map(firstUse);
   assertEquals(uses, [3, 7, 8, 10, 12]);
   assertEquals(firstUse(/\b(log|entry|term|commit|index|heartbeat|cluster|quorum|candidate)/), -1);
@@ -95,7 +102,7 @@ Deno.test("the sandbox, a bug demo and a lesson with user actions show all diagr
 });
 
 Deno.test("old #lesson=copies links open the first lesson, or replay to the event that they name", async () => {
-  assertEquals((await simulateLinkedRun("#lesson=copies")).story, BASICS);
+  assertEquals((await simulateLinkedRun("#lesson=copies")).story, BASICS_LESSON);
   const { story, player } = await simulateLinkedRun("#lesson=copies&at=17");
   assertEquals(player.index, 17);
   // These actions make the run that such a link names.

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { send } from "../api/store.ts";
 import { useSession } from "../session.ts";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { RolesCard } from "./roles_card.tsx";
 import { TokensCard } from "./tokens_card.tsx";
@@ -15,7 +15,7 @@ export function AccessPage(): JSX.Element {
   const load = async () =>
     mayManage ? await Promise.all([send("auth", {}), send("tokens", {}), send("roles", {})]) : null;
   return (
-    <QueryResult query={useQuery(load, { key: [mayManage], version: tick })}>
+    <QueryResultView query={useQuery(load, { key: [mayManage], version: tick })}>
       {(answers) => {
         if (answers === null) {return (
             <p class="quiet">This page needs a token with the right "tokens".</p>
@@ -34,6 +34,6 @@ export function AccessPage(): JSX.Element {
           </>
         );
       }}
-    </QueryResult>
+    </QueryResultView>
   );
 }

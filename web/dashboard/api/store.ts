@@ -29,7 +29,7 @@ function connectionWithTimeout(nodeTimeoutMs: number): NodeConnection {
 export type Entry = StoredBytes;
 
 /** A write of one key. */
-export interface Write {
+export interface ConditionalWrite {
   readonly key: string;
   /** The `modRevision` that the key must have; 0 if it must not exist. */
   readonly expected: number;
@@ -109,7 +109,7 @@ export async function readEntry(
  * @throws {Error} if a key does not have its expected revision, or the request fails
  */
 export async function commit(
-  writes: readonly Write[],
+  writes: readonly ConditionalWrite[],
   idempotencyKey: string,
   { conflict = "Another write has changed the key in the meantime" } = {},
 ): Promise<Commit> {
@@ -133,7 +133,7 @@ export async function commit(
   };
 }
 
-function writeAsTxnOperationJson({ key, value }: Write): string {
+function writeAsTxnOperationJson({ key, value }: ConditionalWrite): string {
   if (value === null) return JSON.stringify({ delete: { key } });
   const lease = value.lease === null ? "" : `,"lease":"${value.lease}"`;
   const ttl = value.ttl === undefined ? "" : `,"ttl":${value.ttl}`;

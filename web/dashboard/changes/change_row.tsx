@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { ChangeJson } from "@raftkv/core/api";
 import { readEntry } from "../api/store.ts";
 import { nameOfKey } from "../keys/names.ts";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ValueDiff } from "./value_diff.tsx";
 
@@ -68,8 +68,8 @@ function ChangedValueDiff({ change, from, to }: ChangeProps): JSX.Element {
       after === 0 ? null : readEntry(key, to),
     ]);
   return (
-    <QueryResult query={useQuery(load, { key: [change] })}>
+    <QueryResultView query={useQuery(load, { key: [change] })}>
       {([before, after]) => <ValueDiff name={key} before={before} after={after} />}
-    </QueryResult>
+    </QueryResultView>
   );
 }

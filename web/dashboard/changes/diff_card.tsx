@@ -8,7 +8,7 @@ import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ChangeRow } from "./change_row.tsx";
@@ -43,7 +43,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
       title={`Revision ${formatInteger(from)} to ${to ? formatInteger(to) : "now"}`}
       controls={controls}
     >
-      <QueryResult query={query}>
+      <QueryResultView query={query}>
         {({ changes, count, revision, timeMs }) => (
           <>
             <p class="quiet">
@@ -67,7 +67,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
             ))}
           </>
         )}
-      </QueryResult>
+      </QueryResultView>
     </Card>
   );
 }

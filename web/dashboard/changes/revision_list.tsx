@@ -6,7 +6,7 @@ import { type Entry, readEntry, readStale } from "../api/store.ts";
 import { formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { Time } from "../ui/time.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
@@ -56,7 +56,7 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
       ? hrefOf({ page: "keys", key: route.key, prefix: route.prefix, revision: compactRevision })
       : hrefOf({ ...route, from: revision - 1, revision });
   return (
-    <QueryResult query={query}>
+    <QueryResultView query={query}>
       {({ revisions, next }) => (
         <>
           {revisions.length === 0 && <p class="quiet">The history has no matching changes.</p>}
@@ -85,6 +85,6 @@ function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.
           <Pager next={next === null ? null : `${next}`} />
         </>
       )}
-    </QueryResult>
+    </QueryResultView>
   );
 }

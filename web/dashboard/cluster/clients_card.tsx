@@ -8,7 +8,7 @@ import { send } from "../api/store.ts";
 import { formatInteger, formatMeasurement } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 
 const ROWS_BEFORE_SHOW_ALL = 10;
@@ -29,7 +29,7 @@ export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Elemen
         </button>
       )}
     >
-      <QueryResult query={query}>
+      <QueryResultView query={query}>
         {({ clients }) => (
           <table class="records">
             <thead>
@@ -47,7 +47,7 @@ export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Elemen
             </tbody>
           </table>
         )}
-      </QueryResult>
+      </QueryResultView>
       <p class="quiet">
         Each node counts its own clients. <code>raftkv top</code> adds up all nodes.
       </p>

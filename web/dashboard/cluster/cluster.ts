@@ -13,11 +13,11 @@ export interface Member extends NodeStatusJson {
   /** The member's role in the Raft configuration; undefined if the member list could not be read. */
   readonly membership: MemberJson["role"] | undefined;
   /** How far the member is behind the leader; null if it keeps up, or if that is not known. */
-  readonly lag: Lag | null;
+  readonly lag: ReplicationLag | null;
 }
 
 /** How far a member is behind the leader. */
-export interface Lag {
+export interface ReplicationLag {
   /** The number of committed entries that the member has not applied. */
   readonly entries: number;
   /** Estimated time until the member has caught up; null if its lag is not shrinking. */
@@ -89,7 +89,7 @@ export function clusterFromPoll(
   const term = Math.max(...status.nodes.map(({ term = 0 }) => term));
   const leader = status.nodes.find((node) => node.role === "leader" && node.term === term);
 
-  function lagOf({ id, appliedIndex }: NodeStatusJson): Lag | null {
+  function lagOf({ id, appliedIndex }: NodeStatusJson): ReplicationLag | null {
     if (appliedIndex === undefined || !leader || !previous?.leader) return null;
     // Under load every follower lacks the latest entries. It counts as lagging only if it has not
     // applied what was already committed at the previous poll.

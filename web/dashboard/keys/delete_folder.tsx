@@ -10,7 +10,7 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
@@ -58,7 +58,7 @@ export function DeleteFolder(
       staysOpen
       onClose={onClose}
     >
-      <QueryResult query={query}>
+      <QueryResultView query={query}>
         {({ count }) => (
           <p>
             This deletes{" "}
@@ -67,7 +67,7 @@ export function DeleteFolder(
             folder back only if the history has room for these keys.
           </p>
         )}
-      </QueryResult>
+      </QueryResultView>
       {wasFull && (
         <p class="notice warning">The store is full: a large deletion cannot be undone.</p>
       )}

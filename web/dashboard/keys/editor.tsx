@@ -14,7 +14,7 @@ import { convertDraftToForm } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
 import { keyOfText, nameOfKey, tryKeyOfText } from "./names.ts";
 import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
-import { type Edit, type EditTarget, useEdit } from "./unsaved.ts";
+import { type EditTarget, type KeyEditorState, useEdit } from "./unsaved.ts";
 import { parseDraft, selectableFormatLabels, type ValueForm } from "./value.ts";
 
 const EXPIRY_OPTIONS = { never: "Never", ttl: "After a time" };
@@ -88,8 +88,8 @@ export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
 }
 
 function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: EditTarget & {
-  readonly edit: Edit;
-  readonly onChange: (changes: Partial<Edit>) => void;
+  readonly edit: KeyEditorState;
+  readonly onChange: (changes: Partial<KeyEditorState>) => void;
 }): JSX.Element {
   const [refused, setRefused] = useState<ValueForm | null>(null);
   const forms = selectableFormatLabels(databaseOf(name) !== null || draft.form === "deno");

@@ -12,7 +12,7 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Dialog } from "../ui/dialog.tsx";
 import { LabeledValue } from "../ui/fact.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { RevisionTime } from "../ui/time.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
@@ -79,12 +79,12 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
   );
   return (
     <Card id="key" title={<code>{nameOfKey(name)}</code>} controls={controls}>
-      <QueryResult query={query}>
+      <QueryResultView query={query}>
         {(entry) =>
           entry
             ? <EntryView name={name} entry={entry} />
             : <p class="quiet">This key does not exist{revision && " at this revision"}.</p>}
-      </QueryResult>
+      </QueryResultView>
       {hasDraft && !isEditing && (
         <p class="notice warning">You have an unsaved draft. Edit opens it.</p>
       )}

@@ -6,7 +6,7 @@ import type { FolderAnswer } from "@raftkv/core/api";
 import { readStale, readWithScanTimeout } from "../api/store.ts";
 import { countWithNoun, formatByteSize } from "../format.ts";
 import { useSession } from "../session.ts";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { KeyTable } from "./key_table.tsx";
@@ -47,7 +47,7 @@ export function FolderList(): JSX.Element {
       ...folder,
     }));
   return (
-    <QueryResult query={query}>
+    <QueryResultView query={query}>
       {(page) => (
         <>
           <KeyCountNote count={page.count} />
@@ -55,7 +55,7 @@ export function FolderList(): JSX.Element {
           <Pager previous={page.previous} next={page.next} />
         </>
       )}
-    </QueryResult>
+    </QueryResultView>
   );
 }
 
@@ -67,10 +67,11 @@ export function LargestList(): JSX.Element {
   const keys = present && "count" in present ? present.count : Infinity;
   const load = () => readWithScanTimeout("sizes", { prefix, revision, delimiter, collapse: true });
   return (
-    <QueryResult query={useThrottledScanQuery(load, { key: [prefix, revision, delimiter], keys })}>
+    <QueryResultView
+      query={useThrottledScanQuery(load, { key: [prefix, revision, delimiter], keys })}
+    >
       {(page) => {
-        const listed = page.folders.reduce((sum, { count }) =>
-          sum + count, page.items.length);
+        const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
         return (
           <>
             <KeyCountNote count={page.count}>
@@ -85,7 +86,7 @@ export function LargestList(): JSX.Element {
           </>
         );
       }}
-    </QueryResult>
+    </QueryResultView>
   );
 }
 
@@ -108,7 +109,7 @@ export function SearchList(): JSX.Element {
   const load = () =>
     readWithScanTimeout("search", { ...fields, wholeKey: true, values: true, details: true });
   return (
-    <QueryResult query={useQuery(load, { key: [fields], version: lastCommit })}>
+    <QueryResultView query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
         <>
           <p class="quiet" role="status">
@@ -120,7 +121,7 @@ export function SearchList(): JSX.Element {
           <Pager previous={page.previous} next={page.next} />
         </>
       )}
-    </QueryResult>
+    </QueryResultView>
   );
 }
 

@@ -17,7 +17,7 @@ export interface EditTarget {
 /**
  * Everything that the user has entered in the key editor, and the stored version that it is based on.
  */
-export interface Edit {
+export interface KeyEditorState {
   /** The stored version that saving replaces; null if the key must not exist. */
   readonly base: Entry | null;
   /** The name of a new key. */
@@ -30,17 +30,18 @@ export interface Edit {
 
 /** The result of `useEdit`: the editor's state, and functions to update or discard it. */
 interface UseEditResult {
-  readonly edit: Edit;
+  readonly edit: KeyEditorState;
   /** Whether this is an unsaved draft that was left by an earlier dialog. */
   readonly isResumed: boolean;
-  readonly update: (changes: Partial<Edit>) => void;
+  readonly update: (changes: Partial<KeyEditorState>) => void;
   readonly discard: () => void;
 }
 
-const unsavedEditsById = new Map<string, Edit>();
+const unsavedEditsById = new Map<string, KeyEditorState>();
 
 addEventListener("beforeunload", (event) => {
-  const hasText = ({ source }: Edit) => source.stored === null && source.draft.text !== "";
+  const hasText = ({ source }: KeyEditorState) =>
+    source.stored === null && source.draft.text !== "";
   if ([...unsavedEditsById.values()].some(hasText)) event.preventDefault();
 });
 
@@ -58,7 +59,7 @@ export function useEdit(subject: EditTarget, latest: Entry | null): UseEditResul
   const [edit, setEdit] = useState(() =>
     unsavedEditsById.get(id) ?? createInitialEdit(subject, latest)
   );
-  function update(changes: Partial<Edit>): void {
+  function update(changes: Partial<KeyEditorState>): void {
     const changed = { ...edit, ...changes };
     unsavedEditsById.set(id, changed);
     setEdit(changed);
@@ -66,7 +67,7 @@ export function useEdit(subject: EditTarget, latest: Entry | null): UseEditResul
   return { edit, isResumed, update, discard: () => unsavedEditsById.delete(id) };
 }
 
-function createInitialEdit({ name }: EditTarget, base: Entry | null): Edit {
+function createInitialEdit({ name }: EditTarget, base: Entry | null): KeyEditorState {
   const empty: Draft = { text: "", form: databaseOf(name) === null ? "text" : "deno" };
   const draft = base === null ? empty : draftOf(base, name);
   return { base, typedKey: prefilledNewKeyText(name), source: { draft, stored: base }, draft };

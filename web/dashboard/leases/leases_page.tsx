@@ -8,7 +8,7 @@ import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { Countdown, useLease } from "./countdown.tsx";
@@ -30,7 +30,7 @@ function LeasesCard(): JSX.Element {
   const load = () => readStale("leases", { after, limit: 20 });
   return (
     <Card id="lease-list" title="Leases">
-      <QueryResult query={useQuery(load, { key: [after], version: tick })}>
+      <QueryResultView query={useQuery(load, { key: [after], version: tick })}>
         {({ leases, more }) => (
           <>
             {leases.length === 0
@@ -54,7 +54,7 @@ function LeasesCard(): JSX.Element {
             <Pager next={more ? leases.at(-1)! : null} />
           </>
         )}
-      </QueryResult>
+      </QueryResultView>
     </Card>
   );
 }

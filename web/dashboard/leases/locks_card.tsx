@@ -11,7 +11,7 @@ import { permittedPrefixesWithin } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { LeaseCountdown } from "./countdown.tsx";
 import { LOCK_AND_ELECTION_PREFIXES, type LockOrElection, locksAndElectionsOf } from "./queues.ts";
@@ -29,7 +29,7 @@ export function LocksCard(): JSX.Element {
   const load = async () => (await Promise.all(prefixes.map(readLocksAndElections))).flat();
   return (
     <Card id="locks" title="Locks and elections">
-      <QueryResult query={useStoreQuery(load, { key: prefixes })}>
+      <QueryResultView query={useStoreQuery(load, { key: prefixes })}>
         {(queues) =>
           queues.length === 0 ? <p class="quiet">Nobody holds a lock that you may read.</p> : (
             <>
@@ -56,7 +56,7 @@ export function LocksCard(): JSX.Element {
               )}
             </>
           )}
-      </QueryResult>
+      </QueryResultView>
     </Card>
   );
 }

@@ -14,7 +14,7 @@ import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
@@ -23,7 +23,7 @@ import {
   RetryOrDiscardDialog,
   type RetryOrDiscardRequest,
 } from "./failed_change.tsx";
-import { QUEUE_STORE } from "./use_queues.ts";
+import { QUEUE_STORE_ADAPTER } from "./use_queues.ts";
 
 const PAGE_SIZE = 20;
 
@@ -38,7 +38,8 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   const [result, setResult] = useState("");
   const { run, outcome } = useAction();
   const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(database));
-  const load = () => readFailedMessagePage(QUEUE_STORE, database, { limit: PAGE_SIZE, after });
+  const load = () =>
+    readFailedMessagePage(QUEUE_STORE_ADAPTER, database, { limit: PAGE_SIZE, after });
   const all = { selection: { database, revision }, count: failed };
   const one = ({ id, value }: QueueMessage) => ({
     selection: { database, ids: [id] },
@@ -67,7 +68,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
     >
       <div role="status">{result && <p class="notice">{result}</p>}</div>
       {outcome}
-      <QueryResult query={useStoreQuery(load, { key: [database, after] })}>
+      <QueryResultView query={useStoreQuery(load, { key: [database, after] })}>
         {({ messages, next }) => (
           <>
             {messages.length === 0 && (
@@ -90,7 +91,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
             <PageLinks database={database} next={next} />
           </>
         )}
-      </QueryResult>
+      </QueryResultView>
       {asked && (
         <RetryOrDiscardDialog
           change={asked}

@@ -8,18 +8,18 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
-import { QueryResult } from "../ui/loaded.tsx";
+import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { FailedMessagesCard } from "./failed_card.tsx";
-import { isStuck, QUEUE_STORE, useQueues } from "./use_queues.ts";
+import { isStuck, QUEUE_STORE_ADAPTER, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
 export function QueuesPage(): JSX.Element {
   return (
-    <QueryResult query={useQueues()}>
+    <QueryResultView query={useQueues()}>
       {({ states }) => <QueueTableAndDetails queues={states} />}
-    </QueryResult>
+    </QueryResultView>
   );
 }
 
@@ -104,10 +104,10 @@ function QueueRow(
 function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { timeMs } = useSession().node;
   const { database, readySinceMs, running } = queue;
-  const load = () => readOldestWaitingMessage(QUEUE_STORE, database, { dateMs: timeMs });
+  const load = () => readOldestWaitingMessage(QUEUE_STORE_ADAPTER, database, { dateMs: timeMs });
   return (
     <Card id="oldest" title={`Oldest ready message of ${database}`}>
-      <QueryResult query={useQuery(load, { key: [database], version: readySinceMs })}>
+      <QueryResultView query={useQuery(load, { key: [database], version: readySinceMs })}>
         {(message) =>
           message && (
             <>
@@ -125,7 +125,7 @@ function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Eleme
               <pre tabIndex={0}>{message.value}</pre>
             </>
           )}
-      </QueryResult>
+      </QueryResultView>
     </Card>
   );
 }

@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX } from "preact";
 import type { Query } from "./use_query.ts";
 
 /** Shows the result of a query, its failure, or that it is loading. */
-export function QueryResult<T>({ query: { value, error }, children }: {
+export function QueryResultView<T>({ query: { value, error }, children }: {
   readonly query: Query<T>;
   readonly children: (value: T) => ComponentChildren;
 }): JSX.Element {

@@ -23,7 +23,7 @@ const URL_FIELDS_BY_RUN_KIND = {
 const LESSON_STEP_MS_MAX = 10_000;
 
 /** The run that a playground URL describes, with its text and its player. */
-export interface Session {
+export interface PlaygroundSession {
   readonly kind: keyof typeof URL_FIELDS_BY_RUN_KIND;
   readonly fields: URLSearchParams;
   readonly story: Pick<Scenario, "title" | "intro" | "steps" | "shows">;
@@ -32,17 +32,19 @@ export interface Session {
   readonly hasDiverged: boolean;
 }
 
-type OpenedRun = Pick<Session, "story"> & { readonly recording: Recording };
+type OpenedRun = Pick<PlaygroundSession, "story"> & { readonly recording: Recording };
 
 /**
  * Simulates the run that a URL fragment describes, and positions the player at the requested frame.
  *
  * @throws {RangeError} with the reason, if the link is malformed
  */
-export async function simulateLinkedRun(fragment: string): Promise<Session> {
+export async function simulateLinkedRun(fragment: string): Promise<PlaygroundSession> {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const kind =
-    (Object.keys(URL_FIELDS_BY_RUN_KIND) as Session["kind"][]).find((name) => fields.has(name)) ??
+    (Object.keys(URL_FIELDS_BY_RUN_KIND) as PlaygroundSession["kind"][]).find((name) =>
+      fields.has(name)
+    ) ??
       "nodes";
   const known: readonly string[] = [kind, ...URL_FIELDS_BY_RUN_KIND[kind], "at", "digest"];
   for (const name of fields.keys()) {
@@ -63,7 +65,7 @@ export async function simulateLinkedRun(fragment: string): Promise<Session> {
 }
 
 /** Returns the URL fragment that replays a session up to its current frame. */
-export function linkTo({ fields, player }: Session): string {
+export function linkTo({ fields, player }: PlaygroundSession): string {
   const link = new URLSearchParams(
     [...fields].filter(([name]) => !["do", "at", "digest"].includes(name)),
   );
@@ -87,12 +89,12 @@ function translateLegacyLessonName(fields: URLSearchParams): void {
   fields.set("lesson", namesEvent ? "log" : FIRST_LESSON_NAME);
 }
 
-function openScenario(kind: Session["kind"], fields: URLSearchParams): OpenedRun {
+function openScenario(kind: PlaygroundSession["kind"], fields: URLSearchParams): OpenedRun {
   const story = scenarioOf(kind, fields);
   return { story, recording: new Run(story, fields.getAll("do").map(parseMove)) };
 }
 
-function scenarioOf(kind: Session["kind"], fields: URLSearchParams): Scenario {
+function scenarioOf(kind: PlaygroundSession["kind"], fields: URLSearchParams): Scenario {
   if (kind === "lesson") return LESSONS.get(parseChoiceField(fields, kind, LESSONS))!;
   if (kind === "bug") {
     return bugScenarioOf(parseChoiceField(fields, kind, BUGS), { isFixed: fields.has("fixed") });

@@ -2,10 +2,10 @@
 
 import { ALL_PARTS, type VisibleParts } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";
-import type { Session } from "./link.ts";
+import type { PlaygroundSession } from "./link.ts";
 
 /** The user's position in the steps of a scenario. */
-export interface Progress {
+export interface ScenarioProgress {
   /** Index of the step whose text is shown; -1 for the introduction of a lesson. */
   readonly at: number;
   /** Number of steps that have played to their end. */
@@ -17,7 +17,9 @@ export interface Progress {
 }
 
 /** Returns the user's position in the steps, derived from the player's current frame. */
-export function progressOf({ kind, story: { steps }, player }: Session): Progress {
+export function progressOf(
+  { kind, story: { steps }, player }: PlaygroundSession,
+): ScenarioProgress {
   const { index, recording: { frames, stepEnds } } = player;
   const doneCount = stepEnds.filter((end) => end <= index).length;
   const isBetween = doneCount === steps.length ||
@@ -30,7 +32,7 @@ export function progressOf({ kind, story: { steps }, player }: Session): Progres
  * Returns the parts of the page that a lesson has explained so far. Other runs, and lessons in which
  * the user has acted, show all parts.
  */
-export function visiblePartsOf(session: Session): VisibleParts {
+export function visiblePartsOf(session: PlaygroundSession): VisibleParts {
   const { story: { shows, steps }, player } = session;
   if (shows === undefined || player.recording.moves.length > 0) return ALL_PARTS;
   const told = steps.slice(0, progressOf(session).at + 1);

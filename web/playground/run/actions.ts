@@ -24,7 +24,7 @@ type ActionHandler = (world: World, words: readonly string[]) => string;
  *
  * @throws {RangeError} if the verb or an argument is unknown, or no further node fits
  */
-export function perform(world: World, action: Action): void {
+export function performAction(world: World, action: Action): void {
   const [verb, ...words] = action.split(" ");
   const text = ACTION_HANDLERS[parseChoice(verb, Object.keys(ACTION_HANDLERS))]!(world, words);
   world.cluster.trace.note(action);

@@ -3,7 +3,7 @@
 // there.
 
 import type { Frame } from "../record/frame.ts";
-import { perform } from "./actions.ts";
+import { performAction } from "./actions.ts";
 import { bugSwitch } from "./bug_switch.ts";
 import type { Action, Scenario, Script } from "./scenario.ts";
 import { World } from "./world.ts";
@@ -129,7 +129,7 @@ export class Run implements Recording {
   }
 
   #perform(action: Action): void {
-    this.#add(this.#world.record(() => perform(this.#world, action)));
+    this.#add(this.#world.record(() => performAction(this.#world, action)));
   }
 
   #add(frame: Frame | null): void {

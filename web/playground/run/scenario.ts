@@ -14,7 +14,7 @@ export type Condition = (frame: Frame) => boolean;
 export type Script = readonly (Action | Condition)[];
 
 /** The initial configuration and state of a scenario's cluster. */
-export interface Setup {
+export interface ScenarioClusterSetup {
   readonly voters: readonly string[];
   readonly learners?: readonly string[];
   /** The term that every node starts with; 0 if not given. */
@@ -33,7 +33,7 @@ export interface Setup {
 export interface Scenario {
   readonly title: string;
   readonly intro: string;
-  readonly setup: Setup;
+  readonly setup: ScenarioClusterSetup;
   readonly steps: readonly Step[];
   /** The name of the bug to inject into the nodes, a key of `BUGS`. */
   readonly bug?: string;

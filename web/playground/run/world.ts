@@ -20,7 +20,7 @@ import { Recorder } from "../record/recorder.ts";
 import { findSafetyFailure } from "../record/summary.ts";
 import { Clients } from "./clients.ts";
 import { labelOfWrite, Register } from "./register.ts";
-import type { Setup } from "./scenario.ts";
+import type { ScenarioClusterSetup } from "./scenario.ts";
 
 // Messages, syncs and timeouts are closer together than in production, so that all can be seen.
 const NETWORK_DELAY_MS = 20;
@@ -48,7 +48,10 @@ export class World {
   #harm: string | null = null;
 
   /** Builds the cluster and starts its nodes. */
-  constructor({ voters, learners = [], term = 0, isOneByOne, snapshotLogBytesMin = 1_000 }: Setup) {
+  constructor(
+    { voters, learners = [], term = 0, isOneByOne, snapshotLogBytesMin = 1_000 }:
+      ScenarioClusterSetup,
+  ) {
     const all = configurationOf(([...voters, ...learners] as NodeId[]).map(memberOf));
     this.cluster = new BaseCluster<unknown>({
       seed: 1,

@@ -28,7 +28,7 @@ function addVoterScript(id: string): Script {
 }
 
 /** The first lesson, which leads from a single node to an election among three. */
-export const BASICS: Lesson = {
+export const BASICS_LESSON: Lesson = {
   title: "Why three machines?",
   summary: "Start here. One machine, then two, then three.",
   intro:

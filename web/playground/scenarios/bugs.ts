@@ -3,7 +3,7 @@
 // failure.
 
 import type { RuleId } from "../rules.ts";
-import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";
+import type { Condition, Scenario, ScenarioClusterSetup, Script } from "../run/scenario.ts";
 import {
   clusterWithLeader,
   newCluster,
@@ -26,7 +26,7 @@ export interface Bug {
   readonly mutant: string;
   /** A description of the script for the user. It must be true both with and without the bug. */
   readonly story: string;
-  readonly setup: Setup;
+  readonly setup: ScenarioClusterSetup;
   readonly script: Script;
 }
 

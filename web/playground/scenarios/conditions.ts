@@ -8,7 +8,7 @@ import {
   type NodeView,
 } from "../record/frame.ts";
 import { isIdleClusterMessage } from "../record/wording.ts";
-import type { Condition, Setup } from "../run/scenario.ts";
+import type { Condition, ScenarioClusterSetup } from "../run/scenario.ts";
 
 /** Waits until the node `id` exists and `test` returns true for it. */
 export function untilNodeMatches(id: string, test: (node: NodeView) => boolean): Condition {
@@ -67,12 +67,12 @@ export const untilRunningMembersApplied: Condition = (frame) =>
   );
 
 /** Returns the setup of a new cluster with the voters n1, n2, …, and no leader yet. */
-export function newCluster(size: number): Setup {
+export function newCluster(size: number): ScenarioClusterSetup {
   return { voters: Array.from({ length: size }, (_, at) => `n${at + 1}`), prelude: [] };
 }
 
 /** Returns the setup of a cluster that n1 leads, with x=1 as entry 3 on every node. */
-export function clusterWithLeader(size: number): Setup {
+export function clusterWithLeader(size: number): ScenarioClusterSetup {
   return {
     ...newCluster(size),
     prelude: [

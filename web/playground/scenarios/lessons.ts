@@ -3,7 +3,7 @@
 import type { HideablePagePart } from "../parts.ts";
 import { leaderOf, nodeIdsWithEntryOnDisk } from "../record/frame.ts";
 import type { Lesson, Script } from "../run/scenario.ts";
-import { BASICS } from "./basics.ts";
+import { BASICS_LESSON } from "./basics.ts";
 import {
   clusterWithLeader,
   newCluster,
@@ -399,7 +399,7 @@ export const FIRST_LESSON_NAME = "basics";
 
 /** The lessons in teaching order, keyed by the name that `#lesson=` takes in a URL. */
 export const LESSONS: ReadonlyMap<string, Lesson> = new Map([
-  [FIRST_LESSON_NAME, BASICS],
+  [FIRST_LESSON_NAME, BASICS_LESSON],
   ["log", LOG_LESSON],
   ["election", ELECTION_LESSON],
   ["write", WRITE_LESSON],

@@ -2,14 +2,14 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { type Session, simulateLinkedRun } from "../play/link.ts";
+import { type PlaygroundSession, simulateLinkedRun } from "../play/link.ts";
 import { FIRST_LESSON_NAME } from "../scenarios/lessons.ts";
 import { Header } from "./header.tsx";
 import { Workbench } from "./workbench.tsx";
 
 type SessionLoadState =
   | { readonly kind: "loading" }
-  | { readonly kind: "open"; readonly session: Session }
+  | { readonly kind: "open"; readonly session: PlaygroundSession }
   | { readonly kind: "failed"; readonly reason: string };
 
 /** The root of all views. */
@@ -19,7 +19,7 @@ export function App(): VNode {
   const session = state.kind === "open" ? state.session : null;
   // The session in which the user chose "Show all controls". Opening another lesson resets the
   // choice.
-  const [unfolded, unfold] = useState<Session | null>(null);
+  const [unfolded, unfold] = useState<PlaygroundSession | null>(null);
   const showsAll = unfolded === session;
   const isPlain = session?.fields.get("lesson") === FIRST_LESSON_NAME && !showsAll &&
     !session.fields.has("do");

@@ -1,7 +1,7 @@
 // The text panel of a run: its steps, its questions, and whether an acknowledged write was lost.
 
 import type { VNode } from "preact";
-import type { Session } from "../play/link.ts";
+import type { PlaygroundSession } from "../play/link.ts";
 import { visiblePartsOf } from "../play/progress.ts";
 import type { Frame } from "../record/frame.ts";
 import { explainWriteSafety } from "../record/summary.ts";
@@ -19,7 +19,7 @@ const RUN_KIND_LABELS = {
 };
 
 interface GuideProps {
-  readonly session: Session;
+  readonly session: PlaygroundSession;
   readonly hasMotion: boolean;
   /** Whether the reader has asked for all controls in a lesson. */
   readonly showsAll: boolean;

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { linkTo, type Session } from "../play/link.ts";
+import { linkTo, type PlaygroundSession } from "../play/link.ts";
 import { BUGS } from "../scenarios/bugs.ts";
 import { LESSONS } from "../scenarios/lessons.ts";
 import { Dialog } from "./dialog.tsx";
@@ -35,7 +35,7 @@ const IS_SERVED_BY_RAFTKV_NODE = location.pathname.endsWith("/playground");
 
 /** The header of the page. */
 export function Header({ session, isPlain, hasMotion, onMotion }: {
-  readonly session: Session | null;
+  readonly session: PlaygroundSession | null;
   /**
    * Whether to show the reduced header of the first lesson, without "Take a rule out", Help and Copy
    * link.
@@ -86,7 +86,7 @@ export function Header({ session, isPlain, hasMotion, onMotion }: {
   );
 }
 
-function CopyLink({ session }: { readonly session: Session }): VNode {
+function CopyLink({ session }: { readonly session: PlaygroundSession }): VNode {
   const [outcome, setOutcome] = useState<string | null>(null);
   const copy = async () => {
     history.replaceState(null, "", linkTo(session));

@@ -1,7 +1,7 @@
 // The hooks that connect views to the player, the keyboard, the address bar and the rule book.
 
 import { useEffect, useLayoutEffect, useReducer, useState } from "preact/hooks";
-import { linkTo, type Session } from "../play/link.ts";
+import { linkTo, type PlaygroundSession } from "../play/link.ts";
 import type { Player } from "../play/player.ts";
 import type { RuleBook } from "../rules.ts";
 
@@ -77,7 +77,7 @@ function shouldLeaveKeyToBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardE
 }
 
 /** Updates the URL in the address bar after each user action or pause, so that it replays the run. */
-export function useReplayUrlSync(session: Session): void {
+export function useReplayUrlSync(session: PlaygroundSession): void {
   const { isPlaying, index, recording } = session.player;
   useLayoutEffect(() => {
     if (index === 0 && !location.hash.includes("at=")) return;

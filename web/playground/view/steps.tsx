@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Session } from "../play/link.ts";
+import type { PlaygroundSession } from "../play/link.ts";
 import { progressOf } from "../play/progress.ts";
 import { describeRequestOutcome, requestName } from "../record/wording.ts";
 import type { Question } from "../run/scenario.ts";
@@ -17,7 +17,7 @@ const FORWARD_SELECTOR = ".primary, .skip";
  * cluster.
  */
 export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
-  readonly session: Session;
+  readonly session: PlaygroundSession;
   readonly hasMotion: boolean;
   /** Whether Left and Right move between steps. Once the timeline is shown, they move between events. */
   readonly hasArrowKeys: boolean;

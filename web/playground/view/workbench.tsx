@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { ALL_PARTS } from "../parts.ts";
-import type { Session } from "../play/link.ts";
+import type { PlaygroundSession } from "../play/link.ts";
 import { progressOf, visiblePartsOf } from "../play/progress.ts";
 import { leaderOf, nodeOf } from "../record/frame.ts";
 import { headlineOf } from "../record/summary.ts";
@@ -26,7 +26,7 @@ import { PlaybackControls } from "./playback_controls.tsx";
 
 /** Lays out the panels, and holds the selection that they share. */
 export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
-  readonly session: Session;
+  readonly session: PlaygroundSession;
   readonly hasMotion: boolean;
   readonly showsAll: boolean;
   readonly onShowAll: (showsAll: boolean) => void;

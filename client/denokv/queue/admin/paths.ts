@@ -7,7 +7,7 @@ import {
   type QueueKeyCategory,
   WAKE_CONSUMERS_KEY_PART,
 } from "../names.ts";
-import type { Range } from "./store.ts";
+import type { StoreKeyRange } from "./store.ts";
 
 /** Returns the key prefix of a database's queue in the store, or of one part of it, such as `ready`. */
 export function prefixOfQueue(database: string, folder?: QueueKeyCategory): string {
@@ -22,7 +22,7 @@ export function signalKeyOf(database: string): string {
 }
 
 /** Returns the key range of the delayed messages that are due at a time. */
-export function dueMessageRange(database: string, dateMs: number): Range {
+export function dueMessageRange(database: string, dateMs: number): StoreKeyRange {
   const start = prefixOfQueue(database, "delayed");
   return { start, end: `${start}'${formatTimeKeyPart(dateMs + 1)}'` };
 }

@@ -3,7 +3,10 @@
 import type { KeyValueJson, RequestOf, ResponseOf } from "@raftkv/core/api";
 
 /** The keys with a prefix, or those from `start` up to `end`. */
-export type Range = { readonly prefix: string } | { readonly start: string; readonly end: string };
+export type StoreKeyRange = { readonly prefix: string } | {
+  readonly start: string;
+  readonly end: string;
+};
 
 /** A transaction, as in the body of the request. */
 export interface TxnJson {
@@ -19,10 +22,10 @@ export interface QueueStore {
   ): Promise<ResponseOf<"folder">>;
   /** Reads the first entries of a range. The result's `cursor` is null if there are no more. */
   listPage(
-    range: Range & { readonly limit: number; readonly reverse?: boolean },
+    range: StoreKeyRange & { readonly limit: number; readonly reverse?: boolean },
   ): Promise<{ readonly items: readonly KeyValueJson[]; readonly cursor: string | null }>;
   /** Counts the keys of a range. */
-  count(range: Range): Promise<number>;
+  count(range: StoreKeyRange): Promise<number>;
   /** Executes transactions at one revision. Returns for each whether its comparisons held. */
   commitEach(txns: readonly TxnJson[]): Promise<readonly boolean[]>;
 }

@@ -2,7 +2,7 @@
 // often expected under faults. Or a response may violate an invariant, which is always a bug.
 //
 // Workloads and checkers report violations through `check`. The code that runs the workloads uses
-// `isExpected` to decide whether a failed request is acceptable.
+// `isExpectedFailure` to decide whether a failed request is acceptable.
 
 import { KvError } from "@raftkv/client";
 import { Failure } from "../../clients/store_client.ts";
@@ -58,13 +58,13 @@ const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether an error is an ordinary failed request, as opposed to a violated invariant or a bug. */
-export function isFailure(error: unknown): error is KvError | Failure {
+export function isRequestFailure(error: unknown): error is KvError | Failure {
   return error instanceof KvError || error instanceof Failure;
 }
 
 /** Whether a correct program must expect this failure under faults, contention and compaction. */
-export function isExpected(error: unknown): boolean {
-  if (!isFailure(error)) return false;
+export function isExpectedFailure(error: unknown): boolean {
+  if (!isRequestFailure(error)) return false;
   // This is how the client reports an administrative request whose response was lost.
   const isLost = error.code === "unrecognized" && error.outcome === "unknown";
   return isLost || EXPECTED_ERROR_CODES.has(error.code);
@@ -72,7 +72,7 @@ export function isExpected(error: unknown): boolean {
 
 /** Whether a failed write certainly had no effect. */
 export function isNotApplied(error: unknown): boolean {
-  return isFailure(error) && error.outcome === "not_applied";
+  return isRequestFailure(error) && error.outcome === "not_applied";
 }
 
 /**
@@ -84,6 +84,7 @@ export async function awaitAllAndThrowWorst(parts: readonly Promise<unknown>[]):
   const errors = (await Promise.allSettled(parts))
     .flatMap((part) => part.status === "rejected" ? [part.reason] : []);
   if (errors.length === 0) return;
-  throw errors.find((error) => !isFailure(error)) ?? errors.find((error) => !isExpected(error)) ??
+  throw errors.find((error) => !isRequestFailure(error)) ??
+    errors.find((error) => !isExpectedFailure(error)) ??
     errors[0];
 }

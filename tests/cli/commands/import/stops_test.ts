@@ -4,7 +4,7 @@ import { assertEquals, assertGreater, assertMatch, assertStringIncludes } from "
 import { run } from "@raftkv/cli";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { setImmediate } from "node:timers/promises";
-import { EtcdCopy } from "../../../../cli/commands/import/etcd_copy.ts";
+import { EtcdCopier } from "../../../../cli/commands/import/etcd_copy.ts";
 import type { EtcdSource } from "../../../../cli/etcd/source.ts";
 import type { EtcdTarget } from "../../../../cli/etcd/target.ts";
 import { CommandFailure, hasUnknownOutcome } from "../../../../cli/failures.ts";
@@ -79,7 +79,7 @@ Deno.test("import reports an unknown outcome for a timed-out write whose retry i
   assertMatch(interrupted, /^3 .* Stopped; the outcome of 1 key is unknown\n$/);
 });
 
-Deno.test("EtcdCopy waits for the concurrent writes of all leases before it reports a failure", async () => {
+Deno.test("EtcdCopier waits for the concurrent writes of all leases before it reports a failure", async () => {
   const bytes = Uint8Array.of(0);
   const source = {
     pairs: () => [1, 2, 3].map((lease) => ({ key: bytes, value: bytes, createRevision: 1, lease })),
@@ -96,7 +96,7 @@ Deno.test("EtcdCopy waits for the concurrent writes of all leases before it repo
       return true;
     },
   } as unknown as EtcdTarget;
-  const copy = new EtcdCopy(source, { target, onStored() {} });
+  const copy = new EtcdCopier(source, { target, onStored() {} });
   assertEquals([await copy.run(1, 0).catch(hasUnknownOutcome), copy.stored, copy.unknown], [
     true,
     1,

@@ -9,7 +9,7 @@ import {
 } from "@std/assert";
 import { run } from "@raftkv/cli";
 import type { Invocation } from "../../../../cli/command.ts";
-import { memoryShareOf } from "../../../../cli/commands/serve/memory_share.ts";
+import { resolveNodeMemoryBytes } from "../../../../cli/commands/serve/memory_share.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { until } from "../../../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "../../fake_surroundings.ts";
@@ -92,10 +92,10 @@ Deno.test("a config file error quotes the field as written, but never the value 
   assertNotMatch(await errorOf({ secret: "hunter2" }), /hunter2/);
 });
 
-Deno.test("memoryShareOf accepts a size or a fraction of machine memory, capped at the node's own limit", () => {
+Deno.test("resolveNodeMemoryBytes accepts a size or a fraction of machine memory, capped at the node's own limit", () => {
   const shareOf = (flag?: string, variable?: string, limitBytes = 3_000) => {
     const invocation = { flags: { get: () => flag }, context: { env: () => variable } };
-    return memoryShareOf(invocation as unknown as Invocation<never, string>, {
+    return resolveNodeMemoryBytes(invocation as unknown as Invocation<never, string>, {
       limitBytes,
       machineBytes: 3_000,
     });

@@ -16,7 +16,7 @@ import { systemHost } from "../../../../server/host/system_host.ts";
 import { listen } from "../../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../../server/listener/options.ts";
 import { http2Fetch } from "../../../../client/runtime/choice.ts";
-import { transportOf } from "../../../../client/runtime/transport.ts";
+import { createClientTransport } from "../../../../client/runtime/transport.ts";
 import { HttpClientCache } from "../../../../cli/connect/client_transport.ts";
 import { ok } from "../../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
@@ -120,11 +120,11 @@ const FETCH_CLIENTS: Record<string, Client> = {
   "a node that asks for members": (url, ca) =>
     systemHost.network.fetch(url, { headers: {}, signal: new AbortController().signal }, { ca }),
   "the client": (url, ca) => {
-    const transport = transportOf({ endpoints: [url], tls: { ca } });
+    const transport = createClientTransport({ endpoints: [url], tls: { ca } });
     return transport.fetch(url, { method: "GET", headers: {} } as never).finally(transport.close);
   },
   "the client's WebSocket": (url, ca) => {
-    const { webSocket, close } = transportOf({ endpoints: [url], tls: { ca } });
+    const { webSocket, close } = createClientTransport({ endpoints: [url], tls: { ca } });
     const socket = webSocket && webSocket(url.replace("http", "ws"), "raftkv.v1");
     return closeOf(socket as SocketLike).finally(close);
   },
