@@ -41,7 +41,7 @@ const TEN_YEARS_SECONDS = 315_360_000;
 const tokenOrRoleNameSchema = textSchema.transform((given, context) =>
   /^\w[\w.@-]{0,63}$/.test(given) ? given : addZodIssue(
     context,
-    "must have 1 to 64 letters, digits or _ . @ -, and begin with a letter or digit",
+    "must have 1 to 64 letters, digits or _ . @ -, and begin with a letter, a digit or _",
     {
       code: "invalid_argument",
     },
