@@ -114,7 +114,7 @@ export interface Client extends Kv {
    * - `revision: integer` The revision of the store that the response reflects.
    * - `sizeBytes: integer` The size of the values.
    * - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
-   * - `earliestMs?: integer` With details, the time at which the history begins. A key without `timeMs` is older.
+   * - `earliestMs?: integer` The time at which the history begins. A key without `timeMs` is older.
    * - `count: integer` The number of keys with the requested prefix, at any depth.
    * - `folders: object[]` The folders among the `limit` largest children, by `memoryBytes` and largest first.
    *   - `prefix: string` The prefix, with the delimiter.

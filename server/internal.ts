@@ -8,7 +8,7 @@
 import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
 export { parseScheduledBackupNames } from "./backups/files.ts";
-export { effectiveRaftTimingOf } from "./config/timing.ts";
+export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export {
   type ByteStream,

@@ -42,7 +42,7 @@ function timeoutMsUnlessAdaptive(timeout: number | "adaptive" | null): number | 
  * Returns the timing with which a node runs. Adaptive timing, which detects a failed leader early,
  * is added only if the election timeouts are left at their defaults.
  */
-export function effectiveRaftTimingOf({ timing, isTimeoutExplicit }: TimingConfig): RaftTiming {
+export function timingOf({ timing, isTimeoutExplicit }: TimingConfig): RaftTiming {
   const isDefault = isTimeoutExplicit !== true &&
     timing.electionTimeoutMsMin === DEFAULT_TIMING.electionTimeoutMsMin &&
     timing.electionTimeoutMsMax === DEFAULT_TIMING.electionTimeoutMsMax;

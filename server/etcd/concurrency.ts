@@ -18,7 +18,7 @@ import {
   type TxnResponse,
 } from "@raftkv/core/kv";
 import { ETCD_ERRORS } from "./protocol/status.ts";
-import { commitSingleOperation, commitTxn, readRange } from "./kv.ts";
+import { commitOperation, commitTxn, readRange } from "./kv.ts";
 import { grant } from "./leases.ts";
 import {
   type CampaignRequest,
@@ -61,7 +61,7 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, LockOrEl
     },
 
     async unlock({ key }, call) {
-      const { revision } = await commitSingleOperation(
+      const { revision } = await commitOperation(
         store,
         deletionOf(singleKeyRange(key)),
         call,

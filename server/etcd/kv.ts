@@ -47,7 +47,7 @@ export function kvMethods(
     async put(request, call) {
       const put = toPutOperation(request);
       try {
-        const { results, revision } = await commitSingleOperation(store, put, call);
+        const { results, revision } = await commitOperation(store, put, call);
         return putResponse(results[0] as PutResult, store.header(revision));
       } catch (thrown) {
         // Outside a transaction, etcd looks for the lease before the key.
@@ -63,11 +63,7 @@ export function kvMethods(
     },
 
     async deleteRange(request, call) {
-      const { results, revision } = await commitSingleOperation(
-        store,
-        toDeleteOperation(request),
-        call,
-      );
+      const { results, revision } = await commitOperation(store, toDeleteOperation(request), call);
       return deleteResponse(results[0] as DeleteResult, store.header(revision));
     },
 
@@ -121,7 +117,7 @@ export function commitTxn(store: EtcdStore, txn: EtcdTxn, call: Call): Promise<T
 }
 
 /** Commits one operation. */
-export function commitSingleOperation(
+export function commitOperation(
   store: EtcdStore,
   operation: EtcdOperation,
   call: Call,

@@ -6,7 +6,7 @@ import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Replica, type StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { effectiveRaftTimingOf } from "../config/timing.ts";
+import { timingOf } from "../config/timing.ts";
 import { ProgramMachine } from "../machine/program_machine.ts";
 import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
@@ -46,7 +46,7 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
     mayHaveChanged: isOfProgram,
     random: parts.random,
     now: parts.now(),
-    timing: effectiveRaftTimingOf(config),
+    timing: timingOf(config),
     windows: DEFERRING_FLOW_CONTROL,
     initialConfiguration: parts.initialConfiguration,
     recovered: store.recovered,

@@ -5,7 +5,7 @@ import type { FailureBody } from "@raftkv/core/api";
 import type { TxnCommand } from "@raftkv/core/kv";
 import { Origins } from "../../server/config/origins.ts";
 import { createApp } from "../../server/http/app.ts";
-import { failureCodesOfRoute } from "../../server/openapi/document.ts";
+import { failuresOf } from "../../server/openapi/document.ts";
 import { type Route, ROUTES } from "../../server/operations/routes.ts";
 import { FakeService } from "./fake_service.ts";
 
@@ -48,7 +48,7 @@ async function assertDocumented(target: string, method: string, answer: Response
   const body = await answer.json().catch(() => null);
   const code = body?.error?.code;
   if (route === undefined || code === undefined) return;
-  assert(failureCodesOfRoute(route).includes(code), `${method} ${path} fails with ${code}`);
+  assert(failuresOf(route).includes(code), `${method} ${path} fails with ${code}`);
 }
 
 function matches({ path }: Route, requested: string): boolean {

@@ -23,7 +23,7 @@ import {
   type NodeId,
   type NodeStatus,
 } from "@raftkv/core/raft";
-import { effectiveRaftTimingOf, type ReplicaLoopParts } from "@raftkv/server/internal";
+import { type ReplicaLoopParts, timingOf } from "@raftkv/server/internal";
 import {
   type NodeObserver,
   type ObservableDisk,
@@ -91,7 +91,7 @@ export class ObservedNode implements ObservableNode {
     this.#run = machine.run!;
     this.#parts = parts;
     this.#ledger = ledger;
-    const timing = effectiveRaftTimingOf(this.#run.config);
+    const timing = timingOf(this.#run.config);
     const start = parts.store.recovered.snapshot?.last;
     this.#allRules = machine.isStray ? null : store.history.admit(this, { begun, timing, start });
   }

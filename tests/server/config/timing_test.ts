@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { loadNodeConfig } from "@raftkv/server";
-import { effectiveRaftTimingOf } from "../../../server/config/timing.ts";
+import { timingOf } from "../../../server/config/timing.ts";
 
 const configOf = (flags: Record<string, string>) => loadNodeConfig({ flags, env: {}, file: null });
 
@@ -13,7 +13,7 @@ Deno.test("early leader failure detection is enabled only if no election timeout
     configOf({ "election-timeout-ms-max": "2000" }),
     { ...usual, timing: { ...usual.timing, electionTimeoutMsMax: 9_000 } },
   ];
-  const suspicions = configs.map((config) => effectiveRaftTimingOf(config).suspicionMsMin);
+  const suspicions = configs.map((config) => timingOf(config).suspicionMsMin);
   assertEquals(suspicions, [500, 500, undefined, undefined, undefined]);
 });
 

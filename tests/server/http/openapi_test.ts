@@ -3,7 +3,7 @@ import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
 import { callLargePackage } from "../../support/harness/large_package.ts";
-import { failureCodesOfRoute, type OpenApiDocument } from "../../../server/openapi/document.ts";
+import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
 import type { Schema } from "../../../server/openapi/json_schema.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { sampleRequest } from "../sample_requests.ts";
@@ -105,12 +105,12 @@ Deno.test("/openapi.json lists exactly the served routes and their methods", asy
 
 Deno.test("/openapi.json documents every error code under its status from the FAILURES table", () => {
   assertEquals<unknown>(DOCUMENT["x-failures"], FAILURES);
-  const ofRoutes = new Set(ROUTES.flatMap(failureCodesOfRoute));
+  const ofRoutes = new Set(ROUTES.flatMap(failuresOf));
   const all = Object.keys(FAILURES).filter(isFailureCode);
   assertEquals(all.filter((code) => !ofRoutes.has(code)), OF_NO_ROUTE);
   for (const route of ROUTES) {
     const responses = DOCUMENT.paths[route.path]?.[route.method]?.responses ?? {};
-    for (const code of failureCodesOfRoute(route)) {
+    for (const code of failuresOf(route)) {
       const { description } = responses[FAILURES[code].status] ?? {};
       assert(description?.includes(`\`${code}\`: ${FAILURES[code].meaning}`), code);
     }

@@ -23,7 +23,7 @@ import {
   RetryOrDiscardDialog,
   type RetryOrDiscardRequest,
 } from "./failed_change.tsx";
-import { QUEUE_STORE_ADAPTER } from "./use_queues.ts";
+import { QUEUE_ADAPTER } from "./use_queues.ts";
 
 const PAGE_SIZE = 20;
 
@@ -38,8 +38,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   const [result, setResult] = useState("");
   const { run, outcome } = useAction();
   const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(database));
-  const load = () =>
-    readFailedMessagePage(QUEUE_STORE_ADAPTER, database, { limit: PAGE_SIZE, after });
+  const load = () => readFailedMessagePage(QUEUE_ADAPTER, database, { limit: PAGE_SIZE, after });
   const all = { selection: { database, revision }, count: failed };
   const one = ({ id, value }: QueueMessage) => ({
     selection: { database, ids: [id] },

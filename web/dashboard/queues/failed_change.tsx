@@ -11,7 +11,7 @@ import { countWithNoun, formatInteger } from "../format.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
-import { QUEUE_STORE_ADAPTER } from "./use_queues.ts";
+import { QUEUE_ADAPTER } from "./use_queues.ts";
 
 /** A request to retry or discard the failed messages that the user has selected. */
 export interface RetryOrDiscardRequest {
@@ -28,7 +28,7 @@ export async function retryOrDiscard(
   options: RetryOrDiscardOptions & { readonly dateMs: number },
 ): Promise<string> {
   const work = verb === "Retry" ? retryFailed : discardFailed;
-  const { changed, gone, unreadable } = await work(QUEUE_STORE_ADAPTER, selection, options);
+  const { changed, gone, unreadable } = await work(QUEUE_ADAPTER, selection, options);
   return [
     `${verb === "Retry" ? "Retried" : "Discarded"} ${countWithNoun(changed, "message")}.`,
     gone > 0 && `Skipped ${formatInteger(gone)} that had expired or had already been handled.`,

@@ -12,7 +12,7 @@ import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { FailedMessagesCard } from "./failed_card.tsx";
-import { isStuck, QUEUE_STORE_ADAPTER, useQueues } from "./use_queues.ts";
+import { isStuck, QUEUE_ADAPTER, useQueues } from "./use_queues.ts";
 
 /** Shows the queues that the token may read. */
 export function QueuesPage(): JSX.Element {
@@ -104,7 +104,7 @@ function QueueRow(
 function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { timeMs } = useSession().node;
   const { database, readySinceMs, running } = queue;
-  const load = () => readOldestWaitingMessage(QUEUE_STORE_ADAPTER, database, { dateMs: timeMs });
+  const load = () => readOldestWaitingMessage(QUEUE_ADAPTER, database, { dateMs: timeMs });
   return (
     <Card id="oldest" title={`Oldest ready message of ${database}`}>
       <QueryResultView query={useQuery(load, { key: [database], version: readySinceMs })}>

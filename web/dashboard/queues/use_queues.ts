@@ -10,7 +10,7 @@ import { type Query, useQuery } from "../ui/use_query.ts";
 const STUCK_AFTER_WAIT_MS = 300_000;
 
 /** Adapts the dashboard's API requests to the interface that the queue functions need. */
-export const QUEUE_STORE_ADAPTER: QueueStore = {
+export const QUEUE_ADAPTER: QueueStore = {
   folder: (fields) => readStale("folder", fields),
   listPage: ({ reverse, ...fields }) =>
     readStale("range", { ...fields, order: reverse ? "desc" : "asc" }) as Promise<TypeOf<"Page">>,
@@ -39,7 +39,7 @@ export function useQueues(): Query<QueuesPollResult> {
     const restMs = (previous?.nextPollMs ?? 0) - performance.now();
     await new Promise((resolve) => setTimeout(resolve, restMs));
     const startMs = performance.now();
-    const states = await listQueues(QUEUE_STORE_ADAPTER, {
+    const states = await listQueues(QUEUE_ADAPTER, {
       readable: permissions.read,
       dateMs: timeMs,
     });
