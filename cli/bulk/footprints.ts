@@ -54,7 +54,8 @@ class ChangeEstimateBuilder implements ChangeEstimate {
 
 /**
  * Counts the keys under these prefixes, and estimates what deleting them would add to the history.
- * It deletes nothing. If the token may not read the keys, the count is 0 and `footprint` is null.
+ * It deletes nothing. If the listing is refused for good, as when the token may not read the keys,
+ * the count is 0 and `footprint` is null.
  */
 export async function measureDeletion(
   client: Client,

@@ -14,7 +14,10 @@ import { httpRequestOf } from "../wire/operation.ts";
 import { responseSourceOf } from "../wire/response_source.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 
-/** Thrown when the connection of a watch fails, or a node refuses the watch. */
+/**
+ * Thrown when the connection of a watch fails or falls silent, a node refuses the watch, or a
+ * response is not recognized.
+ */
 export class WatchBroken extends Error {
   override readonly name = "WatchBroken";
   readonly failure: AttemptFailure;

@@ -286,8 +286,9 @@ export class Discovery {
   }
 
   /**
-   * Fetches the member list from a node, if it has a newer one or a refresh is due. `index` is the
-   * log index of the node's member list, or null if unknown.
+   * Fetches the member list from a node, if it reports a newer one than any node before, or a
+   * refresh is due. Does nothing if discovery is off. `index` is the log index of the node's member
+   * list, or null if unknown.
    */
   #learnFrom(endpoint: string, index: number | null): void {
     const { timers, endpoints, isLearning } = this.#context;

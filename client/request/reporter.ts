@@ -80,7 +80,7 @@ export function createRetryErrorReporter(
 
 /**
  * The failure to report for a node that responds to pings, but lets calls wait because it has no
- * leader.
+ * leader. It is also reported when a watch's stream ends without an error, as when its node stops.
  */
 export const NO_LEADER_FAILURE: AttemptFailure = {
   kind: "responded",

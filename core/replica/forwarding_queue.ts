@@ -355,7 +355,10 @@ export class ForwardingQueue<Body> {
     }
   }
 
-  /** Forwards as many waiting requests as fit within `IN_FLIGHT_BYTES_MAX`. */
+  /**
+   * Forwards waiting requests in order, until the next would exceed `IN_FLIGHT_BYTES_MAX`. If
+   * nothing is in flight, the first is sent whatever its size.
+   */
   #forward(target: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">): void {
     let count = 0;
     for (const { origin, body } of this.#waiting) {

@@ -7,7 +7,7 @@ import { directorySizeBytes } from "../monitor/disk_gauge.ts";
 /** The disk space that a node's data directory needs, which backups must leave free. */
 export interface DataDirectorySpaceNeeds {
   readonly directory: string;
-  /** The size to which the data directory may grow. */
+  /** The disk space that the log and snapshots may need at the store's current size. */
   readonly boundBytes: number;
   /**
    * Whether the node has found the data directory's disk full, or too full for the next snapshot.

@@ -103,7 +103,7 @@ export const SMALL_REQUEST_BYTES = 16_384;
 export const READ_BEFORE_RESERVING_BYTES_MAX = 4 * SMALL_REQUEST_BYTES;
 /**
  * If a WebSocket has more bytes of requests pending than this, even its small writes count as
- * costly.
+ * costly. While costly writes wait, the threshold is `SMALL_REQUEST_BYTES` instead.
  */
 export const SMALL_WRITE_BACKLOG_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
 /**

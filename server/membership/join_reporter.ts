@@ -12,8 +12,8 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 const JOIN_WARNING_DELAY_MS = 7_000;
 
 /**
- * Extra time for one more round after a new problem, such as another node having just been added
- * first.
+ * Added to `JOIN_WARNING_DELAY_MS` if a round has a new problem, such as another node having just
+ * been added first. Both count from the start, so a later problem gets no extra round.
  */
 const NEW_PROBLEM_WARNING_DELAY_MS = 2_000;
 

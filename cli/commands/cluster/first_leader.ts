@@ -22,7 +22,7 @@ const LEADER_WAIT_MS_MAX = 60_000;
 
 /**
  * Waits until a local cluster has a leader. It asks the nodes, or reads the leader from their logs
- * if a request would need credentials.
+ * if they use TLS or the request fails, as when it needs a token.
  */
 export class FirstLeaderWaiter implements AsyncDisposable {
   readonly #nodes: readonly PlannedNode[];

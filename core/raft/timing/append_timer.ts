@@ -20,9 +20,10 @@ export class AppendLatencyMeter {
   }
 
   /**
-   * Like `durationMsAt`, but also counts every append that was acknowledged during the leader's
-   * current batch. An overloaded leader is late to see both its sync and the acknowledgements, and
-   * one quick append at the end must not make its disk look slow.
+   * Like `durationMsAt`, but returns at least the longest duration of the timed appends that were
+   * acknowledged since the leader's current batch began. An overloaded leader is late to see both
+   * its sync and the acknowledgements, and one quick append at the end must not make its disk look
+   * slow.
    */
   longestMsAt(nowMs: number): number {
     return Math.max(this.#longestMs, this.durationMsAt(nowMs));
