@@ -17,7 +17,10 @@ export const NONCE_BYTES = 32;
 /** Size of a proof (HMAC-SHA256) in bytes. */
 export const PROOF_BYTES = 32;
 
-/** Size of an incarnation in bytes; its text has two hex digits for each. */
+/**
+ * Size of an incarnation, the random id of a data directory. Its text has two hex digits for each
+ * byte.
+ */
 const INCARNATION_BYTES = 16;
 
 /** The reasons to refuse a handshake. The code in a frame is the position in this list, from 1. */

@@ -176,7 +176,7 @@ export class SocketConnection {
 
   /**
    * Stops using the socket: ends its watches, and closes it once its pending requests have their
-   * responses.
+   * responses. With `isStranded`, it tells those requests that they may hedge at once.
    */
   retire({ isStranded = false } = {}): void {
     if (isDrainingOrClosed(this.#state)) return;

@@ -98,7 +98,7 @@ export interface SnapshotReadOutput {
   readonly ranges?: readonly ReadRangeOutput[];
   /** Whether the read is linearizable. */
   readonly readIsStronglyConsistent?: boolean;
-  /** One of {@linkcode STATUS}. */
+  /** The status of the read, as a {@linkcode STATUS} code. */
   readonly status?: number;
 }
 
@@ -183,7 +183,7 @@ export const ATOMIC_WRITE: MessageCodec<AtomicWrite> = createMessageCodec<Atomic
 
 /** The response to a write. */
 export interface AtomicWriteOutput {
-  /** One of {@linkcode STATUS}. */
+  /** The status of the write, as a {@linkcode STATUS} code. */
   readonly status?: number;
   /** The ten-byte versionstamp of the write. */
   readonly versionstamp?: string;
@@ -240,7 +240,7 @@ const WATCH_KEY_OUTPUT_CODEC = createMessageCodec<WatchKeyOutput>({
  * u32; a length of 0 is a ping.
  */
 export interface WatchOutput {
-  /** One of {@linkcode STATUS}. */
+  /** The status of the watch, as a {@linkcode STATUS} code. */
   readonly status?: number;
   /** The state of each key of the request, all at one revision. */
   readonly keys?: readonly WatchKeyOutput[];
