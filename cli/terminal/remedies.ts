@@ -12,7 +12,7 @@ export const REMEDIES_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string
   duplicate_key: "write each key once",
   future_revision: "choose an earlier revision, or a time with its unit such as 10m",
   invalid_key: "use a key of 1 to 2,048 bytes",
-  lease_exists: "raftkv lease list shows the leases",
+  lease_exists: "choose another id; raftkv lease list shows the ids in use",
   lease_full: "attach further keys to another lease",
   lease_not_found: "raftkv lease list shows the leases, and raftkv lease grant makes one",
   member_not_found: "raftkv member list shows the members",
