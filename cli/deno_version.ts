@@ -15,7 +15,7 @@ const UPGRADE_ADVICE = `upgrade to Deno ${TLS_STABLE_DENO_VERSION_MIN} or later 
  *
  * @throws {CommandFailure} if the command starts nodes, and the release cannot run one
  */
-export function checkDenoVersion(
+export function denoVersionWarningOrThrow(
   version: string,
   { startsNodes }: { readonly startsNodes: boolean },
 ): string | null {

@@ -24,7 +24,7 @@ export interface ProcessStat {
 
 /** Returns a file of `/proc/PID`; empty if it does not exist or may not be read. */
 export function readProcFile(pid: number | "self", name: string): string {
-  return readIfPermitted(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
+  return tryReadIfAllPermissionsGranted(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
 }
 
 /** Reads `/proc/PID/stat`. Returns null if the process does not exist or cannot be seen. */
@@ -57,7 +57,7 @@ export function processStat(pid: number | "self"): ProcessStat | null {
 export function liveProcesses(): ProcessStat[] {
   // The `/proc` of another PID namespace has ids that mean other processes here.
   if (processStat("self")?.pid !== Deno.pid) return [];
-  const entries = readIfPermitted(() => [...Deno.readDirSync("/proc")]) ?? [];
+  const entries = tryReadIfAllPermissionsGranted(() => [...Deno.readDirSync("/proc")]) ?? [];
   const pids = entries.map(({ name }) => Number(name)).filter(Number.isInteger);
   return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
 }
@@ -67,11 +67,11 @@ export function liveProcesses(): ProcessStat[] {
  * another clock.
  */
 export function nowTicks(): number {
-  const uptime = readIfPermitted(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
+  const uptime = tryReadIfAllPermissionsGranted(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
   return parseFloat(uptime) * TICKS_PER_SECOND;
 }
 
-function readIfPermitted<T>(read: () => T): T | null {
+function tryReadIfAllPermissionsGranted<T>(read: () => T): T | null {
   const hasAll = REQUIRED_DENO_PERMISSIONS.every((name) =>
     Deno.permissions.querySync({ name }).state === "granted"
   );

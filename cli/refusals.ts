@@ -20,7 +20,7 @@ const RELATED_FLAG_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string>>>
  * concerns, if the error code is in `REMEDIES_BY_ERROR_CODE`. The message of `precondition_failed`
  * always counts as generic. Other errors are returned unchanged.
  */
-export function prefixErrorWithCommand(
+export function prefixGenericErrorWithCommand(
   error: unknown,
   { path, positionals, flags }: Pick<Invocation<never, string>, "positionals" | "flags"> & {
     readonly path: string;

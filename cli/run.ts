@@ -10,13 +10,13 @@ import {
   unquotedTimeWarning,
 } from "./parse/arguments.ts";
 import { splitAtDashes } from "./parse/dashes.ts";
-import { ignoredAddressWarning } from "./parse/foreign_habits.ts";
+import { ignoredHttpAddrFlagWarning } from "./parse/foreign_habits.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
-import { checkDenoVersion } from "./deno_version.ts";
+import { denoVersionWarningOrThrow } from "./deno_version.ts";
 import { EXIT } from "./exit_code.ts";
 import { UsageError } from "./failures.ts";
-import { prefixErrorWithCommand } from "./refusals.ts";
+import { prefixGenericErrorWithCommand } from "./refusals.ts";
 import { describeCommand, helpWidthOf, programHelpText } from "./terminal/help.ts";
 import { Output } from "./terminal/output.ts";
 import { FailureTolerantStreams } from "./terminal/streams.ts";
@@ -56,7 +56,7 @@ async function checkDenoVersionForCommand(
   if (denoVersion === undefined) return;
   const name = args.find((arg) => !arg.startsWith("-"));
   const startsNodes = (name === "serve" || name === "cluster") && !asksForHelp(args);
-  const warning = checkDenoVersion(denoVersion, { startsNodes });
+  const warning = denoVersionWarningOrThrow(denoVersion, { startsNodes });
   // The supervisor has warned already.
   if (warning !== null && !args.includes("--supervised")) await output.note(warning);
 }
@@ -113,7 +113,7 @@ async function dispatch(
   if (command.ignoresArgument && parsed.positionals.length > 0) {
     await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
   }
-  const warning = ignoredAddressWarning(rest) ?? await unquotedTimeWarning(command, rest);
+  const warning = ignoredHttpAddrFlagWarning(rest) ?? await unquotedTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, loadCommands };
   const { job = "change" } = command;
@@ -121,6 +121,6 @@ async function dispatch(
   try {
     return await command.run(invocation, ...parsed.positionals);
   } catch (error) {
-    throw prefixErrorWithCommand(error, { ...parsed, path: found.path });
+    throw prefixGenericErrorWithCommand(error, { ...parsed, path: found.path });
   }
 }

@@ -7,17 +7,17 @@ import { listenForStop, waitForAnyAbort } from "./stop_signal.ts";
  * The options for a supervised program: variables to add or withhold, and a hook that runs before a
  * signal is forwarded.
  */
-export type SuperviseOptions = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
+export type RunChildOptions = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
 
 /**
  * Runs a program until it ends, and returns its exit code. Requests to stop go to the program.
  *
  * @throws {CommandFailure} if it cannot be started
  */
-export async function supervise(
+export async function runChildUntilExit(
   context: CliContext,
   program: readonly string[],
-  { defaults = {}, withheld = [], ...hooks }: Partial<SuperviseOptions> = {},
+  { defaults = {}, withheld = [], ...hooks }: Partial<RunChildOptions> = {},
 ): Promise<number> {
   if (context.superviseProgram !== undefined) {
     return await context.superviseProgram(program, { defaults, withheld, ...hooks });

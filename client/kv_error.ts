@@ -69,15 +69,15 @@ export class KvError extends Error implements KvErrorDetail {
  * Whether a value looks like an `Error`. This avoids `instanceof`, which fails for errors of
  * another JavaScript realm, such as the runtime's own errors under Jest.
  */
-export function isError(value: unknown): value is Error {
+export function isErrorLike(value: unknown): value is Error {
   return typeof (value as Partial<Error> | null | undefined)?.message === "string";
 }
 
 /**
  * Sets `cause` on a new error and appends the cause's message, if `cause` is an error. Returns `error`.
  */
-export function withCause<T extends Error>(error: T, cause: unknown): T {
-  if (!isError(cause)) return error;
+export function appendCause<T extends Error>(error: T, cause: unknown): T {
+  if (!isErrorLike(cause)) return error;
   const message = `${error.message} (${cause.message})`;
   // Runtimes print the stack, which has a copy of the message.
   const stack = error.stack?.replace(error.message, () => message);

@@ -1,7 +1,7 @@
 // Assembles the parts with which every kind of client reaches a cluster.
 
 import { AccessToken, type TokenSource } from "./connection/access_token.ts";
-import type { SendRequest } from "./connection/attempt.ts";
+import type { SendAttempt } from "./connection/attempt.ts";
 import { Connections, type ConnectionsContext } from "./connection/connections.ts";
 import type { DirectChannel, WriteOrderingHook } from "./connection/direct.ts";
 import type { Fetch } from "./connection/http.ts";
@@ -61,7 +61,7 @@ export function createRequestStack(
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
   });
   const { direct, inOrder, alarms } = options;
-  const send: SendRequest = typeof direct !== "function"
+  const send: SendAttempt = typeof direct !== "function"
     ? connections.send
     : async (endpoint, attempt) =>
       await direct(attempt, { token, timers }) ?? await connections.send(endpoint, attempt);

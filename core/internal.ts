@@ -4,7 +4,7 @@
  * @module
  */
 
-export { membersWithSwappedUrls } from "./raft/membership/membership.ts";
+export { movesToSwapUrls } from "./raft/membership/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
 export {
   decideWhetherNodeMustStop,
@@ -15,7 +15,7 @@ export {
   type QuorumConfirmedMemberList,
   type StopDecision,
 } from "./identity/stop_decision.ts";
-export { isIncomingVoter } from "./raft/membership/configuration.ts";
+export { isVoterOnlyInNewConfiguration } from "./raft/membership/configuration.ts";
 export {
   APPLIED_VERSION,
   appliedVersionOf,
@@ -32,8 +32,8 @@ export { allocateTransientBytes, copyIfTransient } from "./codec/transient_bytes
 export { decodeIfSetQuotas, encodeCallerAndCommand } from "./kv/commands/command_codec.ts";
 export { quotaForExistingStore } from "./kv/memory/quota.ts";
 export {
-  isHistoryMuchShorter,
   isHistoryOverLimit,
+  isMuchHistoryLost,
   PlannedWritesFootprint,
   predictRetentionEffect,
   type RetentionEffect,
@@ -47,7 +47,7 @@ export {
   type RebuiltEvent,
 } from "./kv/mvcc/resumption.ts";
 export { partitionPoint } from "./kv/records/sorted.ts";
-export { estimateKeyMemoryBytes } from "./kv/memory/key_memory.ts";
+export { estimateLiveKeyMemoryBytes } from "./kv/memory/key_memory.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
 export { generateStoreId } from "./kv/store_id.ts";
 export {
@@ -78,10 +78,10 @@ export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
 export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_range.ts";
-export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
+export { FORWARDING_QUEUE_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
 export {
   type EntrySource,
-  recoveredEntries,
+  iterateRecoveredEntries,
   recoveredEntryCount,
   releaseEntries,
   withLazyEntries,

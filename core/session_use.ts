@@ -7,7 +7,7 @@
  */
 
 /** The two clocks by which the idle time of a session is measured. */
-export interface MonotonicAndWallClock {
+export interface MonotonicAndWallTimeSource {
   /** Returns the monotonic time, which stands still while the machine sleeps. */
   nowMs(): number;
   /** Returns the wall-clock time, which may jump backwards. */
@@ -24,12 +24,12 @@ const REUSABLE_SESSION_IDLE_MS_MAX = 60_000;
  * Tracks when the store last confirmed a session, to tell whether the session is still safe to use.
  */
 export class SessionIdleTracker {
-  readonly #clock: MonotonicAndWallClock;
+  readonly #clock: MonotonicAndWallTimeSource;
   #nowMs = 0;
   #dateMs = 0;
 
   /** Begins with a session that has just been opened. */
-  constructor(clock: MonotonicAndWallClock) {
+  constructor(clock: MonotonicAndWallTimeSource) {
     this.#clock = clock;
     this.confirm();
   }

@@ -8,4 +8,4 @@
 export { activeTraceHeaders } from "./monitor/route_monitor.ts";
 export { SAME_TURN_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
 export { startEmbeddedNode, type StoreNode } from "./node/start_node.ts";
-export type { AddProposalListener } from "./service/requests/proposal_listeners.ts";
+export type { AddSessionProposalWaiter } from "./service/requests/proposal_listeners.ts";

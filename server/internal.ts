@@ -28,7 +28,7 @@ export {
   type Resources,
   type Timer,
 } from "./host/host.ts";
-export { seededRandom } from "./host/random.ts";
+export { randomlySeededPrng } from "./host/random.ts";
 export { systemHost } from "./host/system_host.ts";
 export {
   decode as decodeProtobuf,

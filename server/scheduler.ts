@@ -34,7 +34,7 @@ export const WORK_BETWEEN_POLLS_MS = 3;
  * this limit. A write can then complete between two long slices, instead of waiting for one at each
  * of its polls.
  */
-const SLEEP_MS_MAX = 25;
+const SLEEP_AFTER_OVERRUN_MS_MAX = 25;
 
 /**
  * Shares the thread between long work and I/O. It runs the work in short slices, in order within
@@ -128,7 +128,7 @@ export class Scheduler {
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
       const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);
-      this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, SLEEP_MS_MAX));
+      this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, SLEEP_AFTER_OVERRUN_MS_MAX));
       this.#leftMs = WORK_BETWEEN_POLLS_MS;
     } else if (--this.#turnSlices > 0) this.#beginSlice();
     else this.#loop.afterTurn(this.#beginTurn);

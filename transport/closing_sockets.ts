@@ -4,7 +4,7 @@ import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 import type { Timers } from "./timers.ts";
 
 /** Closes sockets, and terminates those that do not close in time. */
-export class ClosingSockets {
+export class SocketCloserWithDeadline {
   readonly #timers: Timers;
   readonly #graceMs: number;
   readonly #closing = new Set<PeerSocket>();

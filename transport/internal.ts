@@ -18,7 +18,7 @@ export { LINK_ID_HEADER_NAMES, MovingSocket, type MovingSocketOptions } from "./
 export { type DialHeadersAndCallbacks, dialWsWithHeadersAndCallbacks } from "./open_mesh.ts";
 export { peerSocketOfWs, type WsPackageWebSocket } from "./peer_socket.ts";
 export { connectTcp, hasTls } from "./tcp.ts";
-export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
+export { type Certificate, decodePemCertificates, parseCertificate } from "./tls/certificate.ts";
 export { connectTls, type ConnectTlsOptions, unverifiedClientHandshake } from "./tls/connect.ts";
 export { bareHostOfUrl } from "./tls/names.ts";
 export { CA_AS_PEER_REASON, faultOfDates, isWithinValidity, type Role } from "./tls/path_rules.ts";
@@ -27,7 +27,7 @@ export { peerChainOf } from "./tls/peer_chain.ts";
 export { loadSignatureLibraries, verifySignature } from "./tls/signature.ts";
 export {
   CertificateVerifier,
-  parseCertificates,
+  parseWellFormedCertificates,
   type PresentedCertificates,
   type TrustDecision,
 } from "./tls/trust.ts";

@@ -7,7 +7,7 @@ import {
   type Transport,
   type TransportEvents,
 } from "@raftkv/core";
-import { ClosingSockets } from "./closing_sockets.ts";
+import { SocketCloserWithDeadline } from "./closing_sockets.ts";
 import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
 import {
   ID_BYTES_MAX,
@@ -139,7 +139,7 @@ export class SocketMesh implements Mesh {
       timers,
       random: options.random,
       limits,
-      closingSockets: new ClosingSockets(timers, limits.closeMsMax),
+      closingSockets: new SocketCloserWithDeadline(timers, limits.closeMsMax),
     };
     this.#handshakeServer = new HandshakeServer(this.#context, {
       authorize: (dialer) => this.#authorize(dialer),

@@ -33,7 +33,7 @@ export interface MovingSocketOptions {
 }
 
 /** The connection to which a link moves. */
-interface ConnectionMoveState {
+interface MoveInProgress {
   readonly socket: PeerSocket;
   /** The frames that arrived on the new connection before the last frame of the old one. */
   readonly held: Uint8Array[];
@@ -52,7 +52,7 @@ export class MovingSocket implements PeerSocket {
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
   #reading: PeerSocket;
   #writing: PeerSocket;
-  #move: ConnectionMoveState | null = null;
+  #move: MoveInProgress | null = null;
   /** The connection before the last move, which may still be closing. */
   #previous: PeerSocket | null = null;
   #isOpen: boolean;
@@ -124,7 +124,7 @@ export class MovingSocket implements PeerSocket {
     this.#writeTo(socket);
   }
 
-  #begin(socket: PeerSocket, { isOpen }: Pick<ConnectionMoveState, "isOpen">): void {
+  #begin(socket: PeerSocket, { isOpen }: Pick<MoveInProgress, "isOpen">): void {
     this.#move = { socket, held: [], heldBytes: 0, isOpen, isDrained: false };
     this.#listenTo(socket);
   }

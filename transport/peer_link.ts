@@ -6,7 +6,7 @@ import { isIncarnationMismatch } from "@raftkv/core/identity/internal";
 import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelTimersAndLimits } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
-import type { ClosingSockets } from "./closing_sockets.ts";
+import type { SocketCloserWithDeadline } from "./closing_sockets.ts";
 import { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import { dialHandshake, type Identity } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
@@ -23,7 +23,7 @@ export interface SharedLinkDependencies extends ChannelTimersAndLimits {
   /** Source of the random delays between attempts: numbers in [0, 1). */
   readonly random: () => number;
   /** The sockets being closed. */
-  readonly closingSockets: ClosingSockets;
+  readonly closingSockets: SocketCloserWithDeadline;
 }
 
 /** The state of a link, for operators. */

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { ROUTES, SOCKET_OPERATIONS } from "../../server/operations/routes.ts";
 import { OPERATIONS } from "@raftkv/core/api";
-import { authenticate } from "../../server/operations/auth.ts";
+import { setSocketTokenSchema } from "../../server/operations/auth.ts";
 import { messageSchema, type RequestSchema } from "../../server/operations/operation.ts";
 import { cancel, watch } from "../../server/operations/watch.ts";
 import { type Case, CASES } from "./cases.ts";
@@ -21,7 +21,7 @@ import { CLIENTS, DENSE_VALUE, type Store, times } from "./store.ts";
 
 const MESSAGES: readonly RequestSchema[] = [
   ...SOCKET_OPERATIONS.values(),
-  ...[watch, cancel, authenticate, messageSchema("ping", {})],
+  ...[watch, cancel, setSocketTokenSchema, messageSchema("ping", {})],
 ];
 const REFUSED = /^invalid_|_too_large$|^too_many_|_not_found$|^unauthenticated$/;
 

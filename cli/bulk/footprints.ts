@@ -6,7 +6,7 @@ import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH_LIMITS } from "@raftkv/cl
 import { LIMITS } from "@raftkv/core";
 import { PlannedWritesFootprint } from "@raftkv/core/internal";
 import { utf8ByteLength } from "../sources/stored_form.ts";
-import { nullIfRefused } from "./undo_check.ts";
+import { catchPermanentRefusalAsNull } from "./undo_check.ts";
 
 /**
  * The estimated effect of a bulk change on the store's memory, and how well a rollback could undo
@@ -71,7 +71,7 @@ export async function measureDeletion(
       }
     }
   } catch (error) {
-    return nullIfRefused(error) ?? { ...UNKNOWN_ESTIMATE, keys: 0 };
+    return catchPermanentRefusalAsNull(error) ?? { ...UNKNOWN_ESTIMATE, keys: 0 };
   }
   measured.footprint.revisions = keys <= LIMITS.commitRangeKeysMax
     ? 1
@@ -115,7 +115,7 @@ export async function measureWrites(
       measured.add(old.key, { old, sizeBytes });
     }
   } catch (error) {
-    return nullIfRefused(error) ?? { ...UNKNOWN_ESTIMATE, existing: [] };
+    return catchPermanentRefusalAsNull(error) ?? { ...UNKNOWN_ESTIMATE, existing: [] };
   }
   for (const [key, sizeBytes] of sizes) {
     if (!existing.has(key)) measured.add(key, { old: null, sizeBytes });

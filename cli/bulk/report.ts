@@ -3,7 +3,11 @@
 import type { Invocation } from "../command.ts";
 import { countWithNoun } from "../parse/units.ts";
 import type { ChangeEstimate } from "./footprints.ts";
-import { pasteableRollbackLine, type RollbackArguments, rollbackLine } from "./rollback_line.ts";
+import {
+  type RollbackArguments,
+  rollbackLine,
+  rollbackLineWithEnvEndpoints,
+} from "./rollback_line.ts";
 import type { UndoCheck, UndoResultFields } from "./undo_check.ts";
 
 /** A bulk change that has been applied, with what is needed to report it. */
@@ -44,7 +48,10 @@ export async function reportChangeAndOfferUndo(
     : { undoable: null };
   await output.result({ json: { ...json, ...outcome, ...fields }, text });
   for (const rollback of showsUndo ? rollbacks : []) {
-    await check.offer(outcome, { line: pasteableRollbackLine(rollback, invocation), isAtomic });
+    await check.offer(outcome, {
+      line: rollbackLineWithEnvEndpoints(rollback, invocation),
+      isAtomic,
+    });
   }
   if (measured.unrestorable > 0) {
     await output.note(

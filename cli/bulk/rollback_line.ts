@@ -51,7 +51,7 @@ export function rollbackLine(
  * Returns the rollback command for a person to paste. If the nodes came from `RAFTKV_ENDPOINTS`, it
  * adds them as `--endpoints`, because the variable may have been set for one command only.
  */
-export function pasteableRollbackLine(
+export function rollbackLineWithEnvEndpoints(
   rollback: RollbackArguments,
   { flags, context }: Pick<Invocation, "flags" | "context">,
 ): string {

@@ -38,7 +38,7 @@ export async function planScan(
   const options = { ...await resolveReadOptions(client, flags), timeoutMs };
   const prefix = await resolvePrefixArgument(client, argument);
   const node = await client.describeNode();
-  const prefixes = permittedReadPrefixes(prefix, node.permissions.read);
+  const prefixes = narrowToReadablePrefixes(prefix, node.permissions.read);
   if (prefixes[0] !== prefix) await output.note("these are only the keys that your token may read");
   return { prefixes, options, node };
 }
@@ -47,7 +47,7 @@ export async function planScan(
  * Returns the parts of `prefix` that the token may read. Returns `prefix` itself if the token may
  * read all of it, or none of it, in which case the node will refuse the scan.
  */
-function permittedReadPrefixes(prefix: string, readable: readonly string[]): readonly string[] {
+function narrowToReadablePrefixes(prefix: string, readable: readonly string[]): readonly string[] {
   if (readable.some((each) => prefix.startsWith(each))) return [prefix];
   const below = [...new Set(readable)].filter((each) => each.startsWith(prefix)).sort();
   const outermost = below.filter((each) => below.find((other) => each.startsWith(other)) === each);

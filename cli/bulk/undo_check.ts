@@ -4,7 +4,7 @@
 import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
 import {
-  isHistoryMuchShorter,
+  isMuchHistoryLost,
   PlannedWritesFootprint,
   predictRetentionEffect,
   type RetentionEffect,
@@ -58,7 +58,11 @@ export class UndoCheck {
 
   /** Reads the state of the history. To be called before the first write. */
   static async begin(invocation: Invocation, client: Client): Promise<UndoCheck> {
-    return new UndoCheck(invocation, client, await client.describeNode().catch(nullIfRefused));
+    return new UndoCheck(
+      invocation,
+      client,
+      await client.describeNode().catch(catchPermanentRefusalAsNull),
+    );
   }
 
   /**
@@ -179,7 +183,7 @@ export class UndoCheck {
     if (this.#expectedEffect === "lost") return { undoable: false };
     if (before === null) return { undoable: null };
     const { to = before.revision, until } = revisions;
-    const node = await this.#settled(to, until).catch(nullIfFailed);
+    const node = await this.#settled(to, until).catch(catchKvErrorAsNull);
     if (node === null) return { undoable: null };
     const { output } = this.#invocation;
     if (node.compactRevision > to) {
@@ -250,11 +254,11 @@ export class UndoCheck {
   #isShortenedAt(node: NodeAnswer): boolean {
     const { revision, compactRevision } = this.#before!;
     return node.compactRevision > compactRevision &&
-      isHistoryMuchShorter(revision - node.compactRevision, revision - compactRevision);
+      isMuchHistoryLost(revision - node.compactRevision, revision - compactRevision);
   }
 
   async #backup(): Promise<string> {
-    const last = (await this.#client.status().catch(nullIfFailed))?.backups?.last ?? null;
+    const last = (await this.#client.status().catch(catchKvErrorAsNull))?.backups?.last ?? null;
     const save = "raftkv snapshot save FILE saves one";
     return last === null
       ? `no scheduled backup is known: ${save}`
@@ -275,13 +279,13 @@ function predictHistoryEffect(
  * A `catch` handler that turns a permanent refusal into null, as when an earlier release lacks the
  * route or the token lacks the permission. It rethrows other errors.
  */
-export function nullIfRefused(error: unknown): null {
+export function catchPermanentRefusalAsNull(error: unknown): null {
   if (error instanceof KvError && !error.retryable && error.code !== "timeout") return null;
   throw error;
 }
 
 /** A `catch` handler that turns any `KvError` into null, and rethrows other errors. */
-export function nullIfFailed(error: unknown): null {
+export function catchKvErrorAsNull(error: unknown): null {
   if (error instanceof KvError) return null;
   throw error;
 }

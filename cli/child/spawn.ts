@@ -3,7 +3,7 @@
 
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { IGNORABLE_SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
-import type { SuperviseOptions } from "../supervise.ts";
+import type { RunChildOptions } from "../supervise.ts";
 
 const SIG_IGN = 1n;
 /** More than the size of `struct sigaction` on any processor. */
@@ -39,12 +39,12 @@ export function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void 
  * Starts a program. It gets each variable of `defaults` that is not already set, and does not
  * inherit the variables in `withheld`.
  */
-export function spawnWithEnvDefaults(
+export function spawnWithAdjustedEnv(
   program: readonly string[],
-  { defaults, withheld }: SuperviseOptions,
+  { defaults, withheld }: RunChildOptions,
 ): Deno.ChildProcess {
   const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isVariableSet(name)));
-  return withoutVariables(withheld, () => spawn(program, env));
+  return runWithVariablesUnset(withheld, () => spawn(program, env));
 }
 
 function isVariableSet(name: string): boolean {
@@ -59,7 +59,7 @@ function isVariableSet(name: string): boolean {
  * Runs `work` with the named environment variables unset. Passing the program a copy of all other
  * variables instead would need the permission to read them.
  */
-function withoutVariables<T>(names: readonly string[], work: () => T): T {
+function runWithVariablesUnset<T>(names: readonly string[], work: () => T): T {
   const saved = names.map((name) => [name, Deno.env.get(name)] as const);
   for (const name of names) Deno.env.delete(name);
   try {

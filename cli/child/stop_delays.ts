@@ -13,7 +13,7 @@ const SETSID_GRACE_TICKS = TICKS_PER_SECOND;
  * Grace period for descendants with a SIGTERM handler, to which the program may have forwarded the
  * signal itself.
  */
-const SHUTDOWN_GRACE_TICKS = 2 * TICKS_PER_SECOND;
+const SIGTERM_HANDLER_GRACE_TICKS = 2 * TICKS_PER_SECOND;
 /** Orphans that keep replacing themselves within their first second are stopped after this time. */
 const RESPAWN_TICKS_MAX = 3 * TICKS_PER_SECOND;
 
@@ -47,7 +47,7 @@ export class SigtermDelayPolicy {
   }
 
   /**
-   * Returns the processes that should get SIGTERM now. The first call starts the `SHUTDOWN_GRACE_TICKS`
+   * Returns the processes that should get SIGTERM now. The first call starts the `SIGTERM_HANDLER_GRACE_TICKS`
    * grace period.
    *
    * @param steps The processes of the last scan that still need SIGTERM, parents first.
@@ -59,7 +59,7 @@ export class SigtermDelayPolicy {
     if (this.#olderSeenTicks === undefined || !this.#processes.every(isNew)) {
       this.#olderSeenTicks = nowTicks;
     }
-    const delaysCatchers = nowTicks < this.#programEndTicks + SHUTDOWN_GRACE_TICKS;
+    const delaysCatchers = nowTicks < this.#programEndTicks + SIGTERM_HANDLER_GRACE_TICKS;
     const delaysNew = nowTicks < this.#olderSeenTicks + RESPAWN_TICKS_MAX;
     const delayed = new Set<number>();
     for (const step of steps) {

@@ -47,7 +47,7 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   let token: string | undefined;
   if ((await client.auth.status()).token === null) {
     const created = await output.track(client.auth.createToken("root", { roles: ["root"] }))
-      .catch(throwIfRootTokenExists);
+      .catch(rethrowWithRootTokenAdvice);
     ({ token } = created);
     // Before authentication is enabled: if the output fails, nobody is locked out.
     await showTokenOrRevoke(created, { client, output });
@@ -64,7 +64,7 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-function throwIfRootTokenExists(error: unknown): never {
+function rethrowWithRootTokenAdvice(error: unknown): never {
   if (!(error instanceof KvError) || error.code !== "token_exists") throw error;
   throw new CommandFailure(
     "The token root exists: Set RAFTKV_TOKEN to it, or run raftkv token revoke root",

@@ -38,10 +38,15 @@ export const certsCommand: Command = defineCommand({
         "--renew needs the nodes with their hosts, as in n1=10.0.0.1, or --client",
       );
     }
-    const { parseSubjects, writeCredentials } = await import("./certs/directory.ts");
+    const { parseSubjects, writeMissingOrRenewedCredentials } = await import(
+      "./certs/directory.ts"
+    );
     const days = parseDays(flags.get("days") ?? "825", "--days");
     const subjects = parseSubjects({ nodes, clients: flags.all("client"), days });
-    const json = writeCredentials(directory, { subjects, renews: flags.has("renew") });
+    const json = writeMissingOrRenewedCredentials(directory, {
+      subjects,
+      renews: flags.has("renew"),
+    });
     const lines = Object.entries(json).filter(([, names]) => names.length > 0)
       .map(([what, names]) => `${what} in ${directory}: ${names.join(" ")}`);
     await output.result({ json, text: lines.join("\n") });

@@ -6,7 +6,7 @@ import { openCommandClient } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
-import { describeBytes } from "../terminal/binary.ts";
+import { formatBytesPreview } from "../terminal/binary.ts";
 import { formatValueForTerminal, printable, printableValue } from "../terminal/printable.ts";
 import { LOCK_AND_ELECT_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
@@ -61,7 +61,7 @@ async function showElectedLeader(invocation: Invocation, name: string): Promise<
 }
 
 function describeValue(value: unknown, { isTerminal }: Sink): string {
-  if (isTerminal && value instanceof Uint8Array) return describeBytes(value);
+  if (isTerminal && value instanceof Uint8Array) return formatBytesPreview(value);
   const raw = rawJson(JSON.stringify(value));
   return isTerminal ? formatValueForTerminal({ key: "", raw }) : printableValue(raw);
 }

@@ -4,11 +4,11 @@ import type { Client } from "@raftkv/client";
 import { UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient, timeoutMsOf } from "../connect/connection.ts";
-import { DATABASE_FLAG, detectSqliteHeader, isServerUrl } from "../deno_kv/location.ts";
+import { DATABASE_FLAG, detectSqliteAndCancelStream, isServerUrl } from "../deno_kv/location.ts";
 import { detectEtcdServer, ETCD_FLAGS, etcdFlagIn, type EtcdFlagName } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
 import { asEtcdOnlyPair, needsEtcdApi } from "./import/etcd_only_pairs.ts";
-import { countWithNoun, describeSeconds, parseCountFlag } from "../parse/units.ts";
+import { countWithNoun, describeMsAsSeconds, parseCountFlag } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { describeSkippedLeasedKeys, FORMATS, parseFormatFlag } from "../sources/pair.ts";
 import type { Input } from "../sources/input.ts";
@@ -115,7 +115,7 @@ async function importFileOrServer(
   // Ctrl-C also ends the wait for more input.
   const stoppable = stream.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal });
   const [head, content] = stoppable.tee();
-  if (await detectSqliteHeader(head) || format === "deno-kv") {
+  if (await detectSqliteAndCancelStream(head) || format === "deno-kv") {
     await content.cancel().catch(() => {});
     if (prefix !== "") {
       throw new UsageError("Cannot use --prefix with Deno KV: Choose a --database");
@@ -237,7 +237,7 @@ async function importInput(invocation: Invocation<"yes">, source: OpenedImport):
   }
   const elapsedMs = Math.round(performance.now() - startedMs);
   const outcome = stored === 0 ? {} : await check.conclude();
-  const text = `stored ${countWithNoun(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
+  const text = `stored ${countWithNoun(stored, "pair")} in ${describeMsAsSeconds(elapsedMs)}`;
   await output.result({
     json: { stored, leased, format, notes, warning, elapsedMs, ...outcome },
     text: `${text}, read as ${format}${describeSkippedLeasedKeys(leased)}`,

@@ -7,7 +7,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
-import { parseJsonValue, parseJsonValueWithLineErrors } from "../parse/json_value.ts";
+import { parseJsonValue, parseJsonValueFromFileText } from "../parse/json_value.ts";
 import { resolveKeyArgument } from "../parse/keys.ts";
 import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
 import { countWithNoun, parseCountFlag, parseSecondsFlag } from "../parse/units.ts";
@@ -151,9 +151,9 @@ async function readValueToStore(
       const size = countWithNoun(bytes.length, "byte");
       await invocation.output.note(`read ${size} from standard input, because no VALUE was given`);
     }
-    if (flags.has("value-json")) return await parseJsonValueWithLineErrors(decodeText(bytes));
+    if (flags.has("value-json")) return await parseJsonValueFromFileText(decodeText(bytes));
     if (parse !== null) return parse(decodeText(bytes));
-    return given === "-" ? decodeUtf8OrUtf16(bytes) : decodeUtf8OrNull(bytes) ?? bytes;
+    return given === "-" ? decodeTextKeepingUtf8Bom(bytes) : decodeUtf8OrNull(bytes) ?? bytes;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const [shown, hint] = source === "-"
@@ -173,14 +173,16 @@ function parseDenoValue(text: string): string | Uint8Array | RawValue {
   try {
     const { encoding, value } = parseValue(text);
     if (encoding === "bytes") return value;
-    return encoding === "json" ? rawJson(decodeUtf8OrUtf16(value)) : decodeUtf8OrUtf16(value);
+    return encoding === "json"
+      ? rawJson(decodeTextKeepingUtf8Bom(value))
+      : decodeTextKeepingUtf8Bom(value);
   } catch (error) {
     throw new UsageError(`Cannot read VALUE: ${reasonOf(error)}`);
   }
 }
 
 /** Decodes a text; UTF-8 keeps its byte-order mark, so that get --raw returns the same bytes. */
-function decodeUtf8OrUtf16(bytes: Uint8Array): string {
+function decodeTextKeepingUtf8Bom(bytes: Uint8Array): string {
   return decodeUtf8OrNull(bytes) ?? decodeText(bytes);
 }
 

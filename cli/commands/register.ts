@@ -10,7 +10,7 @@ import { programAfterDashes } from "../parse/program_line.ts";
 import { parseSecondsFlag } from "../parse/units.ts";
 import { pause } from "../pause.ts";
 import { listenForStop, waitForAnyAbort } from "../stop_signal.ts";
-import { supervise } from "../supervise.ts";
+import { runChildUntilExit } from "../supervise.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { connectOutageTolerant } from "../waiting_client.ts";
 import { parseCheckUrl, runHealthCheckLoop } from "./register/check.ts";
@@ -111,7 +111,7 @@ async function register(
   stop.signal.throwIfAborted();
   if (!isInTime) tell(`the program starts now, and ${key} will be registered as soon as possible`);
   reportRefusals();
-  return await supervise(context, program, {
+  return await runChildUntilExit(context, program, {
     beforeSignal: (name) => registeredKey.onSignal(name),
   });
 }

@@ -76,9 +76,9 @@ async function put(
   name: string,
 ): Promise<ExitCode> {
   const { flags, output } = invocation;
-  const namespaces = flags.all("namespace").flatMap(parseNamespace);
+  const namespaces = flags.all("namespace").flatMap(parseNamespaceToPrefixes);
   const prefixes = (mode: "read" | "write") =>
-    [...flags.all(mode), ...flags.all("readwrite")].map(parsePrefix).concat(namespaces);
+    [...flags.all(mode), ...flags.all("readwrite")].map(parsePrefixOrStar).concat(namespaces);
   const role = {
     name,
     read: prefixes("read"),
@@ -113,7 +113,7 @@ async function list(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Refuses an empty prefix: a forgotten value or an unset variable must not grant all keys. */
-function parsePrefix(text: string): string {
+function parsePrefixOrStar(text: string): string {
   if (text === "*") return "";
   if (text !== "" && !text.endsWith("*")) return text;
   throw new UsageError(
@@ -121,7 +121,7 @@ function parsePrefix(text: string): string {
   );
 }
 
-function parseNamespace(name: string): string[] {
+function parseNamespaceToPrefixes(name: string): string[] {
   try {
     return prefixesOfNamespace(name);
   } catch (error) {

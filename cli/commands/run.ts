@@ -7,7 +7,7 @@ import { UsageError } from "../failures.ts";
 import { programAfterDashes } from "../parse/program_line.ts";
 import { countWithNoun } from "../parse/units.ts";
 import { utf8ByteLength } from "../sources/stored_form.ts";
-import { supervise } from "../supervise.ts";
+import { runChildUntilExit } from "../supervise.ts";
 import { formatNameList } from "../terminal/names.ts";
 
 /**
@@ -63,7 +63,7 @@ async function run(invocation: Invocation, prefix: string): Promise<number> {
   // An empty prefix, as from an unset shell variable, must not mean the whole store.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
   const defaults = await readVariables(invocation, prefix);
-  return await supervise(invocation.context, program, {
+  return await runChildUntilExit(invocation.context, program, {
     defaults,
     withheld: WITHHELD_CREDENTIAL_VARIABLES,
   });

@@ -3,7 +3,7 @@
 import type { ConfigSources } from "@raftkv/server";
 import { reasonOf, UsageError } from "../failures.ts";
 import { checkDataNotLeftInProject } from "./cluster/node_directories.ts";
-import { NodeLog } from "./cluster/node_log.ts";
+import { NodeEventPrinter } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
@@ -15,7 +15,7 @@ import { detectMemoryLimits, resolveNodeMemoryBytes } from "./serve/memory_share
 export const serveCommand: Command = defineCommand({
   name: "serve",
   summary: "Run one node, alone or as a member of a cluster",
-  flags: serveFlags,
+  flags: loadServeFlags,
   details: [
     "Without --cluster and --join, a new node forms a single-node cluster. A node that was started " +
     "before continues with the data and the members in its directory; start it with the same " +
@@ -56,7 +56,7 @@ export const serveCommand: Command = defineCommand({
   ],
   run: serve,
   onWrongLine: ({ args, error, ...world }) =>
-    args.includes("--stay") ? waitAfterUsageError(world, error) : null,
+    args.includes("--stay") ? reportUsageErrorAndAwaitStop(world, error) : null,
 });
 
 type OutputAndContext = Pick<Invocation, "output" | "context">;
@@ -65,7 +65,10 @@ type OutputAndContext = Pick<Invocation, "output" | "context">;
  * With `--stay`, reports a usage error and waits to be stopped, because a restart would fail the
  * same way.
  */
-async function waitAfterUsageError(world: OutputAndContext, failure: unknown): Promise<ExitCode> {
+async function reportUsageErrorAndAwaitStop(
+  world: OutputAndContext,
+  failure: unknown,
+): Promise<ExitCode> {
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const unlisten = world.context.onStop(() => resolve(), { isServer: true });
   try {
@@ -137,7 +140,7 @@ const loadServer = () => import("@raftkv/server");
  * Returns the flags of `serve`. The names of the settings are known only at run time, so the
  * compiler accepts any name of a flag with a value.
  */
-async function serveFlags() {
+async function loadServeFlags() {
   const { NODE_SETTINGS } = await loadServer();
   const settings = NODE_SETTINGS.filter((setting) => setting.isSecret !== true);
   return [
@@ -177,7 +180,7 @@ async function serve(
   invocation: Invocation<"stay" | "supervised", string>,
 ): Promise<ExitCode> {
   const isSupervised = invocation.flags.has("supervised");
-  const log = new NodeLog(invocation);
+  const log = new NodeEventPrinter(invocation);
   const stop = Promise.withResolvers<"stop">();
   const unlisten = invocation.context.onStop((reason) => {
     // A terminal sends its signals to all its processes. A supervised node ignores them, and leaves
@@ -227,7 +230,7 @@ async function runNode(
     readonly sources: ConfigSources;
     readonly foundMemoryBytes: number;
     readonly stopped: Promise<"stop">;
-    readonly log: NodeLog;
+    readonly log: NodeEventPrinter;
   },
 ): Promise<void> {
   const { loadNodeConfig, startNode } = await loadServer();

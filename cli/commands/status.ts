@@ -68,7 +68,7 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...backupLines(response, style),
     ...pendingUpgradeLines(response),
     ...stateMachineVersionLines(response),
-    ...downgradeWarningLines(response),
+    ...healedMemberDowngradeLines(response),
   ].join("\n");
 }
 
@@ -98,7 +98,7 @@ function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
  * Every release that reports a cluster version supports this version, so a cluster stays below it
  * only if its upgrade is held back.
  */
-const BASELINE_CLUSTER_VERSION = 3;
+const ALWAYS_SUPPORTED_CLUSTER_VERSION = 3;
 
 /** Names the members that an upgrade of the cluster version waits for. */
 function pendingUpgradeLines(
@@ -107,7 +107,7 @@ function pendingUpgradeLines(
   // Without a leader, a restarted node has not applied its log.
   if (clusterVersion === undefined || leaderId === null) return [];
   const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
-  if (Math.max(newest, clusterVersion) < BASELINE_CLUSTER_VERSION) {
+  if (Math.max(newest, clusterVersion) < ALWAYS_SUPPORTED_CLUSTER_VERSION) {
     return [`cluster version ${clusterVersion}; --cluster-version-max postpones later ones`];
   }
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
@@ -133,11 +133,11 @@ function stateMachineVersionLines(
  * a release without `--heal`. Such a release does not match the member's name in `--id` to its new
  * id.
  */
-function downgradeWarningLines(
+function healedMemberDowngradeLines(
   { clusterVersion, leaderId, nodes }: ClusterStatusAnswer,
 ): readonly string[] {
   if (clusterVersion === undefined || leaderId === null) return [];
-  if (clusterVersion >= BASELINE_CLUSTER_VERSION) return [];
+  if (clusterVersion >= ALWAYS_SUPPORTED_CLUSTER_VERSION) return [];
   return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
     `${id} rejoined under a new id: before you downgrade it to a release without --heal, ` +
     `remove --id and RAFTKV_ID`

@@ -45,7 +45,7 @@ export const txnCommand: Command = defineCommand({
 });
 
 async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
-  const fields = await readJsonObjectFields(invocation, path);
+  const fields = await readJsonObjectFromFileOrStdin(invocation, path);
   const unknown = [...fields.keys()].find((name) => !TXN_FIELD_NAMES.has(name));
   if (unknown !== undefined) {
     throw new UsageError(`Cannot use ${path}: No such field: "${unknown}"`);
@@ -99,7 +99,7 @@ function wrapRawTxnOperation(json: string): TxnOperation<unknown> {
  * @returns The JSON texts of its members, by their names.
  * @throws {CommandFailure} if it cannot be read, or is not a JSON object
  */
-async function readJsonObjectFields(
+async function readJsonObjectFromFileOrStdin(
   { context }: Invocation,
   path: string,
 ): Promise<ReadonlyMap<string, string>> {

@@ -43,7 +43,7 @@ export function clientTransport(
 ): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> & {
   readonly lookups: DnsLookupTracker;
 } {
-  const connections = new HttpClientCache(host.tls);
+  const connections = new HttpClientsByOrigin(host.tls);
   const fetchDirectly = (url: string, init: RequestInit) =>
     fetch(url, { ...init, ...connections.to(url) });
   const refusing = new Set<string>();
@@ -100,7 +100,7 @@ export function clientTransport(
  * A cache of HTTP clients by origin. Plain connections to this machine bypass any proxy, and TLS
  * connections use the command's certificates.
  */
-export class HttpClientCache {
+export class HttpClientsByOrigin {
   readonly #ways = new Map<string, DirectWay>();
   readonly #tls: ClientCredentials["tls"];
 

@@ -11,8 +11,8 @@ import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError, withTypeErrorsAsUsage } from "../failures.ts";
 import { proxyHint } from "./proxies.ts";
-import { describeSeconds, parseDurationMsFlag } from "../parse/units.ts";
-import { credentialsOf, hasCertificates, tokenSourceOf } from "./credentials.ts";
+import { describeMsAsSeconds, parseDurationMsFlag } from "../parse/units.ts";
+import { credentialsOf, hasCertificates, tokenOrFileRereader } from "./credentials.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** The addresses of `raftkv cluster`. */
@@ -177,7 +177,8 @@ export function connectOptionsOf(
       onAllRefused: options.onAllRefused ??
         (() => void noteNoNodeRunning(invocation, { endpoints, timeoutMs })),
     }),
-    token: options.token ?? (credentials.token && tokenSourceOf(invocation, credentials.token)),
+    token: options.token ??
+      (credentials.token && tokenOrFileRereader(invocation, credentials.token)),
     ...onError === undefined ? {} : { onError },
   };
 }
@@ -193,6 +194,6 @@ async function noteNoNodeRunning(
   }
   await invocation.output.note(
     `no node is running at ${endpoints.join(", ")}: start a cluster with raftkv cluster; ` +
-      `retrying for ${describeSeconds(timeoutMs)}`,
+      `retrying for ${describeMsAsSeconds(timeoutMs)}`,
   );
 }

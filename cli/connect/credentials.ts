@@ -20,7 +20,7 @@ export interface ClientCredentials {
 export function credentialsOf(invocation: Invocation): ClientCredentials {
   return withUsageErrors(() => ({
     token: tokenOf(invocation),
-    tls: readTlsOptions(invocation, TLS_FLAGS),
+    tls: readTlsOptions(invocation, TLS_FLAG_NAMES),
   }));
 }
 
@@ -30,7 +30,7 @@ export function credentialsOf(invocation: Invocation): ClientCredentials {
  *
  * @param token The token that the command has read at its start.
  */
-export function tokenSourceOf(invocation: Invocation, token: string): TokenSource {
+export function tokenOrFileRereader(invocation: Invocation, token: string): TokenSource {
   const file = tokenFileOf(invocation);
   if (file === null) return token;
   let isFirst = true;
@@ -43,13 +43,13 @@ export function tokenSourceOf(invocation: Invocation, token: string): TokenSourc
 }
 
 /** The names of the flags for a CA certificate, a client certificate and its key. */
-type TlsFlags<Name extends string> = readonly [
+type TlsFlagNames<Name extends string> = readonly [
   ca: Name | CommonOptionName,
   cert: Name | CommonOptionName,
   key: Name | CommonOptionName,
 ];
 
-const TLS_FLAGS: TlsFlags<never> = ["cacert", "client-cert", "client-key"];
+const TLS_FLAG_NAMES: TlsFlagNames<never> = ["cacert", "client-cert", "client-key"];
 
 /**
  * Reads the certificates for another server, which has flags of its own.
@@ -58,7 +58,7 @@ const TLS_FLAGS: TlsFlags<never> = ["cacert", "client-cert", "client-key"];
  */
 export function readTlsOptionsForFlags<Name extends string>(
   invocation: Invocation<never, Name>,
-  names: TlsFlags<NoInfer<Name>>,
+  names: TlsFlagNames<NoInfer<Name>>,
 ): TlsOptions | undefined {
   return withUsageErrors(() => readTlsOptions(invocation, names));
 }
@@ -73,7 +73,7 @@ function withUsageErrors<T>(read: () => T): T {
 
 /** Returns the paths of the files with the token and the certificates of a command. */
 export function credentialPathsOf(invocation: Invocation): string[] {
-  const names = ["token-file", ...TLS_FLAGS] as const;
+  const names = ["token-file", ...TLS_FLAG_NAMES] as const;
   return names.flatMap((name) => fileFromFlagOrEnv(invocation, name)?.path ?? []);
 }
 
@@ -109,7 +109,7 @@ function tokenFileOf(invocation: Invocation) {
 
 function readTlsOptions<Name extends string>(
   invocation: Invocation<never, Name>,
-  names: TlsFlags<NoInfer<Name>>,
+  names: TlsFlagNames<NoInfer<Name>>,
 ): TlsOptions | undefined {
   const [ca = null, cert = null, key = null] = names.map((name) =>
     fileFromFlagOrEnv(invocation, name)

@@ -56,7 +56,7 @@ export async function copy(
  * Returns an error with the same code and outcome, and with `state` appended to its message.
  * `state` says how far the import or export got. An abort gets the code `interrupted`.
  */
-export function copyFailure(error: unknown, state: string): Error {
+export function errorWithCopyProgress(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {
     return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
   }

@@ -13,7 +13,7 @@ import type { Entry, Source } from "./entry.ts";
  * The file name suffixes of a SQLite database and of its write-ahead log, which has the latest
  * writes.
  */
-const SQLITE_FILE_SUFFIXES = ["", "-wal"];
+const DATABASE_AND_WAL_SUFFIXES = ["", "-wal"];
 
 /** A row of the table `kv`. Files of early releases have no expiry. */
 type Row = { k: Uint8Array; v: Uint8Array; v_encoding: bigint; expiration_ms?: bigint };
@@ -54,7 +54,7 @@ export async function openFileSource(path: string): Promise<Source & Disposable>
 }
 
 async function copyDatabase(from: string, to: string): Promise<void> {
-  const present = () => SQLITE_FILE_SUFFIXES.filter((suffix) => existsSync(from + suffix));
+  const present = () => DATABASE_AND_WAL_SUFFIXES.filter((suffix) => existsSync(from + suffix));
   const state = () =>
     JSON.stringify(present().map((suffix) => Deno.statSync(from + suffix)), ["size", "mtime"]);
   const before = state();

@@ -17,7 +17,9 @@ export function isServerUrl(location: string): boolean {
 }
 
 /** Whether a stream begins like a SQLite file. It cancels the stream. */
-export async function detectSqliteHeader(stream: ReadableStream<Uint8Array>): Promise<boolean> {
+export async function detectSqliteAndCancelStream(
+  stream: ReadableStream<Uint8Array>,
+): Promise<boolean> {
   const reader = stream.getReader();
   const head = await reader.read().then(({ value }) => value, () => undefined);
   // The cancellation of one branch of a tee resolves only when the other has ended.

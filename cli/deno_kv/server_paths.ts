@@ -1,6 +1,6 @@
 // Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
 
-import { HttpClientCache } from "../connect/client_transport.ts";
+import { HttpClientsByOrigin } from "../connect/client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { credentialsOf } from "../connect/credentials.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
@@ -28,7 +28,7 @@ export class KvConnectServerTransport implements KvConnectTransport {
   readonly #token: string;
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
-  readonly #connections: HttpClientCache;
+  readonly #connections: HttpClientsByOrigin;
   #access: EndpointAndCredentials | undefined;
 
   /** @throws {UsageError} if the URL is invalid, or there is no token */
@@ -42,7 +42,7 @@ export class KvConnectServerTransport implements KvConnectTransport {
     this.#timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
     this.#signal = signal;
     const ca = credentialsOf(invocation).tls?.ca;
-    this.#connections = new HttpClientCache(ca === undefined ? undefined : { ca });
+    this.#connections = new HttpClientsByOrigin(ca === undefined ? undefined : { ca });
   }
 
   read(message: Uint8Array): Promise<Uint8Array> {

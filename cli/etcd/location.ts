@@ -2,7 +2,7 @@
 
 import type { Invocation } from "../command.ts";
 import type { Flag, OptionName } from "../flag.ts";
-import { HttpClientCache } from "../connect/client_transport.ts";
+import { HttpClientsByOrigin } from "../connect/client_transport.ts";
 import { timeoutMsOf } from "../connect/connection.ts";
 
 /** The flags with the credentials for etcd. The global ones are for the cluster. */
@@ -38,7 +38,7 @@ export async function detectEtcdServer(
   if (URL.parse(url)?.pathname !== "/" || invocation.flags.get("database") !== undefined) {
     return false;
   }
-  const connections = new HttpClientCache(undefined);
+  const connections = new HttpClientsByOrigin(undefined);
   try {
     const signal = AbortSignal.timeout(timeoutMsOf(invocation));
     const response = await fetch(new URL("/version", url), { ...connections.to(url), signal });

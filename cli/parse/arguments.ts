@@ -17,7 +17,7 @@ import { parseDuration } from "@raftkv/core/duration/internal";
 import { closestCommand } from "./closest_command.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
 import { lostDashesHint, splitAtDashes } from "./dashes.ts";
-import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
+import { adviceOnForeignCommand, adviceOnForeignOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
 export interface CommandNameAndRest {
@@ -28,7 +28,7 @@ export interface CommandNameAndRest {
 }
 
 /** The command that a line names. */
-export interface FoundCommand extends NamedCommand {
+export interface CommandWithParent extends NamedCommand {
   /** The parent command, if this is a subcommand. */
   readonly parent?: Command;
 }
@@ -71,7 +71,7 @@ export function splitOffCommandName(args: readonly string[]): CommandNameAndRest
  */
 export async function findCommand(
   { name, rest }: CommandNameAndRest & { readonly name: string },
-): Promise<FoundCommand> {
+): Promise<CommandWithParent> {
   const command = await loadCommand(name);
   if (command === undefined) throw unknownCommandError(name, COMMAND_NAMES);
   if (command.subcommands === undefined) return { path: name, command };
@@ -85,7 +85,7 @@ export async function findCommand(
 }
 
 function unknownCommandError(name: string, names: readonly string[], path = name): UsageError {
-  const advice = path === name ? adviceOnCommand(name) : undefined;
+  const advice = path === name ? adviceOnForeignCommand(name) : undefined;
   if (advice !== undefined) return new UsageError(`Unknown command "${name}"; ${advice}`);
   const near = closestCommand(name.toLowerCase(), names);
   const choices = path === name ? "" : `: Expected ${names.join(", ")}`;
@@ -99,7 +99,7 @@ function unknownCommandError(name: string, names: readonly string[], path = name
  * @throws {UsageError} for an unknown flag, or a flag without its value
  */
 export async function parseLine(
-  { path, command, parent }: FoundCommand,
+  { path, command, parent }: CommandWithParent,
   args: readonly string[],
 ): Promise<ParsedLine> {
   const known = [...COMMON_FLAGS, ...await flagsOf(command)];
@@ -107,11 +107,11 @@ export async function parseLine(
   if (unknown !== undefined) {
     const [flag] = unknown.split("=");
     const mistakes = command.subcommands === undefined ? command.mistakes : undefined;
-    const advice = mistakes?.[flag!] ?? adviceOnOption(path, flag!);
+    const advice = mistakes?.[flag!] ?? adviceOnForeignOption(path, flag!);
     if (advice !== undefined) throw new UsageError(`Unknown flag "${flag}"; ${advice}`);
     const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
     if (isOfSibling) throw new UsageError(`Flag ${flag} does not apply to ${path}`);
-    if (!hasProgramArgument(command, words)) throw unknownFlagError(unknown, known);
+    if (!argumentsReachProgram(command, words)) throw unknownFlagError(unknown, known);
     const { message } = unknownFlagError(unknown, known, { advice: "put -- before a program" });
     throw new UsageError(message + lostDashesHint(args));
   }
@@ -127,7 +127,7 @@ export async function parseLine(
  * Whether there are enough arguments to reach the `-- PROGRAM` part of the command's usage, so that
  * an unknown flag may be meant for that program.
  */
-function hasProgramArgument(command: Command, words: readonly string[]): boolean {
+function argumentsReachProgram(command: Command, words: readonly string[]): boolean {
   const usage = command.subcommands === undefined ? command.usage ?? "" : "";
   return usage.split(" ", words.length).some((word) => word.endsWith("--"));
 }
@@ -137,7 +137,7 @@ function hasProgramArgument(command: Command, words: readonly string[]): boolean
  *
  * @throws {UsageError} if there are too few or too many, or the subcommand is missing
  */
-export function checkArity(found: FoundCommand, positionals: readonly string[]): LeafCommand {
+export function checkArity(found: CommandWithParent, positionals: readonly string[]): LeafCommand {
   const { command, parent } = found;
   const tooFew = () => new UsageError(`Too few arguments: raftkv ${usageOf(found)}`);
   if (command.subcommands !== undefined) throw tooFew();
@@ -153,7 +153,7 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   if (extra === undefined) return command;
   const advice = positionals.slice(1).some(isLikeEndOfTimePhrase) || isLikeEndOfTimePhrase(extra)
     ? QUOTE_TIME_ADVICE
-    : command.mistakes?.arguments ?? adviceOnOption(found.path, extra) ??
+    : command.mistakes?.arguments ?? adviceOnForeignOption(found.path, extra) ??
       (max === 0 ? null : "put arguments with spaces in quotes");
   const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);

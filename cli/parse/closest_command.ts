@@ -3,7 +3,7 @@
 import { closestString } from "@raftkv/core/closest-string/internal";
 
 /** Words that different tools use for the same command. */
-const SYNONYMS: readonly (readonly string[])[] = [
+const SYNONYM_GROUPS: readonly (readonly string[])[] = [
   ["list", "ls", "keys", "scan"],
   ["del", "delete", "remove", "rm", "revoke"],
   ["snapshot", "save", "backup", "restore"],
@@ -23,6 +23,6 @@ const SYNONYMS: readonly (readonly string[])[] = [
 
 /** Returns the known command that `word` is a synonym or a misspelling of. */
 export function closestCommand(word: string, known: readonly string[]): string | undefined {
-  const synonyms = SYNONYMS.filter((words) => words.includes(word)).flat();
+  const synonyms = SYNONYM_GROUPS.filter((words) => words.includes(word)).flat();
   return synonyms.find((each) => known.includes(each)) ?? closestString(word, known);
 }

@@ -43,7 +43,7 @@ const FOREIGN_OPTION_ADVICE: AdviceTable = [
  * Returns advice on what to use instead of a `consul` or `redis-cli` command; undefined if there is
  * none.
  */
-export function adviceOnCommand(name: string): string | undefined {
+export function adviceOnForeignCommand(name: string): string | undefined {
   return lookUpAdvice(FOREIGN_COMMAND_ADVICE, name);
 }
 
@@ -51,7 +51,7 @@ export function adviceOnCommand(name: string): string | undefined {
  * Returns advice on what to use instead of a `consul` flag or a `redis-cli` argument that was given
  * to a raftkv command; undefined if there is none.
  */
-export function adviceOnOption(command: string, option: string): string | undefined {
+export function adviceOnForeignOption(command: string, option: string): string | undefined {
   const name = option.replace(/^--?/, "");
   return name === "http-addr"
     ? ENDPOINTS_ADVICE
@@ -59,7 +59,7 @@ export function adviceOnOption(command: string, option: string): string | undefi
 }
 
 /** Returns a warning for `-http-addr=HOST`, which the parser accepts as a form of `-h`; else null. */
-export function ignoredAddressWarning(args: readonly string[]): string | null {
+export function ignoredHttpAddrFlagWarning(args: readonly string[]): string | null {
   const found = args.find((arg) => arg === "--" || arg.startsWith("-http-addr="));
   return found === undefined || found === "--"
     ? null

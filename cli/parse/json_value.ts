@@ -18,7 +18,7 @@ export function parseJsonValue(text: string): RawValue {
 }
 
 /** Parses the value in a file like {@linkcode parseJsonValue}. An error names its line and cause. */
-export async function parseJsonValueWithLineErrors(text: string): Promise<RawValue> {
+export async function parseJsonValueFromFileText(text: string): Promise<RawValue> {
   const { checkJson } = await import("./json_check.ts");
   try {
     checkJson(text);

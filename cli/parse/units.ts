@@ -93,7 +93,7 @@ export function parseCountFlag<Name extends string>(
 }
 
 /** Shows milliseconds as seconds with one decimal. */
-export function describeSeconds(durationMs: number): string {
+export function describeMsAsSeconds(durationMs: number): string {
   return `${(durationMs / 1_000).toFixed(1)} s`;
 }
 

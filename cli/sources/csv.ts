@@ -14,7 +14,7 @@ interface Row {
 }
 
 /** The rows that are not blank, up to the first syntax error. */
-interface Table {
+interface RowsUntilSyntaxError {
   readonly rows: readonly Row[];
   readonly error?: BadLine;
 }
@@ -137,7 +137,7 @@ function normalizedColumnNames({ cells }: Row): readonly string[] {
 function parseTable(
   text: string,
   { width, ...dialect }: { delimiter: string; trim: boolean; width?: number | undefined },
-): Table {
+): RowsUntilSyntaxError {
   // The parser builds an error for each row that is not as wide as the first, which makes it six
   // times slower. So a blank row as wide as the header goes first, in case the file starts with a
   // title.

@@ -3,7 +3,7 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, detectUtf16Encoding } from "../parse/text_encoding.ts";
-import { LINE_BYTES_MAX, readLines } from "./lines.ts";
+import { LINE_BYTES_MAX, readNonBlankLines } from "./lines.ts";
 import { isLikeJson, type PairsWithFormat, parseTextToPairs } from "./formats.ts";
 import { ignoredFieldsWarning } from "./ignored_names.ts";
 import {
@@ -14,18 +14,18 @@ import {
 } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import {
-  BadPair,
   type Format,
   isYamlName,
   type Pair,
   type PairsWithNotes,
+  SkippableBadLine,
   toJsonStringValue,
 } from "./pair.ts";
 import { withPasteHints } from "./pasted_text.ts";
 import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
-export interface PairWithPosition {
+export interface PairWithProgress {
   readonly pair: Pair;
   /**
    * The position for the progress bar: in bytes for a streamed input, or in pairs for one that was
@@ -37,7 +37,7 @@ export interface PairWithPosition {
 /** An opened import file or stream: its format, and its key-value pairs. */
 export interface Input extends Pick<PairsWithNotes, "notes" | "warning"> {
   readonly format: Format;
-  readonly pairs: AsyncIterable<PairWithPosition> | Iterable<PairWithPosition>;
+  readonly pairs: AsyncIterable<PairWithProgress> | Iterable<PairWithProgress>;
   /**
    * The `place` of the end of the input; undefined for a streamed input of unknown size, such as
    * NDJSON on standard input.
@@ -160,9 +160,9 @@ function withPrefix(prefix: string, pair: Pair): Pair {
 async function* streamNdjsonPairs(
   chunks: AsyncIterable<Uint8Array>,
   { writer, prefix, skip }: { writer: Exporter; prefix: string; skip: number },
-): AsyncGenerator<PairWithPosition> {
+): AsyncGenerator<PairWithProgress> {
   let read = 0;
-  for await (const { text, number: line, endBytes } of readLines(chunks)) {
+  for await (const { text, number: line, endBytes } of readNonBlankLines(chunks)) {
     const pair = read++ < skip
       ? { key: "", value: toJsonStringValue(""), line }
       : pairOfLine(text, { writer, line });
@@ -174,7 +174,7 @@ function pairOfLine(text: string, { writer, line }: { writer: Exporter; line: nu
   try {
     return pairFromExportedFields(parseObjectFields(text, line), { writer, line });
   } catch (error) {
-    throw error instanceof BadLine ? new BadPair(error.line, error.message) : error;
+    throw error instanceof BadLine ? new SkippableBadLine(error.line, error.message) : error;
   }
 }
 

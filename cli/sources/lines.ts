@@ -26,7 +26,9 @@ const LINE_FEED = 10;
  *
  * @throws {BadLine} if a line is too long or not UTF-8
  */
-export async function* readLines(stream: AsyncIterable<Uint8Array>): AsyncGenerator<NumberedLine> {
+export async function* readNonBlankLines(
+  stream: AsyncIterable<Uint8Array>,
+): AsyncGenerator<NumberedLine> {
   let number = 0;
   let endBytes = 0;
   let fragments: Uint8Array[] = [];

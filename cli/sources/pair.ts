@@ -41,7 +41,7 @@ export function isYamlName(path: string): boolean {
 }
 
 /** An invalid line that counts as exactly one pair, so that `--skip` can skip it. */
-export class BadPair extends BadLine {}
+export class SkippableBadLine extends BadLine {}
 
 /** The pairs of a file. */
 export interface PairsWithNotes {

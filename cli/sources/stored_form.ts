@@ -10,7 +10,7 @@ import type { Pair } from "./pair.ts";
 export const OPERATION_OVERHEAD_BYTES = 128;
 
 /** Returns a value as a node sends it back: JSON without white space, and text with the fewest escapes. */
-export function storedFormOf(value: RawValue): RawValue {
+export function storedFormOfValue(value: RawValue): RawValue {
   const { json, encoding } = value;
   if (encoding !== undefined) return new RawValue(`"${value.bytes.toBase64()}"`, encoding);
   const isText = json.trimStart().startsWith('"');
@@ -23,7 +23,9 @@ export function whyNodeWouldRejectPair({ key, value }: Pick<Pair, "key" | "value
   if (!key.isWellFormed()) return "The key is not UTF-8";
   if (utf8ByteLength(key) > LIMITS.keyBytesMax) return "The key is longer than 2,048 bytes";
   const jsonBytes = utf8ByteLength(value.json);
-  if (jsonBytes > LIMITS.valueBytesMax && storedFormOf(value).bytes.length > LIMITS.valueBytesMax) {
+  if (
+    jsonBytes > LIMITS.valueBytesMax && storedFormOfValue(value).bytes.length > LIMITS.valueBytesMax
+  ) {
     return "The value is larger than 1,048,576 bytes";
   }
   if (jsonBytes + OPERATION_OVERHEAD_BYTES > LIMITS.requestBytesMax) {

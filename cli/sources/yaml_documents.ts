@@ -21,7 +21,7 @@ import { MemoryBudget, YamlTooComplex } from "./yaml_memory.ts";
 export const YAML_TEXT_LENGTH_MAX = 8 * 2 ** 20;
 
 /** Replacements for those messages of the YAML parser that quote the input, which may be a secret. */
-const MESSAGES_BY_YAML_ERROR_CODE: Readonly<Record<string, string>> = {
+const REDACTED_MESSAGES_BY_CODE: Readonly<Record<string, string>> = {
   BAD_DIRECTIVE: "Unknown directive; put a text that begins with % in quotes",
   BAD_DQ_ESCAPE: "Unknown escape in double quotes; use single quotes",
   TAG_RESOLVE_FAILED: "Unknown tag; put a text that begins with ! in quotes",
@@ -85,7 +85,7 @@ export class BoundedYamlParser {
     if (code === "RESOURCE_EXHAUSTION") return new YamlTooComplex(line, TOO_DEEP_MESSAGE);
     return new BadLine(
       line,
-      `Invalid YAML: ${MESSAGES_BY_YAML_ERROR_CODE[code] ?? message.split(/: |\n/)[0]}`,
+      `Invalid YAML: ${REDACTED_MESSAGES_BY_CODE[code] ?? message.split(/: |\n/)[0]}`,
     );
   }
 

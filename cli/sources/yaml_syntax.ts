@@ -18,7 +18,7 @@ export interface SyntaxFault {
  * Returns why a text is not YAML; null if it is, or if it is too complex to check. It may have any
  * number of documents, with any roots and tags. The function never throws.
  */
-export function syntaxFaultOf(text: string): SyntaxFault | null {
+export function findYamlSyntaxFault(text: string): SyntaxFault | null {
   const line = findGitConflictLine(text);
   if (line !== null) return { line, reason: "Invalid YAML: The file has conflict markers of git" };
   try {
@@ -45,14 +45,14 @@ function findGitConflictLine(text: string): number | null {
   return isConflict ? new LineCounter(text).lineAt(start) : null;
 }
 
-interface YamlAndAnchors {
+interface ParserAndAnchors {
   readonly yaml: BoundedYamlParser;
   /** The anchors of the document so far. */
   readonly anchors: Set<string>;
 }
 
 /** Throws for what the parser lets pass: an alias without an anchor, and a name that occurs twice. */
-function checkAliasesAndDuplicateKeys(node: ParsedNode | null, scope: YamlAndAnchors): void {
+function checkAliasesAndDuplicateKeys(node: ParsedNode | null, scope: ParserAndAnchors): void {
   if (node === null) return;
   const { yaml, anchors } = scope;
   if (isAlias(node)) {

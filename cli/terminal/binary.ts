@@ -8,7 +8,7 @@ import { countWithNoun } from "../parse/units.ts";
  *
  * @param lengthMax The length after which the rest may be left out.
  */
-export function describeBytes(bytes: Uint8Array, lengthMax = Infinity): string {
+export function formatBytesPreview(bytes: Uint8Array, lengthMax = Infinity): string {
   const text = decoder.decode(bytes.subarray(0, UTF_8_CHARACTER_BYTES_MAX * lengthMax));
   // Control characters, combining marks and right-to-left letters become dots too, because they
   // would displace the rest of the line.

@@ -176,7 +176,7 @@ function failureReportOf(error: unknown): FailureReport {
   if (error instanceof Error && error.name === "LostLogError") {
     return { ...certain, code: "lost", exitCode: EXIT.lost };
   }
-  if (error instanceof Error && CORRUPTION_ERRORS.has(error.name)) {
+  if (error instanceof Error && CORRUPTION_ERROR_NAMES.has(error.name)) {
     return { ...certain, code: "damaged", exitCode: EXIT.damaged };
   }
   return { ...certain, code: "failed", exitCode: EXIT.failed };
@@ -186,7 +186,7 @@ function failureReportOf(error: unknown): FailureReport {
  * The errors for files that are corrupt or have an unsupported format. They are matched by name,
  * because most commands never load their classes.
  */
-const CORRUPTION_ERRORS: ReadonlySet<string> = new Set([
+const CORRUPTION_ERROR_NAMES: ReadonlySet<string> = new Set([
   "BackupDamagedError",
   "CorruptLogError",
   "DecodeError",

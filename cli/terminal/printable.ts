@@ -13,7 +13,7 @@ import {
   printValue,
   unwrapOpaque,
 } from "@raftkv/core/deno-kv";
-import { describeBytes } from "./binary.ts";
+import { formatBytesPreview } from "./binary.ts";
 
 export { printable, printableJson, printableJsonText, printKey as printableKey };
 
@@ -63,10 +63,10 @@ export function formatPairForSink(pair: Pair, sink: Sink, options: PrintOptions 
 export function formatValueForTerminal(pair: Pair, options: PrintOptions = {}): string {
   const { raw } = pair;
   const bytes = binaryValueOrNull(pair);
-  if (bytes !== null) return describeBytes(bytes, options.lengthMax);
+  if (bytes !== null) return formatBytesPreview(bytes, options.lengthMax);
   const notation = printableDenoValue(pair, options);
   if (notation !== null) return notation;
-  if (raw.encoding !== undefined) return describeBytes(raw.bytes, options.lengthMax);
+  if (raw.encoding !== undefined) return formatBytesPreview(raw.bytes, options.lengthMax);
   return raw.json.startsWith('"') ? quoteIfAmbiguous(JSON.parse(raw.json)) : printableValue(raw);
 }
 

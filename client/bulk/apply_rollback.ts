@@ -8,7 +8,7 @@ import {
   type RollbackPlan,
   type SkippedKey,
   type SkipReason,
-  skipReasonOf,
+  skipReasonOfLeaseError,
 } from "./plan_rollback.ts";
 import { type BulkOptions, forEachConcurrently, type Send, withCombinedOutcome } from "./send.ts";
 
@@ -99,6 +99,6 @@ async function applyBatch(
     const { succeeded, revision } = await send("txn", { compare, success });
     return succeeded ? revision : "changed";
   } catch (error) {
-    return skipReasonOf(error);
+    return skipReasonOfLeaseError(error);
   }
 }

@@ -218,7 +218,7 @@ async function findUnusableLeases(
   const unusable = new Map<PastEntry["lease"], SkipReason>([[null, "lease_ended"]]);
   const work = async (lease: string) => {
     await send("leaseTimeToLive", { lease })
-      .catch((error) => unusable.set(lease, skipReasonOf(error)));
+      .catch((error) => unusable.set(lease, skipReasonOfLeaseError(error)));
   };
   const leases = new Set(changes.flatMap(({ past }) => past?.lease ?? []));
   await forEachConcurrently(leases, { width: 32, signal, work });
@@ -226,7 +226,7 @@ async function findUnusableLeases(
 }
 
 /** Converts an error that one key's lease caused into a skip reason. Rethrows any other error. */
-export function skipReasonOf(error: unknown): SkipReason {
+export function skipReasonOfLeaseError(error: unknown): SkipReason {
   if (!(error instanceof KvError)) throw error;
   const { code, message, outcome } = error;
   if (code === "lease_not_found") return "lease_ended";

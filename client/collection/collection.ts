@@ -12,7 +12,7 @@ import {
 } from "../options.ts";
 import {
   SchemaError,
-  schemaErrorOf,
+  schemaErrorFromException,
   type StandardSchema,
   unwrapValidationResult,
   validated,
@@ -272,7 +272,9 @@ export class Collection<Input, Output> {
     } catch (thrown) {
       const isInvalid = thrown instanceof SchemaError;
       if (!isInvalid && !catchesAll) throw thrown;
-      const error = isInvalid ? thrown : schemaErrorOf(this.#prefix.remove(entry.key), thrown);
+      const error = isInvalid
+        ? thrown
+        : schemaErrorFromException(this.#prefix.remove(entry.key), thrown);
       if (onInvalid === undefined) throw error;
       if (isReported) await onInvalid(error);
       return null;

@@ -2,7 +2,7 @@
 // (https://standardschema.dev).
 
 import { brand } from "../brand.ts";
-import { isError } from "../kv_error.ts";
+import { isErrorLike } from "../kv_error.ts";
 
 /** A validator that takes `Input` and returns `Output`. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -84,7 +84,7 @@ export function unwrapValidationResult<Output>(
 }
 
 /** Wraps an exception that a validator threw for a key's value in a `SchemaError`. */
-export function schemaErrorOf(key: string, cause: unknown): SchemaError {
-  const message = isError(cause) ? cause.message : "The validator threw";
+export function schemaErrorFromException(key: string, cause: unknown): SchemaError {
+  const message = isErrorLike(cause) ? cause.message : "The validator threw";
   return Object.assign(new SchemaError(key, [{ message }]), { cause });
 }

@@ -1,7 +1,7 @@
 // The access token of a client. If the token comes from a function, the client calls that before
 // the first request, and again when a node refuses the token.
 
-import { isError, KvError } from "../kv_error.ts";
+import { isErrorLike, KvError } from "../kv_error.ts";
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import type { AttemptFailure } from "./attempt.ts";
@@ -121,7 +121,7 @@ export class AccessToken {
       this.#failureSuffix = "";
     } catch (error) {
       this.#failureSuffix = ` (the token function failed${
-        isError(error) ? `: ${error.message}` : ""
+        isErrorLike(error) ? `: ${error.message}` : ""
       })`;
     }
     this.#cancelTimer();

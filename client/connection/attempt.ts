@@ -99,7 +99,7 @@ export function resultOfSuccessMessage(
  * The share of a request's remaining time that is sent to the server as its timeout, so that the
  * server's response arrives before the client gives up.
  */
-const SERVER_TIMEOUT_SHARE = 0.9;
+const SERVER_TIMEOUT_SHARE_OF_TIME_LEFT = 0.9;
 /** The longest timeout that the server accepts. */
 export const SERVER_TIMEOUT_MS_MAX = 60_000;
 
@@ -155,7 +155,7 @@ export const ABORT_REASONS: Readonly<Record<"needless" | "overtaken" | "replaced
   };
 
 /** Sends an operation to one endpoint. It does not reject when the attempt's signal is aborted. */
-export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
+export type SendAttempt = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
 
 /** Returns the failure of a response that is not of this API. */
 export function unrecognizedResponseFailure(status: number): AttemptFailure {
@@ -169,7 +169,7 @@ export function unrecognizedResponseFailure(status: number): AttemptFailure {
 export function serverTimeoutMsOf({ operation, remainingMs }: Attempt): number | undefined {
   const limitMs = Math.max(
     1,
-    Math.min(SERVER_TIMEOUT_MS_MAX, Math.floor(remainingMs() * SERVER_TIMEOUT_SHARE)),
+    Math.min(SERVER_TIMEOUT_MS_MAX, Math.floor(remainingMs() * SERVER_TIMEOUT_SHARE_OF_TIME_LEFT)),
   );
   return shouldSendTimeout(operation.op, limitMs) ? limitMs : undefined;
 }

@@ -21,7 +21,7 @@ import {
   type PreparedHttpExchange,
   prepareExchange,
 } from "./http.ts";
-import { DIAL_MS_MAX, mustAbortDial } from "./limits.ts";
+import { DIAL_MS_MAX, isDialTooOldOrClientIdle } from "./limits.ts";
 import type { DnsLookupTracker } from "./lookups.ts";
 import { type HttpState, nextHttpState } from "./states.ts";
 
@@ -155,7 +155,7 @@ export class HttpChannel {
   checkTimeouts(idleMs: number): void {
     const nowMs = this.#context.timers.nowMs();
     for (const running of this.#detached) {
-      if (mustAbortDial({ ageMs: nowMs - running.startMs, idleMs })) this.#end(running);
+      if (isDialTooOldOrClientIdle({ ageMs: nowMs - running.startMs, idleMs })) this.#end(running);
     }
   }
 

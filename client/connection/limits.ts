@@ -46,7 +46,7 @@ export const SOCKET_SILENCE_MS_MAX = DIAL_MS_MAX / 2;
  * Whether a dial or unattended HTTP request must be aborted: it is too old, or the client has been
  * idle for too long.
  */
-export function mustAbortDial(
+export function isDialTooOldOrClientIdle(
   { ageMs, idleMs }: { readonly ageMs: number; readonly idleMs: number },
 ): boolean {
   // In an idle client, it would keep the process alive.

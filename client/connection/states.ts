@@ -119,7 +119,7 @@ export function nextDialState<Socket>(
   state: DialState<Socket>,
   event: DialEvent<Socket>,
 ): DialState<Socket> {
-  const pause = idleOrBackoffStateOf(state);
+  const pause = lastIdleOrBackoffStateOf(state);
   switch (event.kind) {
     case "started":
       return { kind: "connecting", socket: event.socket, after: pause };
@@ -136,7 +136,7 @@ export function nextDialState<Socket>(
 }
 
 /** Returns the idle or backoff state that the last finished dial left, ignoring a dial in progress. */
-export function idleOrBackoffStateOf(state: DialState<unknown>): IdleOrBackoffState {
+export function lastIdleOrBackoffStateOf(state: DialState<unknown>): IdleOrBackoffState {
   return state.kind === "connecting" ? state.after : state;
 }
 

@@ -37,7 +37,7 @@ import { watchStream } from "./watch_stream.ts";
  * The number of keys that `deletePrefix` deletes per write if it needs several. That many fit into
  * one write even if all have the maximum size.
  */
-const DELETE_BATCH_SIZE = 200;
+const DELETE_PREFIX_BATCH_SIZE = 200;
 
 type MaybeEntryTuple<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
 
@@ -172,7 +172,7 @@ export class ClusterKv implements DenoKv {
     let cursor = "";
     do {
       const write = this.atomic();
-      const batch = this.keys({ prefix }, { cursor, limit: DELETE_BATCH_SIZE });
+      const batch = this.keys({ prefix }, { cursor, limit: DELETE_PREFIX_BATCH_SIZE });
       for await (const { key } of batch) write.delete(key);
       await write.commit();
       cursor = batch.cursor;

@@ -20,7 +20,7 @@ export interface KeyRange extends Bounds {
   readonly shared: string;
 }
 
-const BASE64URL = /^(?:[\w-]{4})*(?:[\w-]{2}==|[\w-]{3}=)?$/;
+const BASE64URL_PATTERN = /^(?:[\w-]{4})*(?:[\w-]{2}==|[\w-]{3}=)?$/;
 
 /**
  * Validates a list selector, and returns a copy of it.
@@ -71,7 +71,7 @@ export function rangeAfterCursor(
   { cursor, reverse }: { readonly cursor: string | undefined; readonly reverse: boolean },
 ): Bounds {
   if (cursor === undefined) return { start, end };
-  if (!BASE64URL.test(cursor)) throw invalidRequestError("cursor");
+  if (!BASE64URL_PATTERN.test(cursor)) throw invalidRequestError("cursor");
   const key = shared + atob(cursor.replaceAll("-", "+").replaceAll("_", "/"));
   const rest = reverse ? { start, end: key } : { start: `${key}\0`, end };
   if (rest.start < start || rest.end > end) throw invalidRequestError("cursorRange");

@@ -8,7 +8,7 @@ export interface KvU64 {
 
 const TO_STRING_TAG = "Deno.KvU64";
 
-const PortableKvU64 = class KvU64 {
+const KvU64Polyfill = class KvU64 {
   readonly value: bigint;
 
   static [Symbol.hasInstance](value: unknown): boolean {
@@ -46,7 +46,7 @@ const PortableKvU64 = class KvU64 {
 
 /** Creates a {@linkcode KvU64}. It is `Deno.KvU64` itself where the runtime has that class. */
 export const KvU64: new (value: bigint) => KvU64 =
-  (globalThis as { Deno?: { KvU64?: new (value: bigint) => KvU64 } }).Deno?.KvU64 ?? PortableKvU64;
+  (globalThis as { Deno?: { KvU64?: new (value: bigint) => KvU64 } }).Deno?.KvU64 ?? KvU64Polyfill;
 
 /** Whether a value is a {@linkcode KvU64}, also one of another copy of this module. */
 export function isKvU64(value: unknown): value is KvU64 {

@@ -28,15 +28,15 @@ import { SharedClient } from "./shared_client.ts";
 
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 
-const readEnvVariable = (name: string) => Deno.env.get(name)?.trim() || undefined;
-const endpoints = readEnvVariable("RAFTKV_ENDPOINTS")?.split(",")
+const readNonBlankEnv = (name: string) => Deno.env.get(name)?.trim() || undefined;
+const endpoints = readNonBlankEnv("RAFTKV_ENDPOINTS")?.split(",")
   .map((url) => url.trim().replace(/\/$/, "")).filter((url) => url !== "") ?? [];
 if (endpoints.length === 0) {
   throw new TypeError(
     "Cannot replace Deno.openKv: Set RAFTKV_ENDPOINTS, for example to http://localhost:8001",
   );
 }
-const defaultUrl = `${endpoints[0]}/deno/${readEnvVariable("RAFTKV_DATABASE") ?? "default"}`;
+const defaultUrl = `${endpoints[0]}/deno/${readNonBlankEnv("RAFTKV_DATABASE") ?? "default"}`;
 const builtInOpenKv: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
 /**
  * The shared client of the most recently opened handle. Earlier clients live on for as long as
@@ -59,7 +59,7 @@ for (const [name, own] of Object.entries(kvClassPolyfills)) {
 }
 
 async function patchedOpenKv(path?: string | null): Promise<unknown> {
-  const database = databaseNameFromUrl(path ?? defaultUrl);
+  const database = clusterDatabaseNameOf(path ?? defaultUrl);
   if (database !== undefined) return await openInCluster(database);
   if (builtInOpenKv !== undefined) return await builtInOpenKv(path!);
   throw new TypeError(`Cannot open "${path}": A database outside the cluster needs --unstable-kv`);
@@ -80,7 +80,7 @@ function openInCluster(database: string): DenoKv | Promise<DenoKv> {
 
 /** Returns a text that changes whenever the token or a certificate does. */
 function credentialsCacheKey({ token, tls }: OpenKvOptions<TokenSource>): string {
-  const file = typeof token === "function" ? readEnvVariable("RAFTKV_TOKEN_FILE") : undefined;
+  const file = typeof token === "function" ? readNonBlankEnv("RAFTKV_TOKEN_FILE") : undefined;
   return JSON.stringify([tls, file, file === undefined ? token : tryReadRegularTokenFile(file)]);
 }
 
@@ -98,7 +98,7 @@ function tryReadRegularTokenFile(file: string): string | null {
  * Returns the database's name if the argument of `Deno.openKv` is a URL at one of the cluster's
  * endpoints; else undefined.
  */
-function databaseNameFromUrl(path: string): string | undefined {
+function clusterDatabaseNameOf(path: string): string | undefined {
   const url = path.replace(/\/$/, "");
   if (endpoints.includes(url)) return "default";
   const folder = endpoints.map((each) => `${each}/deno/`).find((each) => url.startsWith(each));
@@ -107,17 +107,17 @@ function databaseNameFromUrl(path: string): string | undefined {
 
 function readConnectOptionsFromEnv(): OpenKvOptions<TokenSource> {
   const tls = Object.entries(TLS_VARIABLES).flatMap(([field, name]) => {
-    const file = readEnvVariable(name);
+    const file = readNonBlankEnv(name);
     return file === undefined ? [] : [[field, Deno.readTextFileSync(file)]];
   });
-  const token = readEnvVariable("DENO_KV_ACCESS_TOKEN") ?? tokenFileReader();
+  const token = readNonBlankEnv("DENO_KV_ACCESS_TOKEN") ?? tokenFileReader();
   return { endpoints, token, ...tls.length === 0 ? {} : { tls: Object.fromEntries(tls) } };
 }
 
 function tokenFileReader(): TokenSource | undefined {
   // A program may have permission for the other variables only.
   const { state } = Deno.permissions.querySync({ name: "env", variable: "RAFTKV_TOKEN_FILE" });
-  const file = state === "granted" ? readEnvVariable("RAFTKV_TOKEN_FILE") : undefined;
+  const file = state === "granted" ? readNonBlankEnv("RAFTKV_TOKEN_FILE") : undefined;
   return file === undefined ? undefined : () => Deno.readTextFile(file);
 }
 

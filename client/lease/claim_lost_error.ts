@@ -1,7 +1,7 @@
 // The loss of a lock, a leadership or a message of a queue.
 
 import { brand } from "../brand.ts";
-import { KvError, withCause } from "../kv_error.ts";
+import { appendCause, KvError } from "../kv_error.ts";
 
 const EXPLANATION_BY_LOSS_KIND: Readonly<Record<ClaimLostError["kind"], string>> = {
   deleted: "Its key was deleted",
@@ -56,6 +56,6 @@ export class ClaimLostError extends KvError {
       outcome: "unknown",
     });
     this.kind = kind;
-    withCause(this, cause);
+    appendCause(this, cause);
   }
 }

@@ -12,13 +12,13 @@ import { ClaimWatches } from "./claim_watches.ts";
 import type { LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 import type { Leases } from "./leases.ts";
-import type { LockQueuePositions } from "./places.ts";
+import type { LeasesToRevokeOnClose } from "./places.ts";
 
 /** The parts of a client that a {@linkcode ClaimStore} uses. */
 export interface ClaimStoreContext {
   readonly kv: Pick<Kv, "put" | "txn" | "listPage" | "watch">;
   readonly leases: Leases;
-  readonly places: LockQueuePositions;
+  readonly places: LeasesToRevokeOnClose;
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
@@ -31,7 +31,7 @@ export class ClaimStore {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
-  readonly places: LockQueuePositions;
+  readonly places: LeasesToRevokeOnClose;
   readonly watches: ClaimWatches;
   readonly #kv: ClaimStoreContext["kv"];
   readonly #leases: Leases;

@@ -9,7 +9,7 @@ import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 
 /** The key of a held lock or leadership, with the callbacks that report changes to its holder. */
-export interface WatchedKey {
+export interface WatchedClaimKey {
   readonly key: string;
   /** A revision at which the client held the key. */
   readonly revision: number;
@@ -29,7 +29,7 @@ export interface ClaimWatchesContext {
 
 /** One watch of all locks or of all elections, which many held keys share. */
 interface SharedWatch {
-  readonly keys: Map<string, WatchedKey>;
+  readonly keys: Map<string, WatchedClaimKey>;
   readonly ended: AbortController;
 }
 
@@ -41,7 +41,7 @@ const KEY_WATCHES_BEFORE_SHARING = { http: 2, sockets: 32 };
  * The limit on individual watches if the store refuses the shared watch. A socket accepts 1,024
  * watches, and the program needs some for itself.
  */
-const PER_KEY_WATCHES_MAX = 256;
+const FALLBACK_KEY_WATCHES_MAX = 256;
 
 /** Watches the keys of one client's held locks and leaderships, so that it notices a loss at once. */
 export class ClaimWatches {
@@ -56,16 +56,16 @@ export class ClaimWatches {
   }
 
   /** Watches a held key until its `signal` is aborted. */
-  add(watched: WatchedKey): void {
+  add(watched: WatchedClaimKey): void {
     if (watched.signal.aborted) return;
     const prefix = watched.key.startsWith(LOCKS_PREFIX) ? LOCKS_PREFIX : ELECTIONS_PREFIX;
     if (this.#singles < KEY_WATCHES_BEFORE_SHARING[this.#context.hasSockets ? "sockets" : "http"]) {
       void this.#watchSingle(watched);
     } else if (!this.#refused.has(prefix)) this.#join(prefix, watched);
-    else if (this.#singles < PER_KEY_WATCHES_MAX) void this.#watchSingle(watched);
+    else if (this.#singles < FALLBACK_KEY_WATCHES_MAX) void this.#watchSingle(watched);
   }
 
-  async #watchSingle(watched: WatchedKey): Promise<void> {
+  async #watchSingle(watched: WatchedClaimKey): Promise<void> {
     const { key, revision, signal } = watched;
     this.#singles++;
     try {
@@ -77,7 +77,7 @@ export class ClaimWatches {
     }
   }
 
-  #join(prefix: string, watched: WatchedKey): void {
+  #join(prefix: string, watched: WatchedClaimKey): void {
     const running = this.#shared.get(prefix);
     const shared = running ?? { keys: new Map(), ended: new AbortController() };
     shared.keys.set(watched.key, watched);
@@ -110,7 +110,7 @@ export class ClaimWatches {
     shared.ended.abort();
   }
 
-  async #follow(options: WatchOptions, keys: ReadonlyMap<string, WatchedKey>): Promise<void> {
+  async #follow(options: WatchOptions, keys: ReadonlyMap<string, WatchedClaimKey>): Promise<void> {
     for await (const event of this.#context.watch(options)) {
       if (event.type === "reset") keys.forEach((watched) => watched.onGap());
       if (event.type !== "put" && event.type !== "delete") continue;

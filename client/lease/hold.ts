@@ -29,7 +29,7 @@ const WATCH_DELAY_MS = 50;
  * The timeout in milliseconds of the request that checks, after a held key has vanished, whether
  * its lease has ended too. The result only decides the kind of the error.
  */
-const LEASE_CHECK_TIMEOUT_MS = 100;
+const LOSS_DIAGNOSIS_TIMEOUT_MS = 100;
 
 /** A lock or leadership that this client holds. Renews its lease, detects its loss, and releases it. */
 export class HeldLockOrLeadership {
@@ -168,10 +168,12 @@ export class HeldLockOrLeadership {
   async #onState(entry: Entry | undefined): Promise<void> {
     const { what, term } = this.#place;
     if (entry?.createRevision === this.token) {
-      if (isOverwritten(entry, term)) this.#keepAlive.end(new ClaimLostError(what, "overwritten"));
+      if (isDetachedFromLease(entry, term)) {
+        this.#keepAlive.end(new ClaimLostError(what, "overwritten"));
+      }
       return;
     }
-    const limit = { timeoutMs: LEASE_CHECK_TIMEOUT_MS, signal: this.#keepAlive.signal };
+    const limit = { timeoutMs: LOSS_DIAGNOSIS_TIMEOUT_MS, signal: this.#keepAlive.signal };
     const hasLease = await this.#store.hasLease(term.id, limit).catch(() => true);
     this.#keepAlive.end(new ClaimLostError(what, hasLease ? "deleted" : "lease_ended"));
   }
@@ -181,6 +183,6 @@ export class HeldLockOrLeadership {
  * Whether a write has detached a lock's key from its lease. A new value with the same lease does
  * not count.
  */
-export function isOverwritten(entry: Entry, { id }: LeaseTerm): boolean {
+export function isDetachedFromLease(entry: Entry, { id }: LeaseTerm): boolean {
   return entry.modRevision !== entry.createRevision && entry.lease !== id;
 }

@@ -7,14 +7,14 @@
 
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { HeldLockOrLeadership, isOverwritten } from "./hold.ts";
+import { HeldLockOrLeadership, isDetachedFromLease } from "./hold.ts";
 import {
   KeepAlive,
   type LeaseTerm,
   renewIfLocallyExpired,
   withStoreLostSignal,
 } from "./keep_alive.ts";
-import { KvError, withCause } from "../kv_error.ts";
+import { appendCause, KvError } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../time/request_scope.ts";
@@ -27,7 +27,7 @@ const TTL_SECONDS_DEFAULT = 15;
  * The timeout for revoking a lease when leaving a queue, ending a registration or closing the
  * client, in milliseconds. If that fails, the lease expires.
  */
-export const LEAVE_QUEUE_TIMEOUT_MS = 2_000;
+export const CLEANUP_REVOKE_TIMEOUT_MS = 2_000;
 
 /** The arguments of a call that acquires a lock or a leadership. */
 export interface ClaimRequest {
@@ -144,7 +144,7 @@ async function acquireOrRevokeLease<Taken extends HeldLockOrLeadership | null>(
     return taken;
   } finally {
     if (!isHeld) {
-      await context.revoke({ timeoutMs: LEAVE_QUEUE_TIMEOUT_MS }).catch(() => {});
+      await context.revoke({ timeoutMs: CLEANUP_REVOKE_TIMEOUT_MS }).catch(() => {});
       store.places.delete(lease);
     }
   }
@@ -200,7 +200,7 @@ async function waitUntilFirstInQueue(
     const { revision, entries } = await store.entries(prefix, request);
     const own = entries.find((each) => each.key === key);
     if (own === undefined) throw queuePositionLostError(key);
-    if (isOverwritten(own, term)) {
+    if (isDetachedFromLease(own, term)) {
       await store.removePlace({ key, token: own.createRevision }, request);
       throw queuePositionLostError(key);
     }
@@ -260,7 +260,7 @@ class LockWaitScope {
     const timeoutMs = timeoutMsOf(options, Infinity);
     this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
     this.#cancel = timers.after(timeoutMs, () => {
-      this.#ended.abort(withCause(lockTimeoutError(timeoutMs, this), store.waitReason));
+      this.#ended.abort(appendCause(lockTimeoutError(timeoutMs, this), store.waitReason));
     });
   }
 

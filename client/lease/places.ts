@@ -4,7 +4,7 @@
 import type { Timers } from "../time/timers.ts";
 
 /** The client's position in the queue of one lock or election: either waiting or holding. */
-interface LockQueuePosition {
+interface LockHoldState {
   /**
    * The time since which the client has held the lock; undefined while it waits or releases the
    * lock, and for a registration.
@@ -14,7 +14,7 @@ interface LockQueuePosition {
   readonly isBusy?: boolean;
 }
 
-export interface LockQueuePositionsContext {
+export interface LeasesToRevokeOnCloseContext {
   readonly timers: Timers;
   /**
    * Returns the last time at which one of this client's writes ended with an unknown outcome, or
@@ -29,11 +29,11 @@ export interface LockQueuePositionsContext {
  * The locks and elections that one client holds or waits for, and its registrations, by lease id,
  * to release when it closes.
  */
-export class LockQueuePositions {
-  readonly #context: LockQueuePositionsContext;
-  readonly #places = new Map<string, LockQueuePosition>();
+export class LeasesToRevokeOnClose {
+  readonly #context: LeasesToRevokeOnCloseContext;
+  readonly #places = new Map<string, LockHoldState>();
 
-  constructor(context: LockQueuePositionsContext) {
+  constructor(context: LeasesToRevokeOnCloseContext) {
     this.#context = context;
   }
 

@@ -11,8 +11,8 @@ import { type LifecycleContext, MirrorOrRegistrationLifecycle } from "../watch/l
 import { watchWithReconnects } from "../watch/watcher.ts";
 import { KeepAlive, withStoreLostSignal } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
-import { LEAVE_QUEUE_TIMEOUT_MS } from "./mutex.ts";
-import type { LockQueuePositions } from "./places.ts";
+import { CLEANUP_REVOKE_TIMEOUT_MS } from "./mutex.ts";
+import type { LeasesToRevokeOnClose } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
 
 /** The time to live of a registered key, and the limits of the wait for its first write. */
@@ -35,7 +35,7 @@ export interface RegisterOptions {
 export interface RegistrationContext extends LifecycleContext {
   readonly kv: Pick<Kv, "put">;
   readonly leases: Leases;
-  readonly places: LockQueuePositions;
+  readonly places: LeasesToRevokeOnClose;
 }
 
 type RegistrationRequest = RegisterOptions & { readonly key: string; readonly value: unknown };
@@ -168,7 +168,7 @@ export class Registration implements AsyncDisposable {
    * ```
    */
   close(): Promise<void> {
-    this.#lifecycle.end(closedError());
+    this.#lifecycle.end(registrationClosedError());
     return this.#keeping;
   }
 
@@ -330,8 +330,8 @@ export class Registration implements AsyncDisposable {
     // `places`.
     if (lease === null || lease.signal.aborted) return;
     const { revoke } = this.#context.leases.contextOf(lease.term);
-    await revoke({ timeoutMs: LEAVE_QUEUE_TIMEOUT_MS }).catch(() => {});
-    lease.end(closedError());
+    await revoke({ timeoutMs: CLEANUP_REVOKE_TIMEOUT_MS }).catch(() => {});
+    lease.end(registrationClosedError());
   }
 }
 
@@ -342,7 +342,7 @@ function isTransient(error: unknown): boolean {
     ["session_expired", "lease_not_found", "precondition_failed"].includes(error.code);
 }
 
-function closedError(): DOMException {
+function registrationClosedError(): DOMException {
   return new DOMException("The registration is closed", "AbortError");
 }
 

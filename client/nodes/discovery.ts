@@ -2,7 +2,7 @@
 
 import { OPERATIONS } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
-import type { AttemptResult, SendRequest } from "../connection/attempt.ts";
+import type { AttemptResult, SendAttempt } from "../connection/attempt.ts";
 import { DIAL_MS_MAX } from "../connection/limits.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
@@ -37,7 +37,7 @@ const WATCH_HEALTH_CHECK_INTERVAL_MS = 4_500;
 const STORE_ID_RETRY_MS_FIRST = 50;
 
 export interface DiscoveryContext {
-  readonly send: SendRequest;
+  readonly send: SendAttempt;
   readonly timers: Timers;
   readonly endpoints: EndpointPicker;
   /** Aborted when the client is closed. */
@@ -123,7 +123,7 @@ export class Discovery {
       endpoints.onNoResponse(endpoint, timers.nowMs());
       this.checkOthers();
       this.#storeMonitor.check();
-    } else if (this.onResponse(endpoint, from) && isUnavailable(result)) {
+    } else if (this.onResponse(endpoint, from) && isRetryableErrorResponse(result)) {
       // Another node may be able to serve the request.
       endpoints.onUnavailable(endpoint, from);
       if (from.leaderId === null) this.#storeMonitor.check();
@@ -332,7 +332,7 @@ export class Discovery {
 }
 
 /** Whether a node has responded with a retryable error, so that it cannot serve the request now. */
-function isUnavailable(result: AttemptResult): boolean {
+function isRetryableErrorResponse(result: AttemptResult): boolean {
   return result.kind === "failure" && result.failure.kind === "responded" &&
     result.failure.retryable;
 }

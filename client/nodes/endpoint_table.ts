@@ -80,7 +80,7 @@ export class EndpointTable {
  * Whether an endpoint has had no failure since it last responded. This is also true before its
  * first attempt.
  */
-export function isResponsive({ failures }: Endpoint): boolean {
+export function isPresumedResponsive({ failures }: Endpoint): boolean {
   return failures === 0;
 }
 

@@ -1,6 +1,6 @@
 // Probes: the background requests for health, members and quorum that a client sends on its own behalf.
 
-import type { Attempt, AttemptResult, SendRequest } from "../connection/attempt.ts";
+import type { Attempt, AttemptResult, SendAttempt } from "../connection/attempt.ts";
 import { PROBE_TIMEOUT_MS } from "../connection/limits.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
@@ -11,12 +11,12 @@ const PROBE_REQUESTS = {
   status: { operation: { op: "status", fields: {} } },
   members: { operation: { op: "members", fields: { consistency: "stale" } } },
   quorum: { operation: { op: "members", fields: {} } },
-} as const satisfies Record<string, Probe>;
+} as const satisfies Record<string, ProbeRequest>;
 
-type Probe = Pick<Attempt, "operation" | "mayPing">;
+type ProbeRequest = Pick<Attempt, "operation" | "mayPing">;
 
 export interface ProbesContext {
-  readonly send: SendRequest;
+  readonly send: SendAttempt;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
@@ -62,7 +62,7 @@ export class Probes {
     await Promise.all(this.#underWay.values());
   }
 
-  async #send(endpoint: string, probe: Probe): Promise<AttemptResult | null> {
+  async #send(endpoint: string, probe: ProbeRequest): Promise<AttemptResult | null> {
     const { send, timers, closed } = this.#context;
     if (closed.aborted) return null;
     const scope = new RequestScope(timers, PROBE_TIMEOUT_MS, [closed]);

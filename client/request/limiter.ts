@@ -1,6 +1,6 @@
 // Runs a limited number of calls at a time, in the order of their arrival.
 
-import { KvError, withCause } from "../kv_error.ts";
+import { appendCause, KvError } from "../kv_error.ts";
 import { onAbort } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
@@ -139,5 +139,5 @@ function slotTimeoutError(timeoutMs: number, waitReason: Error | undefined): KvE
     `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
     { code: "timeout", retryable: true, outcome: "not_applied" },
   );
-  return withCause(error, waitReason);
+  return appendCause(error, waitReason);
 }

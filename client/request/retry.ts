@@ -49,7 +49,7 @@ export type RetryDecision =
 const WRITE_RETRY_RESERVE_MS = 100;
 const WRITE_RETRY_RESERVE_TIMEOUT_SHARE = 1 / 10;
 /** The hedging delay as a share of the remaining time, which leaves time to ask other nodes. */
-const HEDGE_DELAY_SHARE = 1 / 3;
+const HEDGE_DELAY_SHARE_OF_TIME_LEFT = 1 / 3;
 /** The shortest hedging delay, enough for an election or a slow disk. */
 const HEDGE_DELAY_MS_MIN = 1_000;
 /** The hedging delay of a request without a timeout: more than twice the default election timeout. */
@@ -95,7 +95,7 @@ export function hasTimeFor(
 export function hedgeDelayMsOf(remainingMs: number): number {
   if (remainingMs === Infinity) return NO_TIMEOUT_HEDGE_DELAY_MS;
   return Math.min(
-    Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE),
+    Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE_OF_TIME_LEFT),
     LIVE_NODE_RESPONSE_MS_MAX,
   );
 }

@@ -12,7 +12,7 @@ import { sharedDnsResolver } from "./node_lookups.ts";
 import type { Dial, Network } from "./network.ts";
 import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
-import { GLOBAL_FETCH, isFetchReplaced, isWebSocketMocked } from "./web.ts";
+import { isFetchReplaced, isWebSocketMocked, LATE_BOUND_GLOBAL_FETCH } from "./web.ts";
 
 export { http2Fetch } from "./node_fetch.ts";
 
@@ -28,7 +28,7 @@ const nodeGlobals = globalThis as unknown as NodeGlobals;
 export function createNodeNetwork(tls: TlsOptions | undefined): Network {
   const webSocket = nodeSocketOpener(tls);
   return tls === undefined
-    ? { ...GLOBAL_FETCH, webSocket, lookups: fetchDnsTracker }
+    ? { ...LATE_BOUND_GLOBAL_FETCH, webSocket, lookups: fetchDnsTracker }
     : { ...httpsFetch(tls), webSocket, lookups: sharedDnsResolver };
 }
 

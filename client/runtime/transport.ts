@@ -67,7 +67,7 @@ export function createClientTransport(options: TransportOptions): OwnedTransport
     fetch: authorized(fetch),
     fetchOnce: fetchOnce && authorized(fetchOnce),
     webSocket: webSocket &&
-      ((url, protocol) => withTokenAuthentication(webSocket(url, protocol), token)),
+      ((url, protocol) => withSocketAuthentication(webSocket(url, protocol), token)),
   };
 }
 
@@ -75,7 +75,7 @@ export function createClientTransport(options: TransportOptions): OwnedTransport
  * Wraps a socket so that it sends the current token when it opens, and again before a frame if the
  * token has changed.
  */
-function withTokenAuthentication(socket: ClientSocket, token: AccessToken): ClientSocket {
+function withSocketAuthentication(socket: ClientSocket, token: AccessToken): ClientSocket {
   let sent: string | undefined;
   const authenticate = () => {
     if (sent === token.current) return;

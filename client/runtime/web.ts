@@ -10,14 +10,14 @@ import { failingSocket } from "./tcp_web_socket.ts";
 /**
  * Calls the global `fetch`. It is looked up for each request, so that a later replacement takes effect.
  */
-export const GLOBAL_FETCH: FetchPool = {
+export const LATE_BOUND_GLOBAL_FETCH: FetchPool = {
   fetch: (url, init) => globalThis.fetch(url, init),
   close() {},
 };
 
 /** Creates the `fetch` and WebSocket opener of one client from the runtime's globals. */
 export function createWebNetwork(): Network {
-  return { ...GLOBAL_FETCH, webSocket: webSocketOpener(), lookups: NOOP_DNS_TRACKER };
+  return { ...LATE_BOUND_GLOBAL_FETCH, webSocket: webSocketOpener(), lookups: NOOP_DNS_TRACKER };
 }
 
 function webSocketOpener(): OpenSocket | false {

@@ -2,7 +2,13 @@
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { base64Of } from "../wire/base64.ts";
-import { findLossyNumbers, isBytes, jsonOf, RawValue, rawValueOf } from "../wire/raw_json.ts";
+import {
+  findLossyNumbers,
+  isBytes,
+  RawValue,
+  rawValueOf,
+  stringifyLosslessly,
+} from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
 export type Value = Json | Uint8Array;
@@ -39,8 +45,8 @@ export function valueFields(value: unknown, before?: RawValue): ValueFields {
     return value === seen ? valueFieldsOfRawValue(before) : valueFields(value);
   }
   const numbers = before === undefined ? undefined : findLossyNumbers(before.json);
-  const { text, isPlain } = jsonOf(value, numbers);
-  if (before !== undefined && text === jsonOf(seen, numbers).text) {
+  const { text, isPlain } = stringifyLosslessly(value, numbers);
+  if (before !== undefined && text === stringifyLosslessly(seen, numbers).text) {
     return valueFieldsOfRawValue(before);
   }
   return { value: isPlain ? value : new RawValue(text) } as ValueFields;

@@ -28,7 +28,7 @@ const ENTRY_BYTES_MIN = 64;
  * What a list needs to size its pages: the client's clock, its request timeout, and when it last
  * received part of a large response.
  */
-export interface PageTiming {
+export interface PageSizingContext {
   readonly timers: Timers;
   readonly timeoutMs: number;
   readonly connections: Pick<Connections, "lastPartMs">;
@@ -40,7 +40,10 @@ export interface PageTiming {
  * speed of the last page, since the next values may have any size. It at most doubles the number of
  * entries each time, because a throttled link lets its first bytes pass at full speed.
  */
-export function adaptivePageReader(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
+export function adaptivePageReader(
+  listPage: Kv["listPage"],
+  client: PageSizingContext,
+): Kv["listPage"] {
   let limit = PAGE_SIZE_DEFAULT;
   let limitMax = PAGE_SIZE_MAX;
   return async (options = {}) => {

@@ -2,7 +2,7 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import type { Connections } from "../connection/connections.ts";
-import { KvError, withCause } from "../kv_error.ts";
+import { appendCause, KvError } from "../kv_error.ts";
 import {
   NO_LEADER_FAILURE,
   reportableErrorOf,
@@ -91,7 +91,7 @@ export class MirrorOrRegistrationLifecycle {
     const { what, outcome } = this.#options;
     const message = `Gave up waiting for the ${what} after ${timeoutMs} ms`;
     const error = new KvError(message, { code: "timeout", retryable: true, outcome });
-    return withCause(error, this.#cause());
+    return appendCause(error, this.#cause());
   }
 
   #setTimer(): (() => void) | undefined {
@@ -102,7 +102,7 @@ export class MirrorOrRegistrationLifecycle {
     }
     return warn && this.#afterPings(usualMs < Infinity ? usualMs : TIMEOUT_MS_DEFAULT, () => {
       const waiting = new Error(`Still waiting for the ${this.#options.what}`);
-      warn(this.failure ?? withCause(waiting, this.#cause()));
+      warn(this.failure ?? appendCause(waiting, this.#cause()));
     });
   }
 

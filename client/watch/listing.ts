@@ -4,13 +4,13 @@ import type { Kv } from "../kv.ts";
 import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import { adaptivePageReader, type PageTiming } from "./growing_pages.ts";
+import { adaptivePageReader, type PageSizingContext } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
 import type { EntriesAtRevision } from "./watcher.ts";
 
 /** Iterates over the entries of a range, page by page, up to `maxItems`. */
 export async function* iterateRangeEntries<T>(
-  { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageTiming },
+  { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageSizingContext },
   options: ListOptions,
 ): AsyncGenerator<StoredEntry<T>, void, undefined> {
   const { maxItems = Infinity, limit, pageSize = limit } = options;

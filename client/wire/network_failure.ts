@@ -3,7 +3,7 @@
 // may have been sent. An error describes only the last copy of a resent request;
 // `connection/resending.ts` covers earlier ones.
 
-import { isError } from "../kv_error.ts";
+import { isErrorLike } from "../kv_error.ts";
 
 /** The system calls whose failure, in a Node error, proves that no byte was sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
@@ -17,7 +17,7 @@ export function classifyNetworkError(
 }
 
 function wasNotSent(error: unknown): boolean {
-  const cause = causeOf(error);
+  const cause = directCauseOf(error);
   // An older Deno has no cause, and the phase in the message.
   if (cause === undefined) return String(error).includes("client error (Connect)");
   // Deno (hyper) names the phase that failed, Node the system call or undici's own code.
@@ -29,13 +29,13 @@ function wasNotSent(error: unknown): boolean {
 }
 
 function describeNetworkError(error: unknown): string {
-  const cause = causeOf(error);
-  const text = cause?.message || (isError(error) ? error.message : String(error));
+  const cause = directCauseOf(error);
+  const text = cause?.message || (isErrorLike(error) ? error.message : String(error));
   // Deno's text starts with the address and the phase, which the caller knows.
   return text.replace(/^.*client error \(\w+\): /s, "");
 }
 
-function causeOf(error: unknown): Error | undefined {
+function directCauseOf(error: unknown): Error | undefined {
   if (typeof error !== "object" || error === null || !("cause" in error)) return undefined;
-  return isError(error.cause) ? error.cause : undefined;
+  return isErrorLike(error.cause) ? error.cause : undefined;
 }

@@ -135,7 +135,7 @@ export function httpRequestOf(
     const location = httpFieldLocationsOf(op).get(name) ?? "query";
     if (name === "requestId") headers["x-request-id"] = String(value);
     else if (location === "header") {
-      headers[headerName(name).toLowerCase()] = formatHeaderValue(value);
+      headers[headerName(name).toLowerCase()] = formatEntityTagOrText(value);
     } else if (location === "body") inBody[name] = value;
     else if (location === "query") query.set(name, String(value));
     // URL parsers resolve a segment of one or two dots, even if it is encoded.
@@ -164,6 +164,6 @@ export function httpFieldLocationsOf(op: OperationName): ReadonlyMap<string, Fie
 }
 
 /** Returns a revision as an entity tag, and other values unchanged. */
-function formatHeaderValue(value: unknown): string {
+function formatEntityTagOrText(value: unknown): string {
   return typeof value === "number" ? `"${value}"` : String(value);
 }

@@ -63,12 +63,12 @@ export function rawJson(text: string): RawValue {
  * @throws {SyntaxError} if the text is not JSON
  */
 export function parseRaw(text: string): unknown {
-  return parseWithRawValues(text, (raw) => raw);
+  return parseReplacingValueFields(text, (raw) => raw);
 }
 
 /** Parses a response and adds the non-enumerable fields of {@linkcode Kept} beside each `value`. */
 export function parseResponse(text: string): unknown {
-  return parseWithRawValues(text, (raw, holder) => {
+  return parseReplacingValueFields(text, (raw, holder) => {
     attachRawValue(holder, raw);
     return JSON.parse(raw.json);
   });
@@ -174,7 +174,7 @@ export function isBytes(value: unknown): value is Uint8Array {
  *   {@linkcode findLossyNumbers}.
  * @throws {TypeError} if JSON cannot express it
  */
-export function jsonOf(
+export function stringifyLosslessly(
   value: unknown,
   numbers: ReadonlyMap<unknown, string> = new Map(),
 ): { readonly text: string; readonly isPlain: boolean } {
@@ -188,8 +188,8 @@ export function jsonOf(
   const mark = `${Math.random()}/`;
   const text = JSON.stringify(value, (_, part: unknown) => {
     const isRaw = part instanceof RawValue;
-    const known = isRaw ? part.json : numbers.get(Object.is(part, -0) ? MINUS_ZERO : part);
-    if (known === AMBIGUOUS_NUMBER_MARKER) {
+    const known = isRaw ? part.json : numbers.get(Object.is(part, -0) ? MINUS_ZERO_MAP_KEY : part);
+    if (known === ROUNDING_COLLISION_MARKER) {
       throw new TypeError(`Cannot store a value: Two stored numbers both round to ${part}`);
     }
     if (isRaw && part.encoding !== undefined) throw notJsonError("bytes");
@@ -215,18 +215,18 @@ function notJsonError(value: unknown): TypeError {
 }
 
 /** Stands for -0 as a map key, since a `Map` does not distinguish -0 from 0. */
-const MINUS_ZERO = Symbol("-0");
+const MINUS_ZERO_MAP_KEY = Symbol("-0");
 /**
  * Marks, in the map of {@linkcode findLossyNumbers}, a double to which two different stored numbers
  * round.
  */
-const AMBIGUOUS_NUMBER_MARKER = "";
+const ROUNDING_COLLISION_MARKER = "";
 /** The number of decimal digits that a double always preserves. */
 const DOUBLE_EXACT_DIGITS = 15;
 
 /**
  * Finds the numbers in a JSON text that would lose digits as doubles. Maps each double to its
- * original text, or to `AMBIGUOUS_NUMBER_MARKER` if different numbers of the text round to it.
+ * original text, or to `ROUNDING_COLLISION_MARKER` if different numbers of the text round to it.
  */
 export function findLossyNumbers(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();
@@ -238,14 +238,14 @@ export function findLossyNumbers(json: string): ReadonlyMap<unknown, string> {
     const isKept = token.replace(/\D/g, "").length <= DOUBLE_EXACT_DIGITS &&
       Number.isFinite(number);
     const text = isKept ? `${number}` : token;
-    numbers.set(number, (numbers.get(number) ?? text) === text ? text : AMBIGUOUS_NUMBER_MARKER);
+    numbers.set(number, (numbers.get(number) ?? text) === text ? text : ROUNDING_COLLISION_MARKER);
   }
   for (const [number, text] of numbers) if (text === `${number}`) numbers.delete(number);
-  return numbers.set(MINUS_ZERO, "-0");
+  return numbers.set(MINUS_ZERO_MAP_KEY, "-0");
 }
 
 /** Parses JSON, and replaces each member named `value` with the result of `take`. */
-function parseWithRawValues(
+function parseReplacingValueFields(
   text: string,
   take: (raw: RawValue, holder: object) => unknown,
 ): unknown {

@@ -89,7 +89,7 @@ export function isWatchMessage(value: unknown): value is WatchMessage {
   return hasShape(value, "WatchMessage");
 }
 
-const FAILURE_SHAPE = {
+const API_ERROR_OBJECT_SHAPE = {
   code: "string",
   message: "string",
   retryable: "boolean",
@@ -102,7 +102,7 @@ const FAILURE_SHAPE = {
  * `retryable` and `outcome` decide about retries.
  */
 export function isApiErrorObject(value: unknown): value is FailureBody["error"] {
-  return hasShape(value, FAILURE_SHAPE) && /^[a-z_]+$/.test(value.code) &&
+  return hasShape(value, API_ERROR_OBJECT_SHAPE) && /^[a-z_]+$/.test(value.code) &&
     (value.outcome === "not_applied" || value.outcome === "unknown");
 }
 

@@ -309,7 +309,7 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
     remedy: `Delete keys that you can spare (raftkv du shows the largest), ${leases}or raise ` +
       `${describeFlagEnvAndOption("--quota-bytes")}${
-        describeWhereQuotaIsSet(nodes, memory.quotaBytes)
+        describeMembersLimitingQuota(nodes, memory.quotaBytes)
       }.`,
     ...since?.memory && { since: since.memory },
   }];
@@ -320,7 +320,7 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
  * members whose own quota equals `bytes`, the cluster's quota. If no member reports that quota, it
  * names the unreachable members, because their quotas still count.
  */
-function describeWhereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
+function describeMembersLimitingQuota(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
   const members = nodes.filter(({ waitsFor }) => waitsFor !== "quota");
   const smallest = members.filter(({ quotaBytes }) => quotaBytes === bytes).map(({ id }) => id);
   if (smallest.length > 0) {

@@ -23,7 +23,7 @@
 //    the client can retry a write safely.
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
-//    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `txnCall`.
+//    codes beyond those of common fields. `call` returns a `readCall`, `keyWriteCall` or `validatedTxnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `statelessMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
 // 4. If programs use it on their keys, add it to `Namespace` there, translate its keys in

@@ -55,7 +55,7 @@ export class ByteWriter {
 
   /** Writes eight bytes: an integer from 0 to 2^53 - 1. */
   u64(value: number): void {
-    checkInteger(value);
+    checkNonNegativeSafeInteger(value);
     this.u32(value % TWO_POW_32);
     this.u32(Math.floor(value / TWO_POW_32));
   }
@@ -73,7 +73,7 @@ export class ByteWriter {
    * @throws {RangeError} if `value` is not such an integer
    */
   varint(value: number): void {
-    checkInteger(value);
+    checkNonNegativeSafeInteger(value);
     this.#grow(8);
     const buffer = this.#buffer;
     let rest = value;
@@ -161,7 +161,7 @@ export function varintBytes(value: number): number {
 const TWO_POW_28 = 0x1000_0000;
 const TWO_POW_32 = 0x1_0000_0000;
 
-function checkInteger(value: number): void {
+function checkNonNegativeSafeInteger(value: number): void {
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new RangeError(`Cannot encode an integer: ${value}`);
   }

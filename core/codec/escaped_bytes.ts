@@ -9,7 +9,7 @@ const ESCAPE_SURROGATE_BASE = 0xdc00;
  * Matches a UTF-8 lead byte with the right number of continuation bytes, or else any single
  * non-ASCII byte.
  */
-const NON_ASCII_SEQUENCE =
+const UTF8_SEQUENCE_OR_STRAY_BYTE =
   /[\xc0-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf7][\x80-\xbf]{3}|[\x80-\xff]/g;
 
 /**
@@ -19,7 +19,7 @@ const NON_ASCII_SEQUENCE =
 export function escapeBytes(binary: string): string {
   const escape = (byte: string) => String.fromCharCode(ESCAPE_SURROGATE_BASE + byte.charCodeAt(0));
   return binary.replace(
-    NON_ASCII_SEQUENCE,
+    UTF8_SEQUENCE_OR_STRAY_BYTE,
     (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape),
   );
 }

@@ -14,7 +14,7 @@ const CODE_UNITS_PER_CHUNK = 4_096;
 export function utf8SizeBytes(text: string): number {
   let size = 0;
   for (let at = 0; at < text.length;) {
-    const point = codePointAt(text, at);
+    const point = wellFormedCodePointAt(text, at);
     at += point > 0xffff ? 2 : 1;
     size += sizeOfCodePoint(point);
   }
@@ -29,7 +29,7 @@ export function utf8SizeBytes(text: string): number {
 export function writeUtf8(text: string, target: Uint8Array): void {
   let to = 0;
   for (let at = 0; at < text.length;) {
-    const point = codePointAt(text, at);
+    const point = wellFormedCodePointAt(text, at);
     at += point > 0xffff ? 2 : 1;
     const size = sizeOfCodePoint(point);
     if (size === 1) {
@@ -116,7 +116,7 @@ function sizeOfCodePoint(point: number): number {
   return point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x1_0000 ? 3 : 4;
 }
 
-function codePointAt(text: string, at: number): number {
+function wellFormedCodePointAt(text: string, at: number): number {
   const point = text.codePointAt(at)!;
   if (point >= 0xd800 && point <= 0xdfff) {
     throw new RangeError(`Cannot encode text at unit ${at}: Unpaired surrogate`);

@@ -65,7 +65,7 @@ export const ERROR_CLASS_NAMES_BY_TAG: ReadonlyMap<number, ErrorName> = new Map(
  * The classes of typed arrays and other buffer views. Node's `v8.serialize` writes a view as a host
  * object, with its class as an index into this list.
  */
-export const VIEW_TYPES: readonly BinaryType[] = [
+export const VIEW_TYPES_BY_NODEJS_INDEX: readonly BinaryType[] = [
   "Int8Array",
   "Uint8Array",
   "Uint8ClampedArray",
@@ -83,7 +83,7 @@ export const VIEW_TYPES: readonly BinaryType[] = [
 ];
 
 /**
- * V8's own tag for each class in `VIEW_TYPES`, one character at the same index. V8 has none for
+ * V8's own tag for each class in `VIEW_TYPES_BY_NODEJS_INDEX`, one character at the same index. V8 has none for
  * `Buffer`.
  */
 export const VIEW_TAGS = "bBCwWdDfF?BqQh";
@@ -93,7 +93,7 @@ export const LENGTH_TRACKING_VIEW_FLAG = 1;
 
 /**
  * The number after the host tag that marks a host object of Deno, such as a `Blob`. Node has an
- * index into `VIEW_TYPES` there.
+ * index into `VIEW_TYPES_BY_NODEJS_INDEX` there.
  */
 export const DENO_HOST_OBJECT_MARKER = 0xffff_ffff;
 

@@ -24,7 +24,7 @@ import {
   REGEXP_FLAGS_IN_BIT_ORDER,
   V8_FORMAT_TAGS,
   VIEW_TAGS,
-  VIEW_TYPES,
+  VIEW_TYPES_BY_NODEJS_INDEX,
 } from "./v8_format.ts";
 
 /** An object, array or other container that is still being read. */
@@ -232,7 +232,7 @@ export class V8Reader implements Iterable<Token> {
         const index = reader.varint();
         if (index === DENO_HOST_OBJECT_MARKER) return this.#start({ kind: "host" });
         this.hasNodeForms = true;
-        return this.#object(this.#binary(VIEW_TYPES[index], reader.bytes()));
+        return this.#object(this.#binary(VIEW_TYPES_BY_NODEJS_INDEX[index], reader.bytes()));
       }
       default:
         return this.#primitive(tag);
@@ -280,7 +280,7 @@ export class V8Reader implements Iterable<Token> {
       this.#ordinals++;
       return this.#binary("ArrayBuffer", buffer);
     }
-    const type = VIEW_TYPES[VIEW_TAGS.indexOf(String.fromCharCode(reader.u8()))];
+    const type = VIEW_TYPES_BY_NODEJS_INDEX[VIEW_TAGS.indexOf(String.fromCharCode(reader.u8()))];
     const start = reader.varint();
     const sizeBytes = reader.varint();
     const flags = reader.varint();

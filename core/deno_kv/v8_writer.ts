@@ -17,7 +17,7 @@ import {
   REGEXP_FLAGS_IN_BIT_ORDER,
   V8_FORMAT_TAGS,
   VIEW_TAGS,
-  VIEW_TYPES,
+  VIEW_TYPES_BY_NODEJS_INDEX,
 } from "./v8_format.ts";
 
 /** An object, array or other container that is still being written. */
@@ -134,7 +134,7 @@ export class V8Writer {
 
   #binary({ type, bytes }: Leaf & { readonly kind: "binary" }): void {
     const writer = this.#writer;
-    const index = VIEW_TYPES.indexOf(type);
+    const index = VIEW_TYPES_BY_NODEJS_INDEX.indexOf(type);
     writer.u8(type === "Buffer" ? V8_FORMAT_TAGS.host : V8_FORMAT_TAGS.buffer);
     if (type === "Buffer") writer.varint(index);
     writer.bytes(bytes);

@@ -78,7 +78,7 @@ export function* piecesOfValue(stored: EncodedValue): Generator<string, void, un
  * @throws {SyntaxError} if the text is not in the notation
  */
 export function parseValue(text: string): EncodedValue {
-  if (text.trimStart().startsWith("KvU64")) return parseU64(text.trim());
+  if (text.trimStart().startsWith("KvU64")) return parseKvU64Literal(text.trim());
   const tokens = parseValueNotation(text);
   tokens.forEach(checkRegExp);
   const [first] = tokens;
@@ -102,7 +102,7 @@ function checkRegExp(token: Token): void {
   if (!isPrimitive(token) && token.kind === "regexp") new RegExp(token.source, token.flags);
 }
 
-function parseU64(text: string): EncodedValue {
+function parseKvU64Literal(text: string): EncodedValue {
   const digits = /^KvU64\((\d{1,20})n\)$/.exec(text)?.[1];
   if (digits === undefined || BigInt(digits) >> 64n > 0n) {
     throw new SyntaxError("A KvU64 has a bigint from 0 to 2^64 - 1, as in KvU64(7n)");

@@ -2,7 +2,7 @@
 // restore or rollback reads when the operator has not named a store. It does not guess: neither
 // times nor revisions show which of two stores is the real one.
 
-import { type BackedUpStore, storeExistsSinceMs } from "./backups.ts";
+import { storeExistsSinceMs, type StoreWithBackups } from "./backups.ts";
 import { compareStores, type StoreIdentity } from "./relation.ts";
 
 /** The fields of a backup that identify its store. */
@@ -55,13 +55,13 @@ export function backupGroupsForRollback<S extends BackupGroup>(
  * stores whose backups were all taken before `own` began count. Returns an empty list unless those
  * form a single history.
  */
-export function backupsOfPreviousStore<S extends BackupGroup & BackedUpStore>(
+export function backupsOfPreviousStore<S extends BackupGroup & StoreWithBackups>(
   own: readonly S[],
   stores: readonly S[],
 ): readonly S[] {
   if (own.length === 0) return [];
   const sinceMs = Math.min(...own.map(storeExistsSinceMs));
-  const hadEnded = ({ backups }: BackedUpStore) =>
+  const hadEnded = ({ backups }: StoreWithBackups) =>
     backups.every(({ takenAtMs }) => takenAtMs <= sinceMs);
   return groupsIfSingleHistory(stores.filter((store) => !own.includes(store) && hadEnded(store)));
 }

@@ -15,7 +15,7 @@ export interface BackupMetadata {
 }
 
 /** The backups of one store in a directory, and when that store began. */
-export interface BackedUpStore {
+export interface StoreWithBackups {
   /** The store's backups. The one with the latest data comes last. */
   readonly backups: readonly BackupMetadata[];
   /** When the store began, according to its log history. Undefined before cluster version 9. */
@@ -23,7 +23,7 @@ export interface BackedUpStore {
 }
 
 /** The store of a node that has caught up with its cluster. */
-export interface RunningStore extends BackedUpStore {
+export interface RunningStore extends StoreWithBackups {
   readonly clusterId: string;
   readonly revision: number;
   /** True if the store was created by a restore or a recovery, and false if it began empty. */
@@ -63,7 +63,7 @@ export function compareStoreHistoryWithBackup(
  * does if it is a newer backup of the same cluster with a lower revision, since the revision of a
  * store never decreases.
  */
-export function provesStoreLost(later: BackupMetadata, earlier: BackupMetadata): boolean {
+export function provesStoreWithoutIdLost(later: BackupMetadata, earlier: BackupMetadata): boolean {
   return earlier.storeId === null && !haveDifferentClusterIds(later, earlier) &&
     later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
 }
@@ -76,8 +76,8 @@ export function provesStoreLost(later: BackupMetadata, earlier: BackupMetadata):
  *
  * @param options `others` are all backups in the directory that are not certainly the running store's.
  */
-export function classifyBackedUpStore(
-  store: BackedUpStore,
+export function classifyWhetherStoreWasLost(
+  store: StoreWithBackups,
   { running, others }: {
     readonly running: RunningStore;
     readonly others: readonly BackupMetadata[];
@@ -87,7 +87,7 @@ export function classifyBackedUpStore(
   const isOfCluster = !haveDifferentClusterIds(latest, running);
   const possiblyOwn = [...running.backups, ...others.filter(({ storeId }) => storeId === null)];
   const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision &&
-    !possiblyOwn.some((backup) => provesStoreLost(backup, latest));
+    !possiblyOwn.some((backup) => provesStoreWithoutIdLost(backup, latest));
   if (mayBeOwn) return "uncertain";
   if (running.isRestored || latest.revision === EMPTY_STORE_REVISION) return "other";
 
@@ -103,7 +103,10 @@ export function classifyBackedUpStore(
  * Whether `store` began after `earlier`, which had data, and started over instead of continuing its
  * history.
  */
-export function hasStoreStartedOverAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
+export function hasStoreStartedOverAfter(
+  store: StoreWithBackups,
+  earlier: StoreWithBackups,
+): boolean {
   const first = store.backups[0]!;
   const latest = earlier.backups.at(-1)!;
   if (store === earlier || latest.revision === EMPTY_STORE_REVISION) return false;
@@ -120,6 +123,6 @@ export function hasStoreStartedOverAfter(store: BackedUpStore, earlier: BackedUp
  * Returns the earliest time at which a store is known to have existed. The backups count too, since
  * a store that was upgraded is older than the `sinceMs` in its log history.
  */
-export function storeExistsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
+export function storeExistsSinceMs({ sinceMs = Infinity, backups }: StoreWithBackups): number {
   return backups.reduce((least, each) => Math.min(least, each.sinceMs ?? each.takenAtMs), sinceMs);
 }

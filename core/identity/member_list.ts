@@ -40,7 +40,7 @@ export function isIndexOfRestoredStore(index: number): boolean {
  * an uncommitted entry.
  */
 export function belongToDifferentStores(a: Roster, b: Roster): boolean {
-  if (knowsIncarnationOf(a, b) && knowsIncarnationOf(b, a)) return false;
+  if (knowsCurrentIncarnationOf(a, b) && knowsCurrentIncarnationOf(b, a)) return false;
   return namesOtherDirectories(a.members, b.members);
 }
 
@@ -52,7 +52,7 @@ export function namesOtherDirectories(a: readonly Member[], b: readonly Member[]
 }
 
 /** Whether a response comes from this node itself, or from a process on a copy of its directory. */
-export function isFromSelf(response: RosterAnswer, own: Roster): boolean {
+export function isFromSelfOrCopy(response: RosterAnswer, own: Roster): boolean {
   return response.nodeId === own.nodeId && response.index > 0 &&
     compareStores(own, response) !== "other";
 }
@@ -95,7 +95,7 @@ export function memberListIncludingSelf({ clusterId, self, members }: NodeMember
   return { clusterId, nodeId: self.id, members: [...others, self] };
 }
 
-function knowsIncarnationOf(roster: Roster, peer: Roster): boolean {
+function knowsCurrentIncarnationOf(roster: Roster, peer: Roster): boolean {
   const known = findMemberById(roster, peer.nodeId)?.incarnation;
   return compareIds(known, findMemberById(peer, peer.nodeId)?.incarnation) === "same";
 }

@@ -64,7 +64,7 @@ export {
 export {
   belongToDifferentStores,
   findMemberById,
-  isFromSelf,
+  isFromSelfOrCopy,
   isIndexOfRestoredStore,
   mayAdoptMemberList,
   memberListIncludingSelf,
@@ -72,9 +72,9 @@ export {
 } from "./member_list.ts";
 export {
   carriesStoreId,
-  classifyBackedUpStore,
+  classifyWhetherStoreWasLost,
   compareStoreHistoryWithBackup,
   hasStoreStartedOverAfter,
-  provesStoreLost,
+  provesStoreWithoutIdLost,
   type RunningStore,
 } from "./backups.ts";

@@ -34,7 +34,7 @@ import {
 import {
   belongToDifferentStores,
   findMemberById,
-  isFromSelf,
+  isFromSelfOrCopy,
   isIndexOfRestoredStore,
   type Roster,
   type RosterAnswer,
@@ -120,10 +120,10 @@ interface ContinueDecision {
 /** A decision that stops the node: it exits, or fences its directory and then exits. */
 export type StopDecision =
   | { readonly action: "exit"; readonly reason: ExitReason }
-  | FencedByPeer
+  | FenceDecisionCausedByPeer
   | { readonly action: "fence"; readonly reason: { kind: "set_back" | "outvoted"; error: Error } };
 
-interface FencedByPeer {
+interface FenceDecisionCausedByPeer {
   readonly action: "fence";
   /**
    * `stores` is set if a sole voter stops in favour of another store that has a quorum. It
@@ -171,7 +171,7 @@ export interface Fence {
 /** Decides whether the member list of another node forces this node to fence its directory. */
 export function decideWhetherNodeMustStop(
   facts: IdentityObservation & { kind: "listed_member_response" | "handshake" },
-): ContinueDecision | FencedByPeer;
+): ContinueDecision | FenceDecisionCausedByPeer;
 /**
  * Decides from an observation whether the node may continue, or must wait, exit or fence its
  * directory.
@@ -184,15 +184,15 @@ export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityD
     case "listed_member_response":
       return decideOnListedMemberResponse(facts);
     case "member_cannot_start":
-      return decideOnMemberThatCannotStart(facts);
+      return decideOnPeerThatCannotStart(facts);
     case "handshake":
       return decideOnHandshakeMemberList(facts);
     case "discovery":
       return continueDecision(
-        mayHaveLostDataDirectory(facts.own, facts.members) ? "needs_confirmation" : "no_proof",
+        mayBeAloneAfterDataLoss(facts.own, facts.members) ? "needs_confirmation" : "no_proof",
       );
     case "conflicting_membership":
-      return decideOnConflictingMembership(facts);
+      return decideOnSoleVoterConflict(facts);
     case "member_list":
     case "member_list_at_start":
       return decideWhetherStillMember(facts);
@@ -200,7 +200,7 @@ export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityD
       return decideOnClusterSetting(facts);
     case "own_url":
       // Two processes on copies of one directory could vote twice in a term.
-      return isFromSelf(facts.answer, facts.own)
+      return isFromSelfOrCopy(facts.answer, facts.own)
         ? exitDecision({ kind: "url_in_use", url: facts.url })
         : continueDecision("no_proof");
     case "earlier_process":
@@ -208,7 +208,7 @@ export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityD
     case "fence_marker":
       return exitDecision(facts);
     case "failure":
-      return decideOnFailure(facts);
+      return decideExitOrFenceOnFailure(facts);
   }
 }
 
@@ -222,7 +222,7 @@ function exitDecision(reason: ExitReason): StopDecision {
   return { action: "exit", reason };
 }
 
-function fenceDecision(kind: Fence["kind"], witness: NodeId): FencedByPeer {
+function fenceDecision(kind: Fence["kind"], witness: NodeId): FenceDecisionCausedByPeer {
   return { action: "fence", reason: { kind, witness } };
 }
 
@@ -315,7 +315,7 @@ function isFromEmptyNodesCluster(node: EmptyNode, answer: RosterAnswer): boolean
 
 function decideOnListedMemberResponse(
   { own, member, answer }: ObservationOfKind<"listed_member_response">,
-): ContinueDecision | FencedByPeer {
+): ContinueDecision | FenceDecisionCausedByPeer {
   if (recordsIncarnationOf(own, member)) return continueDecision("no_proof");
   const isFromMember = hasName(answer.nodeId, member);
   if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) {
@@ -333,7 +333,7 @@ function decideOnListedMemberResponse(
   return fenceDecision(hasSuccessor ? "other_directory" : "removed", member);
 }
 
-function decideOnMemberThatCannotStart(
+function decideOnPeerThatCannotStart(
   { own, member, clusterId }: ObservationOfKind<"member_cannot_start">,
 ): IdentityDecision {
   const wouldHideData = !recordsIncarnationOf(own, member) &&
@@ -354,7 +354,7 @@ function recordsIncarnationOf(own: Roster, member: NodeId): boolean {
 
 function decideOnHandshakeMemberList(
   { own, peer }: ObservationOfKind<"handshake">,
-): ContinueDecision | FencedByPeer {
+): ContinueDecision | FenceDecisionCausedByPeer {
   const isOnPurpose = isIndexOfRestoredStore(own.index);
   if (!isOnPurpose && provesLoss(peer, own)) return fenceDecision("other_directory", peer.nodeId);
   return continueDecision(belongToDifferentStores(own, peer) ? "other_store" : "no_proof");
@@ -380,11 +380,11 @@ export function provesLoss(witness: Roster, own: Roster): boolean {
  * A sole voter stops in favour of its former peers if they have a quorum. That quorum does not show
  * which store came first, so the decision describes both.
  */
-function decideOnConflictingMembership(
+function decideOnSoleVoterConflict(
   { own, witness, list }: ObservationOfKind<"conflicting_membership">,
 ): IdentityDecision {
   if (haveDifferentClusterIds(own, list)) return continueDecision("other_store");
-  if (!mayHaveLostDataDirectory(own, list.members)) return continueDecision("no_proof");
+  if (!mayBeAloneAfterDataLoss(own, list.members)) return continueDecision("no_proof");
   // Log indexes are comparable only within one store.
   if (compareWithOwnStore(list, own) !== "other" && isMemberListOutdated(list, own)) {
     return continueDecision("no_proof");
@@ -398,7 +398,7 @@ function decideOnConflictingMembership(
  * then the sole voter of a store that began empty, and `members` records a different incarnation
  * under its name or URL. This is proof only if a quorum confirms `members`.
  */
-function mayHaveLostDataDirectory(own: OwnMembership, members: readonly Member[]): boolean {
+function mayBeAloneAfterDataLoss(own: OwnMembership, members: readonly Member[]): boolean {
   const { self, configuration } = own;
   const voters = new Set<string>([...configuration.voters, ...configuration.votersOutgoing]);
   const isSoleVoter = voters.size === 1 && voters.has(self.id);
@@ -543,7 +543,7 @@ function decideOnClusterSetting(
 
 // A node whose replica or disk has failed must not acknowledge anything more.
 
-function decideOnFailure({ error }: ObservationOfKind<"failure">): StopDecision {
+function decideExitOrFenceOnFailure({ error }: ObservationOfKind<"failure">): StopDecision {
   // The leader knows that the node has acknowledged more than its log has.
   if (error instanceof LogSetBackError) {
     return { action: "fence", reason: { kind: "set_back", error } };

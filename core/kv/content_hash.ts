@@ -23,7 +23,7 @@ export function hashContents(state: KvState): Steps<string> {
   const hash = new RollingHash();
   hash.addInteger(state.revision);
   hash.addInteger(state.compactRevision);
-  return hashSections(hash, [
+  return combineSectionsIntoHash(hash, [
     hashRecordsInSteps(hash, state.records.view()),
     hashHistoryInSteps(hash, state.history.view(), state.compactRevision),
     hashLeasesInSteps(hash, state.leases.view()),
@@ -31,7 +31,10 @@ export function hashContents(state: KvState): Steps<string> {
   ]);
 }
 
-function* hashSections(hash: RollingHash, sections: readonly Steps<void>[]): Steps<string> {
+function* combineSectionsIntoHash(
+  hash: RollingHash,
+  sections: readonly Steps<void>[],
+): Steps<string> {
   for (const section of sections) {
     yield* section;
     // No item has the length 0, so this ends a section.

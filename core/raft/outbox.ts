@@ -94,7 +94,7 @@ export class OutboxBuilder<Token> {
 
   /** Returns the messages to send now and those to send after `persist`, given what is durable. */
   takeMessages(
-    durable: DurableTermVoteAndIndex,
+    durable: DurabilityWatermark,
     persist: PersistBatch | null,
   ): { now: Envelope<RaftMessage>[]; after: Envelope<RaftMessage>[] } {
     const now: Envelope<RaftMessage>[] = [];
@@ -137,7 +137,7 @@ function acknowledgesFewerEntries(message: RaftMessage, earlier: RaftMessage): b
 }
 
 /** How much of the node's state is durable, which decides the messages that may be sent. */
-export interface DurableTermVoteAndIndex {
+export interface DurabilityWatermark {
   readonly term: Term;
   /** Whether the present vote is durable. */
   readonly vote: boolean;
@@ -168,7 +168,7 @@ function mustWaitForDisk(message: RaftMessage): boolean {
 }
 
 /** Whether the term of a message is durable on this node's disk. */
-function isTermDurable(message: RaftMessage, durable: DurableTermVoteAndIndex): boolean {
+function isTermDurable(message: RaftMessage, durable: DurabilityWatermark): boolean {
   // No node has entered the term of a pre-vote.
   if (message.type === "pre_vote_request") return true;
   if (message.type === "pre_vote_response" && message.granted) return true;
@@ -176,7 +176,7 @@ function isTermDurable(message: RaftMessage, durable: DurableTermVoteAndIndex): 
 }
 
 /** Whether what a waiting message grants or acknowledges has become durable. */
-function isGrantOrAckDurable(message: RaftMessage, durable: DurableTermVoteAndIndex): boolean {
+function isGrantOrAckDurable(message: RaftMessage, durable: DurabilityWatermark): boolean {
   if (message.term > durable.term) return false;
   switch (message.type) {
     case "append_accepted":

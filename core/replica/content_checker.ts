@@ -27,7 +27,7 @@ import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { voteResult } from "../raft/quorum.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
-import type { TimeAppliedIndexAndLinks } from "./corruption_checker.ts";
+import type { HashComparisonContext } from "./corruption_checker.ts";
 import type { ContentAgreement, ContentStatus, RequestId } from "./messages.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -167,7 +167,7 @@ export class ContentChecker implements ContentStatus {
   }
 
   /** Sends the hash that the host has computed. */
-  onHashed({ round, hash, workMs }: ContentHash, context: TimeAppliedIndexAndLinks): void {
+  onHashed({ round, hash, workMs }: ContentHash, context: HashComparisonContext): void {
     this.#broadcast({ type: "comparison_hash", round, hash, workMs }, context);
   }
 
@@ -175,7 +175,7 @@ export class ContentChecker implements ContentStatus {
   onMessage(
     from: NodeId,
     message: ComparisonMessage,
-    { nowMs, appliedIndex }: Omit<TimeAppliedIndexAndLinks, "isUp">,
+    { nowMs, appliedIndex }: Omit<HashComparisonContext, "isUp">,
   ): void {
     if (message.type === "comparison_request") {
       this.#isRoundRequested = true;
@@ -207,7 +207,7 @@ export class ContentChecker implements ContentStatus {
    * @returns Whether to call it again soon. The others must receive this replica's hash before it stops.
    * @throws {ContentsOutvotedError} if a majority of the voters have other contents
    */
-  flush(context: TimeAppliedIndexAndLinks): boolean {
+  flush(context: HashComparisonContext): boolean {
     if (this.#outvoted !== null) throw this.#outvoted;
     if (this.#hasNewHash) this.#evaluate(this.#round!);
     if (this.#requests.size > 0) this.#serveRequests(context);
@@ -226,7 +226,7 @@ export class ContentChecker implements ContentStatus {
     return hashContents !== undefined && appliedVersionOf(machine) >= VERSIONS.contentHashes.state;
   }
 
-  #maybeBegin(context: TimeAppliedIndexAndLinks): void {
+  #maybeBegin(context: HashComparisonContext): void {
     const isDue = context.nowMs >= this.#dueMs && this.isCompared;
     if (!isDue && !(this.#isRoundRequested && this.#canHash)) return;
     const { term, lastIndex: index } = this.#node;
@@ -268,7 +268,7 @@ export class ContentChecker implements ContentStatus {
     }
   }
 
-  #serveRequests(context: TimeAppliedIndexAndLinks): void {
+  #serveRequests(context: HashComparisonContext): void {
     const round = this.#round;
     const { term, leaderId } = this.#node;
     for (const [requestId, { after, deadlineMs }] of this.#requests) {
@@ -286,7 +286,7 @@ export class ContentChecker implements ContentStatus {
     }
   }
 
-  #askLeader({ nowMs }: TimeAppliedIndexAndLinks): void {
+  #askLeader({ nowMs }: HashComparisonContext): void {
     const { id, leaderId } = this.#node;
     if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + ROUND_REQUEST_RETRY_MS) {
       return;
@@ -302,7 +302,7 @@ export class ContentChecker implements ContentStatus {
    */
   #hasEnded(
     { hashes, heardMs, workMs }: HashComparisonRound,
-    { nowMs, isUp }: TimeAppliedIndexAndLinks,
+    { nowMs, isUp }: HashComparisonContext,
   ): boolean {
     const graceMs = Math.min(
       MISSING_HASH_WAIT_MS_MIN + WAIT_TO_HASHING_TIME_RATIO * workMs,
@@ -329,7 +329,7 @@ export class ContentChecker implements ContentStatus {
     return voteResult(this.#node.configuration, new Map(side.map((id) => [id, true]))) === "won";
   }
 
-  #broadcast(message: ComparisonMessage, context: TimeAppliedIndexAndLinks): void {
+  #broadcast(message: ComparisonMessage, context: HashComparisonContext): void {
     for (const { id } of this.#node.configuration.members) {
       if (context.isUp(id)) this.#output.send(id, message);
     }

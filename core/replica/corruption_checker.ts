@@ -47,7 +47,7 @@ export interface RaftNodeView {
 }
 
 /** The current time, applied index and connections, which both checkers need to compare hashes. */
-export interface TimeAppliedIndexAndLinks {
+export interface HashComparisonContext {
   readonly nowMs: number;
   /** The last applied entry, or null while a received snapshot replaces the state. */
   readonly appliedIndex: LogIndex | null;
@@ -113,7 +113,7 @@ export class StateHashDivergenceChecker {
    * @throws {StateDivergedError} if another member's hash differs, and no majority has confirmed
    *   this replica's in time
    */
-  flush(node: RaftNodeView, context: TimeAppliedIndexAndLinks): boolean {
+  flush(node: RaftNodeView, context: HashComparisonContext): boolean {
     if (node.role === "leader") this.#maybeAnnounce(node, context);
     let hasMore = false;
     if (this.#mismatches.size > 0) this.#confirmEarlier(node);
@@ -126,7 +126,7 @@ export class StateHashDivergenceChecker {
 
   #maybeAnnounce(
     node: RaftNodeView,
-    { nowMs, appliedIndex, isUp }: TimeAppliedIndexAndLinks,
+    { nowMs, appliedIndex, isUp }: HashComparisonContext,
   ): void {
     if (appliedIndex === null || appliedIndex === 0) return;
     const intervalHeartbeats = appliedIndex > this.#announcedIndex ? 1 : HASH_RESEND_HEARTBEATS;
@@ -165,7 +165,7 @@ export class StateHashDivergenceChecker {
     { mismatch, node, context }: {
       readonly mismatch: UndecidedHashMismatch;
       readonly node: RaftNodeView;
-      readonly context: TimeAppliedIndexAndLinks;
+      readonly context: HashComparisonContext;
     },
   ): void {
     const { own, checkpoint } = mismatch;
@@ -210,7 +210,7 @@ export class StateHashDivergenceChecker {
     { id, configuration }: RaftNodeView,
     { index, hash, asks, isUp }:
       & Pick<StateHash, "index" | "asks">
-      & Pick<TimeAppliedIndexAndLinks, "isUp">
+      & Pick<HashComparisonContext, "isUp">
       & {
         readonly hash: string | null;
       },

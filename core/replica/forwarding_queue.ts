@@ -73,7 +73,7 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
 }
 
 /** Maximum number of requests in a queue. */
-export const FORWARDED_REQUESTS_MAX = 10_000;
+export const FORWARDING_QUEUE_REQUESTS_MAX = 10_000;
 
 /** Maximum total size of the requests in a queue. It equals a leader's limit on uncommitted bytes. */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
@@ -133,7 +133,7 @@ export class ForwardingQueue<Body> {
   /** Adds a request, or fails it if the queue is full. */
   add(origin: Origin, body: Body): void {
     const sizeBytes = this.#options.sizeOf(body);
-    const isFull = this.count >= FORWARDED_REQUESTS_MAX ||
+    const isFull = this.count >= FORWARDING_QUEUE_REQUESTS_MAX ||
       this.#bytes + sizeBytes > QUEUED_BYTES_MAX;
     // The state machine's own commands are always accepted, since other requests may be waiting for
     // the memory that they free.

@@ -4,7 +4,7 @@
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { hasName, nameOf } from "../raft/membership/member_name.ts";
-import { type MembershipChange, membersWithSwappedUrls } from "../raft/membership/membership.ts";
+import { type MembershipChange, movesToSwapUrls } from "../raft/membership/membership.ts";
 
 /**
  * Returns the membership change that adds `successor` in place of the members with the same name or
@@ -57,5 +57,5 @@ function movesForUnrecordedUrlChange(
   const namesake = settled.find(isNamesake);
   const holder = settled.find(({ url }) => url === successor.url);
   if (namesake === undefined || holder === undefined || isNamesake(holder)) return [];
-  return membersWithSwappedUrls(members, [namesake.url, holder.url]);
+  return movesToSwapUrls(members, [namesake.url, holder.url]);
 }

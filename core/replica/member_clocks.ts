@@ -37,7 +37,7 @@ export function quorumTimeOf(
  * Returns how far a member's reported time is ahead of this node's clock; negative if it is behind.
  * `sentMs` is when this node requested the report.
  */
-export function skewMsOf(
+export function skewFromOwnClockMs(
   timeMs: number,
   { sentMs, now }: { readonly sentMs: number; readonly now: Instant },
 ): number {

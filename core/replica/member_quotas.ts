@@ -8,7 +8,7 @@ import type { MemberReports } from "./member_reports.ts";
 import type { ReportedQuota } from "./state_machine.ts";
 
 /** The progress of a leader's state machine. */
-interface LeaderApplyProgress {
+interface EarlierTermsAppliedFlag {
   /**
    * Whether the state machine has applied all entries of earlier terms. Until then the leader does
    * not know the size of the state.
@@ -36,7 +36,7 @@ export class MemberQuotas {
    */
   list(
     configuration: Configuration,
-    { isCurrent }: LeaderApplyProgress,
+    { isCurrent }: EarlierTermsAppliedFlag,
   ): readonly ReportedQuota[] | undefined {
     if (!isCurrent) return undefined;
     return configuration.members.map(({ id }) => {
@@ -52,7 +52,7 @@ export class MemberQuotas {
   hasMemory(
     learner: NodeId,
     configuration: Configuration,
-    { isCurrent }: LeaderApplyProgress,
+    { isCurrent }: EarlierTermsAppliedFlag,
   ): boolean {
     if (this.#machine.isFullAt === undefined) return true;
     if (!this.#reports.latest.has(learner)) return !this.#reports.isPolled(learner);

@@ -14,7 +14,7 @@ import type {
   ReportMessage,
 } from "../raft/report_message.ts";
 import { drawId } from "../random.ts";
-import { quorumTimeOf, REPORT_INTERVAL_MS, skewMsOf } from "./member_clocks.ts";
+import { quorumTimeOf, REPORT_INTERVAL_MS, skewFromOwnClockMs } from "./member_clocks.ts";
 import type { ReceivedReport } from "./messages.ts";
 import type { ReplicaOptions, Reporting } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -96,7 +96,7 @@ export class MemberReports {
     const known = this.#latest.get(from);
     if (message.type !== "report_response") {
       if (known !== undefined) {
-        this.#latest.set(from, { ...known, ...receivedReportFieldOf(message) });
+        this.#latest.set(from, { ...known, ...toPartialReceivedReport(message) });
       }
       return;
     }
@@ -164,7 +164,7 @@ export class MemberReports {
   }
 }
 
-function receivedReportFieldOf(
+function toPartialReceivedReport(
   report: BackupReport | HostReport | MachineReport,
 ): Partial<ReceivedReport> {
   switch (report.type) {
@@ -182,6 +182,6 @@ function toReceivedReport(
   { sentMs, revision }: SentReportRequest,
   now: Instant,
 ): ReceivedReport {
-  const skewMs = skewMsOf(timeMs, { sentMs, now });
+  const skewMs = skewFromOwnClockMs(timeMs, { sentMs, now });
   return { stateVersion, timeMs, quotaBytes, revision, receivedMs: now.monotonicMs, skewMs };
 }

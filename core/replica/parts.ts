@@ -22,7 +22,7 @@ import { RemovalDetector } from "./removal_detector.ts";
 import { CorruptionRepairer } from "./repairs.ts";
 import { SnapshotPolicy } from "./snapshot_policy.ts";
 import { SnapshotCoordinator } from "./snapshots.ts";
-import { StatusQueries } from "./status_queries.ts";
+import { ClusterStatusCollector } from "./status_queries.ts";
 
 /** Creates and holds the components of one replica. */
 export class ReplicaComponents<Result> {
@@ -33,7 +33,7 @@ export class ReplicaComponents<Result> {
   readonly reads: ReadIndexRequests;
   readonly catchUp: StartupCatchUpTracker;
   readonly recorder: AppliedRecordScheduler = new AppliedRecordScheduler();
-  readonly queries: StatusQueries;
+  readonly queries: ClusterStatusCollector;
   readonly checker: StateHashDivergenceChecker;
   readonly contents: ContentChecker;
   readonly admin: AdminRequests;
@@ -76,7 +76,7 @@ export class ReplicaComponents<Result> {
       reads: this.reads,
       output,
     });
-    this.queries = new StatusQueries(this.responseTimeoutMs, output);
+    this.queries = new ClusterStatusCollector(this.responseTimeoutMs, output);
     this.checker = new StateHashDivergenceChecker(machine, { heartbeatMs, output });
     const { hashContents, now: { monotonicMs: nowMs } } = options;
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });

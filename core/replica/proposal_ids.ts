@@ -8,7 +8,7 @@ import type { Entry, ProposalId, StoredEntry } from "../raft/entry.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope } from "../raft/message.ts";
 import type { PersistBatch } from "../raft/persist.ts";
-import { recoveredEntries } from "../raft/log/recovered_entries.ts";
+import { iterateRecoveredEntries } from "../raft/log/recovered_entries.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { Origin } from "./origin.ts";
@@ -33,7 +33,7 @@ export class ProposalIdAssignerAndStripper {
     this.#isReadBy = readsProposalIds;
     // An id in the recovered log shows that cluster version 5 is active, even if this run has not
     // yet applied the entry that activated it.
-    this.#mayStore = anyEntryHasProposalId(recoveredEntries(recovered));
+    this.#mayStore = anyEntryHasProposalId(iterateRecoveredEntries(recovered));
   }
 
   /**

@@ -23,7 +23,7 @@ export interface CertificateValidatorOptions {
   readonly clock: Clock;
   /** Runs the trial handshake; null to rely on the static checks of the chain alone. */
   readonly handshake: Handshake | null;
-  /** Called when a finished handshake has changed the `CertificateStatus`. */
+  /** Called when a finished handshake has changed the `CertificateValidationStatus`. */
   readonly onChange: () => void;
 }
 
@@ -31,7 +31,7 @@ export interface CertificateValidatorOptions {
  * Whether a node's certificates are usable. `pending` means that they pass the static checks, and
  * that the first trial handshake has not ended yet.
  */
-export type CertificateStatus =
+export type CertificateValidationStatus =
   | { readonly kind: "pending" | "passed" }
   | { readonly kind: "failed"; readonly reason: string };
 
@@ -45,7 +45,7 @@ export class CertificateValidator implements Disposable {
   readonly certificates: Certificates;
   readonly chain: CertificateChain;
   readonly #options: CertificateValidatorOptions;
-  #handshakeStatus: CertificateStatus = { kind: "pending" };
+  #handshakeStatus: CertificateValidationStatus = { kind: "pending" };
   #running: AbortController | null = null;
   #isDisposed = false;
 
@@ -60,7 +60,7 @@ export class CertificateValidator implements Disposable {
    * handshake has passed or is running, it starts one in the background, since the cause of an
    * earlier failure may be temporary.
    */
-  check(): CertificateStatus {
+  check(): CertificateValidationStatus {
     const { use, clock, handshake } = this.#options;
     const reason = this.chain.faultFor(use, clock.dateMs());
     if (reason !== null) return { kind: "failed", reason };
@@ -82,7 +82,7 @@ export class CertificateValidator implements Disposable {
     const running = this.#running = new AbortController();
     const timer = clock.setTimer(HANDSHAKE_MS_MAX, () => running.abort(new Error("Timed out")));
     const result = await handshake(this.certificates, { isClient, trusted, signal: running.signal })
-      .then((): CertificateStatus => ({ kind: "passed" }), failedHandshakeStatus);
+      .then((): CertificateValidationStatus => ({ kind: "passed" }), failedHandshakeStatus);
     timer.cancel();
     this.#running = null;
     if (this.#isDisposed || result.kind === this.#handshakeStatus.kind) return;
@@ -91,7 +91,7 @@ export class CertificateValidator implements Disposable {
   }
 }
 
-function failedHandshakeStatus(error: unknown): CertificateStatus {
+function failedHandshakeStatus(error: unknown): CertificateValidationStatus {
   const cause = error instanceof Error ? error.message : String(error);
   const reason = `A handshake of the node with itself fails (${cause}); for the certificate and ` +
     "its CAs, use keys on P-256 or P-384, or RSA of 2,048 to 4,096 bits without PSS";

@@ -229,7 +229,9 @@ export class Credentials implements Disposable {
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
       // Earlier releases treat the white space as part of the secret, so a node that trimmed it
       // could not connect to them.
-      ...this.secrets.some((secret) => secret !== secret.trim()) ? [SPACE_IN_SECRET_WARNING] : [],
+      ...this.secrets.some((secret) => secret !== secret.trim())
+        ? [SPACE_AROUND_SECRET_WARNING]
+        : [],
     ];
     for (const reason of faults) {
       if (!this.#faults.includes(reason)) this.#onEvent({ kind: "faulty_credentials", reason });
@@ -240,7 +242,7 @@ export class Credentials implements Disposable {
 
 const RELOAD_INTERVAL_MS = 1_000;
 
-const SPACE_IN_SECRET_WARNING =
+const SPACE_AROUND_SECRET_WARNING =
   "The secret begins or ends with white space, which is part of it: " +
   "Members whose secret lacks that space cannot connect";
 

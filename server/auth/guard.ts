@@ -26,7 +26,7 @@ export type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
  * token that a program under `raftkv lock` finds in RAFTKV_TOKEN. It matches no access token, since
  * those have at least 16 characters.
  */
-const FENCING_TOKEN_CREDENTIAL = hashToken("0");
+const MISTAKEN_FENCING_TOKEN_CREDENTIAL = hashToken("0");
 
 /** Authenticates the callers of one node, and checks their permissions. */
 export class Guard {
@@ -95,7 +95,7 @@ export class Guard {
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === CACHED_TOKEN_HASHES_MAX) this.#hashes.clear();
-      hash = /^\d{1,15}$/.test(token) ? FENCING_TOKEN_CREDENTIAL : hashToken(token);
+      hash = /^\d{1,15}$/.test(token) ? MISTAKEN_FENCING_TOKEN_CREDENTIAL : hashToken(token);
       this.#hashes.set(token, hash);
     }
     return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
@@ -155,7 +155,7 @@ export class Guard {
 
 function unauthenticatedMessage(credential: string): string {
   if (credential === "") return "The request needs a bearer token.";
-  if (credential === FENCING_TOKEN_CREDENTIAL) {
+  if (credential === MISTAKEN_FENCING_TOKEN_CREDENTIAL) {
     return "The token looks like a fencing token. Under raftkv lock and raftkv elect, the access " +
       "token is in RAFTKV_ACCESS_TOKEN.";
   }

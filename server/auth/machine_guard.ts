@@ -15,7 +15,7 @@ const SECRETLESS_MEMBER_HASH = hashToken(deriveMemberToken());
  * The guard of a node with a custom state machine. It gives all rights to the root token, and to
  * the cluster's secret, since whoever has the secret could act as a member anyway.
  */
-export class MachineGuard extends Guard {
+export class CustomMachineNodeGuard extends Guard {
   readonly #credentials: Credentials;
 
   constructor(credentials: Credentials, dateMs: () => number) {
@@ -24,7 +24,7 @@ export class MachineGuard extends Guard {
     super({ auth, leaseKeys: () => [] }, {
       hasRootToken: credentials.hasRootToken,
       get builtInByHash() {
-        return builtInCredentialsOf(credentials);
+        return builtInCredentialsWithSecrets(credentials);
       },
     }, { dateMs });
     this.#credentials = credentials;
@@ -52,7 +52,7 @@ export class MachineGuard extends Guard {
   }
 }
 
-function builtInCredentialsOf(
+function builtInCredentialsWithSecrets(
   { builtInByHash, secrets, hasRootToken }: Credentials,
 ): ReadonlyMap<string, string> {
   const all = new Map(builtInByHash);

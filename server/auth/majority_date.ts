@@ -15,7 +15,7 @@ export interface MemberClocks {
  * Returns the node's own wall-clock time, unless the clocks of a quorum are all ahead of it, or all
  * behind it, by more than `CLOCK_SKEW_MS_MAX`. Then it returns the closest time of that quorum.
  */
-export function majorityDateMs(
+export function ownDateUnlessOutvotedMs(
   { configuration, reports }: MemberClocks,
   clock: Clock,
 ): number {

@@ -36,6 +36,6 @@ export function parseBearerToken(header: string | undefined): string | undefined
  * Returns a client's request id if it is safe to log (1 to 128 visible ASCII characters); otherwise
  * "".
  */
-export function loggableRequestId(given: unknown): string {
+export function requestIdIfSafeToLog(given: unknown): string {
   return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
 }

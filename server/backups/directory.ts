@@ -9,7 +9,7 @@ import { DecodeError } from "@raftkv/core/codec";
 import {
   carriesStoreId,
   compareStoreHistoryWithBackup,
-  provesStoreLost,
+  provesStoreWithoutIdLost,
   type Relation,
 } from "@raftkv/core/identity/internal";
 import type { SnapshotPoint } from "@raftkv/core/raft";
@@ -116,7 +116,7 @@ export class BackupDirectory {
   get rotated(): readonly ScheduledBackup[] {
     const { others } = this;
     const own = this.own.filter(({ path }) => this.#examined.has(path));
-    return own.length > 0 && others.some((other) => provesStoreLost(own[0]!, other))
+    return own.length > 0 && others.some((other) => provesStoreWithoutIdLost(own[0]!, other))
       ? own.slice(1)
       : own;
   }

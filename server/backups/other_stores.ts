@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { OtherBackupsJson } from "@raftkv/core/api";
 import {
   carriesStoreId,
-  classifyBackedUpStore,
+  classifyWhetherStoreWasLost,
   type RunningStore,
 } from "@raftkv/core/identity/internal";
 import type { BackupDirectory } from "./directory.ts";
@@ -38,7 +38,7 @@ export function summarizeOtherStoresBackups(
     if (carriesStoreId(latest, running.storeId)) {
       return { ...described, kind: "lost", setBack: true };
     }
-    return { ...described, kind: classifyBackedUpStore({ backups }, { running, others }) };
+    return { ...described, kind: classifyWhetherStoreWasLost({ backups }, { running, others }) };
   });
   const rank = ({ kind }: OtherBackupsJson) => kind === "lost" ? 1 : 0;
   return stores.sort((a, b) => rank(a) - rank(b)).slice(-REPORTED_STORES_MAX);

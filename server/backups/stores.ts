@@ -1,7 +1,7 @@
 // Groups the scheduled backups of a directory by store. A directory holds backups of several stores
 // after a restore, a recovery, or the loss of all data directories.
 
-import { hasStoreStartedOverAfter, provesStoreLost } from "@raftkv/core/identity/internal";
+import { hasStoreStartedOverAfter, provesStoreWithoutIdLost } from "@raftkv/core/identity/internal";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
@@ -40,7 +40,7 @@ function storeNamesByBackup(backups: readonly ScheduledBackup[]): Map<ScheduledB
     const last = lasts.get(clusterId);
     const count = last === undefined
       ? 1
-      : last.count + Number(provesStoreLost(backup, last.backup));
+      : last.count + Number(provesStoreWithoutIdLost(backup, last.backup));
     lasts.set(clusterId, { backup, count });
     names.set(backup, `unknown-${clusterId.slice(0, 8)}${count === 1 ? "" : `.${count}`}`);
   }

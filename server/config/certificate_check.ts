@@ -6,11 +6,11 @@ import {
   CA_AS_PEER_REASON,
   type Certificate,
   CertificateVerifier,
-  decodePem,
+  decodePemCertificates,
   faultOfDates,
   isWithinValidity,
   parseCertificate,
-  parseCertificates,
+  parseWellFormedCertificates,
   PathSearch,
   type Role,
   verifySignature,
@@ -62,15 +62,17 @@ export class CertificateChain {
    * `ca`.
    */
   constructor({ cert, ca = "" }: Omit<Certificates, "key">, nowMs: number) {
-    this.#sent = decodePem(cert + ca);
+    this.#sent = decodePemCertificates(cert + ca);
     // During a renewal of the CA, a file may have it twice.
-    const candidates = parseCertificates(this.#sent).sort((a, b) =>
+    const candidates = parseWellFormedCertificates(this.#sent).sort((a, b) =>
       Number(isWithinValidity(b, nowMs)) - Number(isWithinValidity(a, nowMs)) ||
       b.expiresMs - a.expiresMs
     );
     const leaf = parseCertificate(this.#sent[0]!);
     const current = candidates.filter((each) => isWithinValidity(each, nowMs));
-    const path = leaf === null ? [] : pathToRoot(leaf, current) ?? followIssuers(leaf, candidates);
+    const path = leaf === null
+      ? []
+      : longestLivedPathToRoot(leaf, current) ?? followIssuers(leaf, candidates);
     this.#path = path;
     this.#peerTrust = new CertificateVerifier(ca);
     this.#clientTrust = new CertificateVerifier(path.slice(-1));
@@ -115,7 +117,7 @@ export class CertificateChain {
  * Returns the chain from `leaf` to a root that stays valid longest; null if there is none. With a
  * cross-signed CA there are several chains.
  */
-function pathToRoot(
+function longestLivedPathToRoot(
   leaf: Certificate,
   candidates: readonly Certificate[],
 ): readonly Certificate[] | null {

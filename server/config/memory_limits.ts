@@ -56,7 +56,7 @@ const MEMORY_PER_REQUEST_BUDGET_BYTE = 3 * MEMORY_PER_REQUEST_BYTE;
 const SMALL_STORE_BYTES_MAX = 32 * MIB;
 const SMALL_STORE_OVERHEAD_BYTES = 384 * MIB;
 
-const QUOTA_BYTES_MIN = 8 * MIB;
+const DERIVED_QUOTA_BYTES_MIN = 8 * MIB;
 
 /**
  * Returns the allowance of a node with this much memory: the total size of the large requests that
@@ -82,7 +82,7 @@ export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
     ),
   );
   const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_PER_STORE_BYTE);
-  return Math.max(QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
+  return Math.max(DERIVED_QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
 }
 
 /**

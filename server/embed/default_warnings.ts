@@ -3,7 +3,7 @@
 
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
-import { describeUnreachable } from "@raftkv/server/log/internal";
+import { describeUnreachableVoters } from "@raftkv/server/log/internal";
 import type { FlagRewriter } from "./wording.ts";
 
 /**
@@ -95,7 +95,9 @@ function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null
       return `The members have different contents, ${sides}: see docs/troubleshooting.md#a-replica-that-differs`;
     }
     case "no_majority":
-      return `The node cannot reach a majority, so requests fail: ${describeUnreachable(event)}`;
+      return `The node cannot reach a majority, so requests fail: ${
+        describeUnreachableVoters(event)
+      }`;
     case "has_majority":
       // Whoever has read the warning about the lost majority should learn that the store serves
       // again.

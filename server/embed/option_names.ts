@@ -9,7 +9,7 @@ import type { OpenOptions } from "./options.ts";
 export const SETTINGS: readonly Setting<unknown>[] = [...NODE_SETTINGS, ROOT_TOKEN_SETTING];
 
 /** The settings whose option has a different name than the flag, by flag name. */
-const OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {
+const IRREGULAR_OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {
   data: "directory",
   cluster: "members",
 };
@@ -25,7 +25,7 @@ const NON_SETTING_OPTIONS: readonly (keyof OpenOptions)[] = [
 
 /** Returns the name of a setting's option. */
 export function optionNameOfSetting({ name }: Setting<unknown>): string {
-  return OPTION_NAMES_BY_FLAG[name] ?? fieldOf(name);
+  return IRREGULAR_OPTION_NAMES_BY_FLAG[name] ?? fieldOf(name);
 }
 
 /** Returns the names that a setting may have in `settings`. */
@@ -80,7 +80,7 @@ function warnOfUnknownOption(written: string, nearest: string | undefined): void
 function nearestOption(name: string, options: readonly string[]): string | undefined {
   const optionByWord = new Map([
     ...options.map((option) => [option.toLowerCase(), option] as const),
-    ...Object.entries(OPTION_NAMES_BY_FLAG),
+    ...Object.entries(IRREGULAR_OPTION_NAMES_BY_FLAG),
   ]);
   const words = [...optionByWord.keys()];
   const word = name.toLowerCase().replace(/^raftkv_|[-_]/g, "");

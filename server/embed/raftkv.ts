@@ -16,7 +16,7 @@ import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
 import { inProcessClientOptions } from "./in_process_transport.ts";
-import { type EmbeddedNodeConfigAndWording, nodeSetupFromOptions } from "./read_options.ts";
+import { type EmbeddedNodeSetup, nodeSetupFromOptions } from "./read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "./directory_in_use.ts";
 import { acquireSharedNode, type OnEvent } from "./shared_nodes.ts";
 
@@ -128,7 +128,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
 
 /** Starts or shares a node, and opens a client on it. Closing the client releases the node. */
 async function openClientOnEmbeddedNode<Store extends object>(
-  setup: EmbeddedNodeConfigAndWording,
+  setup: EmbeddedNodeSetup,
   open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
   options: OpenOptions<TokenSource> & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
@@ -166,7 +166,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
  */
 async function startNodeWithEventReporting<Started>(
   start: (options: StartOptions) => Promise<Started>,
-  { config, opensPort, wording, listeners }: EmbeddedNodeConfigAndWording & {
+  { config, opensPort, wording, listeners }: EmbeddedNodeSetup & {
     readonly listeners: () => readonly OnEvent[];
   },
 ): Promise<Started> {
@@ -175,7 +175,7 @@ async function startNodeWithEventReporting<Started>(
     // Even without a listener: this also rewords the error with which `finished` rejects.
     const reworded = wording.ofEvent(event);
     const [warning, present] = [warnings.of(reworded), listeners()];
-    if (warning !== null && present.length === 0) warn(warning);
+    if (warning !== null && present.length === 0) warnWithoutThrowing(warning);
     for (const onEvent of present) onEvent(reworded);
   };
   try {
@@ -185,7 +185,7 @@ async function startNodeWithEventReporting<Started>(
   }
 }
 
-function warn(text: string): void {
+function warnWithoutThrowing(text: string): void {
   try {
     console.warn(text);
   } catch {

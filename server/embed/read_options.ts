@@ -22,7 +22,7 @@ import type { OpenOptions } from "./options.ts";
 import { FlagRewriter } from "./wording.ts";
 
 /** The configuration of an embedded node, as derived from a program's options. */
-export interface EmbeddedNodeConfigAndWording {
+export interface EmbeddedNodeSetup {
   readonly config: NodeConfig;
   readonly opensPort: boolean;
   /** Rewords the node's messages to name the program's options instead of command-line flags. */
@@ -67,7 +67,7 @@ interface CollectGivenSettingsOptions {
 export function nodeSetupFromOptions(
   options: OpenOptions<TokenSource>,
   further: readonly string[] = [],
-): EmbeddedNodeConfigAndWording {
+): EmbeddedNodeSetup {
   const { given, wording } = collectGivenSettings(options, { further });
   try {
     const opensPort = given.has("listen") || given.has("cluster");
@@ -99,7 +99,7 @@ export function collectGivenSettings(
   const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
   const given = new Map<string, GivenSetting>();
   for (const setting of SETTINGS) {
-    const option = readSetting(options, setting);
+    const option = readSettingFromOptions(options, setting);
     const source = variableOf(setting.name);
     const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
     if (found !== null) given.set(setting.name, found);
@@ -144,7 +144,7 @@ function optionEntriesForSetting(
 }
 
 /** Returns the value of a setting; null if it is not given. */
-function readSetting(
+function readSettingFromOptions(
   options: OpenOptions<TokenSource>,
   setting: Setting<unknown>,
 ): GivenSetting | null {

@@ -12,9 +12,9 @@ const REWORDED_FIELD_NAMES = ["message", "source", "reason", "problem"];
  * How messages name a setting that the program has not given: as an option, or as an environment
  * variable.
  */
-export type SettingNamingStyle = keyof typeof OPTION_AND_ENV_WORDINGS;
+export type SettingNamingStyle = keyof typeof WORDINGS_BY_NAMING_STYLE;
 
-const OPTION_AND_ENV_WORDINGS = {
+const WORDINGS_BY_NAMING_STYLE = {
   options: {
     nameOf: optionNameOfSetting,
     healing: "`heal: true`",
@@ -34,11 +34,11 @@ const OPTION_AND_ENV_WORDINGS = {
 export class FlagRewriter {
   /** The name of each setting in the program, by its flag. */
   readonly #names: ReadonlyMap<string, string>;
-  readonly #naming: typeof OPTION_AND_ENV_WORDINGS[SettingNamingStyle];
+  readonly #naming: typeof WORDINGS_BY_NAMING_STYLE[SettingNamingStyle];
 
   /** @param written The names under which the program has given settings, by their flags. */
   constructor(written: ReadonlyMap<string, string>, naming: SettingNamingStyle = "options") {
-    this.#naming = OPTION_AND_ENV_WORDINGS[naming];
+    this.#naming = WORDINGS_BY_NAMING_STYLE[naming];
     const names = SETTINGS.map((setting) => [setting.name, this.#naming.nameOf(setting)] as const);
     this.#names = new Map([...names, ...written]);
   }

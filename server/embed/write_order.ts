@@ -9,7 +9,7 @@
 
 import type { Timers } from "@raftkv/client";
 import type { WriteOrderingHook } from "@raftkv/client/direct/internal";
-import type { AddProposalListener } from "@raftkv/server/embedded/internal";
+import type { AddSessionProposalWaiter } from "@raftkv/server/embedded/internal";
 
 /** The place of a write in the queue. */
 interface QueuePlace {
@@ -30,12 +30,12 @@ interface QueuePlace {
  * is sent; it leaves the queue when the replica has taken it or it has failed.
  */
 export class WriteOrder {
-  readonly #whenProposed: AddProposalListener;
+  readonly #whenProposed: AddSessionProposalWaiter;
   readonly #timers: Timers;
   #first: QueuePlace | null = null;
   #last: QueuePlace | null = null;
 
-  constructor(whenProposed: AddProposalListener, timers: Timers) {
+  constructor(whenProposed: AddSessionProposalWaiter, timers: Timers) {
     this.#whenProposed = whenProposed;
     this.#timers = timers;
   }

@@ -33,7 +33,7 @@ import { keyRangeOf, toPutOperation } from "./requests.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 import { createEtcdWatchFormat } from "./watcher.ts";
-import { WatchSession } from "../service/watches/range_watch.ts";
+import { MultiWatchSession } from "../service/watches/range_watch.ts";
 
 /** The time to live of the lease that a contender without one gets. */
 const DEFAULT_LEASE_TTL_SECONDS = 60;
@@ -119,7 +119,7 @@ interface Winner {
  * A contender's key in the queue of a lock or election, right after a call has created it or taken
  * it over.
  */
-interface ContenderKeyRevisions extends Pick<Winner, "createRevision" | "joinRevision"> {
+interface QueuedContenderKey extends Pick<Winner, "createRevision" | "joinRevision"> {
   readonly modRevision: number;
   /**
    * Whether an earlier call may already have won with this key. If so, this call must not delete it
@@ -211,7 +211,7 @@ class ContenderQueue {
   }
 
   /** Creates the key of a contender, or takes it over from an earlier call. */
-  async #enter(put: EtcdPut, wins: RecentWinners): Promise<ContenderKeyRevisions> {
+  async #enter(put: EtcdPut, wins: RecentWinners): Promise<QueuedContenderKey> {
     const own = { start: put.key, end: keyAfter(put.key) };
     while (true) {
       const { revision: joinRevision, results: [found] } = await commitTxn(this.#store, {
@@ -315,7 +315,7 @@ class ContenderQueue {
   /** Yields the events after a revision. It ends if they are compacted, or the tokens no longer allow them. */
   async *#events(range: KeyRange, after: number): AsyncGenerator<Event> {
     const { signal, caller } = this.#call;
-    const session = new WatchSession(
+    const session = new MultiWatchSession(
       this.#store.service,
       caller,
       createEtcdWatchFormat(this.#store),

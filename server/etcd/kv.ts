@@ -74,11 +74,14 @@ export function kvMethods(
         return txnResponse(result, store.header(result.revision));
       }
       const needs = permissionsOf({ kind: "etcd_txn", ...txn });
-      const serializable = [...request.success, ...request.failure].every(isSerializable);
+      const serializable = [...request.success, ...request.failure].every(isSerializableRangeOp);
       const revision = Math.max(0, ...[...txn.operations, ...txn.otherwise].map(revisionOf));
       return await store.read(call, { needs, serializable, revision }, async () => {
         const view = store.view();
-        const result = await store.run(call, readEtcdBranches(view, txn, rangeReaderOf(store)));
+        const result = await store.run(
+          call,
+          readEtcdBranches(view, txn, createMemoryAwareRangeReader(store)),
+        );
         if (typeof result === "string") throw new ApiError(result);
         return txnResponse(result, store.header(view.revision));
       });
@@ -101,7 +104,7 @@ export function kvMethods(
   };
 }
 
-function isSerializable({ requestRange }: RequestOp): boolean {
+function isSerializableRangeOp({ requestRange }: RequestOp): boolean {
   return requestRange?.serializable === true;
 }
 
@@ -163,14 +166,16 @@ function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResul
       return { kind: "range", records, count, more, keysOnly, revision };
     }
   }
-  return { ...yield* rangeReaderOf(store)(store.view(), range), revision };
+  return { ...yield* createMemoryAwareRangeReader(store)(store.view(), range), revision };
 }
 
 /**
  * Returns the function that reads the ranges of one request. While other responses wait for memory,
  * this one may have to wait too, so it keeps only a few records in memory.
  */
-function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof createPagedRangeReader> {
+function createMemoryAwareRangeReader(
+  { service }: EtcdStore,
+): ReturnType<typeof createPagedRangeReader> {
   return createPagedRangeReader(
     service.budget.responses.isCrowded ? LOW_MEMORY_UNPAGED_RECORDS_MAX : UNPAGED_RECORDS_MAX,
   );

@@ -12,7 +12,7 @@ import type { StoreService } from "../service/services.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import type { ResponseHeader } from "./protocol/messages.ts";
 import type { Call } from "./protocol/service.ts";
-import { seededRandom } from "../host/random.ts";
+import { randomlySeededPrng } from "../host/random.ts";
 import type { Random } from "@raftkv/core";
 
 /** The parts of a node that serve etcd's API. */
@@ -55,7 +55,7 @@ export class EtcdStore {
     this.#largeReads = largeReads;
     this.service = service;
     this.machine = machine;
-    this.random = seededRandom(service.host);
+    this.random = randomlySeededPrng(service.host);
     this.#clusterId = numericIdOf(service.clusterId);
     this.memberId = numericIdOf(service.nodeId);
   }

@@ -10,7 +10,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { missedEventsIfResumable } from "@raftkv/core/internal";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { type WatchNotice, WatchSession } from "../service/watches/range_watch.ts";
+import { MultiWatchSession, type WatchNotice } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import {
   type Event,
@@ -30,7 +30,7 @@ import type { Timer } from "../host/host.ts";
  * The maximum number of etcd watches on a node. Each KiB in the bounds of a watch's range counts as
  * one more watch.
  */
-const WATCHES_MAX = 100_000;
+const WATCHES_PER_NODE_MAX = 100_000;
 /** The interval of `progress_notify`. etcd's is ten minutes. */
 const PROGRESS_NOTIFY_INTERVAL_MS = 60_000;
 /** The interval at which a node looks for streams that need a progress response. */
@@ -62,7 +62,7 @@ export function watchMethods(
   const node: NodeWideWatchState = {
     store,
     streams: new Set(),
-    watchesLeft: WATCHES_MAX,
+    watchesLeft: WATCHES_PER_NODE_MAX,
     timer: null,
   };
   const poll = () => {
@@ -109,11 +109,11 @@ class WatchStream {
   readonly #node: NodeWideWatchState;
   readonly #store: EtcdStore;
   readonly #call: Call;
-  readonly #session: WatchSession<Event[], Watch>;
+  readonly #session: MultiWatchSession<Event[], Watch>;
   /** The watches that a compaction has ended. etcd still confirms their cancellation. */
   readonly #compactedIds = new Set<Watch["id"]>();
   #idNext = 0;
-  /** How much this stream's watches count towards `WATCHES_MAX`. */
+  /** How much this stream's watches count towards `WATCHES_PER_NODE_MAX`. */
   #weight = 0;
   /** A lower bound of the revisions that were last reported to the watches. */
   #toldRevision = Infinity;
@@ -133,7 +133,7 @@ class WatchStream {
     this.#node = node;
     this.#store = node.store;
     this.#call = call;
-    this.#session = new WatchSession(
+    this.#session = new MultiWatchSession(
       node.store.service,
       call.caller,
       createEtcdWatchFormat(node.store),

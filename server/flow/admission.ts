@@ -10,9 +10,9 @@ import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { fairnessKeyOf, FairQueue, type FairQueueItem, type Sender } from "./fair_queue.ts";
 import {
-  ADMISSION_COST_MIN,
   ADMITTED_COST_PER_SLICE_MAX,
   BACKLOG_SURCHARGE_FRACTION,
+  UNQUEUED_ADMISSION_COST_MIN,
   UNQUEUED_COST_PER_POLL_MAX,
 } from "./limits.ts";
 
@@ -60,7 +60,7 @@ export class Admission {
       this.#waiting.isEmpty && this.#pollCost < UNQUEUED_COST_PER_POLL_MAX &&
       cost <= ADMITTED_COST_PER_SLICE_MAX
     ) {
-      this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
+      this.#pollCost += Math.max(cost, UNQUEUED_ADMISSION_COST_MIN);
       // Start the timer that resets the count early, so that a light load never reaches the limit.
       if (this.#pollCost >= UNQUEUED_COST_PER_POLL_MAX / 4) {
         this.#timer ??= clock.setTimer(POLL_COST_RESET_DELAY_MS, this.#onPoll);

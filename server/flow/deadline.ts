@@ -16,7 +16,7 @@ export interface QueueWaitTimes {
  * Whether a queued request should be refused: its queue has not been empty for a whole timeout, and
  * the request has used up half of its own.
  */
-export function isOverdueInStandingQueue(
+export function shouldShedFromStandingQueue(
   timeoutMs: number,
   { waitedMs, standingMs }: QueueWaitTimes,
 ): boolean {

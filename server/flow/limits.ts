@@ -2,7 +2,7 @@
 // memory are in ../config/memory_limits.ts.
 
 import { invariant, LIMITS } from "@raftkv/core";
-import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
+import { FORWARDING_QUEUE_REQUESTS_MAX } from "@raftkv/core/internal";
 
 // Limits for the thread's time. A read from a socket is charged less than a request, so that it
 // waits less. Such a read may bring the renewal of a lease, and the node cannot see how long
@@ -33,7 +33,7 @@ export const ADMITTED_COST_PER_SLICE_MAX = REQUESTS_PER_ADMISSION_BATCH * REQUES
 /** The total cost of work that a node admits without queueing between two polls of the sockets. */
 export const UNQUEUED_COST_PER_POLL_MAX = 6 * ADMITTED_COST_PER_SLICE_MAX;
 /** The minimum cost that each admission counts toward `UNQUEUED_COST_PER_POLL_MAX`. */
-export const ADMISSION_COST_MIN = REQUEST_COST;
+export const UNQUEUED_ADMISSION_COST_MIN = REQUEST_COST;
 /**
  * Queued work is charged extra: this share of the cost that its connection already has waiting. The
  * requests of a busy connection then accumulate, and one socket read fetches several.
@@ -43,7 +43,7 @@ export const BACKLOG_SURCHARGE_FRACTION = 1 / 8;
 const DENO_IO_OPS_PER_POLL_MAX = 128;
 
 invariant(
-  UNQUEUED_COST_PER_POLL_MAX / ADMISSION_COST_MIN < DENO_IO_OPS_PER_POLL_MAX,
+  UNQUEUED_COST_PER_POLL_MAX / UNQUEUED_ADMISSION_COST_MIN < DENO_IO_OPS_PER_POLL_MAX,
   "the reads admitted after one poll fit in the next poll",
 );
 invariant(
@@ -62,10 +62,10 @@ invariant(HANDSHAKE_COST <= ADMITTED_COST_PER_SLICE_MAX, "a handshake fits in a 
  * The maximum number of requests on one HTTP/2 connection that are being handled or have an unsent
  * response.
  */
-export const HTTP2_REQUESTS_IN_FLIGHT_MAX = 8 * REQUESTS_PER_ADMISSION_BATCH;
+export const HTTP2_IN_FLIGHT_PER_CONNECTION_MAX = 8 * REQUESTS_PER_ADMISSION_BATCH;
 /**
  * How many health probes and lease renewals an HTTP/2 connection may have in flight in addition to
- * `HTTP2_REQUESTS_IN_FLIGHT_MAX`.
+ * `HTTP2_IN_FLIGHT_PER_CONNECTION_MAX`.
  */
 export const HTTP2_EXTRA_URGENT_REQUESTS_MAX = 2 * REQUESTS_PER_ADMISSION_BATCH;
 /**
@@ -89,7 +89,7 @@ export const COSTLY_WRITES_IN_FLIGHT_COST_MAX = 128 * LOG_ENTRY_FIXED_COST;
 
 invariant(
   SMALL_WRITES_IN_FLIGHT_MAX + LEASE_RENEWALS_IN_FLIGHT_MAX +
-      COSTLY_WRITES_IN_FLIGHT_COST_MAX / LOG_ENTRY_FIXED_COST < FORWARDED_REQUESTS_MAX,
+      COSTLY_WRITES_IN_FLIGHT_COST_MAX / LOG_ENTRY_FIXED_COST < FORWARDING_QUEUE_REQUESTS_MAX,
   "a follower can forward all writes that it has under way",
 );
 
@@ -105,7 +105,7 @@ export const READ_BEFORE_RESERVING_BYTES_MAX = 4 * SMALL_REQUEST_BYTES;
  * If a WebSocket has more bytes of requests pending than this, even its small writes count as
  * costly. While costly writes wait, the threshold is `SMALL_REQUEST_BYTES` instead.
  */
-export const SMALL_WRITE_BACKLOG_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
+export const WEBSOCKET_COSTLY_BACKLOG_BYTES = 16 * SMALL_REQUEST_BYTES;
 /**
  * The limit for the total size of the writes that wait in one priority class of the write queue.
  * Clients with few waiting bytes may exceed it by a quarter.
@@ -115,7 +115,7 @@ export const WRITE_QUEUE_CLASS_BYTES_MAX = 67_108_864;
  * The waiting writes of one priority class may take at most this share of the byte budget, if that
  * is less than `WRITE_QUEUE_CLASS_BYTES_MAX`.
  */
-export const WRITE_QUEUE_BUDGET_SHARE_MAX = 0.75;
+export const WRITE_QUEUE_CLASS_BUDGET_SHARE_MAX = 0.75;
 /** A waiting write counts as at least this many bytes, to cover the memory of its request. */
 export const QUEUED_WRITE_CHARGE_BYTES_MIN = 1_024;
 /** The maximum total size of the large gRPC requests that are processed at a time. */
@@ -124,13 +124,13 @@ export const LARGE_GRPC_IN_FLIGHT_BYTES_MAX = WRITE_QUEUE_CLASS_BYTES_MAX / 8;
  * The maximum total size of the request bodies that one HTTP/2 connection admits at a time. It fits
  * two of the largest requests in the base64 of etcd's JSON gateway.
  */
-export const HTTP2_ADMITTED_BODY_BYTES_MAX = 4 * LIMITS.requestBytesMax;
+export const HTTP2_BODY_BYTES_PER_CONNECTION_MAX = 4 * LIMITS.requestBytesMax;
 
 invariant(
   LIMITS.requestBytesMax <= LARGE_GRPC_IN_FLIGHT_BYTES_MAX,
   "the largest request fits in the limit for large gRPC calls",
 );
 invariant(
-  LARGE_GRPC_IN_FLIGHT_BYTES_MAX <= WRITE_QUEUE_BUDGET_SHARE_MAX * BUDGET_BYTES_MIN,
+  LARGE_GRPC_IN_FLIGHT_BYTES_MAX <= WRITE_QUEUE_CLASS_BUDGET_SHARE_MAX * BUDGET_BYTES_MIN,
   "the smallest write queue holds all large gRPC calls, since etcd's clients do not retry writes",
 );

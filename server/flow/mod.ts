@@ -51,7 +51,7 @@
 export { Admission, type Admit } from "./admission.ts";
 export { EventLoopYielder } from "./yield_timer.ts";
 export { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "./byte_budget.ts";
-export { isOverdueInStandingQueue, type QueueWaitTimes } from "./deadline.ts";
+export { type QueueWaitTimes, shouldShedFromStandingQueue } from "./deadline.ts";
 export { fairnessKeyOf } from "./fair_queue.ts";
 export { READ_BEFORE_RESERVING_BYTES_MAX, SMALL_REQUEST_BYTES } from "./limits.ts";
 export { ThreadTimePacer } from "./pacer.ts";
@@ -62,5 +62,5 @@ export {
   type ResponseMemoryRequest,
 } from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
-export { chunksOfText, type ChunkSource, StreamedResponse } from "./streamed_response.ts";
+export { type ChunkSource, joinIntoUtf8Chunks, StreamedResponse } from "./streamed_response.ts";
 export { type PipelinedConnection, type QueuedWrite, WriteQueue } from "./write_queue.ts";

@@ -112,7 +112,7 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
  * Joins strings into encoded chunks of about 64 KiB. An empty string ends the current chunk early.
  * If that chunk is still empty, it yields 0 instead, to mark a step of work.
  */
-export function* chunksOfText(
+export function* joinIntoUtf8Chunks(
   ...texts: readonly Iterable<string>[]
 ): Generator<Uint8Array | number> {
   let chunk = "";

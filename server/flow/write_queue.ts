@@ -18,7 +18,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Host } from "../host/host.ts";
 import { DuplicateWriteGroups } from "./copy_groups.ts";
-import { isOverdueInStandingQueue } from "./deadline.ts";
+import { shouldShedFromStandingQueue } from "./deadline.ts";
 import * as limits from "./limits.ts";
 import { ThreadTimePacer } from "./pacer.ts";
 import { type ConnectionWriteFlow, WritePriorityClassQueue } from "./priority_class.ts";
@@ -99,7 +99,7 @@ export class WriteQueue {
     const { writesMax, budgetBytes = Infinity } = options;
     const bytesMax = Math.min(
       limits.WRITE_QUEUE_CLASS_BYTES_MAX,
-      limits.WRITE_QUEUE_BUDGET_SHARE_MAX * budgetBytes,
+      limits.WRITE_QUEUE_CLASS_BUDGET_SHARE_MAX * budgetBytes,
     );
     this.#options = options;
     this.#term = options.replica.term;
@@ -185,7 +185,7 @@ export class WriteQueue {
     // While costly writes wait, a connection with many pending requests may overtake them with only
     // a few small writes.
     const bytesMax = this.#costly.isEmpty
-      ? limits.SMALL_WRITE_BACKLOG_BYTES_MAX
+      ? limits.WEBSOCKET_COSTLY_BACKLOG_BYTES
       : limits.SMALL_REQUEST_BYTES;
     return cost <= limits.SMALL_WRITE_COST_MAX && (connection?.pendingBytes ?? 0) <= bytesMax;
   }
@@ -261,7 +261,7 @@ export class WriteQueue {
   #maybeExpire(waiting: WriteQueueEntry, nowMs: number): boolean {
     const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
     const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
-    if (!isOverdueInStandingQueue(write.deadlineMs - sinceMs, wait)) return false;
+    if (!shouldShedFromStandingQueue(write.deadlineMs - sinceMs, wait)) return false;
     const failure = this.#options.replica.leaderId === null ? NO_LEADER_ERROR : OVERLOADED_ERROR;
     this.#remove(waiting);
     this.#copies.delete(write);

@@ -8,7 +8,7 @@ import type { Clock, Timer } from "./host.ts";
  * Reads the clock for a replica. The timestamps of entries advance with the monotonic time: a change of
  * the system's time must not end leases early or extend them.
  */
-export function monotonicInstantOf(clock: Clock): Instant {
+export function nowWithMonotonicTimestamp(clock: Clock): Instant {
   const monotonicMs = clock.nowMs();
   const wallMs = Math.round(clock.originMs + monotonicMs);
   return { monotonicMs, wallMs, systemMs: clock.dateMs() };
@@ -18,7 +18,7 @@ export function monotonicInstantOf(clock: Clock): Instant {
  * Reads the clock for a replica with a custom state machine. Such a machine has no leases, so the
  * timestamps of its entries can follow the system's date.
  */
-export function wallClockInstantOf(clock: Clock): Instant {
+export function nowWithSystemTimestamp(clock: Clock): Instant {
   const systemMs = clock.dateMs();
   return { monotonicMs: clock.nowMs(), wallMs: Math.max(0, Math.round(systemMs)), systemMs };
 }

@@ -3,7 +3,7 @@
 import { hostAndPortOf } from "@raftkv/core/api/address/internal";
 import { dialWsWithHeadersAndCallbacks, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
-import { fetchWithoutTls } from "./system_plain_fetch.ts";
+import { fetchPlainHttpWithoutProxy } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
@@ -21,7 +21,7 @@ export const systemNetwork: Network = {
   },
   async fetch(url, init, certificates) {
     if (!hasTls(url)) {
-      const response = await fetchWithoutTls(url, init);
+      const response = await fetchPlainHttpWithoutProxy(url, init);
       // A redirected request has had no effect. The runtime sends it again, and follows.
       if (!REDIRECT_STATUSES.includes(response.status)) return response;
     }

@@ -16,7 +16,7 @@ const CLOSED_EARLY_MESSAGE = "The connection has closed before the end of a resp
  *
  * @throws {Error} if the connection fails, or the signal aborts
  */
-export async function fetchWithoutTls(
+export async function fetchPlainHttpWithoutProxy(
   url: string,
   { body, ...options }: OutgoingRequest,
 ): Promise<Response> {

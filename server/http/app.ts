@@ -11,7 +11,7 @@ import { type Route, ROUTES } from "../operations/routes.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { listenerRequestOf, newLazyOrStandardResponse } from "./adapter.ts";
-import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
+import { auditHandler, CUSTOM_CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { denoKvRoutes } from "./deno_kv_routes.ts";
@@ -23,7 +23,7 @@ import { pageRoutes } from "./page_routes.ts";
 import { individualCheckRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 import { getKeyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
-import { withTimeoutHint } from "./timeout_hint.ts";
+import { withTimeoutUnitHint } from "./timeout_hint.ts";
 import { watchHandler } from "./watch_stream.ts";
 import { webSocketRoutes } from "./websocket_routes.ts";
 
@@ -48,7 +48,7 @@ export interface AppOptions {
 
 /** The operations that need a handler of their own, because their response is not just a JSON body. */
 const CUSTOM_HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
-  ...CLUSTER_HANDLERS,
+  ...CUSTOM_CLUSTER_HANDLERS,
   get: getKeyHandler,
   range: rangeHandler,
   watch: watchHandler,
@@ -102,7 +102,7 @@ export function errorHandler(
   return (thrown, c) => {
     const failure = apiErrorOf(thrown);
     if (failure.code === "internal") onInternalError(thrown);
-    return replyFailure(c, withTimeoutHint(c, failure));
+    return replyFailure(c, withTimeoutUnitHint(c, failure));
   };
 }
 

@@ -8,7 +8,7 @@ import { snapshot } from "../operations/cluster.ts";
 import { replyBytes, replyJson } from "./response.ts";
 import { AUDIT_PERMISSION, auditLog } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
-import { type AnyMachineCall, execute } from "../service/calls/service_call.ts";
+import { type AnyMachineCall, authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import { type ServingNode, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
@@ -26,7 +26,7 @@ export const clusterOperationHandler: RouteHandler<ServingNode, AnyMachineCall> 
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
   if (route.method !== "get") refuseUnsupportedIfMatch(c, schema);
   const call = schema.parseCall(await requestFields(c, route), c.get("raftkv"));
-  const { result, served } = await execute(service, call, caller);
+  const { result, served } = await authorizeAndAwaitCall(service, call, caller);
   invariant(typeof result.json === "string", "a response about the cluster is small");
   return replyJson(c, result.json, { served });
 };
@@ -36,7 +36,7 @@ const metricsHandler: ClusterHandler = async (c, route) => {
   await requestFields(c, route);
   const needs = { kind: "right", right: "metrics" } as const;
   const respond = () => reports.metrics();
-  const { result } = await execute(service, { kind: "node", needs, respond }, caller);
+  const { result } = await authorizeAndAwaitCall(service, { kind: "node", needs, respond }, caller);
   return replyBytes(c, result, { type: "text/plain; version=0.0.4; charset=utf-8" });
 };
 
@@ -44,7 +44,7 @@ const metricsHandler: ClusterHandler = async (c, route) => {
 export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));
-  await execute(service, readCall(fields, AUDIT_PERMISSION, () => null), caller);
+  await authorizeAndAwaitCall(service, readCall(fields, AUDIT_PERMISSION, () => null), caller);
   const check = () => service.guard.check(caller, [AUDIT_PERMISSION]);
   const chunks = service.auditLog?.read() ?? [].values();
   const body = await openChunkedBody(c, chunks, { check }).catch(rethrowTimeoutAsOverloaded);
@@ -73,7 +73,7 @@ const backupHandler: ClusterHandler = async (c, route) => {
  * The handlers of the cluster operations whose response is not just a JSON body. They work with any
  * state machine, not only with the key-value store.
  */
-export const CLUSTER_HANDLERS: Partial<Record<OperationName, ClusterHandler>> = {
+export const CUSTOM_CLUSTER_HANDLERS: Partial<Record<OperationName, ClusterHandler>> = {
   snapshot: backupHandler,
   health: healthHandler,
   livez: livezHandler,

@@ -6,7 +6,7 @@ import { ATOMIC_WRITE_OUTPUT, isRepeatable, lateFailureOf, WATCH } from "@raftkv
 import type * as z from "zod";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
-import { durationSchema } from "../operations/fields.ts";
+import { durationUpToMinuteSchema } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseServingNode } from "../kv_connect/call.ts";
@@ -30,7 +30,11 @@ import { parseBearerToken } from "../auth/tokens.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
-import { allowOnlyMethods, withMetrics, withRequestBodyRead } from "./middleware.ts";
+import {
+  allowOnlyMethods,
+  withMonitoringAndErrorReply,
+  withRequestBodyRead,
+} from "./middleware.ts";
 import { honoPatternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { prefersMediaType, replyBytes, replyFailure } from "./response.ts";
@@ -49,7 +53,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   const callOf = databaseCallParser(databases);
   const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
   const measure = (path: string, handler: ApiHandler) =>
-    withMetrics(node.service.monitor.route("POST", path), {
+    withMonitoringAndErrorReply(node.service.monitor.route("POST", path), {
       handle: withRequestBodyRead(handler),
       onError,
     });
@@ -111,7 +115,7 @@ function databaseCallParser({ node, databaseOf }: Databases): (c: ApiContext) =>
     parseQuery(
       query,
       KNOWN_QUERY_PARAMETERS,
-      (_, value) => timeoutMs = parsedOrThrow("timeout", durationSchema.safeParse(value)),
+      (_, value) => timeoutMs = parsedOrThrow("timeout", durationUpToMinuteSchema.safeParse(value)),
     );
     // Deno's `fetch` sends the same `User-Agent` as `Deno.openKv`, but also sends `Accept-Language`.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&

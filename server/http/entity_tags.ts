@@ -7,19 +7,19 @@ import type { ApiContext } from "./context.ts";
 /** Whether a request has an `If-Match` that this strong entity tag does not satisfy. */
 export function failsIfMatch(c: ApiContext, etag: string): boolean {
   const condition = c.req.header("if-match");
-  return condition !== undefined && !conditionMatchesAnyTag(condition, [etag]);
+  return condition !== undefined && !conditionMatchesOneOf(condition, [etag]);
 }
 
 /** Whether `If-None-Match` says that the client has the content with this entity tag. */
 export function matchesIfNoneMatch(c: ApiContext, etag: string): boolean {
   const condition = c.req.header("if-none-match");
   if (condition === undefined) return false;
-  return conditionMatchesAnyTag(condition, [
+  return conditionMatchesOneOf(condition, [
     etag,
     etag.startsWith("W/") ? etag.slice(2) : `W/${etag}`,
   ]);
 }
 
-function conditionMatchesAnyTag(condition: string, tags: readonly string[]): boolean {
+function conditionMatchesOneOf(condition: string, tags: readonly string[]): boolean {
   return condition === "*" || condition.split(",").some((tag) => tags.includes(tag.trim()));
 }

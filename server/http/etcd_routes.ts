@@ -35,14 +35,14 @@ import type {
 import {
   allowOnlyMethods,
   type OtherProtocolHooks,
-  withMetrics,
+  withMonitoringAndErrorReply,
   withRequestBodyRead,
 } from "./middleware.ts";
 import { memoryRequestForWholeBody, openChunkedBody } from "./large_response.ts";
 import { replyBytes, replyFailure, replyJson } from "./response.ts";
-import { chunksOfText } from "../flow/mod.ts";
+import { joinIntoUtf8Chunks } from "../flow/mod.ts";
 import { responseMemoryRequest } from "../etcd/protocol/response_window.ts";
-import { chunkStartMarker } from "../listener/http1/response.ts";
+import { chunkSizeHintForFramer } from "../listener/http1/response.ts";
 
 /**
  * Creates the Hono sub-app of etcd's JSON gateway. It also serves `/v3alpha` and `/v3beta`, which
@@ -59,7 +59,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
       const handle = withRequestBodyRead((c: ApiContext) =>
         serveGatewayCall(c, dispatcher, name as MethodName)
       );
-      routes.set(path, withMetrics(route, { handle, onError }));
+      routes.set(path, withMonitoringAndErrorReply(route, { handle, onError }));
     }
   }
   // One wildcard route per version prefix replaces eighty separate routes, which the router would
@@ -248,7 +248,7 @@ async function replyMessage(
   if (encodedSizeUpToCutoff(type, response) <= CHUNK_BYTES) {
     return replyJson(c, [...jsonChunks(type, response)].join(""));
   }
-  const body = await openChunkedBody(c, chunksOfText(jsonChunks(type, response)), {
+  const body = await openChunkedBody(c, joinIntoUtf8Chunks(jsonChunks(type, response)), {
     ...responseMemoryRequest(type, response, { service: c.get("raftkv").service, call }),
     check: NO_PERMISSION_RECHECK,
   });
@@ -284,7 +284,7 @@ function jsonLineStream(
     const { done, value } = ready ?? await raceWithCallEnd(call, responses.next());
     ready = null;
     if (done) return null;
-    chunks = jsonLineChunks(c, { type, message: value });
+    chunks = chunksOfOneJsonLine(c, { type, message: value });
     return nextChunk();
   };
   return new ReadableStream({
@@ -311,13 +311,13 @@ function jsonLineStream(
  * Yields the bytes of one JSON line. A long line is encoded twice, first only to measure it, since
  * an HTTP chunk begins with its size.
  */
-async function* jsonLineChunks(
+async function* chunksOfOneJsonLine(
   c: ApiContext,
   { type, message }: { readonly type: MessageType; readonly message: Message },
 ): AsyncGenerator<Uint8Array, undefined> {
   const { host: { scheduler }, budget } = c.get("raftkv").service;
   async function* encode(): AsyncGenerator<Uint8Array> {
-    for (const chunk of chunksOfText(['{"result":'], jsonChunks(type, message), ["}\n"])) {
+    for (const chunk of joinIntoUtf8Chunks(['{"result":'], jsonChunks(type, message), ["}\n"])) {
       if (scheduler.isSpent) await scheduler.pause("prompt");
       if (typeof chunk !== "number") yield chunk;
     }
@@ -330,7 +330,7 @@ async function* jsonLineChunks(
   let sizeBytes = 0;
   for await (const { length } of encode()) sizeBytes += length;
   if (listenerRequestOf(c.req.raw) !== undefined) {
-    yield chunkStartMarker(sizeBytes);
+    yield chunkSizeHintForFramer(sizeBytes);
     yield* encode();
     return;
   }

@@ -3,12 +3,12 @@
 
 import { type Context, Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
-import type { MachineGuard } from "../auth/machine_guard.ts";
+import type { CustomMachineNodeGuard } from "../auth/machine_guard.ts";
 import { CLUSTER_ROUTES } from "../operations/routes.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import { type AppOptions, errorHandler } from "./app.ts";
-import { CLUSTER_HANDLERS, clusterOperationHandler } from "./cluster_handlers.ts";
+import { clusterOperationHandler, CUSTOM_CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiEnv } from "./context.ts";
 import { cors } from "./cors.ts";
 import { combineMiddleware, identifyCallerAndSetContext } from "./middleware.ts";
@@ -20,7 +20,7 @@ import type { Origins } from "../config/origins.ts";
 
 /** Creates the app of a node without a store. */
 export function createCustomStateMachineApp(
-  services: Services<ServingNode & { readonly guard: MachineGuard }>,
+  services: Services<ServingNode & { readonly guard: CustomMachineNodeGuard }>,
   { onInternalError, origins }: Pick<AppOptions, "onInternalError"> & { readonly origins: Origins },
 ): Hono {
   const { guard, monitor } = services.service;
@@ -36,7 +36,7 @@ export function createCustomStateMachineApp(
     await next();
   });
   const routes: Hono<ApiEnv<ServingNode>> = operationRoutes(CLUSTER_ROUTES, {
-    handlerOf: ({ name }) => CLUSTER_HANDLERS[name] ?? clusterOperationHandler,
+    handlerOf: ({ name }) => CUSTOM_CLUSTER_HANDLERS[name] ?? clusterOperationHandler,
     monitor,
     onError,
   });

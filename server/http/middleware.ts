@@ -6,7 +6,7 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { decodeStoreMediaRange, isOtherStore } from "@raftkv/core/identity/internal";
 import type { Caller } from "@raftkv/core/kv";
-import { loggableRequestId, parseBearerToken } from "../auth/tokens.ts";
+import { parseBearerToken, requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { bodyBytesMaxOf, type Client } from "../listener/message.ts";
 import { ambiguousPathFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
@@ -56,7 +56,7 @@ const NATIVE_ONLY_PROTOCOL_HOOKS: OtherProtocolHooks = {
 /**
  * Identifies the caller by its bearer token or certificate, counts the request, and refuses it if
  * it is malformed or meant for another store. It does not check permissions: they depend on the
- * keys in a request, so `execute` checks them, for WebSockets too.
+ * keys in a request, so `authorizeAndAwaitCall` checks them, for WebSockets too.
  */
 export function identifyCallerAndSetContext(
   { service, admin, reports }: Services<ServingNode>,
@@ -111,7 +111,7 @@ export function callerOf(
       commonName,
     ),
     address,
-    requestId: loggableRequestId(headers.get("x-request-id") ?? headers.get("idempotency-key")),
+    requestId: requestIdIfSafeToLog(headers.get("x-request-id") ?? headers.get("idempotency-key")),
   };
 }
 
@@ -119,7 +119,7 @@ export function callerOf(
  * Wraps a handler so that the requests of its route are counted, timed, logged and traced. A
  * wrapper costs less than another middleware.
  */
-export function withMetrics<Service extends ServingNode>(
+export function withMonitoringAndErrorReply<Service extends ServingNode>(
   route: RouteMonitor,
   { handle, onError }: {
     readonly handle: ApiHandler<Service>;

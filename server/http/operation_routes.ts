@@ -5,7 +5,11 @@ import type { Monitor } from "../monitor/monitor.ts";
 import type { Route } from "../operations/routes.ts";
 import type { ServingNode } from "../service/services.ts";
 import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
-import { allowOnlyMethods, withMetrics, withRequestBodyRead } from "./middleware.ts";
+import {
+  allowOnlyMethods,
+  withMonitoringAndErrorReply,
+  withRequestBodyRead,
+} from "./middleware.ts";
 
 /** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
 export interface OperationRoutesOptions<Service, Call> {
@@ -31,7 +35,11 @@ export function operationRoutes<Service extends ServingNode, Call>(
       const method = route.method.toUpperCase();
       const handler = handlerOf(route);
       const handle = withRequestBodyRead<Service>((c) => handler(c, route));
-      app.on(method, pattern, withMetrics(monitor.route(method, path), { handle, onError }));
+      app.on(
+        method,
+        pattern,
+        withMonitoringAndErrorReply(monitor.route(method, path), { handle, onError }),
+      );
     }
     app.all(pattern, allowOnlyMethods(...ofPath.map(({ method }) => method.toUpperCase())));
   }

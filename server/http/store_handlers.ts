@@ -11,11 +11,11 @@ import { refuseUnsupportedIfMatch, requestFields } from "./request_fields.ts";
 import { runRemainingSteps, runSteps } from "../steps.ts";
 import { rangeToNdjson } from "../operations/ndjson.ts";
 import {
+  authorizeAndAwaitCall,
   type CallResult,
-  execute,
   permissionsNeededBy,
   type ReadCall,
-  repeatAuthorizedRead,
+  repeatDroppedRead,
   type ServiceCall,
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
@@ -43,8 +43,8 @@ import {
   replyHoldingMemoryWindow,
   rethrowTimeoutAsOverloaded,
 } from "./large_response.ts";
-import { chunksOfText, type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
-import { keyResponseJsonBytes, keyResponseJsonParts } from "../json/kv_json.ts";
+import { type ChunkSource, joinIntoUtf8Chunks, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
+import { keyResponseBytesForJsonValue, keyResponseJsonParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
 /** Executes an operation, and responds with its JSON. */
@@ -62,7 +62,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
     throw route.name === "put" ? withPutBodyHint(error) : error;
   }
   if (call.kind === "propose") call = { ...call, connection: listenerRequestOf(c.req.raw)?.source };
-  const executed = await execute(service, call, caller);
+  const executed = await authorizeAndAwaitCall(service, call, caller);
   // A write has already taken effect, so its response must neither wait for memory nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyOperationResult(c, executed);
@@ -75,7 +75,12 @@ export const operationHandler: RouteHandler = async (c, route) => {
   }
   const { result: { parts, revision }, served } = executed;
   if (parts === undefined) return repeatReadWhenMemoryIsFree(c, call);
-  return replyInChunks(c, chunksOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
+  return replyInChunks(c, joinIntoUtf8Chunks(parts, "\n"), {
+    call,
+    revision,
+    served,
+    type: JSON_TYPE,
+  });
 };
 
 /**
@@ -103,7 +108,7 @@ async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promis
   return replyHoldingMemoryWindow(
     c,
     window,
-    async () => replyOperationResult(c, await repeatAuthorizedRead(service, call, caller)),
+    async () => replyOperationResult(c, await repeatDroppedRead(service, call, caller)),
   );
 }
 
@@ -146,7 +151,7 @@ export const getKeyHandler: RouteHandler = async (c, route) => {
   const fields = requestFields(c, route);
   const query = get.parse(fields instanceof Promise ? await fields : fields);
   const call = buildGetKeyCall(c, query);
-  const executed = await execute(service, call, caller);
+  const executed = await authorizeAndAwaitCall(service, call, caller);
   const { result: { viewed, form }, served } = executed;
   if (viewed === null || form === "unchanged") return replyKey(c, executed);
   const { record, revision } = viewed;
@@ -159,7 +164,7 @@ export const getKeyHandler: RouteHandler = async (c, route) => {
     const headers = { ...keyMetadataHeaders(record), "content-length": `${record.value.length}` };
     return replyInChunks(c, copyIntoChunks(record.value), { ...options, headers });
   }
-  const chunks = chunksOfText(keyResponseJsonParts(record, revision), "\n");
+  const chunks = joinIntoUtf8Chunks(keyResponseJsonParts(record, revision), "\n");
   return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
 };
 
@@ -173,7 +178,7 @@ function buildGetKeyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> 
     viewed: found.record.value.length > RESPONSE_MEMORY_WINDOW_BYTES
       ? rereadKeyWithoutCopy(found, reader)
       : null,
-    form: chooseResponseForm(c, found),
+    form: prepareKeyResponse(c, found),
   }));
 }
 
@@ -191,7 +196,7 @@ function replyKey(
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
   if (form === "document") {
-    const body = joinParts(keyResponseJsonBytes(record, revision));
+    const body = joinParts(keyResponseBytesForJsonValue(record, revision));
     freeIfTransient(record.value);
     return replyBytes(c, body, { ...options, type: JSON_TYPE });
   }
@@ -222,7 +227,7 @@ type KeyResponseForm = "unchanged" | "bytes" | "document" | ServiceResponse;
  * as part of the read, which the node paces. If responses were written in a later event-loop turn,
  * each would hold a copy of its value while it waited.
  */
-function chooseResponseForm(c: ApiContext, found: FoundKey): KeyResponseForm {
+function prepareKeyResponse(c: ApiContext, found: FoundKey): KeyResponseForm {
   const { record } = found;
   const etag = etagOf(record.modRevision);
   if (failsIfMatch(c, etag)) {
@@ -230,7 +235,8 @@ function chooseResponseForm(c: ApiContext, found: FoundKey): KeyResponseForm {
   }
   if (matchesIfNoneMatch(c, etag)) return "unchanged";
   if (prefersMediaType(c, "application/octet-stream")) return "bytes";
-  const isDocument = record.encoding === "json" && record.value.length > INLINE_JSON_BYTES_MAX;
+  const isDocument = record.encoding === "json" &&
+    record.value.length > JSON_VALUE_AS_STRING_BYTES_MAX;
   return isDocument ? "document" : keyResponse(found);
 }
 
@@ -245,13 +251,17 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   if (query.countOnly === true) {
     return replyOperationResult(
       c,
-      await execute(service, unlimitedRangeOperation.call(query, c.get("raftkv")), caller),
+      await authorizeAndAwaitCall(
+        service,
+        unlimitedRangeOperation.call(query, c.get("raftkv")),
+        caller,
+      ),
     );
   }
   const call = rangeViewCall(query);
-  const { result: view, served } = await execute(service, call, caller);
+  const { result: view, served } = await authorizeAndAwaitCall(service, call, caller);
   const { revision } = view.range;
-  return replyInChunks(c, chunksOfText(rangeToNdjson(view)), {
+  return replyInChunks(c, joinIntoUtf8Chunks(rangeToNdjson(view)), {
     call,
     revision,
     served,
@@ -263,7 +273,7 @@ export const rangeHandler: RouteHandler = async (c, route) => {
  * A JSON value up to this size is sent in one string with the response headers, which is faster
  * than sending it as bytes.
  */
-const INLINE_JSON_BYTES_MAX = 2_048;
+const JSON_VALUE_AS_STRING_BYTES_MAX = 2_048;
 const JSON_TYPE = "application/json";
 const NDJSON_TYPE = "application/x-ndjson";
 const IDEMPOTENT_REPLAY_HEADERS = { "idempotent-replayed": "true" };

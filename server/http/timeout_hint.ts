@@ -17,7 +17,7 @@ const TIMEOUT_CODES: readonly FailureCode[] = [
  * Adds a hint about units to a timeout failure if the request's `?timeout=` has no unit. Returns
  * any other failure unchanged.
  */
-export function withTimeoutHint(c: StorelessApiContext, failure: ApiError): ApiError {
+export function withTimeoutUnitHint(c: StorelessApiContext, failure: ApiError): ApiError {
   const { code, message, outcome } = failure;
   if (!TIMEOUT_CODES.includes(code)) return failure;
   const timeout = new URLSearchParams(c.get("raftkv").query).get("timeout") ?? "";

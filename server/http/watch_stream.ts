@@ -9,9 +9,9 @@
 import { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
-import { WatchSession } from "../service/watches/range_watch.ts";
+import { MultiWatchSession } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
-import { execute } from "../service/calls/service_call.ts";
+import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";
@@ -31,7 +31,7 @@ export const watchHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const asked = watchSchema.parse(await requestFields(c, route));
   const revision = revisionAfterLastEventId(c.req.header("last-event-id")) ?? asked.revision;
-  const { result: watch } = await execute(
+  const { result: watch } = await authorizeAndAwaitCall(
     service,
     watchCall(service, { ...asked, revision }),
     caller,
@@ -64,7 +64,7 @@ function watchStream(
   asked: Watch,
   { caller, encode }: { readonly caller: Caller; readonly encode: typeof encodeServerSentEvent },
 ): ReadableStream<Uint8Array> {
-  const session = new WatchSession(service, caller, {
+  const session = new MultiWatchSession(service, caller, {
     nameOf: () => encode === encodeNdjsonLine ? "lines" : "events",
     isBatched: false,
     *build(events, revision) {

@@ -7,16 +7,16 @@ import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
  * A generator that builds a string in steps. It yields the work done in each step, and returns the
  * string.
  */
-export type TextSteps = Steps<string>;
+export type TextBuildingSteps = Steps<string>;
 
 /** A finished string, or a generator that is still building it. */
-export type ChunkedText = string | TextSteps;
+export type ChunkedText = string | TextBuildingSteps;
 
 /**
  * Runs the first step of building a string. Returns the string if that finished it, and else the
  * generator.
  */
-export function finishTextIfOneStep(slices: TextSteps): ChunkedText {
+export function finishTextIfOneStep(slices: TextBuildingSteps): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
 }
@@ -30,7 +30,10 @@ export function withPrefixAndSuffix(text: ChunkedText, ends: PrefixAndSuffix): C
     : withPrefixAndSuffixInSteps(text, ends);
 }
 
-function* withPrefixAndSuffixInSteps(text: TextSteps, [before, after]: PrefixAndSuffix): TextSteps {
+function* withPrefixAndSuffixInSteps(
+  text: TextBuildingSteps,
+  [before, after]: PrefixAndSuffix,
+): TextBuildingSteps {
   return before + (yield* text) + after;
 }
 
@@ -38,7 +41,7 @@ function* withPrefixAndSuffixInSteps(text: TextSteps, [before, after]: PrefixAnd
 export function* joinWithCommas<Item>(
   items: Iterable<Item>,
   textOf: (item: Item) => ChunkedText,
-): TextSteps {
+): TextBuildingSteps {
   let text = "";
   let units = 0;
   for (const item of items) {

@@ -113,7 +113,9 @@ export class JsonValidator {
   #refuse(state: number, at: number): "invalid" {
     const kind = kindOfState(state);
     this.at = kind === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
-    while (kind === "word" && isInNumberOrLiteral(this.#text.charCodeAt(this.at - 1))) this.at--;
+    while (kind === "word" && isNumberOrLiteralCharacter(this.#text.charCodeAt(this.at - 1))) {
+      this.at--;
+    }
     return "invalid";
   }
 }
@@ -132,7 +134,7 @@ function utf16LengthOf(utf8: Uint8Array, sizeBytes: number): number {
  * Whether a character continues a number or literal when scanning backwards: it is not white space,
  * `,`, `:` or `[`, which may precede a value.
  */
-function isInNumberOrLiteral(code: number): boolean {
+function isNumberOrLiteralCharacter(code: number): boolean {
   return code > SPACE && code !== COMMA && code !== COLON && code !== OPEN_BRACKET;
 }
 

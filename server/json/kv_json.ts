@@ -8,7 +8,7 @@ import { WORK_UNITS_PER_STEP } from "../steps.ts";
 import {
   type ChunkedText,
   joinWithCommas,
-  type TextSteps,
+  type TextBuildingSteps,
   withPrefixAndSuffix,
 } from "./chunked_text.ts";
 
@@ -28,7 +28,7 @@ export function keyResponseJsonParts(record: KvRecord, revision: number): Iterab
  *
  * @throws {TypeError} if the value is corrupt, so that it is not UTF-8
  */
-export function keyResponseJsonBytes(record: KvRecord, revision: number): Uint8Array[] {
+export function keyResponseBytesForJsonValue(record: KvRecord, revision: number): Uint8Array[] {
   if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
   return [
     Buffer.from(`{"key":${keyJson(record.key)},"value":`),
@@ -48,7 +48,7 @@ export interface ListPageMetadata {
 export function* listJson(
   records: readonly KvRecord[],
   page: ListPageMetadata,
-): TextSteps {
+): TextBuildingSteps {
   const { keysOnly = false } = page;
   const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
   return `{"items":[${items}${listJsonSuffix(page)}`;
@@ -146,7 +146,7 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
  * Writes the JSON member `value` of a long string in steps, since escaping takes ten times as long
  * as copying.
  */
-function* longTextValueFieldInSteps(value: Uint8Array): TextSteps {
+function* longTextValueFieldInSteps(value: Uint8Array): TextBuildingSteps {
   let json = "";
   for (const part of valueFieldJsonParts({ value, encoding: "text" })) {
     yield WORK_UNITS_PER_STEP;

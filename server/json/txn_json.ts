@@ -6,12 +6,12 @@ import { itemJson, leaseField } from "./kv_json.ts";
 import {
   type ChunkedText,
   joinWithCommas,
-  type TextSteps,
+  type TextBuildingSteps,
   withPrefixAndSuffix,
 } from "./chunked_text.ts";
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
-export function* txnJson({ succeeded, results, revision }: TxnResponse): TextSteps {
+export function* txnJson({ succeeded, results, revision }: TxnResponse): TextBuildingSteps {
   const responses = yield* joinWithCommas(results, operationResultJson);
   return `{"succeeded":${succeeded},"responses":[${responses}],"revision":${revision}}`;
 }
@@ -20,12 +20,12 @@ export function* txnJson({ succeeded, results, revision }: TxnResponse): TextSte
 export function* deleteRangeResponseJson(
   { deleted, prevKvs }: DeleteResult,
   revision: number,
-): TextSteps {
+): TextBuildingSteps {
   return `{"deleted":${deleted}${yield* prevKvsField(prevKvs)},"revision":${revision}}`;
 }
 
 /** Writes the JSON member `prevKvs` with a leading comma; empty if the client did not ask for it. */
-function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextSteps {
+function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextBuildingSteps {
   return prevKvs === undefined
     ? ""
     : `,"prevKvs":[${yield* joinWithCommas(prevKvs, recordOrNullJson)}]`;
@@ -60,16 +60,20 @@ function operationResultJson(result: OperationResult): ChunkedText {
   }
 }
 
-function* deleteResultJson({ deleted, prevKvs }: DeleteResult): TextSteps {
+function* deleteResultJson({ deleted, prevKvs }: DeleteResult): TextBuildingSteps {
   return `{"delete":{"deleted":${deleted}${yield* prevKvsField(prevKvs)}}}`;
 }
 
-function* rangeJson({ records, count, more, keysOnly }: OperationResultOfKind<"range">): TextSteps {
+function* rangeJson(
+  { records, count, more, keysOnly }: OperationResultOfKind<"range">,
+): TextBuildingSteps {
   const items = yield* joinWithCommas(records, (record) => itemJson(record, { keysOnly }));
   return `{"range":{"items":[${items}],"count":${count},"more":${more}}}`;
 }
 
-function* nestedTxnResultJson({ succeeded, results }: OperationResultOfKind<"commit">): TextSteps {
+function* nestedTxnResultJson(
+  { succeeded, results }: OperationResultOfKind<"commit">,
+): TextBuildingSteps {
   const responses = yield* joinWithCommas(results, operationResultJson);
   return `{"txn":{"succeeded":${succeeded},"responses":[${responses}]}}`;
 }

@@ -21,7 +21,7 @@ import {
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
-import { execute } from "../service/calls/service_call.ts";
+import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { type DatabaseCall, type DatabaseServingNode, readLinearizably } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
@@ -29,7 +29,7 @@ import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
 
 /** Who sends a command, over which connection, and with what timeout. */
-type WriteSender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
+type WriteCallContext = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
 
 /** Serves the atomic writes of Deno KV that reach one node. */
 export class AtomicWrites {
@@ -50,7 +50,7 @@ export class AtomicWrites {
     // The session is opened in a single attempt with the default timeout. Unlike a retried write, a
     // second attempt would not share the log entry of the first, and so would lose its late result.
     const open = async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, OPEN_SESSION_SENDER))
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, OPEN_SESSION_CALL_CONTEXT))
         .session;
     this.#sessions = new SessionPool(open, node.service.host.clock);
   }
@@ -188,7 +188,7 @@ export class AtomicWrites {
    * result or the timeout expires.
    */
   async #proposeInSession(
-    sender: WriteSender,
+    sender: WriteCallContext,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
     const { timeoutMs } = sender;
@@ -230,7 +230,7 @@ export class AtomicWrites {
 
   async #propose<Result>(
     command: Command,
-    { caller, connection, timeoutMs }: WriteSender,
+    { caller, connection, timeoutMs }: WriteCallContext,
   ): Promise<Result> {
     const call = {
       kind: "propose",
@@ -239,7 +239,7 @@ export class AtomicWrites {
       connection,
       respond: (result: unknown) => result as Result,
     } as const;
-    return (await execute(this.#node.service, call, caller)).result;
+    return (await authorizeAndAwaitCall(this.#node.service, call, caller)).result;
   }
 
   /**
@@ -304,7 +304,7 @@ const SMALL_WRITE_BYTES_MAX = 16_384;
  * that starts later risks an unknown outcome.
  */
 const TIMEOUT_FRACTION_FOR_QUEUEING = 2 / 3;
-const OPEN_SESSION_SENDER: WriteSender = {
+const OPEN_SESSION_CALL_CONTEXT: WriteCallContext = {
   caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
   timeoutMs: TIMEOUT_MS_DEFAULT,
 };

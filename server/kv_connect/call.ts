@@ -2,7 +2,7 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/kv";
-import { execute } from "../service/calls/service_call.ts";
+import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import type { StoreService } from "../service/services.ts";
 import type { Database } from "./database.ts";
 import type { Semaphore } from "../flow/mod.ts";
@@ -48,7 +48,7 @@ export async function readLinearizably<Result>(
   },
 ): Promise<Result> {
   const call = { kind: "read", needs, freshness: LINEARIZABLE, timeoutMs, respond } as const;
-  return (await execute(node.service, call, caller)).result;
+  return (await authorizeAndAwaitCall(node.service, call, caller)).result;
 }
 
 /** The consistency of all reads. The protocol does not say which one a client wants. */

@@ -23,7 +23,7 @@ import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
 import { encodeUtf8InSlab } from "../json/stored_value.ts";
 import type { DatabaseCall } from "./call.ts";
 import { type Steps, workUnitsForBytes } from "../steps.ts";
-import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
+import { v8OfJsonTextInSteps, v8OfParsedJson } from "./v8_of_json.ts";
 
 /**
  * Converts a KV Connect value into the form in which the store keeps it.
@@ -60,7 +60,7 @@ export function* toKvEntry(
 ): Steps<KvEntry> {
   yield workUnitsForBytes(record.value.length);
   const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
-    ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
+    ? { data: yield* v8OfJsonTextInSteps(decoder.decode(record.value)), encoding: ENCODING.v8 }
     : toKvConnectValue(record);
   let value = data;
   if (isSerialized(record)) value = asFormat15(isDenoClient ? yield* withoutNodeForms(data) : data);
@@ -111,7 +111,7 @@ function toKvConnectValue({ encoding, value }: EncodedValue): Required<KvValue> 
   }
   const text = decoder.decode(value);
   return {
-    data: v8OfJson(encoding === "json" ? JSON.parse(text) : text, value.length),
+    data: v8OfParsedJson(encoding === "json" ? JSON.parse(text) : text, value.length),
     encoding: ENCODING.v8,
   };
 }

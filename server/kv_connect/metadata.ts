@@ -3,7 +3,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { textOfBody } from "../json/request_body.ts";
-import { execute } from "../service/calls/service_call.ts";
+import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import type { DatabaseCall } from "./call.ts";
 
 /** A request to open a database, and the URL of that database in two forms. */
@@ -28,7 +28,11 @@ export async function serveMetadataExchange(
     throw new ApiError("body_too_large", "The body of a metadata exchange is larger than 16 KiB.");
   }
   const version = body.length === 0 ? 1 : negotiateProtocolVersion(textOfBody(body));
-  await execute(node.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
+  await authorizeAndAwaitCall(node.service, {
+    kind: "node",
+    needs: { kind: "token" },
+    respond: () => {},
+  }, caller)
     // If the node cannot check the token now, it is checked with the client's first request for data.
     .catch((thrown) =>
       thrown instanceof ApiError && thrown.retryable ? null : Promise.reject(thrown)

@@ -13,16 +13,16 @@ type JsonArrayOrMap = unknown[] | Map<string, unknown>;
  * Serializes a value that `JSON.parse` has returned in V8's format. `sizeBytes` is the size of its
  * JSON text.
  */
-export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
+export function v8OfParsedJson(value: unknown, sizeBytes: number): Uint8Array {
   const writer = new V8Writer(v8OutputSlab.reserve(2 * sizeBytes + 32));
   writeJsonValue(value, writer);
   return v8OutputSlab.keep(writer.finish());
 }
 
 /** Serializes the value of a large JSON text in steps. */
-export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
+export function* v8OfJsonTextInSteps(json: string): Steps<Uint8Array> {
   const tree = yield* parseJsonWithMaps(json);
-  if (!isContainer(tree)) return v8OfJson(tree, json.length);
+  if (!isContainer(tree)) return v8OfParsedJson(tree, json.length);
   const writer = new V8Writer(json.length);
   let steppedBytes = 0;
   function* write(container: JsonArrayOrMap): Steps<void> {

@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { type Key, keyAfter } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
-import { type WatchFormat, WatchSession } from "../service/watches/range_watch.ts";
+import { MultiWatchSession, type WatchFormat } from "../service/watches/range_watch.ts";
 import type { Steps } from "../steps.ts";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry } from "./entries.ts";
@@ -24,7 +24,7 @@ export async function openWatch(
     ({ kind: "key", mode: "read", key: database.keyOf(tuple), tuple }) as const
   );
   await readLinearizably(call, { needs: keys, respond: () => {} });
-  const session = new WatchSession(service, caller, CHANGE_SIGNAL_ONLY_FORMAT);
+  const session = new MultiWatchSession(service, caller, CHANGE_SIGNAL_ONLY_FORMAT);
   session.countWatches = () => 1;
   const next = machine.revision + 1;
   for (const [id, { key }] of keys.entries()) {

@@ -6,7 +6,7 @@ import { freeIfTransient } from "@raftkv/core/internal";
 import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../flow/mod.ts";
 import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "./connection.ts";
 import { groupPartsForWrites, joinParts } from "./joined_parts.ts";
-import { ReadBuffer } from "./read_buffer.ts";
+import { AdaptiveReadSpace } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
 /** A `Duplex` stream over a connection that has been upgraded from HTTP/1.1 to another protocol. */
@@ -21,7 +21,7 @@ export class UpgradedConnectionDuplex extends Duplex implements Connection {
    * Each read is copied, but not into a `ByteSlab`. Consumers keep slices of what they get, and each
    * would keep a whole slab alive.
    */
-  readonly #buffer = new ReadBuffer((bytes) => Buffer.from(bytes));
+  readonly #buffer = new AdaptiveReadSpace((bytes) => Buffer.from(bytes));
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
   constructor(stream: ByteStream, received: Uint8Array) {

@@ -49,7 +49,7 @@ const joinSlab = new ByteSlab();
  * Returns a writer with the same content that can take `moreBytes` more. If it replaces `writer`
  * with a larger one, it frees the old memory.
  */
-export function growWriterIfNeeded(writer: ByteWriter, moreBytes: number): ByteWriter {
+export function replaceWriterIfTooSmall(writer: ByteWriter, moreBytes: number): ByteWriter {
   const sizeBytes = writer.sizeBytes + moreBytes;
   if (sizeBytes <= SELF_GROWING_WRITER_BYTES_MAX) return writer;
   const written = writer.peek(0);
@@ -61,7 +61,7 @@ export function growWriterIfNeeded(writer: ByteWriter, moreBytes: number): ByteW
 }
 
 /**
- * Up to this size, `growWriterIfNeeded` lets a `ByteWriter` grow by itself, in ordinary memory that is never
+ * Up to this size, `replaceWriterIfTooSmall` lets a `ByteWriter` grow by itself, in ordinary memory that is never
  * freed explicitly.
  */
 export const SELF_GROWING_WRITER_BYTES_MAX = 16_384;

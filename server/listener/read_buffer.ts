@@ -6,7 +6,7 @@ import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
  * A read buffer that adapts its size. It is large only while reads keep filling it. Once a read has
  * filled the small size, it stays at least at the medium size.
  */
-export class ReadBuffer<Result> {
+export class AdaptiveReadSpace<Result> {
   readonly #consume: (bytes: Uint8Array) => Result;
   #kept: Uint8Array = new Uint8Array(SMALL_BUFFER_BYTES);
   /** The buffer for the next read. */

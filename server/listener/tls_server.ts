@@ -80,7 +80,7 @@ export class TlsServer {
     const client = decision.kind === "accepted" ? decision : null;
     const fault = decision.kind === "refused" ? decision.reason : "The certificate names no host";
     const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_SESSION_ADVICE}` : fault;
-    const lacking = (what: string) => missingCertificateError(what, reason);
+    const lacking = (what: string) => invalidOrMissingCertificateError(what, reason);
     return {
       stream,
       isSecure: true,
@@ -149,7 +149,7 @@ function withFirstByte(raw: ByteStream, byte: number): ByteStream {
   };
 }
 
-function missingCertificateError(what: string, fault: string): ApiError {
+function invalidOrMissingCertificateError(what: string, fault: string): ApiError {
   return new ApiError(
     "unauthenticated",
     `The connection needs ${what} that is valid and signed by the node's --tls-ca. ${fault}.`,

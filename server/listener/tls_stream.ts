@@ -17,7 +17,7 @@ import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
 import { ByteWriter } from "@raftkv/core/codec";
 import { closeQuietly, writeAll } from "./connection.ts";
-import { ReadBuffer } from "./read_buffer.ts";
+import { AdaptiveReadSpace } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
 /**
@@ -46,7 +46,7 @@ export class TlsStream implements ByteStream {
   readonly #raw: ByteStream;
   /** The stream through which `node:tls` reads and writes the encrypted bytes. */
   #wire: Duplex | null = null;
-  readonly #buffer = new ReadBuffer((bytes) => this.#decrypt(bytes));
+  readonly #buffer = new AdaptiveReadSpace((bytes) => this.#decrypt(bytes));
   readonly #decrypted: Uint8Array[] = [];
   /** How many bytes of the first chunk in `#decrypted` were already read. */
   #readBytes = 0;

@@ -70,7 +70,7 @@ export class EventLog {
  * Formats a log line as text. Pass null for `time` if the destination adds its own timestamps, as
  * the system journal does.
  */
-export function formatLine({ level, node, message }: LogLine, time: Date | null): string {
+export function formatLineAsText({ level, node, message }: LogLine, time: Date | null): string {
   const text = `${level.toUpperCase().padEnd(5)} ${node ?? "-"} ${message}`;
   return time === null ? text : `${time.toISOString()} ${text}`;
 }

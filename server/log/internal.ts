@@ -5,7 +5,7 @@
  * @module
  */
 
-export { EventLog, type EventLogOptions, formatLine, type LogLine } from "./event_log.ts";
+export { EventLog, type EventLogOptions, formatLineAsText, type LogLine } from "./event_log.ts";
 export { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
 export { eventToReport, type NodeReport } from "./reports.ts";
-export { describeClockSkew, describeReport, describeUnreachable } from "./sentences.ts";
+export { describeClockSkew, describeReport, describeUnreachableVoters } from "./sentences.ts";

@@ -4,7 +4,7 @@ import { describeMemory } from "@raftkv/core/api";
 import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 import type { NodeReport } from "./reports.ts";
 
-const MEMORY_LEVEL_BY_EVENT = {
+const MEMORY_FULLNESS_BY_EVENT = {
   memory_ok: "ok",
   memory_high: "high",
   memory_full: "full",
@@ -22,7 +22,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
   switch (report.event) {
     case "started":
       return `started on ${report.url} as process ${report.pid}, ` +
-        `with ${formatCount(report.recovered, "log entry", "log entries")}`;
+        `with ${formatCountWithNoun(report.recovered, "log entry", "log entries")}`;
     case "reading":
       return describeDataLoadProgress(report);
     case "damaged":
@@ -34,7 +34,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "memory_ok":
     case "memory_high":
     case "memory_full":
-      return `the ${describeMemory({ ...report, level: MEMORY_LEVEL_BY_EVENT[report.event] })}`;
+      return `the ${describeMemory({ ...report, level: MEMORY_FULLNESS_BY_EVENT[report.event] })}`;
     case "has_room":
       return "the disk has space again";
     case "joining":
@@ -61,7 +61,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return describeClusterEvent(report, node);
     case "stalled":
     case "stall_ended":
-      return describeStall(report);
+      return describeStalledWait(report);
     case "unprotected":
       return MISSING_PROTECTION_WARNINGS[report.lacks];
     case "reloaded":
@@ -89,14 +89,14 @@ export function describeReport(report: NodeReport, node: string | null): string 
 }
 
 /** Names the voters that a node without a majority cannot reach, and what to do. */
-export function describeUnreachable(
+export function describeUnreachableVoters(
   { unreachable }: Pick<Extract<NodeReport, { event: "no_majority" }>, "unreachable">,
 ): string {
   const voters = unreachable.map(({ id, url }) => `${id} at ${url}`).join(", ");
   return `no connection to ${voters}; start the missing members, or check their logs and the network`;
 }
 
-function describeStall(
+function describeStalledWait(
   { event, what, peer, waitedMs }: Extract<NodeReport, { event: "stalled" | "stall_ended" }>,
 ): string {
   const awaited = {
@@ -149,7 +149,7 @@ function describeClusterEvent(
     case "peer_unreachable":
       return `no connection to ${report.peer}: ${report.reason}`;
     case "no_majority":
-      return `cannot reach a majority, so requests fail: ${describeUnreachable(report)}`;
+      return `cannot reach a majority, so requests fail: ${describeUnreachableVoters(report)}`;
     case "has_majority":
       return "reaches a majority again";
     case "clock_skew":
@@ -164,7 +164,9 @@ function describeClusterEvent(
     case "cluster_version":
       return `the cluster version is ${report.version}`;
     case "snapshot_installed":
-      return `installed a snapshot of the leader: ${formatCount(report.sizeBytes, "byte")}, ` +
+      return `installed a snapshot of the leader: ${
+        formatCountWithNoun(report.sizeBytes, "byte")
+      }, ` +
         `up to entry ${report.index.toLocaleString("en-US")}`;
   }
 }
@@ -203,7 +205,7 @@ function describeCorruption(
 ): string {
   return isStateLost
     ? "damaged snapshot: this node can still vote, and is waiting for the leader's snapshot"
-    : `${formatCount(lostEntries, "damaged log entry", "damaged log entries")}: ` +
+    : `${formatCountWithNoun(lostEntries, "damaged log entry", "damaged log entries")}: ` +
       "this node can still vote, but cannot lead until other nodes have sent intact copies";
 }
 
@@ -227,6 +229,6 @@ function describeCatchUpProgress(
   return `catching up: ${percent}% (entry ${have} of ${all})`;
 }
 
-function formatCount(count: number, singular: string, plural = `${singular}s`): string {
+function formatCountWithNoun(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`;
 }

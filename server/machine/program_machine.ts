@@ -40,10 +40,10 @@ import {
   decodeResult,
   encodeResult,
   errorMessageOf,
-  parseJson,
+  parseJsonOrThrow,
   resultBytesForStateHash,
 } from "./results.ts";
-import { copySnapshotBytes, describeStateLosingReturn, silenceIfPromise } from "./state_loss.ts";
+import { copySnapshotBytes, describeStateLosingReturn, maybeSilencePromise } from "./state_loss.ts";
 
 /** A `ProgramMachine` with any types of state, command, result and query. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
@@ -327,7 +327,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   #execute(json: Uint8Array, context: ApplyContext): MachineResult<Result> {
     let mayHaveChanged = false;
     try {
-      const command = parseJson(json) as Command;
+      const command = parseJsonOrThrow(json) as Command;
       const returned = this.#definition.apply(this.#state, command, context);
       if (returned === undefined || returned === null) return refusalOfNullishReturn(returned);
       const { state, result } = returned;
@@ -418,8 +418,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   #restoreCustomSnapshot(bytes: Uint8Array): State {
-    const state = (this.#definition.restore ?? parseJson)(bytes);
-    if (silenceIfPromise(state)) {
+    const state = (this.#definition.restore ?? parseJsonOrThrow)(bytes);
+    if (maybeSilencePromise(state)) {
       throw new TypeError("Cannot restore a snapshot: restore returned a promise");
     }
     return state as State;

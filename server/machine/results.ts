@@ -8,7 +8,7 @@ import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
 /** Describes the nodes that will read or hash an encoded result. */
-interface EncodedResultReaders {
+interface ResultCompatibilityOptions {
   /** Whether some of them may run a release that does not support versioned state machines. */
   readonly isForOlderReleases: boolean;
 }
@@ -48,7 +48,7 @@ export function copyResultForCaller<Result>(
 /** Encodes a result, for the leader to send to the node that forwarded the command. */
 export function encodeResult(
   result: MachineResult<unknown>,
-  readers: EncodedResultReaders,
+  readers: ResultCompatibilityOptions,
 ): Uint8Array {
   const exactText = taggedJsonIfNeeded(result);
   if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
@@ -61,7 +61,7 @@ export function encodeResult(
 
 /** @throws {DecodeError} if the bytes hold no result */
 export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
-  const json = parseJson(bytes) as PlainResult | TaggedResult<unknown>;
+  const json = parseJsonOrThrow(bytes) as PlainResult | TaggedResult<unknown>;
   if ("exact" in json) return parseTaggedResult(decoder.decode(bytes));
   return json.exactText === undefined ? json : parseTaggedResult(json.exactText);
 }
@@ -72,7 +72,7 @@ export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
  */
 export function resultBytesForStateHash(
   result: MachineResult<unknown>,
-  readers: EncodedResultReaders,
+  readers: ResultCompatibilityOptions,
 ): Uint8Array {
   if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
   const message = readers.isForOlderReleases ? result.message : undefined;
@@ -111,7 +111,7 @@ export function errorMessageOf(thrown: unknown): string {
 }
 
 /** @throws {DecodeError} if the bytes are not JSON */
-export function parseJson(bytes: Uint8Array): unknown {
+export function parseJsonOrThrow(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(decoder.decode(bytes));
   } catch {

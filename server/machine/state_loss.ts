@@ -7,8 +7,8 @@
  */
 export function describeStateLosingReturn(returned: unknown, stateBefore: unknown): string | null {
   const fields = Object(returned);
-  if (silenceIfPromise(fields)) return "a promise";
-  if ("state" in fields) return silenceIfPromise(fields.state) ? "a promise as the state" : null;
+  if (maybeSilencePromise(fields)) return "a promise";
+  if ("state" in fields) return maybeSilencePromise(fields.state) ? "a promise as the state" : null;
   const hadState = stateBefore !== undefined && stateBefore !== null;
   // Without `state`, only a bare result or an empty object is harmless. Any other value may be the
   // first state, returned without its `{ state }` wrapper.
@@ -26,12 +26,14 @@ export function copySnapshotBytes(returned: unknown): Uint8Array | null {
   if (returned instanceof ArrayBuffer || returned instanceof SharedArrayBuffer) {
     return new Uint8Array(returned).slice();
   }
-  if (typeof returned !== "object" || returned === null || silenceIfPromise(returned)) return null;
+  if (typeof returned !== "object" || returned === null || maybeSilencePromise(returned)) {
+    return null;
+  }
   if (!("length" in returned || Symbol.iterator in returned)) return null;
   const items = Array.from(returned as ArrayLike<unknown>, (item) => Number(item ?? 0));
   // A list such as `[count >> 8, count]` relies on truncation to eight bits, so any finite number
   // is accepted. A typed array such as a Float64Array would lose data that way.
-  const isKept = ArrayBuffer.isView(returned) ? fitsByte : Number.isFinite;
+  const isKept = ArrayBuffer.isView(returned) ? fitsSignedOrUnsignedByte : Number.isFinite;
   return items.every(isKept) ? new Uint8Array(items) : null;
 }
 
@@ -39,12 +41,12 @@ export function copySnapshotBytes(returned: unknown): Uint8Array | null {
  * Returns whether a value is a promise, and if so ignores its rejection. Nobody awaits it, so a
  * rejection would otherwise end the process.
  */
-export function silenceIfPromise(value: unknown): boolean {
+export function maybeSilencePromise(value: unknown): boolean {
   if (!(value instanceof Promise)) return false;
   value.catch(() => {});
   return true;
 }
 
-function fitsByte(number: number): boolean {
+function fitsSignedOrUnsignedByte(number: number): boolean {
   return Number.isInteger(number) && number >= -128 && number <= 255;
 }

@@ -5,9 +5,9 @@
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
   decideWhetherNodeMustStop,
+  iterateRecoveredEntries,
   type OwnMembership,
   type QuorumConfirmedMemberList,
-  recoveredEntries,
 } from "@raftkv/core/internal";
 import {
   configurationOf,
@@ -32,7 +32,7 @@ import {
   sendMembersRequest,
 } from "./members_client.ts";
 import {
-  explainOtherCluster,
+  explainListedMemberOfOtherCluster,
   JoinRefusedError,
   MEMBER_TO_RECOVER_ADVICE,
   RECOVER_COMMAND_LINE,
@@ -41,7 +41,7 @@ import {
 import { sleep } from "../host/clock.ts";
 
 /** A node that asks to become a member. */
-interface JoiningNode extends MembersClientOptions {
+interface JoiningProcessOptions extends MembersClientOptions {
   /**
    * The random id of the node's process. Until the node runs, its HTTP port returns the id in a
    * header, so that others can tell which process a URL leads to.
@@ -51,7 +51,7 @@ interface JoiningNode extends MembersClientOptions {
 }
 
 /** A request to join. */
-export interface JoinRequest extends JoiningNode {
+export interface JoinRequest extends JoiningProcessOptions {
   /** URLs of members to ask; one that responds is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
@@ -91,7 +91,7 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
     if (result.kind !== "responded") return retryableProblemOrThrow(result);
     const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
-    if (hidden !== undefined) return undialableUrlProblem(hidden);
+    if (hidden !== undefined) return undialableMemberProblem(hidden);
     if (!hasProbed) await warnOfUnreachable(list, request);
     hasProbed = true;
     const isLost = response.members.some((member) =>
@@ -125,10 +125,10 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
 }
 
 /**
- * The arguments of `healEmptyNode`: a node with an empty data directory, and the members that it
+ * The arguments of `healEmptyNodeUnlessNew`: a node with an empty data directory, and the members that it
  * can ask.
  */
-export interface HealRequest extends JoiningNode {
+export interface HealRequest extends JoiningProcessOptions {
   readonly node: EmptyNode;
   readonly config: NodeConfig;
   /**
@@ -146,7 +146,7 @@ export interface HealRequest extends JoiningNode {
  * @throws {ConfigError} if neither the list nor the cluster has the node's URL for it
  * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
  */
-export async function healEmptyNode(request: HealRequest): Promise<JoinResult | null> {
+export async function healEmptyNodeUnlessNew(request: HealRequest): Promise<JoinResult | null> {
   const { node, others } = request;
   const reporter = new JoinReporter(request);
   for (let round = 0;; round++) {
@@ -155,7 +155,7 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
       others().map(async (member): Promise<Survey> => {
         const result = await sendMembersRequest(member.url, {
           ...request,
-          timeoutMs: MEMBER_POLL_TIMEOUT_MS,
+          timeoutMs: HEAL_POLL_TIMEOUT_MS,
           isStale: true,
         });
         results.set(member, result);
@@ -182,7 +182,7 @@ export async function healEmptyNode(request: HealRequest): Promise<JoinResult | 
       : await rejoinUnderNewId(request, { round, witnesses: step.witnesses, results });
     if ("nodeId" in outcome) return outcome;
     // Members that start together miss each other at first.
-    if (round >= ROUNDS_BEFORE_REPORTING) {
+    if (round >= HEAL_ROUNDS_BEFORE_REPORTING) {
       for (const { url, problem } of [outcome].flat()) reporter.onFailedAttempt(url, problem);
     }
     reporter.onFailedRound();
@@ -227,7 +227,7 @@ async function rejoinUnderNewId(
   // moved, the node may be a clone with an address of its own.
   if (!members.some(isOwn) && !isOwnUrlConsistentWithList(request.config, name)) {
     // A follower may not have heard of the move yet.
-    const latest = await sendMembersRequest(url, { ...request, timeoutMs: MEMBER_POLL_TIMEOUT_MS });
+    const latest = await sendMembersRequest(url, { ...request, timeoutMs: HEAL_POLL_TIMEOUT_MS });
     if (latest.kind !== "responded") return { url, problem: NO_QUORUM_ADVICE };
     if (!latest.response.members.some(isOwn)) checkOwnUrlMatchesList(request.config, name);
   }
@@ -244,7 +244,7 @@ function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
 }
 
 function explainBootstrapWait(result: MembersResult): string {
-  if (result.kind === "responded") return explainOtherCluster(result.response);
+  if (result.kind === "responded") return explainListedMemberOfOtherCluster(result.response);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
   if (isDenied) return `That member refuses this node, which ${CREDENTIALS_ADVICE}`;
   const reason = result.kind === "refused" ? result.error.message : result.reason;
@@ -261,7 +261,7 @@ function explainBootstrapWait(result: MembersResult): string {
  */
 async function askToReplaceLostMember(
   memberUrl: string,
-  request: JoiningNode & { readonly url: string; readonly name?: string },
+  request: JoiningProcessOptions & { readonly url: string; readonly name?: string },
 ): Promise<JoinResult | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };
@@ -298,7 +298,8 @@ export async function fetchMembersAndCheckIdentity(
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
-  const hasCorruption = isStateLost(recovered) || recoveredEntries(recovered).some(isCorrupt);
+  const hasCorruption = isStateLost(recovered) ||
+    iterateRecoveredEntries(recovered).some(isCorrupt);
   const configuration = configurationOf([]);
   const own = { ...node, hasCorruption, storeId: null, revision: null, configuration, index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
@@ -384,7 +385,7 @@ async function warnOfUnreachable(
  * Returns the message for a member whose URL has an address that is only good for listening, such
  * as 0.0.0.0.
  */
-function undialableUrlProblem({ id, url }: MemberJson): string {
+function undialableMemberProblem({ id, url }: MemberJson): string {
   return `Others cannot connect to member ${id} at ${url}: start it with --advertise and a URL that they can use`;
 }
 
@@ -452,8 +453,8 @@ const REMOVED_AFTER_JOIN_PROBLEM =
   "The cluster added this node as a member, but has already removed it again";
 
 const REQUEST_TIMEOUT_MS = 5_000;
-const MEMBER_POLL_TIMEOUT_MS = 2_000;
+const HEAL_POLL_TIMEOUT_MS = 2_000;
 const FIND_MEMBERS_TIMEOUT_MS = 500;
-const ROUNDS_BEFORE_REPORTING = 4;
+const HEAL_ROUNDS_BEFORE_REPORTING = 4;
 const RETRY_PAUSE_MS_MIN = 100;
 const RETRY_PAUSE_MS_MAX = 2_000;

@@ -15,7 +15,7 @@ const JOIN_WARNING_DELAY_MS = 7_000;
  * Added to `JOIN_WARNING_DELAY_MS` if a round has a new problem, such as another node having just
  * been added first. Both count from the start, so a later problem gets no extra round.
  */
-const NEW_PROBLEM_WARNING_DELAY_MS = 2_000;
+const NEW_PROBLEM_EXTRA_DELAY_MS = 2_000;
 
 /**
  * Advice for when there may be no cluster to join. It asks for a new directory, because one that
@@ -72,7 +72,7 @@ export class JoinReporter {
     const { host: { clock }, onEvent } = this.#options;
     const failures = this.#failures.splice(0);
     const graceMs = JOIN_WARNING_DELAY_MS +
-      (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_WARNING_DELAY_MS : 0);
+      (failures.some(({ isNew }) => isNew) ? NEW_PROBLEM_EXTRA_DELAY_MS : 0);
     if (clock.nowMs() - this.#startMs < graceMs) return;
     // All nodes may share one list, so the node's own URL is a mistake only if there is no other.
     const others = failures.filter(({ problem }) => problem !== OWN_URL_PROBLEM);

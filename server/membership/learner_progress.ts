@@ -1,6 +1,6 @@
 // Reports the progress of a learner to the operator.
 
-import { isIncomingVoter } from "@raftkv/core/internal";
+import { isVoterOnlyInNewConfiguration } from "@raftkv/core/internal";
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -125,7 +125,7 @@ type Role = "none" | "learner" | "candidate" | "voter";
 
 function roleOf({ id, configuration }: LearnerProgressOptions["replica"]): Role {
   const { voters, learners, candidates } = configuration;
-  if (isIncomingVoter(configuration, id)) return "candidate";
+  if (isVoterOnlyInNewConfiguration(configuration, id)) return "candidate";
   if (voters.includes(id)) return "voter";
   if (candidates.some((candidate) => candidate.id === id)) return "candidate";
   return learners.includes(id) ? "learner" : "none";

@@ -10,7 +10,7 @@ const LINGER_MS = 1_000;
  * The peers to stay connected to: the current ones, and those that were removed less than
  * `LINGER_MS` ago.
  */
-export class LingeringPeers {
+export class CurrentAndLingeringPeers {
   readonly #clock: Clock;
   readonly #onDropped: (peer: NodeId) => void;
   #all: readonly Member[] = [];

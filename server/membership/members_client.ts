@@ -62,7 +62,7 @@ export interface MembersClientOptions {
   readonly signal: AbortSignal;
 }
 
-interface MembersRequest extends MembersClientOptions {
+interface MembersRequestOptions extends MembersClientOptions {
   /** The timeout of the request. Time spent waiting for DNS does not count. */
   readonly timeoutMs: number;
   /** The longest wait for DNS; `DNS_LOOKUP_MS_MAX` if not given. */
@@ -86,7 +86,7 @@ export const UNLIMITED_DNS_WAIT_OPTION = { lookupMsMax: Infinity } as const;
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function sendMembersRequest(
   url: string,
-  request: MembersRequest,
+  request: MembersRequestOptions,
 ): Promise<MembersResult> {
   const authorization = `Bearer ${deriveMemberToken(request.credentials?.secrets[0])}`;
   const response = await fetchMembersEndpoint(url, request, { authorization });
@@ -113,7 +113,7 @@ export async function sendMembersRequest(
  */
 export async function askProcessId(
   url: string,
-  request: MembersRequest,
+  request: MembersRequestOptions,
 ): Promise<ProcessProbeResult> {
   const response = await fetchMembersEndpoint(url, { ...request, isStale: true }, {});
   return "reason" in response ? response : { run: response.headers.get(STARTING_NODE_HEADERS.run) };
@@ -121,7 +121,7 @@ export async function askProcessId(
 
 async function fetchMembersEndpoint(
   memberUrl: string,
-  request: MembersRequest,
+  request: MembersRequestOptions,
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
   const { host, timeoutMs, softTimeout, credentials, signal, isStale = false, body } = request;
@@ -168,9 +168,9 @@ async function fetchMembersEndpoint(
  * Asks the node at a URL for the member list in its own log, by a stale read. Returns null if it
  * sends none.
  */
-export async function askMemberList(
+export async function askLocalMemberList(
   url: string,
-  request: MembersRequest,
+  request: MembersRequestOptions,
 ): Promise<RosterAnswer | null> {
   return memberListWithSenderOf(await sendMembersRequest(url, { ...request, isStale: true }));
 }

@@ -27,7 +27,7 @@
 // A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
 // cannot corrupt it. `https:` URLs prevent that.
 
-import { isFromSelf } from "@raftkv/core/identity/internal";
+import { isFromSelfOrCopy } from "@raftkv/core/identity/internal";
 import { decideWhetherNodeMustStop } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
@@ -37,10 +37,10 @@ import type { AdminService } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
-import { askMemberList } from "./members_client.ts";
+import { askLocalMemberList } from "./members_client.ts";
 import { PeerSelector } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
-import { watchListedCluster } from "./start_checks.ts";
+import { recheckSoleMemberAgainstList } from "./start_checks.ts";
 
 export interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
@@ -87,8 +87,8 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       signal,
       isOwn: async (url) => {
         const own = memberList();
-        const answer = await askMemberList(url, { ...options, timeoutMs });
-        return answer !== null && isFromSelf(answer, own);
+        const answer = await askLocalMemberList(url, { ...options, timeoutMs });
+        return answer !== null && isFromSelfOrCopy(answer, own);
       },
       move: (move, expectedIndex) => {
         const change = { add: [], remove: [], promote: [], move };
@@ -100,11 +100,13 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   ];
   const { snapshotIndex } = replica.status();
   const listed = { clusterId: options.listedClusterId, members: options.listed };
-  watchListedCluster(() => ({ ...memberList(), snapshotIndex, listed }), options).catch((error) => {
-    if (!signal.aborted) {
-      options.onIdentityDecision(decideWhetherNodeMustStop({ kind: "failure", error }));
-    }
-  });
+  recheckSoleMemberAgainstList(() => ({ ...memberList(), snapshotIndex, listed }), options).catch(
+    (error) => {
+      if (!signal.aborted) {
+        options.onIdentityDecision(decideWhetherNodeMustStop({ kind: "failure", error }));
+      }
+    },
+  );
 
   let configuration: Configuration | null = null;
   let isCommitted = false;

@@ -9,12 +9,12 @@ import { type AuthenticatedDiscoveryMessage, SocketMesh } from "@raftkv/transpor
 import type { Credentials } from "../auth/credentials.ts";
 import { sleep, toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
-import { seededRandom } from "../host/random.ts";
+import { randomlySeededPrng } from "../host/random.ts";
 import { discoveryPauseMs } from "./peer_discovery.ts";
 import { askProcessId, UNLIMITED_DNS_WAIT_OPTION } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
-export interface FormerPeerListenerOptions {
+export interface EmptyNodePeerListenerOptions {
   readonly host: Host;
   readonly credentials: Credentials;
   readonly node: EmptyNode;
@@ -26,20 +26,20 @@ export interface FormerPeerListenerOptions {
  * Listens for the former peers of an empty node. It accepts peer discovery from any node that knows
  * the cluster secret, but opens no links.
  */
-export class FormerPeerListener implements AsyncDisposable {
-  readonly #options: FormerPeerListenerOptions;
+export class EmptyNodePeerListener implements AsyncDisposable {
+  readonly #options: EmptyNodePeerListenerOptions;
   readonly #mesh: SocketMesh;
   readonly #heard = new AbortController();
   /** The former peers that have dialed so far, by URL. */
   readonly #members = new Map<string, Member>();
 
-  constructor(options: FormerPeerListenerOptions) {
+  constructor(options: EmptyNodePeerListenerOptions) {
     const { host, credentials, node: { clusterId, id, url }, timing } = options;
     this.#options = options;
     this.#mesh = new SocketMesh({
       clusterId,
       nodeId: id,
-      random: seededRandom(host),
+      random: randomlySeededPrng(host),
       randomBytes: host.randomBytes,
       timers: toTransportTimers(host.clock),
       secrets: () => credentials.secrets,

@@ -4,7 +4,7 @@ import type { Peer, Transport } from "@raftkv/core";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { Clock } from "../host/host.ts";
-import { LingeringPeers } from "./lingering_peers.ts";
+import { CurrentAndLingeringPeers } from "./lingering_peers.ts";
 import { AlternativeMemberUrls } from "./member_urls.ts";
 
 export interface PeerSelectorOptions {
@@ -42,7 +42,7 @@ export interface PeerSelectorOptions {
 export class PeerSelector {
   readonly #options: PeerSelectorOptions;
   readonly #urls = new AlternativeMemberUrls();
-  readonly #peers: LingeringPeers;
+  readonly #peers: CurrentAndLingeringPeers;
   /** The members that another node named, until the log has caught up. */
   #knownMembers: readonly Member[];
   /** The members that have shown a newer configuration than the log has. */
@@ -56,7 +56,7 @@ export class PeerSelector {
     this.#options = options;
     this.#knownMembers = knownMembers;
     for (const member of [...listed, ...knownMembers]) this.#urls.add(member);
-    this.#peers = new LingeringPeers(clock, (peer) => {
+    this.#peers = new CurrentAndLingeringPeers(clock, (peer) => {
       this.#connect();
       options.onDropped(peer);
     });

@@ -87,7 +87,7 @@ export class PeerDiscovery implements DiscoveryRoundPlanner {
 
   get discoveryMessage(): DiscoveryMessage {
     const { replica, url } = this.#options;
-    return { ...announcedConfigurationOf(replica), url, memberUrls: this.#knownUrls() };
+    return { ...ownConfigurationToAnnounce(replica), url, memberUrls: this.#knownUrls() };
   }
 
   nextRound(): Iterable<string> {
@@ -115,9 +115,11 @@ export class PeerDiscovery implements DiscoveryRoundPlanner {
       belongToDifferentStores(memberListIncludingSelf(this.#own), memberListIncludingSelf(peer))
     ) return;
     for (const url of sender.memberUrls) {
-      if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
+      if (this.#heardUrls.size < HEARD_URLS_MAX && isCanonicalNodeUrl(url)) {
+        this.#heardUrls.add(url);
+      }
     }
-    if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
+    if (isCanonicalNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
     if (!isLogBehind(replica, position) || !mayAdoptMemberList(peer, this.#own)) return;
     const { url } = findMemberById(peer, id)!;
     const member = { id, url, ...directory };
@@ -176,7 +178,7 @@ export function discoveryPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
  * node whose removal is not committed sends the previous configuration. Any other node that is not a
  * member sends position zero, for which no peer admits it.
  */
-function announcedConfigurationOf(
+function ownConfigurationToAnnounce(
   replica: Replica<unknown>,
 ): Pick<DiscoveryMessage, "configuration" | "position"> {
   const { id, configuration, configurationIndex, isConfigurationCommitted, damage } = replica;
@@ -215,7 +217,7 @@ function positionAt(replica: Replica<unknown>, index: LogIndex): LogPosition {
   return term === null ? POSITION_ZERO : { index, term };
 }
 
-function isNodeUrl(text: string): boolean {
+function isCanonicalNodeUrl(text: string): boolean {
   return parseNodeUrl(text) === text;
 }
 

@@ -18,7 +18,7 @@ import {
   type MembersResult,
   sendMembersRequest,
 } from "./members_client.ts";
-import { URL_LEADS_TO_OTHER_STORE_MESSAGE } from "./stop_errors.ts";
+import { PEER_URL_HAS_OTHER_STORE_MESSAGE } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
 
@@ -183,7 +183,7 @@ export class RemovalCheck {
       if (this.#isSearchingForLeader && from !== null && from !== replica.id) {
         onFound({ id: from, url });
       }
-    }, ignoreAbort);
+    }, ignoreRejection);
   }
 
   #onList(memberUrl: string, list: QuorumConfirmedMemberList): void {
@@ -194,7 +194,7 @@ export class RemovalCheck {
     this.#reported.delete(memberUrl);
     if (verdict.reason !== "member" || !this.#isSearchingForLeader) return;
     onMembers(list.members);
-    this.#updateUrl(memberUrl, list).catch(ignoreAbort);
+    this.#updateUrl(memberUrl, list).catch(ignoreRejection);
   }
 
   #reportOtherStore(memberUrl: string): void {
@@ -202,7 +202,7 @@ export class RemovalCheck {
     const peer = replica.peers.find(({ id, url }) => url === memberUrl && !transport.isUp(id));
     if (peer === undefined || this.#reported.has(memberUrl)) return;
     this.#reported.add(memberUrl);
-    onEvent({ kind: "peer_down", peer: peer.id, reason: URL_LEADS_TO_OTHER_STORE_MESSAGE });
+    onEvent({ kind: "peer_down", peer: peer.id, reason: PEER_URL_HAS_OTHER_STORE_MESSAGE });
   }
 
   /**
@@ -225,6 +225,6 @@ function isConclusiveResult(result: MembersResult): boolean {
 }
 
 /** Swallows the rejection of a request for the members, which happens only when the node stops. */
-function ignoreAbort(): void {}
+function ignoreRejection(): void {}
 
 const REQUEST_TIMEOUT_MS = 1_000;

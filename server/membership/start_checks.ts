@@ -11,13 +11,13 @@ import type { SecondStoreGuard } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
-  askMemberList,
+  askLocalMemberList,
   memberListWithSenderOf,
   type MembersClientOptions,
   sendMembersRequest,
   UNLIMITED_DNS_WAIT_OPTION,
 } from "./members_client.ts";
-import { CLUSTER_FLAG_ADVICE } from "./stop_errors.ts";
+import { JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE } from "./stop_errors.ts";
 
 /** A node that has just begun to run. */
 interface StartCheckOptions extends MembersClientOptions {
@@ -31,7 +31,7 @@ interface StartCheckOptions extends MembersClientOptions {
  * listed members whether they have bootstrapped that cluster. A restored or recovered store is
  * exempt. A member that does not respond delays the decision by 1.5 s, plus its DNS lookup.
  */
-export async function checkListedCluster(
+export async function checkSoleMemberAgainstList(
   own: NodeWithClusterSetting,
   client: MembersClientOptions,
 ): Promise<IdentityDecision> {
@@ -43,7 +43,7 @@ export async function checkListedCluster(
         ...UNLIMITED_DNS_WAIT_OPTION,
         timeoutMs: LISTED_CLUSTER_TIMEOUT_MS,
       };
-      return { member, answer: await askMemberList(member.url, request) };
+      return { member, answer: await askLocalMemberList(member.url, request) };
     }),
   );
   return decideWhetherNodeMustStop({ kind: "listed_cluster", own, surveys });
@@ -51,22 +51,22 @@ export async function checkListedCluster(
 
 /**
  * If the node is the only member of its cluster but `--cluster` lists a different one, repeats
- * `checkListedCluster` for a minute, since nodes that start together do not respond to each other at
+ * `checkSoleMemberAgainstList` for a minute, since nodes that start together do not respond to each other at
  * first. It also warns that `--cluster` adds no members to a node that has run alone. Rejects when
  * the node stops.
  */
-export async function watchListedCluster(
+export async function recheckSoleMemberAgainstList(
   own: () => NodeWithClusterSetting,
   node: StartCheckOptions,
 ): Promise<void> {
   if (!mustAskListedMembers(own())) return;
-  const problem = `The node is the only member of its cluster. ${CLUSTER_FLAG_ADVICE}`;
+  const problem = `The node is the only member of its cluster. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`;
   node.onEvent({ kind: "list_ignored", problem });
   const { clock } = node.host;
   const untilMs = clock.nowMs() + LISTED_CLUSTER_WATCH_MS;
   while (clock.nowMs() < untilMs) {
     await sleep(clock, LISTED_CLUSTER_RECHECK_MS, node.signal);
-    node.onIdentityDecision(await checkListedCluster(own(), node));
+    node.onIdentityDecision(await checkSoleMemberAgainstList(own(), node));
   }
 }
 
@@ -119,7 +119,7 @@ const MEMBER_LIST_TIMEOUT_MS = 4_000;
 const LISTED_CLUSTER_RECHECK_MS = 1_000;
 
 /**
- * How long `watchListedCluster` keeps checking. A node that appears at a listed address later has
+ * How long `recheckSoleMemberAgainstList` keeps checking. A node that appears at a listed address later has
  * nothing to do with this start.
  */
 const LISTED_CLUSTER_WATCH_MS = 60_000;

@@ -100,13 +100,15 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
     case "url_in_use":
       return new RunsTwiceError(id, `${reason.url} still leads to`);
     case "other_leader":
-      return new JoinRefusedError(`${reason.leader.url}: ${explainOtherCluster(reason.leader)}`);
+      return new JoinRefusedError(
+        `${reason.leader.url}: ${explainListedMemberOfOtherCluster(reason.leader)}`,
+      );
     case "listed_cluster_exists": {
       const { member, own: { clusterId, listed } } = reason;
       return new ConfigError(
         "--cluster",
         `${member.id} at ${member.url} belongs to cluster ${listed.clusterId}, but this node's data ` +
-          `belongs to ${clusterId}: Correct the list, and keep this directory. ${CLUSTER_FLAG_ADVICE}`,
+          `belongs to ${clusterId}: Correct the list, and keep this directory. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`,
       );
     }
     default:
@@ -127,12 +129,12 @@ export function explainFence(
   switch (reason.kind) {
     case "other_directory": {
       const { witness, stores } = reason;
-      if (stores !== undefined) return explainTwoStores({ witness, ...stores }, self);
+      if (stores !== undefined) return explainRivalClusterStores({ witness, ...stores }, self);
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
         `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER_COMMAND_LINE} on the directory ` +
         `of ${witness}, and add the others with --join. ${MEMBER_TO_RECOVER_ADVICE}. Keep this directory if ` +
-        `clients wrote to it (${TWO_STORES_DOCS_LINK})`;
+        `clients wrote to it (${RIVAL_STORES_DOCS_LINK})`;
     }
     case "restored":
       return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
@@ -159,7 +161,7 @@ export function explainFence(
   }
 }
 
-function explainTwoStores(
+function explainRivalClusterStores(
   { witness, own, other }: {
     witness: NodeId;
     own: OwnMembership;
@@ -168,17 +170,19 @@ function explainTwoStores(
   self: Member,
 ): string {
   const { id } = self;
-  const ownStore = describeStore(own, own.configuration.members);
+  const ownStore = describeStoreAndMembers(own, own.configuration.members);
   return "There are two stores, and it cannot tell which one you want. This directory has " +
     `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
-    `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
+    `${
+      describeStoreAndMembers(other, other.members)
+    }. To keep this store, stop the nodes of the other, ` +
     `run ${RECOVER_COMMAND_LINE} on this directory, and start ${id}. ${MEMBER_TO_RECOVER_ADVICE}. ` +
     `To keep the other store, move this directory aside, and start ${id} on its other ` +
     `directory or on an empty one: ${replaceMemberCommandLine(self)}. ` +
-    `Delete neither store before you are sure (${TWO_STORES_DOCS_LINK})`;
+    `Delete neither store before you are sure (${RIVAL_STORES_DOCS_LINK})`;
 }
 
-function describeStore(
+function describeStoreAndMembers(
   { storeId, revision }: OwnMembership | QuorumConfirmedMemberList,
   members: readonly Member[],
 ): string {
@@ -192,14 +196,16 @@ function replaceMemberCommandLine({ id, url }: Member): string {
 }
 
 /** Returns the advice to an empty node whose list names a member of another cluster. */
-export function explainOtherCluster({ clusterId }: { readonly clusterId: string }): string {
+export function explainListedMemberOfOtherCluster(
+  { clusterId }: { readonly clusterId: string },
+): string {
   return `It belongs to cluster ${clusterId}, which does not know this node. To add the node to ` +
     "that cluster, start it with --join in place of --id and --cluster. If not, compare " +
     "--cluster of both";
 }
 
 /** The advice to a node with data whose list would bootstrap a different cluster. */
-export const CLUSTER_FLAG_ADVICE =
+export const JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE =
   "--cluster only bootstraps a new cluster: to add members, start this node without it, and the " +
   "others with --join on empty directories";
 
@@ -213,12 +219,12 @@ export const RECOVER_COMMAND_LINE = "raftkv recover --force-new-cluster";
 export const MEMBER_TO_RECOVER_ADVICE =
   "If several members have the data, recover the one whose last entry has " +
   "the highest term, and then the highest index, as raftkv wal verify shows";
-const TWO_STORES_DOCS_LINK = "see docs/troubleshooting.md#two-stores";
+const RIVAL_STORES_DOCS_LINK = "see docs/troubleshooting.md#two-stores";
 
 /**
  * The reason that is logged when there is no link to a peer because a quorum of another store
  * serves at its URL.
  */
-export const URL_LEADS_TO_OTHER_STORE_MESSAGE =
+export const PEER_URL_HAS_OTHER_STORE_MESSAGE =
   "Its URL leads to another store. Keep this directory: it may hold the " +
-  `only copy of its data (${TWO_STORES_DOCS_LINK})`;
+  `only copy of its data (${RIVAL_STORES_DOCS_LINK})`;

@@ -13,7 +13,7 @@ const LEVEL_DROP_DELAY_MS = 10_000;
  * If the last applied revision is older than this, the node may be replaying its log after a start
  * or an outage, so its memory use may not be current.
  */
-const REPLAY_SUSPECTED_AFTER_MS = 10_000;
+const REVISION_AGE_SUGGESTING_REPLAY_MS = 10_000;
 /**
  * While the node may be replaying its log, its memory use must stay unchanged for this long before
  * a higher level is reported.
@@ -46,7 +46,7 @@ export class MemoryObserver {
     }
     if (
       MEMORY_LEVEL_RANKS[level] > MEMORY_LEVEL_RANKS[this.#level] &&
-      this.#revisionAgeMs() > REPLAY_SUSPECTED_AFTER_MS
+      this.#revisionAgeMs() > REVISION_AGE_SUGGESTING_REPLAY_MS
     ) {
       if (usedBytes !== this.#past.usedBytes) this.#past = { usedBytes, sinceMs: nowMs };
       if (nowMs < this.#past.sinceMs + REPLAY_STABLE_MEMORY_MS_MIN) return null;

@@ -1,27 +1,27 @@
 // The background tasks of a node that concern access tokens.
 
-import { recoveredEntries } from "@raftkv/core/internal";
+import { iterateRecoveredEntries } from "@raftkv/core/internal";
 import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
-import type { ClusterVersion } from "../service/requests/cluster_version.ts";
+import type { ClusterVersionTracker } from "../service/requests/cluster_version.ts";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type AuthTaskDependencies = Pick<
+type AuthStartupTaskDependencies = Pick<
   StoreService,
   "guard" | "isStopping" | "proposeThen" | "readThen" | "status"
 >;
-type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
+type AuthStartupTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
 
 /**
  * After a restart, makes the guard respect the token changes in the log until the node has applied them.
  * Enables authentication if the node has a root token. Warns if other machines can reach the node without
  * a token.
  */
-export class AuthTasks {
-  readonly #service: AuthTaskDependencies;
-  readonly #version: ClusterVersion;
-  readonly #options: AuthTaskOptions;
+export class AuthStartupTasks {
+  readonly #service: AuthStartupTaskDependencies;
+  readonly #version: ClusterVersionTracker;
+  readonly #options: AuthStartupTaskOptions;
   /**
    * The index of the last auth change in the log that the node found at its start; 0 if there is
    * none. If the store uses auth, a corrupt entry counts as such a change.
@@ -35,14 +35,18 @@ export class AuthTasks {
    */
   #dueMs = -Infinity;
 
-  constructor(service: AuthTaskDependencies, version: ClusterVersion, options: AuthTaskOptions) {
+  constructor(
+    service: AuthStartupTaskDependencies,
+    version: ClusterVersionTracker,
+    options: AuthStartupTaskOptions,
+  ) {
     this.#service = service;
     this.#version = version;
     this.#options = options;
     const { guard } = service;
     const { appliedIndex } = service.status();
     const changes: AuthChange[] = [];
-    for (const entry of recoveredEntries(options.store.recovered, appliedIndex)) {
+    for (const entry of iterateRecoveredEntries(options.store.recovered, appliedIndex)) {
       const isIntact = "payload" in entry;
       const change = isIntact && entry.kind === "command" ? authChangeIn(entry.payload) : null;
       if (change !== null) changes.push(change);

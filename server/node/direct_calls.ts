@@ -8,12 +8,16 @@
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
-import { loggableRequestId } from "../auth/tokens.ts";
+import { requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { EventLoopYielder, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import { IncrementalJsonParser, requireJsonObject } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
-import { execute, type ReadCall, type ServiceCall } from "../service/calls/service_call.ts";
+import {
+  authorizeAndAwaitCall,
+  type ReadCall,
+  type ServiceCall,
+} from "../service/calls/service_call.ts";
 import type { Services } from "../service/services.ts";
 import { runRemainingSteps, runSteps } from "../steps.ts";
 
@@ -88,7 +92,9 @@ export class DirectCalls {
     this.#yieldTimer.onBegin();
     try {
       if (this.#yieldTimer.pending !== null) await this.#yieldTimer.pending;
-      const call = this.#isClosed || isTooLarge(request, isOrdered) ? null : this.#parse(request);
+      const call = this.#isClosed || isTooLargeForDirectCall(request, isOrdered)
+        ? null
+        : this.#parse(request);
       if (call === null) return null;
       const response = { content: await this.#execute(call, request), from: this.#source };
       const isLong = typeof response.content === "string" &&
@@ -124,7 +130,9 @@ export class DirectCalls {
   #parse({ op, fields, body, store }: DirectRequest): ServiceCall | null {
     const operation = this.#options.operations.get(op);
     if (operation === undefined || isOtherStore(this.#source, store)) return null;
-    if (fields.requestId !== undefined && loggableRequestId(fields.requestId) === "") return null;
+    if (fields.requestId !== undefined && requestIdIfSafeToLog(fields.requestId) === "") {
+      return null;
+    }
     try {
       if (body === undefined) return operation.parseCall(fields, this.#services);
       const input = new IncrementalJsonParser(body);
@@ -145,14 +153,14 @@ export class DirectCalls {
   ): Promise<DirectResponse["content"]> {
     const { service } = this.#services;
     const { guard, monitor, host: { scheduler } } = service;
-    const requestId = loggableRequestId(fields.requestId ?? fields.idempotencyKey);
+    const requestId = requestIdIfSafeToLog(fields.requestId ?? fields.idempotencyKey);
     const caller = { credential: guard.credentialOf(token), address: "", requestId };
     const route = monitor.route(specOf(op).method, specOf(op).path);
     const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
       const paced = call.kind === "read" ? withResponseTextBuiltAtOnce(call) : call;
-      const { result: { json, revision } } = await execute(service, paced, caller);
+      const { result: { json, revision } } = await authorizeAndAwaitCall(service, paced, caller);
       const text = typeof json === "string"
         ? json
         : await runSteps(json, { scheduler, hasBegun: true });
@@ -167,7 +175,10 @@ export class DirectCalls {
   }
 }
 
-function isTooLarge({ body, fields: { message } }: DirectRequest, isOrdered: boolean): boolean {
+function isTooLargeForDirectCall(
+  { body, fields: { message } }: DirectRequest,
+  isOrdered: boolean,
+): boolean {
   const isMessage = message instanceof Uint8Array;
   const bytesMax = isOrdered
     ? ORDERED_WRITE_BYTES_MAX

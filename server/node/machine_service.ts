@@ -3,7 +3,7 @@
 // routes.
 
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
-import { MachineGuard } from "../auth/machine_guard.ts";
+import { CustomMachineNodeGuard } from "../auth/machine_guard.ts";
 import { createCustomStateMachineApp } from "../http/machine_app.ts";
 import { GrpcError, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/services.ts";
@@ -22,14 +22,14 @@ const SINGLE_NODE_COMMAND_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 
 /** Serves any state machine through one replica. */
 export class MachineService<Result> extends NodeService<Result> {
-  readonly guard: MachineGuard;
+  readonly guard: CustomMachineNodeGuard;
   readonly auditLog = null;
   readonly #machine: NodeServiceOptions<Result>["machine"];
 
   constructor(options: NodeServiceOptions<Result>) {
     super(options);
     this.#machine = options.machine;
-    this.guard = new MachineGuard(options.credentials, () => this.host.clock.dateMs());
+    this.guard = new CustomMachineNodeGuard(options.credentials, () => this.host.clock.dateMs());
   }
 
   get storeId(): string | null {

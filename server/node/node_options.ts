@@ -12,7 +12,7 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
-import type { AddProposalListener } from "../service/requests/proposal_listeners.ts";
+import type { AddSessionProposalWaiter } from "../service/requests/proposal_listeners.ts";
 import type { DirectCalls } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
@@ -46,7 +46,7 @@ export interface NodeApi<Service> extends Services<Service> {
    * Tells the embedding program when the replica has taken a write, so that it can keep its writes
    * in order.
    */
-  readonly whenProposed?: AddProposalListener;
+  readonly whenProposed?: AddSessionProposalWaiter;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

@@ -10,7 +10,7 @@ import { refuseCall } from "../listener/grpc.ts";
 import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
-import type { FormerPeerListener } from "../membership/old_peers.ts";
+import type { EmptyNodePeerListener } from "../membership/old_peers.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./node_service.ts";
 import type { Node } from "./running_node.ts";
@@ -25,7 +25,7 @@ export class NodePort {
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
   /** While the node heals, accepts the connections of its former peers until the node runs. */
-  oldPeers: FormerPeerListener | undefined;
+  oldPeers: EmptyNodePeerListener | undefined;
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;
   #listener: NodeListener | null = null;

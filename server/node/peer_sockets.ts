@@ -9,7 +9,7 @@ import type { Host } from "../host/host.ts";
 import type { HttpRequest } from "../listener/message.ts";
 
 /** Opens and accepts the sockets that the mesh of peers uses. */
-export class PeerSockets {
+export class PeerDialerAndAcceptor {
   readonly #host: Host;
   readonly #credentials: Credentials;
   readonly #servers: TrustedConnections;

@@ -1,7 +1,7 @@
 // Checks of the log and snapshot that a node finds in its data directory.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
-import { recoveredEntries } from "@raftkv/core/internal";
+import { iterateRecoveredEntries } from "@raftkv/core/internal";
 import {
   type DurableState,
   type Entry,
@@ -21,7 +21,7 @@ export function recoveredMembers(recovered: DurableState): readonly Member[] | n
 }
 
 function entriesAfterSnapshot(recovered: DurableState): Generator<StoredEntry> {
-  return recoveredEntries(recovered, recovered.snapshot?.last.index);
+  return iterateRecoveredEntries(recovered, recovered.snapshot?.last.index);
 }
 
 function isConfiguration(entry: StoredEntry): entry is Entry {
@@ -69,7 +69,7 @@ export function checkMachineCanApplyLog(
   { directory, isForeign, checkLog }: RecoveredLogChecks & { readonly directory: string | null },
 ): void {
   const { snapshot, base } = recovered;
-  const first = recoveredEntries(recovered).find((entry): entry is Entry =>
+  const first = iterateRecoveredEntries(recovered).find((entry): entry is Entry =>
     entry.kind === "command"
   );
   // A node that has lost its state applies nothing until it has a snapshot.

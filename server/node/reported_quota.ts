@@ -4,7 +4,11 @@
 // It does so only up to the quota that the cluster has recorded for it, if there is one. So no
 // restart raises the quota this way, and a store that has filled its default quota stays full.
 
-import { decodeIfSetQuotas, quotaForExistingStore, recoveredEntries } from "@raftkv/core/internal";
+import {
+  decodeIfSetQuotas,
+  iterateRecoveredEntries,
+  quotaForExistingStore,
+} from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
@@ -91,7 +95,7 @@ function lastRecordedQuotaBytes(
 ): number | undefined {
   const { appliedIndex } = service.status();
   let { quotas } = machine;
-  for (const entry of recoveredEntries(store.recovered, appliedIndex)) {
+  for (const entry of iterateRecoveredEntries(store.recovered, appliedIndex)) {
     if (entry.kind !== "command") continue;
     quotas = decodeIfSetQuotas(entry.payload) ?? quotas;
   }

@@ -87,7 +87,7 @@ export async function startMachineOnHost<Result>(
 ): Promise<MachineNode<Result> & { readonly node: StoreNode }> {
   const replicated: ReplicatedMachine<Result, MachineService<Result>> =
     machine instanceof ProgramMachine
-      ? toReplicatedMachine(machine) as ReplicatedMachine<
+      ? prepareReplicatedMachine(machine) as ReplicatedMachine<
         unknown,
         MachineService<unknown>
       > as typeof replicated
@@ -104,7 +104,7 @@ export async function startMachineOnHost<Result>(
   };
 }
 
-function toReplicatedMachine(
+function prepareReplicatedMachine(
   machine: AnyProgramMachine,
 ): ReplicatedMachine<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
   machine.isReadByOlderReleases = true;

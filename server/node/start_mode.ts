@@ -17,15 +17,18 @@ import {
 import { NODE_ID_DEFAULT, type NodeConfig } from "../config/config.ts";
 import { urlOfAddress } from "../config/listen_address.ts";
 import { sleep } from "../host/clock.ts";
-import { healEmptyNode, joinCluster, type JoinResult } from "../membership/join.ts";
+import { healEmptyNodeUnlessNew, joinCluster, type JoinResult } from "../membership/join.ts";
 import {
   bootstrapClusterId,
   checkOwnUrlMatchesList,
   configuredUrlOf,
 } from "../membership/listed_cluster.ts";
 import { STARTING_NODE_HEADERS } from "../membership/members_client.ts";
-import { FormerPeerListener } from "../membership/old_peers.ts";
-import { CLUSTER_FLAG_ADVICE, throwIfDecidedToStop } from "../membership/stop_errors.ts";
+import { EmptyNodePeerListener } from "../membership/old_peers.ts";
+import {
+  JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE,
+  throwIfDecidedToStop,
+} from "../membership/stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { NodePort } from "./node_port.ts";
 import type { NodeResources } from "./node_service.ts";
@@ -52,9 +55,13 @@ export type StartMode =
   /**
    * The node continues from the log of `owner`. The store refuses to open if that is another node.
    */
-  | { readonly kind: "restart"; readonly identity: MemberIdentity; readonly owner: NodeIdentity }
+  | {
+    readonly kind: "restart";
+    readonly identity: IdentityWithOrigin;
+    readonly owner: NodeIdentity;
+  }
   /** The node bootstraps a new cluster with the members in its settings. */
-  | { readonly kind: "bootstrap"; readonly identity: MemberIdentity }
+  | { readonly kind: "bootstrap"; readonly identity: IdentityWithOrigin }
   /**
    * An existing cluster adds the node as a learner with a random id, and recognizes it by its URL.
    */
@@ -64,13 +71,13 @@ export type StartMode =
    * bootstraps with `identity` only after all listed members have said that they never met it,
    * because a majority of empty nodes proves nothing.
    */
-  | { readonly kind: "heal"; readonly directory: string; readonly identity: MemberIdentity };
+  | { readonly kind: "heal"; readonly directory: string; readonly identity: IdentityWithOrigin };
 
 /**
  * A node's cluster id and node id, and how it got them: as an initial member (`founder`), by
  * joining at an earlier start (`joined`), or by joining just now (`added`).
  */
-export type MemberIdentity =
+export type IdentityWithOrigin =
   | NodeIdentity & { readonly origin: "founder" | "joined" }
   | JoinResult & { readonly origin: "added" };
 
@@ -80,7 +87,7 @@ export type MemberIdentity =
  *
  * @throws {NotAMemberError} if an earlier run has fenced the directory
  */
-export async function prepareDataDirectory(
+export async function readOrResetDataDirectory(
   { config, host }: NodeResources,
 ): Promise<DirectoryState> {
   const { dataDirectory: directory } = config;
@@ -124,7 +131,7 @@ export function chooseStartMode(
     return { kind: "restart", owner, identity: { origin, clusterId: owner.clusterId, nodeId } };
   }
 
-  const identity: MemberIdentity = {
+  const identity: IdentityWithOrigin = {
     origin,
     clusterId: bootstrapClusterId(config, name),
     nodeId: name,
@@ -148,7 +155,7 @@ export function chooseStartMode(
 export async function obtainIdentity(
   start: StartContext,
   mode: StartMode,
-): Promise<MemberIdentity> {
+): Promise<IdentityWithOrigin> {
   switch (mode.kind) {
     case "restart":
       if (mode.identity.nodeId !== mode.owner.nodeId) {
@@ -176,7 +183,8 @@ async function delayStartToWarnListedMembers(
 ): Promise<void> {
   const { host, config, port, signal, onEvent } = start;
   if (port === null || config.members.length < 2 || !bootstrapsOtherCluster(config, owner)) return;
-  port.problem = `The directory has the data of ${owner.nodeId}. ${CLUSTER_FLAG_ADVICE}`;
+  port.problem =
+    `The directory has the data of ${owner.nodeId}. ${JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE}`;
   onEvent({ kind: "list_ignored", problem: port.problem });
   port.open({ [STARTING_NODE_HEADERS.keepsData]: owner.clusterId });
   await sleep(host.clock, config.timing.electionTimeoutMsMax, signal);
@@ -195,7 +203,10 @@ function checkPortIsFree({ host, config, port }: StartContext): void {
  * Asks a cluster to add this node. It first writes the file `joining`, which tells a later start
  * with an empty log to ask again instead of bootstrapping.
  */
-async function joinAsNewMember(start: StartContext, directory: string): Promise<MemberIdentity> {
+async function joinAsNewMember(
+  start: StartContext,
+  directory: string,
+): Promise<IdentityWithOrigin> {
   const { host, config, credentials, urls } = start;
   const { replaces, heals = false } = config;
   const joiner = openPortToJoin(start, {});
@@ -211,7 +222,7 @@ async function joinAsNewMember(start: StartContext, directory: string): Promise<
 async function rejoinOrBootstrap(
   start: StartContext,
   { directory, identity }: StartMode & { kind: "heal" },
-): Promise<MemberIdentity> {
+): Promise<IdentityWithOrigin> {
   const { host, config, credentials } = start;
   const { nodeId: id, clusterId } = identity;
   const joiner = openPortToJoin(start, { [STARTING_NODE_HEADERS.empty]: "true" });
@@ -220,12 +231,12 @@ async function rejoinOrBootstrap(
   const node = { id, url, clusterId };
   const listed = config.members.filter((member) => member.id !== id);
   await using oldPeers = listed.length === 0
-    ? new FormerPeerListener({ ...start, node, timing: config.timing })
+    ? new EmptyNodePeerListener({ ...start, node, timing: config.timing })
     : undefined;
   joiner.port.oldPeers = oldPeers;
   await oldPeers?.listen();
   const others = () => oldPeers?.members ?? listed;
-  const joined = await healEmptyNode({ ...joiner, node, others });
+  const joined = await healEmptyNodeUnlessNew({ ...joiner, node, others });
   if (joined === null) return identity;
   await writeJoining(directory, others().map(({ url }) => url), { vfs: host.disk.vfs });
   return { origin: "added", ...joined };

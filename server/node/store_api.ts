@@ -22,7 +22,7 @@ import type { Services, StoreService } from "../service/services.ts";
 import { CONCURRENT_LARGE_READS_MAX } from "../steps.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { StoreAdmin } from "./admin_service.ts";
-import { AuthTasks } from "./auth_tasks.ts";
+import { AuthStartupTasks } from "./auth_tasks.ts";
 import { createScheduledBackups } from "./create_backups.ts";
 import { DirectCalls } from "./direct_calls.ts";
 import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
@@ -35,7 +35,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
   const service = new ReplicatedStore(options);
   const { version, renewals, writeQueue, events } = service;
-  const authTasks = new AuthTasks(service, version, options);
+  const authTasks = new AuthStartupTasks(service, version, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
   const admin = new StoreAdmin(service, options);
@@ -55,7 +55,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     renewals.stopHolding();
     return writeQueue.drain();
   };
-  if (config.logLevel === "debug") reportAppliedCommands(options);
+  if (config.logLevel === "debug") reportCommandsAppliedAsLeader(options);
 
   return {
     ...services,
@@ -150,15 +150,17 @@ function createMemoryLevelReporter(
  * Reports each command of a client that the node applies as the leader, so that an operator can
  * follow a request.
  */
-function reportAppliedCommands({ machine, replica, onEvent }: ReplicatedStoreOptions): void {
+function reportCommandsAppliedAsLeader(
+  { machine, replica, onEvent }: ReplicatedStoreOptions,
+): void {
   machine.onApplied = ({ index, command, author, result }) => {
     if (isLeaderCommand(command) || replica.status().role !== "leader") return;
-    const requestId = author.requestId || formatRequestKey(requestKeyOf(command));
+    const requestId = author.requestId || formatIdempotencyKey(requestKeyOf(command));
     onEvent({ kind: "applied", requestId, index, revision: result.revision ?? 0 });
   };
 }
 
-function formatRequestKey(key: RequestKey | undefined): string {
+function formatIdempotencyKey(key: RequestKey | undefined): string {
   if (key === undefined) return "";
   return "idempotencyKey" in key ? key.idempotencyKey : `${key.session}/${key.sequence}`;
 }

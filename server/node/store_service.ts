@@ -12,14 +12,14 @@ import type { NodeId } from "@raftkv/core/raft";
 import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../service/services.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
-import type { AddProposalListener } from "../service/requests/proposal_listeners.ts";
+import type { AddSessionProposalWaiter } from "../service/requests/proposal_listeners.ts";
 import { Proposer } from "../service/requests/proposer.ts";
 import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
-import { ClusterVersion } from "../service/requests/cluster_version.ts";
+import { ClusterVersionTracker } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
-import { majorityDateMs } from "../auth/majority_date.ts";
+import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { describeStoreViewPin, type PinnedMemory, Semaphore, WriteQueue } from "../flow/mod.ts";
 
@@ -33,7 +33,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   readonly events: RevisionFeed;
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
-  readonly version: ClusterVersion;
+  readonly version: ClusterVersionTracker;
   readonly writeQueue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
   readonly #options: ReplicatedStoreOptions;
@@ -45,7 +45,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     const { host, config, machine, replica, monitor, onInternalError: onError } = options;
     const { requests } = this;
     this.#options = options;
-    this.version = new ClusterVersion(options);
+    this.version = new ClusterVersionTracker(options);
     this.events = new RevisionFeed(machine, host, {
       largeReads: new Semaphore(LARGE_WATCH_MESSAGE_BUILDS_MAX),
     });
@@ -71,7 +71,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       termOf: (lease) => this.#termOf(lease),
     });
     this.guard = new Guard(machine, options.credentials, {
-      dateMs: () => majorityDateMs(replica, host.clock),
+      dateMs: () => ownDateUnlessOutvotedMs(replica, host.clock),
     });
     this.#proposer = new Proposer({
       host,
@@ -125,7 +125,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
    * Tells the embedding program when the replica has taken a write, so that it can keep its writes
    * in order.
    */
-  get whenProposed(): AddProposalListener {
+  get whenProposed(): AddSessionProposalWaiter {
     return this.#proposer.listeners.add;
   }
 

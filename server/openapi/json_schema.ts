@@ -94,10 +94,10 @@ export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Sc
   );
   for (const [name, definition] of definitions) {
     if (!aliases.has(`#/$defs/${name}`)) {
-      schemas[name] ??= withComponentRefs(definition, aliases) as Schema;
+      schemas[name] ??= withRefsRedirectedToComponents(definition, aliases) as Schema;
     }
   }
-  return withComponentRefs(schema, aliases) as Schema;
+  return withRefsRedirectedToComponents(schema, aliases) as Schema;
 }
 
 /**
@@ -106,14 +106,17 @@ export function schemaOfZod(zod: z.ZodType, schemas: Record<string, Schema>): Sc
  *
  * @param aliases Maps each definition that is only a `$ref` to its target, which is used directly.
  */
-function withComponentRefs(node: unknown, aliases: ReadonlyMap<string, string>): unknown {
-  if (Array.isArray(node)) return node.map((each) => withComponentRefs(each, aliases));
+function withRefsRedirectedToComponents(
+  node: unknown,
+  aliases: ReadonlyMap<string, string>,
+): unknown {
+  if (Array.isArray(node)) return node.map((each) => withRefsRedirectedToComponents(each, aliases));
   if (typeof node !== "object" || node === null) return node;
   const members = Object.entries(node).map(([name, value]) => [
     name,
     name === "$ref" && typeof value === "string"
       ? (aliases.get(value) ?? value).replace("#/$defs/", "#/components/schemas/")
-      : withComponentRefs(value, aliases),
+      : withRefsRedirectedToComponents(value, aliases),
   ]);
   return Object.fromEntries(members);
 }

@@ -13,13 +13,13 @@ import { hashToken, newToken } from "../auth/tokens.ts";
 import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import {
   addZodIssue,
-  booleanSchema,
   type CallFields,
   callOptionsOf,
   enumSchema,
   integerSchema,
   key,
   rangeBoundSchema,
+  strictBooleanSchema,
   textSchema,
   timeout,
   zodErrorOption,
@@ -27,7 +27,11 @@ import {
 import { messageSchema, requestSchema, storeOperation } from "./operation.ts";
 import { readCall } from "./read.ts";
 import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
-import { finishTextIfOneStep, joinWithCommas, type TextSteps } from "../json/chunked_text.ts";
+import {
+  finishTextIfOneStep,
+  joinWithCommas,
+  type TextBuildingSteps,
+} from "../json/chunked_text.ts";
 
 const TOKENS_PERMISSION: Permission = { kind: "right", right: "tokens" };
 
@@ -48,7 +52,7 @@ const tokenOrRoleNameSchema = textSchema.transform((given, context) =>
   )
 );
 
-function uniqueListSchema<T>(item: z.ZodType<T>, max: number) {
+function deduplicatingListSchema<T>(item: z.ZodType<T>, max: number) {
   const list = zodErrorOption(`must be a list of at most ${max} items`);
   return z.array(item, list).max(max, list).transform((items) => [...new Set(items)]);
 }
@@ -61,14 +65,16 @@ export const auth = storeOperation("auth", {
 });
 
 /** The WebSocket message that sets the token for the socket's further requests. */
-export const authenticate = messageSchema("authenticate", { token: textSchema });
+export const setSocketTokenSchema = messageSchema("authenticate", { token: textSchema });
 
 /** Turns authentication by tokens, or auditing, on or off. */
 export const configureAuth = storeOperation("configureAuth", {
   fields: {
     timeout,
-    enabled: booleanSchema.optional().meta({ description: "Whether requests need a token." }),
-    audit: booleanSchema.optional().meta({ description: "Whether nodes record who changes what." }),
+    enabled: strictBooleanSchema.optional().meta({ description: "Whether requests need a token." }),
+    audit: strictBooleanSchema.optional().meta({
+      description: "Whether nodes record who changes what.",
+    }),
   },
   failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
@@ -115,13 +121,13 @@ export const putRole = storeOperation("putRole", {
   fields: {
     name: tokenOrRoleNameSchema,
     timeout,
-    read: uniqueListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
+    read: deduplicatingListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may read.",
     }),
-    write: uniqueListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
+    write: deduplicatingListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may write.",
     }),
-    rights: uniqueListSchema(enumSchema(RIGHTS), PREFIXES_PER_ROLE_MAX).optional().meta({
+    rights: deduplicatingListSchema(enumSchema(RIGHTS), PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Rights to operate the cluster.",
     }),
   },
@@ -157,7 +163,7 @@ export const tokens = storeOperation("tokens", {
 const NEW_TOKEN_FIELDS = {
   timeout,
   name: tokenOrRoleNameSchema.meta({ description: "The name of the token, which is not secret." }),
-  roles: uniqueListSchema(tokenOrRoleNameSchema, ROLES_PER_TOKEN_MAX).meta({
+  roles: deduplicatingListSchema(tokenOrRoleNameSchema, ROLES_PER_TOKEN_MAX).meta({
     description: "The names of its roles.",
   }),
   ttl: integerSchema(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
@@ -278,7 +284,7 @@ function* listJson<Item>(
   name: string,
   items: readonly Item[],
   jsonOf: (item: Item) => object,
-): TextSteps {
+): TextBuildingSteps {
   return `{"${name}":[${yield* joinWithCommas(items, (item) => JSON.stringify(jsonOf(item)))}]}`;
 }
 

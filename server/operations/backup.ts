@@ -5,7 +5,7 @@ import type { Caller } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
 import type { BackupCaptureOptions, Services, ServingNode } from "../service/services.ts";
-import { execute } from "../service/calls/service_call.ts";
+import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 
 /** A captured state whose backup file is encoded as it is read. */
 export interface OnlineBackup {
@@ -32,13 +32,14 @@ export async function beginBackup(
   options: BackupCaptureOptions,
 ): Promise<OnlineBackup> {
   const isStale = options.consistency === "stale";
-  const { result: { point: { last, configuration }, revision, slices } } = await execute(service, {
-    kind: "node",
-    needs: BACKUP_PERMISSION,
-    ...isStale ? {} : { confirmMs: options.timeoutMs },
-    audited: { action: "backup" },
-    respond: () => admin.capture(options),
-  }, caller);
+  const { result: { point: { last, configuration }, revision, slices } } =
+    await authorizeAndAwaitCall(service, {
+      kind: "node",
+      needs: BACKUP_PERMISSION,
+      ...isStale ? {} : { confirmMs: options.timeoutMs },
+      audited: { action: "backup" },
+      respond: () => admin.capture(options),
+    }, caller);
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
   // The log history of the snapshot point is left out: only scheduled backups need it, and older
   // clients cannot read it.

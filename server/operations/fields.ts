@@ -100,7 +100,7 @@ export const int64Schema: z.ZodType<bigint> = z.unknown().transform((given, cont
 }).meta({ override: { type: ["integer", "string"], format: "int64", pattern: "^-?\\d{1,19}$" } });
 
 /** The schema of a boolean field. */
-export const booleanSchema: z.ZodType<boolean, boolean> = z.boolean(
+export const strictBooleanSchema: z.ZodType<boolean, boolean> = z.boolean(
   zodErrorOption("must be true or false, in lower case and without quotes"),
 );
 
@@ -117,13 +117,13 @@ export function enumSchema<const Name extends string>(names: readonly Name[]): z
 const DURATION_ERROR = zodErrorOption("must be from 1ms to 60s, as in 500ms or 2s");
 
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
-export const durationSchema: z.ZodType<number> = z.union([
+export const durationUpToMinuteSchema: z.ZodType<number> = z.union([
   z.number(DURATION_ERROR),
   z.string(DURATION_ERROR).transform((text) => parseDuration(text, UNIT_MS.millisecond) ?? 0),
 ], DURATION_ERROR).refine((ms) => ms >= 1 && ms <= TIMEOUT_MS_MAX, DURATION_ERROR);
 
 /** The timeout of a request, in milliseconds. */
-export const timeout: z.ZodType<number | undefined> = durationSchema.optional().meta({
+export const timeout: z.ZodType<number | undefined> = durationUpToMinuteSchema.optional().meta({
   description: "The longest time for the request: `500ms`, `2s` or a number of milliseconds, " +
     "from 1 ms to 60 s; by default 5 s.",
 });
@@ -139,9 +139,11 @@ export const consistency: z.ZodType<Consistency | undefined> = enumSchema([
 });
 
 /** The greatest age of a stale read, in milliseconds. */
-export const maxStaleness: z.ZodType<number | undefined> = durationSchema.optional().meta({
-  description: "With `stale`: the greatest age of the data, in the form of `timeout`.",
-});
+export const maxStaleness: z.ZodType<number | undefined> = durationUpToMinuteSchema.optional().meta(
+  {
+    description: "With `stale`: the greatest age of the data, in the form of `timeout`.",
+  },
+);
 
 /** The lowest revision that a read may show. */
 export const minRevision: z.ZodType<number | undefined> = integerSchema(1).optional().meta({

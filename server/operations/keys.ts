@@ -143,7 +143,7 @@ export function keyWriteCall(
   // One operation on one key always is a valid transaction.
   if (ifMatch === undefined && ifNoneMatch === undefined) {
     const command: TxnCommand = { kind: "commit", operations, ...requestKeyOf(write) };
-    return txnProposeCall(command, write, respond);
+    return uncheckedTxnCall(command, write, respond);
   }
   const { key } = operation;
   // The failure message names the present revision of the key.
@@ -153,7 +153,7 @@ export function keyWriteCall(
     ? { operations: reading, otherwise: operations }
     : { operations, otherwise: reading };
   const command: TxnCommand = { kind: "commit", ...requestKeyOf(write), compares, ...branches };
-  return txnProposeCall(command, write, respond);
+  return uncheckedTxnCall(command, write, respond);
 }
 
 /**
@@ -161,7 +161,7 @@ export function keyWriteCall(
  *
  * @throws {ApiError} `too_many_operations` or `duplicate_key`
  */
-export function txnCall(
+export function validatedTxnCall(
   command: TxnCommand,
   call: CallFields,
   respond: (committed: TxnResponse) => ServiceResponse,
@@ -169,7 +169,7 @@ export function txnCall(
   const fault = validateTxn(command);
   if (fault === "duplicate_key") throw duplicateKeyFailure(command);
   if (fault !== null) throw new ApiError("too_many_operations");
-  return txnProposeCall(command, call, respond);
+  return uncheckedTxnCall(command, call, respond);
 }
 
 function duplicateKeyFailure(command: TxnCommand): ApiError {
@@ -184,7 +184,7 @@ function duplicateKeyFailure(command: TxnCommand): ApiError {
  *
  * @throws {ApiError} `precondition_failed` if its condition did not hold
  */
-export function soleOperationResult<Kind extends OperationResult["kind"]>(
+export function requireSoleOperationResult<Kind extends OperationResult["kind"]>(
   committed: TxnResponse,
   kind: Kind,
 ): Extract<OperationResult, { readonly kind: Kind }> {
@@ -202,7 +202,7 @@ export function soleOperationResult<Kind extends OperationResult["kind"]>(
     : throwUnexpectedResult(committed);
 }
 
-function txnProposeCall(
+function uncheckedTxnCall(
   command: TxnCommand,
   fields: CallFields,
   respond: (committed: TxnResponse) => ServiceResponse,

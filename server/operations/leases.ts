@@ -26,7 +26,7 @@ import { rangeReadPermission, READ_FIELDS, readCall } from "./read.ts";
 import { parseKeyRange } from "./keys.ts";
 
 /** The schema of the id of an existing lease. A malformed id fails with `lease_not_found`. */
-const existingLeaseIdSchema: z.ZodType<number> = z.unknown().transform((given, context) => {
+const leaseIdOrNotFoundSchema: z.ZodType<number> = z.unknown().transform((given, context) => {
   if (given === undefined) return addZodIssue(context, "is missing");
   const text = typeof given === "string" || typeof given === "number" ? `${given}` : "";
   const id = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : NaN;
@@ -60,7 +60,7 @@ export const leaseGrant = storeOperation("leaseGrant", {
 
 /** Renews a lease for its whole time to live. */
 export const leaseKeepAlive = storeOperation("leaseKeepAlive", {
-  fields: { lease: existingLeaseIdSchema, ...CALL_FIELDS, idempotencyKey },
+  fields: { lease: leaseIdOrNotFoundSchema, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -70,7 +70,7 @@ export const leaseKeepAlive = storeOperation("leaseKeepAlive", {
 
 /** Revokes a lease and deletes its keys. */
 export const leaseRevoke = storeOperation("leaseRevoke", {
-  fields: { lease: existingLeaseIdSchema, ...CALL_FIELDS, idempotencyKey },
+  fields: { lease: leaseIdOrNotFoundSchema, ...CALL_FIELDS, idempotencyKey },
   failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -80,7 +80,7 @@ export const leaseRevoke = storeOperation("leaseRevoke", {
 
 /** Returns the remaining time of a lease, and its keys. */
 export const leaseTimeToLive = storeOperation("leaseTimeToLive", {
-  fields: { lease: existingLeaseIdSchema, ...READ_FIELDS },
+  fields: { lease: leaseIdOrNotFoundSchema, ...READ_FIELDS },
   failures: ["lease_not_found"],
   call: (request) =>
     readCall(

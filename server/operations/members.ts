@@ -24,9 +24,9 @@ import {
 } from "../service/services.ts";
 import {
   addZodIssue,
-  booleanSchema,
   consistency,
   integerSchema,
+  strictBooleanSchema,
   textSchema,
   timeout,
   zodErrorOption,
@@ -34,7 +34,7 @@ import {
 import { clusterOperation, type ParsedFields } from "./operation.ts";
 import type { AnyMachineCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
-import { seededRandom } from "../host/random.ts";
+import { randomlySeededPrng } from "../host/random.ts";
 
 /** The maximum length of each list in a membership change, since the whole change is one log entry. */
 const CHANGE_LIST_LENGTH_MAX = 64;
@@ -68,7 +68,7 @@ const processIdSchema = textSchema
     override: { type: "string" },
   });
 
-function optionalListSchema<T extends z.ZodType>(item: T, description: string) {
+function optionalChangeListSchema<T extends z.ZodType>(item: T, description: string) {
   const expected = `must be a list of at most ${CHANGE_LIST_LENGTH_MAX}`;
   return z.array(item, zodErrorOption(expected)).max(
     CHANGE_LIST_LENGTH_MAX,
@@ -101,22 +101,22 @@ export const members = clusterOperation("members", {
 
 const CHANGE_FIELDS = {
   timeout,
-  add: optionalListSchema(
+  add: optionalChangeListSchema(
     z.strictObject({
       url: memberUrlSchema,
-      voter: booleanSchema.optional().meta({
+      voter: strictBooleanSchema.optional().meta({
         description: "Whether the node becomes a voter once it has caught up; by default true.",
       }),
     }, zodErrorOption("must be an object")),
     "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
   ),
-  replace: optionalListSchema(
+  replace: optionalChangeListSchema(
     memberIdAndUrlSchema,
     "Members whose roles go to new nodes at `url`. A voter leaves when its successor votes, and a learner at once.",
   ),
-  remove: optionalListSchema(memberIdSchema, "Members to remove."),
-  promote: optionalListSchema(memberIdSchema, "Learners that become voters."),
-  move: optionalListSchema(memberIdAndUrlSchema, "Members with a new URL."),
+  remove: optionalChangeListSchema(memberIdSchema, "Members to remove."),
+  promote: optionalChangeListSchema(memberIdSchema, "Learners that become voters."),
+  move: optionalChangeListSchema(memberIdAndUrlSchema, "Members with a new URL."),
   heal: z
     .strictObject(
       { url: memberUrlSchema, name: memberNameSchema.optional(), run: processIdSchema.optional() },
@@ -242,7 +242,7 @@ async function replaceLostMember(
   const { configuration, index } = service.membership();
   const former = configuration.members.find((member) => member.url === url)?.id;
   const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
-  const id = successorId(name, seededRandom(service.host));
+  const id = successorId(name, randomlySeededPrng(service.host));
   const change = healingChange(configuration, { id, url });
   try {
     return await admin.changeMembership({ change, expectedIndex: index }, { timeoutMs });

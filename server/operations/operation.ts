@@ -255,7 +255,7 @@ function failureOfIssue(
     const unknown = quoteTruncated(String(issue.keys[0]));
     return new ApiError("invalid_body", `${whole} has an unknown field: ${unknown}.`);
   }
-  const code = failureCodeOfIssue(issue) ?? FAILURE_CODE_BY_LOCATION[location];
+  const code = attachedFailureCodeOf(issue) ?? FAILURE_CODE_BY_LOCATION[location];
   const what = issue.path.length === 0 ? "The request" : `The ${FIELD_NOUN_BY_LOCATION[location]} `;
   const isMissing = issue.code === "invalid_type" && issue.expected === "nonoptional";
   const text = isMissing ? "is missing" : issue.message;
@@ -264,7 +264,7 @@ function failureOfIssue(
 }
 
 /** Returns the failure code that a schema has attached to its issue with `addZodIssue`, if any. */
-function failureCodeOfIssue(issue: z.core.$ZodIssue): FailureCode | undefined {
+function attachedFailureCodeOf(issue: z.core.$ZodIssue): FailureCode | undefined {
   return issue.code === "custom" ? issue.params?.code as FailureCode | undefined : undefined;
 }
 

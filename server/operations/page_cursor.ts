@@ -50,11 +50,11 @@ export function encodePageCursor(position: PagePosition & { readonly revision: n
  *
  * @throws {ApiError} `invalid_cursor`
  */
-export function decodePageCursor(
+export function requirePageCursorOfList(
   text: string,
   list: KeyRange & { readonly descending: boolean },
 ): PagePosition {
-  const position = parsePageCursor(text);
+  const position = parsePageCursorOrNull(text);
   if (position === null) {
     throw new ApiError("invalid_cursor", "The cursor was not made by this API.");
   }
@@ -69,7 +69,7 @@ export function decodePageCursor(
 }
 
 /** Decodes a cursor; null unless the text is exactly what a node would encode. */
-function parsePageCursor(text: string): PagePosition | null {
+function parsePageCursorOrNull(text: string): PagePosition | null {
   try {
     const bytes = Uint8Array.fromBase64(text, { alphabet: "base64url" });
     if (toBase64Url(bytes) !== text) return null;

@@ -15,11 +15,10 @@ import {
 import { keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/services.ts";
 import { countAtRevision, type RangeInImmutableView, readRecordBatches } from "./ndjson.ts";
-import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
+import { encodePageCursor, requirePageCursorOfList } from "./page_cursor.ts";
 import { finishTextIfOneStep } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "../service/calls/service_call.ts";
 import {
-  booleanSchema,
   CALL_FIELDS,
   callOptionsOf,
   consistency,
@@ -29,6 +28,7 @@ import {
   maxStaleness,
   minRevision,
   revision,
+  strictBooleanSchema,
   textSchema,
 } from "./fields.ts";
 import { parseKeyRange, RANGE_FIELDS } from "./keys.ts";
@@ -148,8 +148,8 @@ const LIST_FIELDS = {
   order: enumSchema(["asc", "desc"]).optional().meta({
     description: "The order of the keys, by their bytes.",
   }),
-  keysOnly: booleanSchema.optional().meta({ description: "Whether to omit the values." }),
-  countOnly: booleanSchema.optional().meta({
+  keysOnly: strictBooleanSchema.optional().meta({ description: "Whether to omit the values." }),
+  countOnly: strictBooleanSchema.optional().meta({
     description: "Whether to return only the number of keys.",
   }),
   cursor: textSchema.optional().meta({
@@ -215,7 +215,7 @@ function parseList(request: ListRequest, limitDefault: number): ParsedListReques
   const descending = request.order === "desc";
   const position = cursor === undefined
     ? null
-    : decodePageCursor(cursor, { start, end, descending });
+    : requirePageCursorOfList(cursor, { start, end, descending });
   if (position !== null && revision !== undefined && position.revision !== revision) {
     throw new ApiError("invalid_cursor", "The cursor belongs to another revision.");
   }

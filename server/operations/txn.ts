@@ -16,12 +16,12 @@ import { ExactNumber } from "../json/raw_json.ts";
 import { toStoredValueOrRejection } from "../json/stored_value.ts";
 import {
   addZodIssue,
-  booleanSchema,
   enumSchema,
   int64Schema,
   integerSchema,
   key,
   leaseIdSchema,
+  strictBooleanSchema,
   ttlSecondsSchema,
   zodErrorOption,
 } from "./fields.ts";
@@ -163,7 +163,7 @@ export function incrementOf(
   return { kind: "increment", key: of, delta, ...bounds };
 }
 
-const prevKv = booleanSchema.optional().meta({
+const prevKv = strictBooleanSchema.optional().meta({
   description: "Whether to return the previous value.",
 });
 
@@ -207,8 +207,8 @@ const rangeOperationSchema = z.strictObject({
   order: enumSchema(["asc", "desc"]).optional().meta({
     description: "The order of the keys, by their bytes.",
   }),
-  keysOnly: booleanSchema.optional().meta({ description: "Whether to omit the values." }),
-  countOnly: booleanSchema.optional().meta({
+  keysOnly: strictBooleanSchema.optional().meta({ description: "Whether to omit the values." }),
+  countOnly: strictBooleanSchema.optional().meta({
     description: "Whether to return only the number of keys.",
   }),
 }, MUST_BE_OBJECT_ERROR).transform((fields, context): Operation => ({
@@ -286,7 +286,7 @@ const txnOperationSchema: z.ZodType<Operation> = z.strictObject({
  * Creates the schema of a list, which refuses a list longer than any transaction before it looks at
  * the elements: a million invalid elements would give a million errors.
  */
-function boundedListSchema<T>(item: z.ZodType<T>): z.ZodType<T[]> {
+function boundedTxnListSchema<T>(item: z.ZodType<T>): z.ZodType<T[]> {
   const max = Math.max(LIMITS.commitOperationsMax, LIMITS.commitComparesMax);
   const list = z.array(item, zodErrorOption("must be a list"));
   const limit = (given: unknown, context: z.core.$RefinementCtx) =>
@@ -311,7 +311,7 @@ function countTxnElements(list: unknown): number {
   return count;
 }
 
-const txnOperationsSchema = boundedListSchema(txnOperationSchema).meta({
+const txnOperationsSchema = boundedTxnListSchema(txnOperationSchema).meta({
   id: "Operations",
   description: "The operations to execute, in this order.",
 });
@@ -322,7 +322,7 @@ export const TXN_FIELDS: {
   readonly success: z.ZodType<Operation[] | undefined>;
   readonly failure: z.ZodType<Operation[] | undefined>;
 } = {
-  compare: boundedListSchema(compareSchema).optional().meta(TXN_PART_DESCRIPTIONS.compare),
+  compare: boundedTxnListSchema(compareSchema).optional().meta(TXN_PART_DESCRIPTIONS.compare),
   success: txnOperationsSchema.optional().meta(TXN_PART_DESCRIPTIONS.success),
   failure: txnOperationsSchema.optional().meta(TXN_PART_DESCRIPTIONS.failure),
 };

@@ -5,11 +5,11 @@ import { keyAfter, type KeyRange } from "@raftkv/core/kv";
 import { type StoreService, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Watch } from "./watch_message.ts";
 import {
-  booleanSchema,
-  durationSchema,
+  durationUpToMinuteSchema,
   enumSchema,
   integerSchema,
   key,
+  strictBooleanSchema,
   timeout,
 } from "./fields.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
@@ -25,13 +25,13 @@ export const watch = requestSchema("watch", {
     revision: integerSchema(1).optional().meta({
       description: "The first revision to send; by default the next one.",
     }),
-    prevKv: booleanSchema.optional().meta({
+    prevKv: strictBooleanSchema.optional().meta({
       description: "Whether events include the previous value.",
     }),
     only: enumSchema(["put", "delete"]).optional().meta({
       description: "Send only events of this kind.",
     }),
-    bookmark: durationSchema.optional().meta({
+    bookmark: durationUpToMinuteSchema.optional().meta({
       description: "The idle time after which to send a bookmark; by default 10 s.",
     }),
     timeout,

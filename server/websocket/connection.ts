@@ -17,14 +17,14 @@ import {
 } from "../service/calls/service_call.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { bytesChargedToBudget, type Frame, IncomingFrames } from "./incoming.ts";
+import { bytesChargedToBudget, IncomingFrames, type ParsedClientFrame } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { DelayedReads, slowReaderFailure } from "./delayed_reads.ts";
 import { OutgoingMessages } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
-import { loggableRequestId } from "../auth/tokens.ts";
-import { auth, authenticate } from "../operations/auth.ts";
+import { requestIdIfSafeToLog } from "../auth/tokens.ts";
+import { auth, setSocketTokenSchema } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
 import { cancel, watch, watchCall } from "../operations/watch.ts";
 
@@ -169,7 +169,7 @@ export class Connection {
     }
   }
 
-  #onMessage(message: unknown, frame: Frame): void {
+  #onMessage(message: unknown, frame: ParsedClientFrame): void {
     let id: number | null = null;
     try {
       const fields = requireJsonObject(message);
@@ -184,7 +184,7 @@ export class Connection {
           return this.#cancel(id, fields);
         case "authenticate": {
           const credential = this.#options.service.guard.credentialOf(
-            authenticate.parse(fields).token,
+            setSocketTokenSchema.parse(fields).token,
           );
           this.#caller = { ...this.#caller, credential };
           this.#watches.recheck(this.#caller);
@@ -212,12 +212,12 @@ export class Connection {
   #startRequest(
     id: number,
     operation: MessageOperation,
-    { fields, frame }: { readonly fields: JsonFields; readonly frame: Frame },
+    { fields, frame }: { readonly fields: JsonFields; readonly frame: ParsedClientFrame },
   ): void {
     const sizeBytes = frame.messageBytes;
     this.#admit(id, sizeBytes);
     const { service } = this.#options;
-    const requestId = loggableRequestId(fields.requestId ?? fields.idempotencyKey);
+    const requestId = requestIdIfSafeToLog(fields.requestId ?? fields.idempotencyKey);
     const caller = requestId === "" ? this.#caller : { ...this.#caller, requestId };
     const route = service.monitor.route("WebSocket", operation.name);
     const request = new PendingRequest(this, route, { id, sizeBytes, caller });

@@ -11,10 +11,10 @@ import {
   watchEndJson,
 } from "../operations/watch_message.ts";
 import {
+  MultiWatchSession,
   type WatchDependencies,
   type WatchFormat,
   type WatchNotice,
-  WatchSession,
 } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "../steps.ts";
@@ -25,7 +25,7 @@ export type WatchSink = Pick<OutgoingMessages, "isCongested" | "drained" | "send
 
 interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   readonly id: number;
-  group: SameRangeWatchGroup;
+  group: SameScopeWatchGroup;
   /**
    * The revision that the watch had already received when it joined its group. It gets only later ones.
    */
@@ -34,7 +34,7 @@ interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
   sentAtMs: number;
 }
 
-interface SameRangeWatchGroup extends RangeWatch {
+interface SameScopeWatchGroup extends RangeWatch {
   /**
    * A string that encodes the group's key range and event options. Groups with the same string can
    * be merged.
@@ -47,13 +47,13 @@ interface SameRangeWatchGroup extends RangeWatch {
 export class ConnectionWatches {
   readonly #service: WatchDependencies;
   readonly #outgoing: WatchSink;
-  readonly #session: WatchSession<string, SameRangeWatchGroup>;
+  readonly #session: MultiWatchSession<string, SameScopeWatchGroup>;
   readonly #watches = new Map<number, SocketWatch>();
   /** For each scope, the group that other watches may join. */
-  readonly #open = new Map<string, SameRangeWatchGroup>();
+  readonly #open = new Map<string, SameScopeWatchGroup>();
   #groupIdNext = 0;
   /** The group whose current message has not been sent to all of its watches yet. */
-  #sending: SameRangeWatchGroup | null = null;
+  #sending: SameScopeWatchGroup | null = null;
   /** The work units spent on sending since the last pause. */
   #work = 0;
   /** The ids of watches whose first revision the node does not know yet. */
@@ -63,7 +63,7 @@ export class ConnectionWatches {
   constructor(service: WatchDependencies, caller: Caller, outgoing: WatchSink) {
     this.#service = service;
     this.#outgoing = outgoing;
-    this.#session = new WatchSession(service, caller, JSON_WATCH_FORMAT);
+    this.#session = new MultiWatchSession(service, caller, JSON_WATCH_FORMAT);
     this.#session.countWatches = () => this.size;
   }
 
@@ -87,7 +87,7 @@ export class ConnectionWatches {
   /** Starts an expected watch, unless the client has cancelled it since. */
   start(id: number, { bookmarkMs, ...asked }: Watch): void {
     if (!this.#starting.delete(id)) return;
-    const group: SameRangeWatchGroup = {
+    const group: SameScopeWatchGroup = {
       id: this.#groupIdNext++,
       session: this.#session,
       scope: JSON.stringify([asked.start, asked.end, asked.kinds, asked.previous]),
@@ -150,7 +150,7 @@ export class ConnectionWatches {
   }
 
   async #sendEvents(
-    { watch: group, messages, revision }: WatchNotice<string, SameRangeWatchGroup> & {
+    { watch: group, messages, revision }: WatchNotice<string, SameScopeWatchGroup> & {
       kind: "events";
     },
   ): Promise<void> {
@@ -181,7 +181,7 @@ export class ConnectionWatches {
    * Merges an up-to-date group into another that has the same scope and is at the same revision, if
    * there is one.
    */
-  #merge(group: SameRangeWatchGroup): void {
+  #merge(group: SameScopeWatchGroup): void {
     const open = this.#open.get(group.scope);
     if (open === group || !group.isCurrent || group.watches.size === 0) return;
     const revision = this.#session.revisionOf(group);

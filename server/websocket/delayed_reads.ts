@@ -5,7 +5,7 @@ import { sleep } from "../host/clock.ts";
 import {
   type CallContext,
   type ReadCall,
-  repeatAuthorizedRead,
+  repeatDroppedRead,
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
 import { DRAIN_POLL_MS } from "./outgoing.ts";
@@ -43,7 +43,7 @@ export class DelayedReads {
         if (clock.nowMs() >= endMs) throw slowReaderFailure();
         await sleep(clock, DRAIN_POLL_MS);
       }
-      return (await repeatAuthorizedRead(service, { ...call, freshness }, caller)).result;
+      return (await repeatDroppedRead(service, { ...call, freshness }, caller)).result;
     });
     this.#last = response.then(NO_OP, NO_OP);
     return response;

@@ -7,7 +7,7 @@ import { type ByteBudget, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 
 /** A frame that was parsed. */
-export interface Frame {
+export interface ParsedClientFrame {
   readonly input: IncrementalJsonParser;
   /** The average size of a message in this frame, which is what each of them is counted as. */
   readonly messageBytes: number;
@@ -19,7 +19,7 @@ export interface IncomingFramesOptions {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly frameMessagesMax: number;
-  readonly onMessage: (message: unknown, frame: Frame) => void;
+  readonly onMessage: (message: unknown, frame: ParsedClientFrame) => void;
   /** Receives the error of a frame that is not JSON or has too many messages. */
   readonly onUnreadable: (thrown: unknown) => void;
   /** Called if the node has found no memory for a frame in time. */

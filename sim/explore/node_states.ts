@@ -174,7 +174,7 @@ export class NodeStateCache {
       added: this.#messages.addAll(after.id, { sent, termMax: this.#termMax() }),
       votes,
       isElected,
-      changesReplication: hasReplicationChanged(before, after),
+      changesReplication: hasLogDiskCommitOrMatchChanged(before, after),
       marks,
     };
   }
@@ -244,7 +244,10 @@ function isLogTruncated(before: ExploredNodeView, after: ExploredNodeView): bool
   return before.log.some((entry, at) => after.log[at] !== entry);
 }
 
-function hasReplicationChanged(before: ExploredNodeView, after: ExploredNodeView): boolean {
+function hasLogDiskCommitOrMatchChanged(
+  before: ExploredNodeView,
+  after: ExploredNodeView,
+): boolean {
   if (before.commitIndex !== after.commitIndex || before.hardState !== after.hardState) return true;
   if (before.log.length !== after.log.length || before.durable !== after.durable) return true;
   if (before.log.some((entry, at) => entry !== after.log[at])) return true;

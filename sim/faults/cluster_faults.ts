@@ -10,7 +10,7 @@ import {
   MEMBERS_MAX,
   NODES_MAX,
   requestMembershipChange,
-  shutDownRemoved,
+  shutDownSomeRemovedNodes,
   startAndAddNode,
 } from "./operator.ts";
 
@@ -90,7 +90,7 @@ export const OPERATOR_ACTION_FAULTS: readonly FaultClass[] = [
         // Some operators request a second change without waiting for the response to the first.
         if (phase.random() < 0.2) changeMembershipAtRandom(phase);
       });
-      phase.every(5_000, () => shutDownRemoved(phase));
+      phase.every(5_000, () => shutDownSomeRemovedNodes(phase));
     },
   },
   {

@@ -29,7 +29,9 @@ function deposeLeader(phase: FaultPhase): void {
     phase.note(`coup: ${id} is cut off`);
     const isLeading = world.leaders().some((each) => each.id === id && each.term === term);
     world.queue.after(lastsMs, world.network.cutAll(pathsIsolatingNode(id, ids())));
-    for (const other of ids()) if (other !== id) disturbFollower(phase, { leader: id, id: other });
+    for (const other of ids()) {
+      if (other !== id) maybeMakeFollowerForgetLeader(phase, { leader: id, id: other });
+    }
     phase.after(lastsMs, () => {
       // A leader that was deposed before it was cut off does not count for this fault.
       const isDeposed = isLeading && world.leaders().some((each) => each.term > term);
@@ -39,7 +41,10 @@ function deposeLeader(phase: FaultPhase): void {
 }
 
 /** Breaks a node's link to the leader, restarts the node, or does neither, at random. */
-function disturbFollower(phase: FaultPhase, { leader, id }: { leader: NodeId; id: NodeId }): void {
+function maybeMakeFollowerForgetLeader(
+  phase: FaultPhase,
+  { leader, id }: { leader: NodeId; id: NodeId },
+): void {
   const { world } = phase;
   const dice = phase.random();
   if (dice < 0.5) world.breakLink(id, leader);

@@ -57,18 +57,24 @@ export function mayRemoveVoter(
  * Returns the last configuration of each node that has started and still has its disk. An outdated
  * configuration only makes the limits stricter.
  */
-function configurationsInUse(world: World): readonly Voters[] {
+function configurationsInUse(world: World): readonly JointVoterSets[] {
   return world.nodes.filter(({ id }) => !world.lost.has(id) && world.hasStarted(id))
     .map((node) => node.lastConfiguration);
 }
 
-type Voters = Pick<Configuration, "voters" | "votersOutgoing">;
+type JointVoterSets = Pick<Configuration, "voters" | "votersOutgoing">;
 
-function withoutVoters({ voters, votersOutgoing }: Voters, gone: ReadonlySet<NodeId>): Voters {
+function withoutVoters(
+  { voters, votersOutgoing }: JointVoterSets,
+  gone: ReadonlySet<NodeId>,
+): JointVoterSets {
   return { voters: voters.filter((id) => !gone.has(id)), votersOutgoing };
 }
 
-function hasIntactMajority({ voters, votersOutgoing }: Voters, lost: ReadonlySet<NodeId>): boolean {
+function hasIntactMajority(
+  { voters, votersOutgoing }: JointVoterSets,
+  lost: ReadonlySet<NodeId>,
+): boolean {
   return [voters, votersOutgoing].every((half) => {
     const count = half.filter((id) => lost.has(id)).length;
     return half.length === 0 || 2 * (half.length - count) > half.length;

@@ -87,8 +87,8 @@ const WRONG_PROOF_AUTHENTICATOR: PeerAuthenticator = {
  */
 export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void {
   const { identity, target } = attempt;
-  const socket = new ImpostorSocket();
-  const mesh = openTargetMesh(attempt, () => new ImpostorSocket());
+  const socket = new SocketToImpostor();
+  const mesh = openTargetMesh(attempt, () => new SocketToImpostor());
   mesh.setPeers(target.peers);
   mesh.acceptPeer(socket);
   const changes = { clusterId: identity.clusterId, to: receiver };
@@ -106,10 +106,10 @@ export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void 
  */
 export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
   const { identity, target } = attempt;
-  const socket = new ImpostorSocket();
+  const socket = new SocketToImpostor();
   const address = target.peers.find(({ id }) => id === peer)?.url;
   const mesh = openTargetMesh(attempt, (url) => {
-    return address !== undefined && url.startsWith(address) ? socket : new ImpostorSocket();
+    return address !== undefined && url.startsWith(address) ? socket : new SocketToImpostor();
   });
   mesh.setPeers(target.peers.filter(({ id }) => id === peer));
   const changes = { clusterId: identity.clusterId, from: identity.id };
@@ -126,7 +126,7 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
 function runHandshake(
   { message, onRefused }: ImpostorAttempt,
   { changes, socket }: {
-    readonly socket: ImpostorSocket;
+    readonly socket: SocketToImpostor;
     readonly changes: Partial<HandshakeFrame>;
   },
   begin: (target: HandshakeIo) => Handshake,
@@ -175,7 +175,7 @@ function openTargetMesh({ target, onAccepted }: ImpostorAttempt, dial: DialPeer)
 }
 
 /** The node's end of a connection to an impostor. */
-class ImpostorSocket implements PeerSocket {
+class SocketToImpostor implements PeerSocket {
   readonly bufferedBytes = 0;
   /** Receives each frame that the node sends to the impostor. */
   onFrame: (bytes: Uint8Array) => void = () => {};

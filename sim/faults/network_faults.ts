@@ -7,7 +7,7 @@ import type { NetworkOptions, Path } from "../cluster/network.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
 /** Returns a fault class that sets options of the whole network once, for the whole fault phase. */
-function networkOptionsFault(
+function lastingNetworkOptionsFault(
   name: string,
   what: string,
   draw: (phase: FaultPhase) => Partial<NetworkOptions>,
@@ -108,23 +108,27 @@ const PARTITION_FAULTS: readonly FaultClass[] = [
 
 /** The fault classes of the network. */
 export const NETWORK_FAULTS: readonly FaultClass[] = [
-  networkOptionsFault(
+  lastingNetworkOptionsFault(
     "drop",
     "messages vanish",
     (phase) => ({ dropRate: phase.between(0.001, 0.3) }),
   ),
-  networkOptionsFault("duplicate", "messages arrive twice", (phase) => ({
+  lastingNetworkOptionsFault("duplicate", "messages arrive twice", (phase) => ({
     duplicateRate: phase.between(0.01, 0.5),
   })),
-  networkOptionsFault("delay", "messages take their time, some of them seconds", (phase) => ({
-    delayMsMax: phase.between(2, 200),
-    tailRate: phase.between(0.001, 0.1),
-    tailMsMean: phase.between(20, 1_500),
-  })),
-  networkOptionsFault("corrupt", "frames arrive with a bit turned over", (phase) => ({
+  lastingNetworkOptionsFault(
+    "delay",
+    "messages take their time, some of them seconds",
+    (phase) => ({
+      delayMsMax: phase.between(2, 200),
+      tailRate: phase.between(0.001, 0.1),
+      tailMsMean: phase.between(20, 1_500),
+    }),
+  ),
+  lastingNetworkOptionsFault("corrupt", "frames arrive with a bit turned over", (phase) => ({
     corruptRate: phase.between(0.0005, 0.02),
   })),
-  networkOptionsFault("replay", "messages come again, up to minutes later", (phase) => ({
+  lastingNetworkOptionsFault("replay", "messages come again, up to minutes later", (phase) => ({
     replayRate: phase.between(0.002, 0.1),
     replayMsMax: phase.between(1_000, 180_000),
   })),

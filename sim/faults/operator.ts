@@ -64,7 +64,7 @@ export function requestMembershipChange(
  * Permanently shuts down nodes that were removed but still believe that they are members. Each call
  * spares about half of them, so that some keep requesting votes for a long time.
  */
-export function shutDownRemoved(phase: FaultPhase): void {
+export function shutDownSomeRemovedNodes(phase: FaultPhase): void {
   const { world } = phase;
   const others = world.nodes.filter(({ id }) => world.hasStarted(id) && !world.lost.has(id));
   for (const { id, isUp, lastConfiguration, configurationIndex } of others) {

@@ -22,7 +22,7 @@ export interface ConservedTotal extends KeyRange {
 }
 
 /** Finds the reads of the whole range whose values do not add up to `total`. */
-export function checkBalance(
+export function checkReadsSumToTotal(
   history: readonly KvOperation[],
   { start, end, total }: ConservedTotal,
 ): Finding[] {

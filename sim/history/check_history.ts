@@ -23,7 +23,7 @@
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkResponsesAgainstLog } from "./exactly_once.ts";
 import { checkCausality } from "./causality.ts";
-import { checkDeadlines, type SystemClocks } from "./deadlines.ts";
+import { checkKeyExpiryAndStoreDate, type SystemClocks } from "./deadlines.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { type JournalEntry, journalOf } from "./journal.ts";
@@ -42,7 +42,7 @@ import { checkRealTime } from "./real_time.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 import { checkReads, replayAndCompareWithModel } from "./replay.ts";
-import { checkBalance, type ConservedTotal } from "./bank.ts";
+import { checkReadsSumToTotal, type ConservedTotal } from "./bank.ts";
 import { checkWatch, observedRevisions, type WatchRecord } from "./watch.ts";
 import { describeOperation } from "./describe.ts";
 
@@ -138,7 +138,7 @@ export function checkHistory(
     ...log.findings,
     ...parts.findings,
     ...checkFencingTokens(holdings, fencedWrites),
-    ...totals.flatMap((total) => checkBalance(history, total)),
+    ...totals.flatMap((total) => checkReadsSumToTotal(history, total)),
   ];
   const undecided = [...log.undecided, ...parts.undecided];
   const verdict = findings.length > 0 ? "refused" : undecided.length > 0 ? "undecided" : "accepted";
@@ -147,7 +147,7 @@ export function checkHistory(
 }
 
 /** The findings of some of the checks, and the reasons why any of them could not reach a result. */
-interface FindingsAndUndecided {
+interface FindingsAndUndecidedReasons {
   readonly findings: readonly Finding[];
   readonly undecided: readonly string[];
 }
@@ -155,7 +155,7 @@ interface FindingsAndUndecided {
 /** Replays the log on the model store, and runs the checks that need the log or that store. */
 function replayAndCheckLog(
   account: HistoryAccount,
-): FindingsAndUndecided & {
+): FindingsAndUndecidedReasons & {
   readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed">;
 } {
   const { history, watches = [], trueTime, systemClocks: clocks } = account;
@@ -173,7 +173,9 @@ function replayAndCheckLog(
     ...checkFinalRecords(store, account.finalRecords),
     ...account.finalAuth === undefined ? [] : checkFinalAuth(account.finalAuth, store),
     ...trueTime === undefined ? [] : checkLeaseTimes(journal, store, trueTime),
-    ...trueTime && clocks ? checkDeadlines(journal, store, { time: trueTime, clocks }) : [],
+    ...trueTime && clocks
+      ? checkKeyExpiryAndStoreDate(journal, store, { time: trueTime, clocks })
+      : [],
   ];
   const ended = { leasesExpired: store.expiries, deadlinesPassed: store.passedDeadlines.length };
   const [first] = found;
@@ -196,7 +198,7 @@ function replayAndCheckLog(
 function checkEachKeyLinearizable(
   history: readonly KvOperation[],
   limits: SearchLimits,
-): FindingsAndUndecided & { readonly keysSearched: number } {
+): FindingsAndUndecidedReasons & { readonly keysSearched: number } {
   const findings: Finding[] = [];
   const undecided: string[] = [];
   const parts = partitionByKey(history);

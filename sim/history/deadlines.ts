@@ -13,7 +13,7 @@
 // Exceptions:
 // - A key may expire up to `LEASE_LATE_MS_MAX` late. The delay counts only from the time since
 //   which a quorum has been running with right clocks.
-// - The store's date may be off by `DATE_ERROR_MS_MAX`. Until `LEASE_LATE_MS_MAX` after the faults
+// - The store's date may be off by `STORE_DATE_ERROR_MS_MAX`. Until `LEASE_LATE_MS_MAX` after the faults
 //   have ended, it may be off by any amount.
 
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -36,7 +36,7 @@ export interface SystemClocks {
  * Finds keys that expired before their deadline, or that still exist at the end, long after it. It
  * also reports if the store's date is still wrong long after the nodes' clocks became right again.
  */
-export function checkDeadlines(
+export function checkKeyExpiryAndStoreDate(
   journal: readonly JournalEntry[],
   store: ModelStore,
   { time, clocks }: { readonly time: TrueTime; readonly clocks: SystemClocks },
@@ -57,7 +57,7 @@ export function checkDeadlines(
   }
   const offMs = store.clock.dateMs - clocks.epochMs - trueMs.get(store.index)!;
   const isHealed = time.endMs - time.calmSinceMs > LEASE_LATE_MS_MAX;
-  if (store.clock.isSet && isHealed && Math.abs(offMs) > DATE_ERROR_MS_MAX) {
+  if (store.clock.isSet && isHealed && Math.abs(offMs) > STORE_DATE_ERROR_MS_MAX) {
     faults.push(`The date by which tokens expire is ${offMs} ms off, though all clocks are right`);
   }
   return faults.map((evidence) => ({ rule: HISTORY_RULES.deadline, evidence, operations: [] }));
@@ -68,4 +68,4 @@ export function checkDeadlines(
  * clock report, the drift that a leader tolerates, and the margin within which the store trusts a
  * leader's timestamps.
  */
-const DATE_ERROR_MS_MAX = 8_000;
+const STORE_DATE_ERROR_MS_MAX = 8_000;

@@ -108,7 +108,7 @@ export interface SearchOptions extends SearchLimits {
 export function linearize<State, Request, Answer>(
   history: readonly Operation<Request, Answer>[],
   model: Model<State, Request, Answer>,
-  { situationsMax, likelyPlaceOf = invocationOrderOf }: SearchOptions = DEFAULT_LIMITS,
+  { situationsMax, likelyPlaceOf = invocationSequenceNumberOf }: SearchOptions = DEFAULT_LIMITS,
 ): CheckResult<State, Request, Answer> {
   const operations = history
     .filter(({ outcome }) => outcome.kind !== "failed")
@@ -116,7 +116,7 @@ export function linearize<State, Request, Answer>(
   return new LinearizationSearch(operations, { model, likelyPlaceOf }).run(situationsMax);
 }
 
-function invocationOrderOf({ invoked }: Operation<unknown, unknown>): number {
+function invocationSequenceNumberOf({ invoked }: Operation<unknown, unknown>): number {
   return invoked.order;
 }
 

@@ -134,7 +134,7 @@ export class Grants {
       case "etcd_txn":
         // A transaction that names no key requires permission to write at least one prefix.
         return this.#allowOperation({ ...command, kind: "commit" }) &&
-          (touchesAnyKey(command) || this.#write.length > 0);
+          (namesAtLeastOneKey(command) || this.#write.length > 0);
       case "atomic_write": {
         const { checks, mutations } = command;
         const read = [...checks, ...mutations.filter((mutation) => "operand" in mutation)];
@@ -170,9 +170,11 @@ export class Grants {
   }
 }
 
-function touchesAnyKey({ compares, operations, otherwise }: EtcdTxn): boolean {
+function namesAtLeastOneKey({ compares, operations, otherwise }: EtcdTxn): boolean {
   return compares.length > 0 ||
-    [...operations, ...otherwise].some((each) => each.kind !== "commit" || touchesAnyKey(each));
+    [...operations, ...otherwise].some((each) =>
+      each.kind !== "commit" || namesAtLeastOneKey(each)
+    );
 }
 
 /** Whether the key, or every possible key in the range, begins with one of the prefixes. */

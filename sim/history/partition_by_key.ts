@@ -37,7 +37,7 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
       }
     }
     if (request.kind === "etcd_txn") collectEtcdWrittenKeys(request, exempt, prefixes);
-    if (request.kind === "commit") collectTransactionKeys(request, named, exempt);
+    if (request.kind === "commit") collectNamedAndLeasedKeys(request, named, exempt);
     else if (request.kind === "read" && isOneKey(request)) named.add(request.start);
   }
   const keys = [...named].filter((key) => !exempt.has(key))
@@ -65,9 +65,9 @@ function collectEtcdWrittenKeys(txn: EtcdTxn, keys: Set<Key>, prefixes: Set<Key>
   }
 }
 
-function collectTransactionKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {
+function collectNamedAndLeasedKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {
   for (const step of [...branches.operations, ...branches.otherwise ?? []]) {
-    if (step.kind === "commit") collectTransactionKeys(step, named, exempt);
+    if (step.kind === "commit") collectNamedAndLeasedKeys(step, named, exempt);
     if (!("key" in step)) continue;
     named.add(step.key);
     const hasLease = step.kind === "put" && (step.lease ?? step.ttlMs) !== undefined;

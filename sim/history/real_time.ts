@@ -22,7 +22,7 @@ import { type KvOperation, revisionOf } from "./kv_operation.ts";
 import type { Moment } from "./operation.ts";
 
 /** A revision that a client saw outside of a response, such as in a watch event. */
-export interface ObservedRevision {
+export interface RevisionSeenOutsideResponse {
   /** The moment at which the client saw the revision. */
   readonly at: Moment;
   readonly revision: number;
@@ -41,7 +41,7 @@ interface HighestSeenIndexOrRevision {
  */
 export function checkRealTime(
   history: readonly KvOperation[],
-  observations: readonly ObservedRevision[] = [],
+  observations: readonly RevisionSeenOutsideResponse[] = [],
 ): Finding[] {
   const findings: Finding[] = [];
   let index: HighestSeenIndexOrRevision = { value: 0, by: null };
@@ -137,7 +137,7 @@ interface RealTimeEvent {
 
 function buildSortedRealTimeEvents(
   history: readonly KvOperation[],
-  observations: readonly ObservedRevision[],
+  observations: readonly RevisionSeenOutsideResponse[],
 ): RealTimeEvent[] {
   const moments: RealTimeEvent[] = observations.map(({ at, revision }) => {
     return { order: at.order, operation: null, observation: revision, isEnd: false };

@@ -30,7 +30,7 @@ interface ReferenceSession {
  * Upper bounds of the bytes that the real store counts for a session, and for a cached response in
  * addition to its encoded result.
  */
-const CACHE_OVERHEAD_BYTES = { session: 2_048, reply: 512 };
+const CACHE_OVERHEAD_BYTES_MAX = { session: 2_048, reply: 512 };
 
 /** The sessions, idempotency keys and cached responses of the model store. */
 export class ModelResponseCache {
@@ -55,7 +55,7 @@ export class ModelResponseCache {
 
   /** Opens the client session `id`. */
   open(id: number, nowMs: number): void {
-    this.#sessionBytes += CACHE_OVERHEAD_BYTES.session;
+    this.#sessionBytes += CACHE_OVERHEAD_BYTES_MAX.session;
     this.#sessions.set(id, { lastUsedMs: nowMs, highest: 0, answers: new Map() });
   }
 
@@ -84,7 +84,7 @@ export class ModelResponseCache {
       return;
     }
     const session = this.#sessions.get(once.session)!;
-    this.#sessionBytes += CACHE_OVERHEAD_BYTES.reply + encodeResult(kept.answer).length;
+    this.#sessionBytes += CACHE_OVERHEAD_BYTES_MAX.reply + encodeResult(kept.answer).length;
     session.answers.set(once.sequence, kept);
     session.highest = Math.max(session.highest, once.sequence);
   }

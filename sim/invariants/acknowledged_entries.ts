@@ -43,7 +43,7 @@ interface StaleTermRequestCount {
 }
 
 /** Checks that a follower does not reject what it has acknowledged (I15). */
-export class AcknowledgedEntriesRule implements Rule {
+export class NoRejectionAfterAckRule implements Rule {
   readonly #acknowledged = new Map<NodeId, AcknowledgedIndex>();
   /**
    * The requests with an outdated term that each node has received, by receiver and then by sender.

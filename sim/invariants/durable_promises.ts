@@ -21,18 +21,30 @@ export class DurableBeforePromisedRule implements Rule {
   onSent(node: ObservableNode, { message }: Envelope): void {
     switch (message.type) {
       case "append_accepted":
-        assertDurable(node, message.matchIndex, "entries are durable before they are acknowledged");
-        return assertNoLostEntries(node, message.matchIndex, "nothing lost is acknowledged");
+        assertLogDurableUpTo(
+          node,
+          message.matchIndex,
+          "entries are durable before they are acknowledged",
+        );
+        return assertNoEntryLostToCorruption(
+          node,
+          message.matchIndex,
+          "nothing lost is acknowledged",
+        );
       case "vote_request":
-        assertDurable(
+        assertLogDurableUpTo(
           node,
           message.last.index,
           "a candidate's log is durable before it is boasted of",
         );
-        return assertNoLostEntries(node, message.last.index, "who lost entries does not campaign");
+        return assertNoEntryLostToCorruption(
+          node,
+          message.last.index,
+          "who lost entries does not campaign",
+        );
       case "snapshot_response":
         if (!message.installed) return;
-        return assertDurable(
+        return assertLogDurableUpTo(
           node,
           message.index,
           "a snapshot is durable before it is acknowledged",
@@ -43,7 +55,7 @@ export class DurableBeforePromisedRule implements Rule {
 }
 
 /** Checks that no entry between the node's snapshot and `index` was lost to disk corruption. */
-function assertNoLostEntries(node: ObservableNode, index: LogIndex, what: string): void {
+function assertNoEntryLostToCorruption(node: ObservableNode, index: LogIndex, what: string): void {
   const { disk, id } = node;
   const covered = Math.max(disk.baseIndex, disk.snapshotIndex, node.status()?.snapshotIndex ?? 0);
   for (let at = covered + 1 as LogIndex; at <= index; at++) {
@@ -55,7 +67,7 @@ function assertNoLostEntries(node: ObservableNode, index: LogIndex, what: string
   }
 }
 
-function assertDurable({ id, disk }: ObservableNode, index: LogIndex, what: string): void {
+function assertLogDurableUpTo({ id, disk }: ObservableNode, index: LogIndex, what: string): void {
   invariant(index <= disk.lastIndex, `I19 durable before promised: ${what}`, () => ({
     id,
     index,

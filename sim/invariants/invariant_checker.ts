@@ -40,7 +40,7 @@ import { TermAdoptionRule } from "./term_adoption.ts";
 import { FollowerResponseTracker } from "./follower_responses.ts";
 import { BoundedDelayedResponsesRule } from "./bounded_delayed_responses.ts";
 import { NodeIdentityRule } from "./identities.ts";
-import { AcknowledgedEntriesRule } from "./acknowledged_entries.ts";
+import { NoRejectionAfterAckRule } from "./acknowledged_entries.ts";
 import { NoNeedlessStepDownRule } from "./no_needless_step_down.ts";
 import { LeaderAppendOnlyRule } from "./leader_append_only.ts";
 import { LeaderCompletenessRule } from "./leader_completeness.ts";
@@ -49,14 +49,14 @@ import { LogMatchingRule } from "./log_matching.ts";
 import { ResendLostAppendsRule } from "./lost_appends.ts";
 import { LeaderStickinessRule } from "./leader_stickiness.ts";
 import { MatchIndexRule } from "./match_index.ts";
-import { NoOlderStateAfterRestartRule } from "./no_going_back.ts";
+import { NoOlderReadsAfterRestartRule } from "./no_going_back.ts";
 import { OneVotePerTermRule } from "./one_vote.ts";
 import { NoStaleTermResponseRule } from "./stale_term_responses.ts";
 import { LogIndexOrderRule } from "./progress_order.ts";
 import { JustifiedVoteRefusalRule } from "./refused_votes.ts";
 import { RemovedLeaderStepsDownRule } from "./removed_leaders.ts";
 import { NoNeedlessResendRule } from "./resent_entries.ts";
-import type { NodeStatusChange, NodeView, Rule } from "./rule.ts";
+import type { NodeStatusAndConfiguration, NodeStatusChange, Rule } from "./rule.ts";
 import { SnapshotMetadataRule } from "./snapshots.ts";
 import { NoNeedlessSplitVoteRule } from "./split_votes.ts";
 import { PeerAuthenticationRule } from "./peer_authentication.ts";
@@ -88,7 +88,7 @@ export class InvariantChecker implements NodeObserver {
   readonly #nodes: () => readonly ObservableNode[];
   readonly #globalLog: GlobalLog;
   readonly #hooks: RulesByHook;
-  readonly #last = new Map<NodeId, NodeView>();
+  readonly #last = new Map<NodeId, NodeStatusAndConfiguration>();
   readonly #messages = new Map<Message["type"], number>();
   #rivals = 0;
   #truncations = 0;
@@ -130,7 +130,7 @@ export class InvariantChecker implements NodeObserver {
       new CommitQuorumRule(globalLog, nodes),
       new LogIndexOrderRule(),
       new ApplyOrderRule(globalLog),
-      new NoOlderStateAfterRestartRule(globalLog),
+      new NoOlderReadsAfterRestartRule(globalLog),
       new EqualStatesRule(
         node,
         typeof statesMayDiffer === "function" ? statesMayDiffer : () => statesMayDiffer,
@@ -138,7 +138,7 @@ export class InvariantChecker implements NodeObserver {
       new UpToDateVoteRule(),
       responses,
       new MatchIndexRule(globalLog, responses, node),
-      new AcknowledgedEntriesRule(),
+      new NoRejectionAfterAckRule(),
       new SafeMembershipChangeRule(globalLog),
       new CaughtUpBeforePromotionRule(responses, timing.electionTimeoutMsMin),
       new ElectedByQuorumRule(),

@@ -14,7 +14,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
 /** Checks that a restarted node serves no older state than it had (I57). */
-export class NoOlderStateAfterRestartRule implements Rule {
+export class NoOlderReadsAfterRestartRule implements Rule {
   readonly #globalLog: GlobalLog;
   /** The index that each node must have applied after its start before it may serve stale reads. */
   readonly #requiredIndexes = new Map<NodeId, number>();

@@ -8,7 +8,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeObserver } from "../observe/observer.ts";
 
 /** A node at the end of a step. */
-export interface NodeView {
+export interface NodeStatusAndConfiguration {
   /** The status that the node itself reports. */
   readonly status: NodeStatus;
   /** The configuration that the node uses. */
@@ -21,11 +21,11 @@ export interface NodeView {
 export interface NodeStatusChange {
   readonly node: ObservableNode;
   /** The node's status and configuration after this step. */
-  readonly now: NodeView;
+  readonly now: NodeStatusAndConfiguration;
   /**
    * The `now` of the node's previous `NodeStatusChange`; null for its first step since it started.
    */
-  readonly before: NodeView | null;
+  readonly before: NodeStatusAndConfiguration | null;
 }
 
 /** A step in which a node commits entries that no node was known to have committed before. */

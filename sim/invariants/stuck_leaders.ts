@@ -28,7 +28,7 @@ const HUNG_WRITE_ELECTION_TIMEOUTS_MAX = 3;
  * equals `SLOWER_DISK_FACTOR` of core/raft/timing/slow_disk.ts, by which the leader itself tells a
  * stall from its usual speed.
  */
-const DISK_SLOWDOWN_FACTOR_MAX = 8;
+const HUNG_WRITE_SLOWDOWN_FACTOR = 8;
 
 /** Checks that a leader whose disk hangs stops its heartbeats (I41). */
 export class HungLeaderStepsDownRule implements Rule {
@@ -72,7 +72,7 @@ export class HungLeaderStepsDownRule implements Rule {
     const [sinceMs = clock.monotonicMs] = this.#writing.get(id)?.values() ?? [];
     invariant(
       clock.monotonicMs - sinceMs <=
-        this.#limitMs + DISK_SLOWDOWN_FACTOR_MAX * Math.max(...this.#lastMs.get(id) ?? [0]),
+        this.#limitMs + HUNG_WRITE_SLOWDOWN_FACTOR * Math.max(...this.#lastMs.get(id) ?? [0]),
       "I41 a leader that cannot persist gives way",
       () => ({ id, to, term: message.term, stuckForMs: clock.monotonicMs - sinceMs }),
     );

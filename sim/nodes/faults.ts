@@ -18,11 +18,11 @@ import { Socket } from "./world/socket.ts";
 /** A kind of fault that a run can inject into the machines or the network. */
 export interface Fault extends OptionalRunFeature {
   /** Injects one fault, usually at the target machine. Resolves when its work is done. */
-  cause(site: VirtualCluster, target: FaultInjection): Promise<void>;
+  cause(site: VirtualCluster, target: FaultTargetAndDuration): Promise<void>;
 }
 
 /** The random choices for one injection of a fault. */
-export interface FaultInjection {
+export interface FaultTargetAndDuration {
   readonly machine: Machine;
   readonly durationMs: number;
   readonly prng: Prng;
@@ -130,7 +130,7 @@ export const FAULTS: readonly Fault[] = [
       const { run, drive } = machine;
       if (run === null) return;
       const extraMs = drive.extraMs = prng.logUniform(5, 100);
-      const stopped = triggerAndAwaitSnapshot(site, { machine, prng }).then(async () => {
+      const stopped = triggerSnapshotAndAwaitStart(site, { machine, prng }).then(async () => {
         // The state is small, so its snapshot takes few disk operations, and most of them only put
         // the finished file in place.
         await site.world.sleep(extraMs * prng.logUniform(0.01, 5));
@@ -339,7 +339,7 @@ export async function injectRandomFault(
 
 function pickTargetOrAllMachines(
   { machines }: VirtualCluster,
-  { machine, prng }: FaultInjection,
+  { machine, prng }: FaultTargetAndDuration,
 ): readonly Machine[] {
   return prng.chance(0.25) ? [...machines] : [machine];
 }
@@ -347,7 +347,7 @@ function pickTargetOrAllMachines(
 /** Sometimes restarts the node, so that its shutdown and startup run under the fault too. */
 async function sometimesRestartNode(
   site: VirtualCluster,
-  { machine, prng }: FaultInjection,
+  { machine, prng }: FaultTargetAndDuration,
 ): Promise<void> {
   if (!prng.chance(0.3)) return;
   await machine.stop();
@@ -360,7 +360,7 @@ async function sometimesRestartNode(
  */
 async function waitForNextWrite(
   site: VirtualCluster,
-  { machine, prng }: Omit<FaultInjection, "durationMs">,
+  { machine, prng }: Omit<FaultTargetAndDuration, "durationMs">,
 ): Promise<void> {
   const { world, plan } = site;
   await waitForNextDiskChange(site, machine);
@@ -369,9 +369,9 @@ async function waitForNextWrite(
 }
 
 /** Requests a snapshot of a machine, and waits until one begins or the request has ended. */
-async function triggerAndAwaitSnapshot(
+async function triggerSnapshotAndAwaitStart(
   { world, network, application: { token } }: VirtualCluster,
-  { machine, prng }: Omit<FaultInjection, "durationMs">,
+  { machine, prng }: Omit<FaultTargetAndDuration, "durationMs">,
 ): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   machine.run!.onSaving = resolve;
@@ -401,7 +401,7 @@ async function waitForNextDiskChange({ world }: VirtualCluster, { drive }: Machi
 
 function drawPartition(
   site: VirtualCluster,
-  { machine, prng }: FaultInjection,
+  { machine, prng }: FaultTargetAndDuration,
 ): PartitionPredicate {
   const others = [...site.machines]
     .filter((each) => each !== machine)

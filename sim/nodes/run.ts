@@ -17,7 +17,7 @@ import {
 } from "./checks/agreement.ts";
 import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
 import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
-import { FAILOVER_FEATURES, startSingleCallClients } from "./clients/failover.ts";
+import { FAILOVER_FEATURES, startOneCallKindClients } from "./clients/failover.ts";
 import { SERVICE_FLEET_FEATURE, ServiceFleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
 import { LongLivedClients } from "./clients/long_lived.ts";
@@ -171,7 +171,7 @@ class Run {
     storm.operator.acknowledgedRevision = () => load.ledger.revision;
     await storm.finish("preparation", (job) => load.prepare(job));
     const hasSpecialists = name === "first" && storm.planned(FAILOVER_FEATURES).length > 0;
-    const checkFailover = hasSpecialists ? await startSingleCallClients(storm, load) : null;
+    const checkFailover = hasSpecialists ? await startOneCallKindClients(storm, load) : null;
     await storm.run(load, { name, stormMs });
     load.end();
     await checkFailover?.();

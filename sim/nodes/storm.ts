@@ -23,7 +23,7 @@ import type { Prng } from "./world/prng.ts";
 import type { World } from "./world/world.ts";
 
 /** The mean time between two checks that a majority serves (`checks/majority.ts`). */
-const MAJORITY_CHECK_INTERVAL_MS = 8_000;
+const MAJORITY_CHECK_INTERVAL_MS_MEAN = 8_000;
 
 /** The time after the last fault within which all operator procedures and requests must end. */
 const FINISH_AFTER_FAULTS_MS_MAX = 60_000;
@@ -120,7 +120,7 @@ export class Storm {
     repeat("faults", plan.faultMs, async (prng) => {
       if (isStormy()) await injectRandomFault(site, { faults, prng });
     });
-    repeat("checks", MAJORITY_CHECK_INTERVAL_MS, async (prng) => {
+    repeat("checks", MAJORITY_CHECK_INTERVAL_MS_MEAN, async (prng) => {
       if (isStormy() && site.isSetUp) await checkBareMajorityServes(operator, prng);
     });
     repeat("procedures", plan.procedureMs, async (prng) => {

@@ -22,7 +22,7 @@ export function drawSurvivingMajority(world: World, random: Random): ReadonlySet
   const candidates = world.nodes.filter(({ isUp }) => isUp)
     .map(({ id }) => ({ id, at: random() }))
     .sort((a, b) => a.at - b.at);
-  const inUse = newestConfigurations(world);
+  const inUse = configurationsSinceLastCommitted(world);
   for (const { id } of candidates) {
     const isEnough = inUse.every((configuration) => isQuorum(configuration, whole));
     // Sometimes the core is larger than it must be.
@@ -37,7 +37,7 @@ export function drawSurvivingMajority(world: World, random: Random): ReadonlySet
  * Returns the newest configuration that is known to be committed, and every later one that a
  * running node uses. A node could still win an election with any of them.
  */
-function newestConfigurations(world: World): readonly Configuration[] {
+function configurationsSinceLastCommitted(world: World): readonly Configuration[] {
   const known = world.nodes.flatMap((node) => {
     const { configuration, configurationIndex } = node;
     if (configuration === null || configurationIndex === null) return [];

@@ -84,7 +84,7 @@ const DIRECTORY_FAULT_PROBABILITY = 0.1;
 const CLOCK_OR_UPGRADE_FAULT_PROBABILITY = 0.3;
 
 /** The smallest memory quota of a node. `memoryQuotaOfNode` multiplies it by 1, 2 or 3. */
-const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
+const NODE_QUOTA_BYTES_MIN = { ample: 1 << 30, tight: 32_000 };
 
 /**
  * Flow control with one entry per message and two messages in flight, so that logs are repaired
@@ -201,7 +201,9 @@ export function memoryQuotaOfNode(
   { quota, seed }: Plan,
   place: number,
 ): { readonly quotaBytes?: number } {
-  return quota === "none" ? {} : { quotaBytes: QUOTA_BYTES[quota] * (1 + (seed + place) % 3) };
+  return quota === "none"
+    ? {}
+    : { quotaBytes: NODE_QUOTA_BYTES_MIN[quota] * (1 + (seed + place) % 3) };
 }
 
 /** Describes a plan in one line. */

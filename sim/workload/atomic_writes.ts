@@ -32,28 +32,29 @@ const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 type MutationGenerator = (client: KvClient, expireAtMs: number) => KeyMutation;
 
 /** The generator for each kind of mutation. */
-export const MUTATION_GENERATORS: Readonly<Record<KeyMutation["kind"], MutationGenerator>> = {
-  set: (client, expireAtMs) => randomSetMutation(client, expireAtMs),
-  set_versionstamped: (client, expireAtMs) => ({
-    ...randomSetMutation(client, expireAtMs),
-    kind: "set_versionstamped",
-    key: keyOf(client.sizes.padded("deno/log/", KEY_BYTES_MAX, 16)),
-  }),
-  delete: (client) => ({ kind: "delete", key: randomMutationKey(client) }),
-  delete_prefix: (client) => {
-    const key = keyOf(client.oneOf(["deno/", "deno/log/", "deno/log/", "deno/key/"]));
-    return { kind: "delete_prefix", key };
-  },
-  sum: (client) => randomArithmeticMutation(client, "sum"),
-  min: (client) => randomArithmeticMutation(client, "min"),
-  max: (client) => randomArithmeticMutation(client, "max"),
-};
+export const MUTATION_GENERATOR_BY_KIND: Readonly<Record<KeyMutation["kind"], MutationGenerator>> =
+  {
+    set: (client, expireAtMs) => randomSetMutation(client, expireAtMs),
+    set_versionstamped: (client, expireAtMs) => ({
+      ...randomSetMutation(client, expireAtMs),
+      kind: "set_versionstamped",
+      key: keyOf(client.sizes.padded("deno/log/", KEY_BYTES_MAX, 16)),
+    }),
+    delete: (client) => ({ kind: "delete", key: randomMutationKey(client) }),
+    delete_prefix: (client) => {
+      const key = keyOf(client.oneOf(["deno/", "deno/log/", "deno/log/", "deno/key/"]));
+      return { kind: "delete_prefix", key };
+    },
+    sum: (client) => randomArithmeticMutation(client, "sum"),
+    min: (client) => randomArithmeticMutation(client, "min"),
+    max: (client) => randomArithmeticMutation(client, "max"),
+  };
 
 const WEIGHTED_MUTATION_GENERATORS = [
-  ...Object.values(MUTATION_GENERATORS),
-  MUTATION_GENERATORS.set,
-  MUTATION_GENERATORS.set,
-  MUTATION_GENERATORS.sum,
+  ...Object.values(MUTATION_GENERATOR_BY_KIND),
+  MUTATION_GENERATOR_BY_KIND.set,
+  MUTATION_GENERATOR_BY_KIND.set,
+  MUTATION_GENERATOR_BY_KIND.sum,
 ];
 
 /** Sends an atomic write with random checks and mutations. */

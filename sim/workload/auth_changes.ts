@@ -8,10 +8,17 @@ import { keyOf } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
 /** The limits that the HTTP interface sets for roles and tokens. */
-const AUTH_LIMITS = { nameBytes: 64, prefixes: 64, roles: 16 };
+const AUTH_FIELD_LIMITS = { nameBytes: 64, prefixes: 64, roles: 16 };
 
-const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_LIMITS.nameBytes, ".")];
-const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_LIMITS.nameBytes, ".")];
+const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_FIELD_LIMITS.nameBytes, ".")];
+const TOKEN_NAMES = [
+  "t",
+  "ci",
+  "app",
+  "ops",
+  "web",
+  "token".padEnd(AUTH_FIELD_LIMITS.nameBytes, "."),
+];
 
 /**
  * The credential of a client certificate, which all tokens in `CERTIFICATE_TOKEN_NAMES` use. Unlike
@@ -35,7 +42,7 @@ const ROLE_KEY_PREFIXES = [
 ];
 
 /** The generator for each kind of change. */
-export const AUTH_CHANGE_GENERATORS: Readonly<
+export const AUTH_CHANGE_GENERATOR_BY_KIND: Readonly<
   Record<AuthChange["kind"], (client: KvClient) => AuthChange>
 > = {
   settings: (client) => {
@@ -60,7 +67,7 @@ export const AUTH_CHANGE_GENERATORS: Readonly<
     const token = {
       name,
       hash: CERTIFICATE_TOKEN_NAMES.includes(name) ? SHARED_CERTIFICATE_CREDENTIAL : secret,
-      roles: Array.from({ length: sizes.upTo(AUTH_LIMITS.roles, 2) }, role),
+      roles: Array.from({ length: sizes.upTo(AUTH_FIELD_LIMITS.roles, 2) }, role),
       expiresMs: random() < 0.6 ? 0 : client.deadlineMs(),
     };
     return { kind: "create_token", token };
@@ -70,13 +77,13 @@ export const AUTH_CHANGE_GENERATORS: Readonly<
 
 /** The generators to choose from. Repeated items make creations more frequent than deletions. */
 const WEIGHTED_CHANGE_GENERATORS = [
-  ...Object.values(AUTH_CHANGE_GENERATORS),
-  AUTH_CHANGE_GENERATORS.settings,
-  AUTH_CHANGE_GENERATORS.put_role,
-  AUTH_CHANGE_GENERATORS.put_role,
-  AUTH_CHANGE_GENERATORS.create_token,
-  AUTH_CHANGE_GENERATORS.create_token,
-  AUTH_CHANGE_GENERATORS.create_token,
+  ...Object.values(AUTH_CHANGE_GENERATOR_BY_KIND),
+  AUTH_CHANGE_GENERATOR_BY_KIND.settings,
+  AUTH_CHANGE_GENERATOR_BY_KIND.put_role,
+  AUTH_CHANGE_GENERATOR_BY_KIND.put_role,
+  AUTH_CHANGE_GENERATOR_BY_KIND.create_token,
+  AUTH_CHANGE_GENERATOR_BY_KIND.create_token,
+  AUTH_CHANGE_GENERATOR_BY_KIND.create_token,
 ];
 
 /** Sends a random change. If it creates a token, all clients may use that token afterwards. */
@@ -92,7 +99,7 @@ export function changeAuth(client: KvClient): void {
 
 function randomRolePrefixes({ random, sizes }: KvClient): Key[] {
   const prefixes = random() < 0.2 ? [""] : ROLE_KEY_PREFIXES.filter(() => random() < 0.5);
-  const count = sizes.upTo(AUTH_LIMITS.prefixes, 4);
+  const count = sizes.upTo(AUTH_FIELD_LIMITS.prefixes, 4);
   const bytes = sizes.upTo(LIMITS.keyBytesMax, 8);
   while (prefixes.length < count) prefixes.push(`${prefixes.length}`.padEnd(bytes, "\xff"));
   return prefixes.map(keyOf);

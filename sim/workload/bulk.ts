@@ -13,7 +13,7 @@ import { BUDGET_COST_PER_KEY_BYTES } from "./sizes.ts";
  * Sends a transaction with a random nesting depth, and random numbers of operations and
  * comparisons.
  */
-export function sendWideNestedTransaction(client: KvClient): void {
+export function sendTxnOfRandomWidthAndDepth(client: KvClient): void {
   const { random, sizes } = client;
   const depth = sizes.upTo(LIMITS.commitDepthMax);
   const length = sizes.upTo(LIMITS.commitOperationsMax - (depth - 1), 6);

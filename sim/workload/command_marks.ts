@@ -8,9 +8,9 @@
 import { LIMITS } from "@raftkv/core";
 import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";
 import type { JournalEntry } from "../history/mod.ts";
-import { MUTATION_GENERATORS } from "./atomic_writes.ts";
-import { AUTH_CHANGE_GENERATORS } from "./auth_changes.ts";
-import { ETCD_OPERATION_GENERATORS } from "./etcd.ts";
+import { MUTATION_GENERATOR_BY_KIND } from "./atomic_writes.ts";
+import { AUTH_CHANGE_GENERATOR_BY_KIND } from "./auth_changes.ts";
+import { ETCD_OPERATION_GENERATOR_BY_KIND } from "./etcd.ts";
 import { ACTIONS } from "./generator.ts";
 
 const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
@@ -59,9 +59,9 @@ const LARGEST_VALUE_MARK = "the largest value was stored";
 export const COMMAND_COVERAGE_MARKS: readonly string[] = [
   ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => appliedMarkName(kind)),
   ...Object.keys(OPERATIONS).map((kind) => appliedMarkName("commit", kind)),
-  ...Object.keys(MUTATION_GENERATORS).map((kind) => appliedMarkName("atomic_write", kind)),
-  ...Object.keys(ETCD_OPERATION_GENERATORS).map((kind) => appliedMarkName("etcd_txn", kind)),
-  ...Object.keys(AUTH_CHANGE_GENERATORS).map((kind) => appliedMarkName("auth", kind)),
+  ...Object.keys(MUTATION_GENERATOR_BY_KIND).map((kind) => appliedMarkName("atomic_write", kind)),
+  ...Object.keys(ETCD_OPERATION_GENERATOR_BY_KIND).map((kind) => appliedMarkName("etcd_txn", kind)),
+  ...Object.keys(AUTH_CHANGE_GENERATOR_BY_KIND).map((kind) => appliedMarkName("auth", kind)),
   ...reachableRefusalMarks("any"),
 ];
 

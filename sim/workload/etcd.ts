@@ -29,7 +29,7 @@ import type { KvClient } from "./kv_client.ts";
 /**
  * The generator for each kind of operation. `depth` is the number of nesting levels that are left.
  */
-export const ETCD_OPERATION_GENERATORS: Readonly<
+export const ETCD_OPERATION_GENERATOR_BY_KIND: Readonly<
   Record<EtcdOperation["kind"], (client: KvClient, depth: number) => EtcdOperation>
 > = {
   put: (client) => put(client, randomEtcdKey(client)),
@@ -45,9 +45,9 @@ export const ETCD_OPERATION_GENERATORS: Readonly<
 };
 
 const WEIGHTED_OPERATION_GENERATORS = [
-  ...Object.values(ETCD_OPERATION_GENERATORS),
-  ETCD_OPERATION_GENERATORS.put,
-  ETCD_OPERATION_GENERATORS.put,
+  ...Object.values(ETCD_OPERATION_GENERATOR_BY_KIND),
+  ETCD_OPERATION_GENERATOR_BY_KIND.put,
+  ETCD_OPERATION_GENERATOR_BY_KIND.put,
 ];
 const RANGE_KEY_PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
 

@@ -10,7 +10,7 @@ import { changeAuth } from "./auth_changes.ts";
 import {
   exerciseRangeWithOptionalLease,
   provokeLargeResponse,
-  sendWideNestedTransaction,
+  sendTxnOfRandomWidthAndDepth,
 } from "./bulk.ts";
 import {
   etcdCompact,
@@ -64,7 +64,7 @@ export const ACTIONS: Readonly<
     { weight: 7, happen: transferBetweenAccounts },
     { weight: 5.5, happen: putLeased },
     { weight: 9, happen: (client) => client.locks.act() },
-    { weight: 3, happen: sendWideNestedTransaction },
+    { weight: 3, happen: sendTxnOfRandomWidthAndDepth },
     { weight: 1.5, happen: provokeLargeResponse },
     { weight: 1.5, happen: exerciseRangeWithOptionalLease },
     { weight: 1.5, happen: (client) => client.sendCopy() },

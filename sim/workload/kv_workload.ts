@@ -98,10 +98,10 @@ export const KV: WorkloadKind<CommandResult> = {
   createMachine: () => new KvStateMachine(),
   summaryOf: (machine) => summarizeStoreState(machine as KvStateMachine),
   create: (options) => new KvWorkload(options),
-  probe: () => ENCODED_PROBE_COMMAND,
+  probe: () => ENCODED_PROBE_PUT,
 };
 
-const ENCODED_PROBE_COMMAND = encodeCommand({
+const ENCODED_PROBE_PUT = encodeCommand({
   kind: "commit",
   operations: [{
     kind: "put",
@@ -146,7 +146,7 @@ class KvWorkload implements Workload {
     this.#actions = isHeavy ? withRandomlyBoostedWeights(actions, random) : actions;
     const hasCaller = !unused.includes("auth");
     const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
-    const logRecorder = this.#logRecorder = new LogRecorder(world, [ENCODED_PROBE_COMMAND]);
+    const logRecorder = this.#logRecorder = new LogRecorder(world, [ENCODED_PROBE_PUT]);
     this.#requests = new ClientRequestDispatcher({
       world,
       random,
@@ -196,7 +196,7 @@ class KvWorkload implements Workload {
   act(): void {
     const { nowMs } = this.#world.queue;
     if (nowMs < this.#quietUntilMs) return;
-    if (this.#random() < CLIENT_PAUSE_PROBABILITY) {
+    if (this.#random() < ALL_CLIENTS_PAUSE_PROBABILITY) {
       this.#quietUntilMs = nowMs + randomLogUniform(this.#random, { least: 1_000, most: 12_000 });
       return;
     }
@@ -347,7 +347,7 @@ const OPTIONAL_REQUEST_GROUPS = [
 ] as const;
 
 /** The probability that, instead of an action, all clients pause for 1 to 12 seconds. */
-const CLIENT_PAUSE_PROBABILITY = 1 / 150;
+const ALL_CLIENTS_PAUSE_PROBABILITY = 1 / 150;
 const NEW_WATCH_PROBABILITY = 1 / 50;
 const WATCHERS_MAX = 10;
 const LEASE_EXPIRY_WAIT_MS_MAX = 16_000;

@@ -59,7 +59,7 @@ function holdsOnlyBootstrapEntries(
   // In the log of a custom state machine, which has no state version, the same bytes could be a
   // client's command.
   const isLeaderMaintenance = (entry: Entry) =>
-    stateVersion > 1 && (isLeaderMaintenanceEntry(entry) || clusterVersionSetBy(entry) > 0);
+    stateVersion > 1 && (holdsLeaderMaintenanceCommand(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>
     !isCorrupt(entry) && (entry.kind === "noop" || isLeaderMaintenance(entry) ||
       (entry.kind === "configuration" &&
@@ -72,7 +72,7 @@ function holdsOnlyBootstrapEntries(
  * Whether the entry holds a command that leaders propose on their own, such as for the cluster
  * version or the quota.
  */
-function isLeaderMaintenanceEntry({ kind, payload }: Entry): boolean {
+function holdsLeaderMaintenanceCommand({ kind, payload }: Entry): boolean {
   try {
     return kind === "command" && isLeaderCommand(decodeCommand(payload));
   } catch (error) {

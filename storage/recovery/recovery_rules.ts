@@ -184,7 +184,7 @@ export type SnapshotDecision =
   | { readonly action: "use" | "replace" | "skip" | "pass" }
   | Refusal;
 
-const LOST_ENTRIES_REASON = "The log has lost entries that this snapshot covers";
+const LOG_LOST_COVERED_ENTRIES_REASON = "The log has lost entries that this snapshot covers";
 
 /** The table that decides what recovery does with each snapshot, newest first, until one is used. */
 export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, SnapshotDecision>[] =
@@ -204,7 +204,7 @@ export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, S
     },
     {
       when: { content: "sound", place: "outside", logReached: true },
-      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+      decision: { action: "refuse", as: "lost", reason: LOG_LOST_COVERED_ENTRIES_REASON },
     },
     // Entries between the snapshot and the log are missing.
     {
@@ -225,7 +225,7 @@ export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, S
     },
     {
       when: { content: "damaged", place: "outside", logReached: true },
-      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+      decision: { action: "refuse", as: "lost", reason: LOG_LOST_COVERED_ENTRIES_REASON },
     },
     // The file is as it was written, and a later release may read it.
     {
@@ -242,7 +242,7 @@ export const SNAPSHOT_DECISION_TABLE: readonly DecisionTableRow<SnapshotFacts, S
     },
     {
       when: { content: "unloadable", place: "outside", logReached: true },
-      decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES_REASON },
+      decision: { action: "refuse", as: "lost", reason: LOG_LOST_COVERED_ENTRIES_REASON },
     },
   ];
 

@@ -83,7 +83,7 @@ export async function executeRecoveryPlan(
   for (const segment of older) await repairSegment(directory, segment);
   await resealPreviousSegment(directory, plan.segments);
   const copiedBytesMax = Math.min(WHOLE_SEGMENT_COPY_BYTES_MAX, segmentBytesMax / 8);
-  const { active, isSplit } = await rewriteNewestSegmentTail(directory, plan, copiedBytesMax);
+  const { active, isSplit } = await rewriteTailOrReuseIfDiskFull(directory, plan, copiedBytesMax);
   const newest = plan.segments.at(-1)!;
   await closeOnFailure(active.file, async () => {
     if (isSplit) await repairSegment(directory, { ...newest, action: "drop_last_batch" });
@@ -138,7 +138,11 @@ async function repairSegment(
     // both the new bytes and the removed ones.
     await file.syncData();
     if (action === "keep" || action === "truncate") return;
-    await writeSeal(file, { salt, end, last: dropsLastBatch ? lastBatch.previous : scan.last });
+    await writeSealUnlessDiskFull(file, {
+      salt,
+      end,
+      last: dropsLastBatch ? lastBatch.previous : scan.last,
+    });
   } finally {
     file.close();
   }
@@ -163,7 +167,7 @@ async function resealPreviousSegment(
  * Rewrites the end of the newest segment to a new file. If the disk is too full for that, and all
  * records in the old file are known to be durable, the old file is used until the next batch.
  */
-async function rewriteNewestSegmentTail(
+async function rewriteTailOrReuseIfDiskFull(
   directory: Directory,
   { segments, hardState }: RecoveryPlan,
   copiedBytesMax: number,
@@ -198,7 +202,7 @@ async function rewriteNewestSegmentTail(
  * Appends the seal record to a segment. On a full disk this is left to the next start instead of
  * failing, because a node that cannot start could not free any space.
  */
-async function writeSeal(
+async function writeSealUnlessDiskFull(
   file: File,
   { salt, end, last }: Pick<SegmentScan, "salt" | "end" | "last">,
 ): Promise<void> {

@@ -104,7 +104,7 @@ async function moveLastBatch(
   const startBytes = start.bytes.length;
   const frames = new FrameWriter();
   frames.reset(start.link);
-  copyRecords(frames, batch, { salt: scan.salt, checksum: begin.checksum });
+  copyBatchRecordsExceptCommit(frames, batch, { salt: scan.salt, checksum: begin.checksum });
   addBatchCommitRecord(frames, { durableBytes: startBytes, last: scan.last });
   const bytes = new Uint8Array(startBytes + frames.bytes.length);
   bytes.set(start.bytes);
@@ -116,7 +116,11 @@ async function moveLastBatch(
 }
 
 /** Copies the records of a batch without its commit. */
-function copyRecords(frames: FrameWriter, batch: Uint8Array, before: ChecksumSeed): void {
+function copyBatchRecordsExceptCommit(
+  frames: FrameWriter,
+  batch: Uint8Array,
+  before: ChecksumSeed,
+): void {
   let link = before;
   for (let offsetBytes = 0;;) {
     const frame = readFrame(batch, { offsetBytes, link });

@@ -6,7 +6,7 @@ import type { StateRestorer } from "@raftkv/core/replica";
 import type { LogIndex } from "@raftkv/core/raft";
 import { HEADER_BYTES_MAX, type ParsedHeader } from "../wal/file_header.ts";
 import type { ProgressMeter } from "../read_progress.ts";
-import { loadSnapshot } from "./load_snapshot.ts";
+import { loadSnapshotWithoutDigestCheck } from "./load_snapshot.ts";
 import {
   parseSnapshotFileIndex,
   parseSnapshotHeader,
@@ -70,7 +70,11 @@ export async function tryLoadingIntoRestorer(
 ): Promise<FoundSnapshot> {
   const { name, header, content } = found;
   if (content !== "sound" || header.kind !== "header") return found;
-  const refusal = await loadSnapshot(directory, { name, headerBytes: header.sizeBytes, restorer });
+  const refusal = await loadSnapshotWithoutDigestCheck(directory, {
+    name,
+    headerBytes: header.sizeBytes,
+    restorer,
+  });
   return refusal === null ? found : { ...found, refusal };
 }
 

@@ -11,7 +11,7 @@ export const LOAD_SLICE_BYTES = 262_144;
  * Feeds the state in a snapshot file to a restorer; the caller has checked the digest. Returns the
  * `DecodeError` if the restorer rejects the state, otherwise null.
  */
-export async function loadSnapshot(
+export async function loadSnapshotWithoutDigestCheck(
   directory: Directory,
   { name, headerBytes, restorer, pause }: {
     readonly name: string;

@@ -37,7 +37,7 @@ export const LOG_CASES: readonly StoreCase[] = [
         { ...entryOf(2, 1), kind: "configuration" as const, payload: all },
         { ...entryOf(3, 2), timeMs: 1_767_225_600_123 },
       ];
-      const { recovered } = await recoverAfterAppends(place, [
+      const { recovered } = await appendThenCrashAndRecover(place, [
         batchOf(entries, hardStateOf(2, "n2")),
       ]);
       assertEquals(recovered.entries, entries);
@@ -47,7 +47,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "a batch may hold a hard state alone, entries alone, or nothing",
     run: async (place) => {
-      const { recovered } = await recoverAfterAppends(place, [
+      const { recovered } = await appendThenCrashAndRecover(place, [
         batchOf([], hardStateOf(1, "n1")),
         batchOf(entriesOf(1, { first: 1, last: 3 })),
         batchOf([]),
@@ -59,7 +59,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "the last hard state counts",
     run: async (place) => {
-      const { recovered } = await recoverAfterAppends(place, [
+      const { recovered } = await appendThenCrashAndRecover(place, [
         batchOf([], hardStateOf(1, null)),
         batchOf([], hardStateOf(1, "n3")),
         batchOf([], hardStateOf(4, null)),
@@ -70,7 +70,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "an entry at or before the end replaces it and all that follow",
     run: async (place) => {
-      const { recovered } = await recoverAfterAppends(place, [
+      const { recovered } = await appendThenCrashAndRecover(place, [
         batchOf(entriesOf(1, { first: 1, last: 10 })),
         batchOf(entriesOf(2, { first: 6, last: 7 })),
         batchOf(entriesOf(3, { first: 7, last: 7 })),
@@ -85,7 +85,7 @@ export const LOG_CASES: readonly StoreCase[] = [
   {
     rule: "the first entry of all can be replaced",
     run: async (place) => {
-      const { recovered } = await recoverAfterAppends(place, [
+      const { recovered } = await appendThenCrashAndRecover(place, [
         batchOf(entriesOf(1, { first: 1, last: 2 })),
         batchOf(entriesOf(2, { first: 1, last: 1 })),
       ]);
@@ -120,7 +120,7 @@ export const LOG_CASES: readonly StoreCase[] = [
     run: async (place) => {
       const entries = entriesOf(1, { first: 1, last: 2_000 });
       const large = { ...entryOf(2_001, 1), payload: new Uint8Array(1_048_576).fill(7) };
-      const { recovered } = await recoverAfterAppends(place, [batchOf([...entries, large])]);
+      const { recovered } = await appendThenCrashAndRecover(place, [batchOf([...entries, large])]);
       assertEquals(recovered.entries.length, 2_001);
       assertEquals(recovered.entries.at(-1), large);
     },
@@ -150,7 +150,7 @@ export const LOG_CASES: readonly StoreCase[] = [
 ];
 
 /** Appends batch after batch, crashes, and opens again. */
-async function recoverAfterAppends(
+async function appendThenCrashAndRecover(
   place: StorePlace,
   batches: readonly PersistBatch[],
 ): Promise<Pick<Storage, "recovered">> {

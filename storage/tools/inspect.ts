@@ -171,7 +171,7 @@ async function buildDirectoryReport(
   const identity = owningNodeIdentityOf(found);
   const outlook = dryRunOpen(found, { path: directory.path, identity, names });
   const marked = segmentReports.map((report, at) =>
-    markSegmentIfRepaired(report, segments[at]!, outlook)
+    markMendedIfNoEntryIsMissing(report, segments[at]!, outlook)
   );
   const isDamaged = outlook.kind === "refused" ||
     [...marked, ...snapshotReports].some(({ condition }) => condition === "damaged");
@@ -219,7 +219,7 @@ async function inspectSnapshots(
  * Changes the condition of a corrupt segment to `mended` if the log lacks none of the entries that
  * were in its corrupt ranges.
  */
-function markSegmentIfRepaired(
+function markMendedIfNoEntryIsMissing(
   report: SegmentReport,
   { reading }: FoundSegment,
   outlook: OpenForecast,

@@ -92,7 +92,7 @@ class DenoDirectory implements Directory {
     if (nlink !== 0 || size <= TRUNCATE_STEP_BYTES) return;
     // Make the removal durable first, so that a crash cannot leave a truncated file under the name.
     await this.sync();
-    await truncateGradually(file, size);
+    await freeUnlinkedFileGradually(file, size);
   }
 
   async sync(): Promise<void> {
@@ -145,7 +145,7 @@ export function unlockAndClose(file: Pick<Deno.FsFile, "unlockSync" | "close">):
  * Frees an unlinked file by truncating it in steps. Otherwise the file system would free all its
  * blocks in one transaction, for which every other sync would have to wait.
  */
-async function truncateGradually(file: Deno.FsFile, sizeBytes: number): Promise<void> {
+async function freeUnlinkedFileGradually(file: Deno.FsFile, sizeBytes: number): Promise<void> {
   try {
     for (
       let leftBytes = sizeBytes - TRUNCATE_STEP_BYTES;

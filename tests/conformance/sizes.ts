@@ -7,8 +7,8 @@ import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
 import {
   READ_BEFORE_RESERVING_BYTES_MAX,
   SMALL_REQUEST_BYTES,
-  SMALL_WRITE_BACKLOG_BYTES_MAX,
   SMALL_WRITE_COST_MAX,
+  WEBSOCKET_COSTLY_BACKLOG_BYTES,
 } from "../../server/flow/limits.ts";
 import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../server/flow/response_windows.ts";
 import { ORDERED_WRITE_BYTES_MAX } from "../../server/node/direct_calls.ts";
@@ -31,7 +31,7 @@ const THRESHOLDS: readonly number[] = [
   // A response needs a window, and Deno KV repeats the read over HTTP.
   RESPONSE_MEMORY_WINDOW_BYTES,
   // The pending writes of a WebSocket count as costly.
-  SMALL_WRITE_BACKLOG_BYTES_MAX,
+  WEBSOCKET_COSTLY_BACKLOG_BYTES,
 ];
 
 /** More than a key and the other fields of a request take. */

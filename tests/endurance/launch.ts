@@ -3,7 +3,10 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { parseSubjects, writeCredentials } from "../../cli/commands/certs/directory.ts";
+import {
+  parseSubjects,
+  writeMissingOrRenewedCredentials,
+} from "../../cli/commands/certs/directory.ts";
 import { QUOTA_BYTES } from "./checkers/memory_checker.ts";
 import type { RunPlan } from "./main.ts";
 
@@ -14,7 +17,7 @@ const RETRY = /^(KV Connect |Error polling connection)/;
 export async function launch(plan: RunPlan): Promise<boolean> {
   const pki = `${plan.directory}/pki`;
   const subjects = parseSubjects({ nodes: ["node=127.0.0.1"], clients: [], days: 30 });
-  writeCredentials(pki, { subjects, renews: false });
+  writeMissingOrRenewedCredentials(pki, { subjects, renews: false });
   const main = new URL("./main.ts", import.meta.url).href;
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "-qA", "--unstable-kv", `--cert=${pki}/ca.crt`, main, JSON.stringify(plan)],

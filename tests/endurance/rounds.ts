@@ -9,7 +9,7 @@ import {
   WriteLedger,
 } from "../../sim/nodes/workloads/checkers/ledger.ts";
 import { RandomDataSource } from "../../sim/nodes/workloads/draw.ts";
-import { SingleCallClients } from "../../sim/nodes/workloads/specialists.ts";
+import { OneCallKindClients } from "../../sim/nodes/workloads/specialists.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
 import {
   compareWithLedger,
@@ -61,7 +61,7 @@ export class Rounds {
   readonly #ledger = new WriteLedger(Date.now);
   readonly #workloads: readonly Running[];
   #token = "";
-  #specialists: SingleCallClients<User> | undefined;
+  #specialists: OneCallKindClients<User> | undefined;
 
   constructor(
     site: EnduranceCluster,
@@ -93,7 +93,7 @@ export class Rounds {
     await using root = this.#root(urls);
     const token = this.#token = await enableAuditAndCreateToken(root);
     const draw = this.#draw.fork();
-    this.#specialists = new SingleCallClients(
+    this.#specialists = new OneCallKindClients(
       () =>
         realUser({
           draw,

@@ -3,7 +3,7 @@
 import { sign } from "node:crypto";
 import { encodeOid, encodeSequence, encodeTagged } from "../../cli/commands/certs/der.ts";
 import type { CertAndKey } from "../../cli/commands/certs/x509.ts";
-import { decodePem } from "../../transport/tls/certificate.ts";
+import { decodePemCertificates } from "../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../transport/tls/der.ts";
 
 /** The places of the signed fields in a certificate of version 3. */
@@ -33,7 +33,7 @@ export function crossCertificate({ cert }: CertAndKey, issuer: CertAndKey): stri
 }
 
 function signedFieldsOf(cert: string): Uint8Array[] {
-  const signed = sequenceFieldReader(decodePem(cert)[0]!).next().encoded;
+  const signed = sequenceFieldReader(decodePemCertificates(cert)[0]!).next().encoded;
   return sequenceFieldReader(signed).rest().map(({ encoded }) => encoded);
 }
 

@@ -81,7 +81,7 @@ Deno.test(
     console.log(countOpen() - before);`,
       { flags: ["--allow-all"] },
     ) as number;
-    assertFault(kept >= 50, { "transport/tls/connect.ts": "probeHandshake can go" });
+    assertFault(kept >= 50, { "transport/tls/connect.ts": "probeThatServerResponds can go" });
   },
 );
 

@@ -17,7 +17,7 @@ import {
 import { assert, assertEquals } from "@std/assert";
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
-import { encodeTagged, encodeUtf8 } from "../../cli/commands/certs/der.ts";
+import { encodeTagged, utf8BytesOf } from "../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
 import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -287,7 +287,7 @@ Deno.test("X509Certificate decodes a non-ASCII subject in UTF8String but not in 
     const certificate = new X509Certificate(withCommonName(SERVER.cert, name, AUTHORITY));
     return !throws(() => assertEquals(certificate.subject, "CN=né"));
   };
-  assert(reads(encodeTagged(0x0c, encodeUtf8("né"))));
+  assert(reads(encodeTagged(0x0c, utf8BytesOf("né"))));
   const bmpString = encodeTagged(0x1e, [0, 0x6e, 0, 0xe9]);
   const teletexString = encodeTagged(0x14, [0x6e, 0xe9]);
   assertFault(!reads(bmpString) || !reads(teletexString), {

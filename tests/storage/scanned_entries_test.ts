@@ -1,7 +1,7 @@
 // The entries of a recovered log stay in their segments' bytes, and read like an array.
 
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import { recoveredEntries, recoveredEntryCount } from "@raftkv/core/internal";
+import { iterateRecoveredEntries, recoveredEntryCount } from "@raftkv/core/internal";
 import type { Entry, NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
@@ -27,7 +27,7 @@ Deno.test("a log with replaced entries in many segments is recovered as it was w
     // A program may pass a copy of the state to a replica.
     for (const state of [recovered, { ...recovered }]) {
       assertEquals(recoveredEntryCount(state), written.length);
-      assertEquals([...recoveredEntries(state, afterIndex)], written.slice(afterIndex));
+      assertEquals([...iterateRecoveredEntries(state, afterIndex)], written.slice(afterIndex));
       assertEquals(state.entries, written);
       assertStrictEquals(state.entries, recovered.entries);
     }

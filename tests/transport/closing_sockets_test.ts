@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { ClosingSockets } from "../../transport/closing_sockets.ts";
+import { SocketCloserWithDeadline } from "../../transport/closing_sockets.ts";
 import type { PeerSocket } from "../../transport/peer_socket.ts";
 import { VirtualTimers } from "./virtual.ts";
 
@@ -13,7 +13,7 @@ Deno.test("a socket that does not close is terminated after the grace period", a
     terminate: () => void calls.push("terminate"),
   };
   const timers = new VirtualTimers();
-  const closing = new ClosingSockets(timers, 1_000);
+  const closing = new SocketCloserWithDeadline(timers, 1_000);
   closing.close(stubborn);
   let gone = false;
   const waiting = closing.allClosed().then(() => gone = true);

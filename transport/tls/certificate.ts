@@ -70,7 +70,7 @@ export function parseCertificate(der: Uint8Array): Certificate | null {
 }
 
 /** Returns the DER of each certificate in a PEM text, and skips blocks that are not valid Base64. */
-export function decodePem(text: string): Uint8Array[] {
+export function decodePemCertificates(text: string): Uint8Array[] {
   const blocks = text.matchAll(/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]*)-----END/g);
   return [...blocks].flatMap(([, base64]) => {
     try {

@@ -41,7 +41,7 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   const { ca, cert, key, protocol, signal } = options;
   const address = hostAndPortOf(new URL(url));
   if (ca === undefined) {
-    await probeHandshake(address, signal);
+    await probeThatServerResponds(address, signal);
     return await systemLookups.runWithParallelLookup(
       address,
       signal,
@@ -117,7 +117,7 @@ export async function unverifiedClientHandshake(
  *
  * @throws {Error} if the TCP connection fails, or the signal aborts
  */
-async function probeHandshake(address: Address, signal: AbortSignal): Promise<void> {
+async function probeThatServerResponds(address: Address, signal: AbortSignal): Promise<void> {
   const plain = await connectTcp(address, signal);
   const name = isIP(address.host) === 0 ? { servername: address.host } : {};
   try {

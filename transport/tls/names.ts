@@ -71,7 +71,7 @@ function constraintsForNameType(subtrees: readonly DerElement[], tag: number): U
 }
 
 /** A type of name, DNS or IP, for which name constraints can be evaluated. */
-interface NameConstraintMatcher {
+interface ConstraintRulesForNameType {
   readonly tag: number;
   isValid(name: Uint8Array): boolean;
   /** Whether every host that the name stands for is in the subtree. */
@@ -108,7 +108,7 @@ const DIRECTORY_NAME_TAG = 0xa4;
 const IP_ADDRESS_TAG = 0x87;
 const TAG_NUMBER_MASK = 0x1f;
 
-const CONSTRAINT_MATCHERS_BY_TAG: ReadonlyMap<number, NameConstraintMatcher> = new Map([
+const CONSTRAINT_MATCHERS_BY_TAG: ReadonlyMap<number, ConstraintRulesForNameType> = new Map([
   [DNS_NAME_TAG & TAG_NUMBER_MASK, {
     tag: DNS_NAME_TAG,
     isValid: (name) =>

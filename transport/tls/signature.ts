@@ -28,7 +28,7 @@ export function verifySignature(subject: Certificate, issuer: Certificate): Sign
     const key = parsePublicKey(issuer.publicKey);
     if (scheme === null || key === null) return "unsupported";
     if (scheme.family !== key.family) return "wrong";
-    return isSignedBy(key, { ...subject, ...scheme }) ? "verified" : "wrong";
+    return isMessageSignedByKey(key, { ...subject, ...scheme }) ? "verified" : "wrong";
   } catch {
     return "wrong";
   }
@@ -50,7 +50,7 @@ interface ParsedPublicKey {
   readonly large?: { readonly n: bigint; readonly e: bigint };
 }
 
-function isSignedBy(
+function isMessageSignedByKey(
   { family, encoded, p521, large }: ParsedPublicKey,
   what: SignedMessage,
 ): boolean {

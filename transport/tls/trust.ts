@@ -15,7 +15,7 @@
 // Unlike OpenSSL, it ignores `nsCertType`, and applies no name constraints to the common name.
 
 import { createHash } from "node:crypto";
-import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
+import { type Certificate, decodePemCertificates, parseCertificate } from "./certificate.ts";
 import { certificateHosts } from "./names.ts";
 import { faultOfPath, faultOfVersionOrUniqueIds, type Path, type Role } from "./path_rules.ts";
 import { PathSearch } from "./path_search.ts";
@@ -66,7 +66,7 @@ export class CertificateVerifier {
    */
   constructor(authorities: string | readonly Certificate[]) {
     const all = typeof authorities === "string"
-      ? parseCertificates(decodePem(authorities))
+      ? parseWellFormedCertificates(decodePemCertificates(authorities))
       : authorities;
     this.#configured = new Map(all.map((each) => [each.id, each]));
   }
@@ -118,7 +118,7 @@ export class CertificateVerifier {
     if (leaf === null) return "It is not well-formed DER";
     let fault = faultOfVersionOrUniqueIds(leaf);
     if (fault !== null) return fault;
-    const search = new PathSearch(this.#configured, parseCertificates(sent));
+    const search = new PathSearch(this.#configured, parseWellFormedCertificates(sent));
     try {
       for (const path of search.paths([leaf])) {
         const next = faultOfPath(path, { role, nowMs });
@@ -133,7 +133,7 @@ export class CertificateVerifier {
 }
 
 /** Parses DER-encoded certificates, and skips the malformed ones. */
-export function parseCertificates(all: readonly Uint8Array[]): Certificate[] {
+export function parseWellFormedCertificates(all: readonly Uint8Array[]): Certificate[] {
   return all.flatMap((der) => parseCertificate(der) ?? []);
 }
 

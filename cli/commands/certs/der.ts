@@ -27,11 +27,11 @@ export function encodeOid(text: string): Uint8Array {
 export function encodeTime(atMs: number): Uint8Array {
   const text = new Date(atMs).toISOString().replace(/[-:T]|\.\d+/g, "");
   return text < "2050"
-    ? encodeTagged(0x17, encodeUtf8(text.slice(2)))
-    : encodeTagged(0x18, encodeUtf8(text));
+    ? encodeTagged(0x17, utf8BytesOf(text.slice(2)))
+    : encodeTagged(0x18, utf8BytesOf(text));
 }
 
 /** Returns the bytes of a text. */
-export function encodeUtf8(text: string): Uint8Array {
+export function utf8BytesOf(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }

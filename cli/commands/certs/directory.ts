@@ -62,7 +62,7 @@ function parseNodeSubject(text: string): Omit<Subject, "days"> {
  * @throws {UsageError} if another program created the CA, or a certificate that would be kept has
  * another CA or other hosts; nothing is written then
  */
-export function writeCredentials(
+export function writeMissingOrRenewedCredentials(
   directory: string,
   { subjects, renews }: { readonly subjects: readonly Subject[]; readonly renews: boolean },
 ): Record<"written" | "kept", readonly string[]> {

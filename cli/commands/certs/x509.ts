@@ -2,7 +2,7 @@
 
 import { createHash, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
 import { isIP } from "node:net";
-import { encodeOid, encodeSequence, encodeTagged, encodeTime, encodeUtf8 } from "./der.ts";
+import { encodeOid, encodeSequence, encodeTagged, encodeTime, utf8BytesOf } from "./der.ts";
 
 /** A certificate and its private key, in PEM. */
 export interface CertAndKey {
@@ -110,7 +110,7 @@ function keyIdOf(key: string): Uint8Array {
 
 function encodeDistinguishedName(name: string): Uint8Array {
   return encodeSequence(
-    encodeTagged(0x31, encodeSequence(COMMON_NAME_OID, encodeTagged(0x0c, encodeUtf8(name)))),
+    encodeTagged(0x31, encodeSequence(COMMON_NAME_OID, encodeTagged(0x0c, utf8BytesOf(name)))),
   );
 }
 
@@ -123,7 +123,7 @@ function encodeExtension(
 }
 
 function encodeHostAsGeneralName(host: string): Uint8Array {
-  if (isIP(host) === 0) return encodeTagged(0x82, encodeUtf8(host));
+  if (isIP(host) === 0) return encodeTagged(0x82, utf8BytesOf(host));
   if (isIP(host) === 4) return encodeTagged(0x87, host.split(".").map(Number));
   const [left = "", right = ""] = new URL(`http://[${host}]`).hostname.slice(1, -1).split("::")
     .map((half) => half.split(":").map((group) => group.padStart(4, "0")).join(""));

@@ -33,7 +33,7 @@ export type SpawnNode = (node: {
 }) => NodeProcess;
 
 /** The environment variables with the paths of a node's secret, root token and TLS files. */
-export const CREDENTIAL_FILE_VARIABLES: readonly string[] = [
+export const NODE_CREDENTIAL_FILE_VARIABLES: readonly string[] = [
   "RAFTKV_SECRET_FILE",
   "RAFTKV_ROOT_TOKEN_FILE",
   "RAFTKV_TLS_CERT",
@@ -46,7 +46,9 @@ export function createNodeSpawner(script: string): SpawnNode {
   return ({ dataDir, args }) => {
     // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
-    const credentialFiles = CREDENTIAL_FILE_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
+    const credentialFiles = NODE_CREDENTIAL_FILE_VARIABLES.flatMap((name) =>
+      Deno.env.get(name) || []
+    );
     const loadingFlags = pickModuleLoadingFlags(denoArguments());
     const node = { dataDir, backupDir, credentialFiles, loadingFlags, args };
     const { executable, args: all } = nodeCommandLine(script, node);

@@ -5,7 +5,7 @@ import type { LeaderAnswer } from "@raftkv/core/api";
 import { nameOf } from "@raftkv/core/raft";
 import { clientTransport } from "../../connect/client_transport.ts";
 import { CommandFailure } from "../../failures.ts";
-import { describeSeconds } from "../../parse/units.ts";
+import { describeMsAsSeconds } from "../../parse/units.ts";
 import type { PlannedNode } from "./plan.ts";
 import type { ClusterEvent, StartTimer } from "./supervisor.ts";
 
@@ -99,7 +99,7 @@ export class FirstLeaderWaiter implements AsyncDisposable {
   #failure(): CommandFailure {
     const problems = new Map([...this.#unreachable, ...this.#faults]);
     const message = [
-      `No leader was elected within ${describeSeconds(LEADER_WAIT_MS_MAX)}`,
+      `No leader was elected within ${describeMsAsSeconds(LEADER_WAIT_MS_MAX)}`,
       ...Array.from(problems, ([id, reason]) => `${id}: ${reason}`),
     ].join("; ");
     return new CommandFailure(message, { code: "no_leader" });

@@ -4,7 +4,7 @@ import type { NodeEvent } from "@raftkv/server";
 import {
   EventLog,
   type EventLogOptions,
-  formatLine,
+  formatLineAsText,
   type LogLine,
   type NodeReport,
 } from "@raftkv/server/log/internal";
@@ -17,10 +17,10 @@ import { journalPriorityPrefix } from "../../terminal/priority.ts";
  */
 const QUEUED_LINES_MAX = 10_000;
 
-type LogLevelAndNodeId = Pick<EventLogOptions, "level" | "node">;
+type NodeLogSettings = Pick<EventLogOptions, "level" | "node">;
 
 /** Prints the events of a node as lines with time, level and node, in their order. */
-export class NodeLog {
+export class NodeEventPrinter {
   readonly #invocation: Invocation<"supervised">;
   #events: EventLog;
   #writing: Promise<void> = Promise.resolve();
@@ -32,7 +32,7 @@ export class NodeLog {
   }
 
   /** Sets the minimum log level and the node's id, once the node's settings have been read. */
-  configure(settings: LogLevelAndNodeId): void {
+  configure(settings: NodeLogSettings): void {
     this.#events = this.#eventLogOf(settings);
   }
 
@@ -51,7 +51,7 @@ export class NodeLog {
     await this.#writing;
   }
 
-  #eventLogOf({ level, node }: LogLevelAndNodeId): EventLog {
+  #eventLogOf({ level, node }: NodeLogSettings): EventLog {
     const { flags, output } = this.#invocation;
     return new EventLog({
       // A supervisor needs all lines.
@@ -70,7 +70,7 @@ export class NodeLog {
     if (this.#waiting >= (level === "debug" ? QUEUED_LINES_MAX : 2 * QUEUED_LINES_MAX)) return;
     const time = new Date();
     const json = { ...report, time: time.toISOString(), level, node };
-    const text = formatLine(line, stdout.keepsTime === true ? null : time);
+    const text = formatLineAsText(line, stdout.keepsTime === true ? null : time);
     this.#waiting++;
     this.#writing = this.#writing
       .then(() => output.result({ json, text }, journalPriorityPrefix(stdout, level)))

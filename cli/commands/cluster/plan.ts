@@ -50,8 +50,8 @@ const HOST = "127.0.0.1";
  */
 export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterPlan {
   const { env = () => undefined } = flags;
-  checkNoJoin(env);
-  const ports = portsOf(flags);
+  checkNoJoinEnvVariables(env);
+  const ports = parseClusterPorts(flags);
   const requiresTls = env("RAFTKV_TLS_CERT") !== undefined && env("RAFTKV_TLS_MODE") !== "optional";
   // The nodes inherit `RAFTKV_ADVERTISE`, but several nodes cannot have the same URL.
   const overridesUrl = env("RAFTKV_ADVERTISE") !== undefined && ports.length > 1;
@@ -89,7 +89,7 @@ export function hasDefaultUrls({ nodes }: ClusterPlan): boolean {
     nodes.every(({ url }, index) => url === `http://${HOST}:${PORT_FIRST + index}`);
 }
 
-function checkNoJoin(env: ReadEnvVariable): void {
+function checkNoJoinEnvVariables(env: ReadEnvVariable): void {
   const name = ["RAFTKV_JOIN", "RAFTKV_REPLACES"].find((each) => env(each) !== undefined);
   if (name === undefined) return;
   throw new UsageError(
@@ -98,7 +98,7 @@ function checkNoJoin(env: ReadEnvVariable): void {
   );
 }
 
-function portsOf({ nodes, ports }: ClusterFlags): readonly number[] {
+function parseClusterPorts({ nodes, ports }: ClusterFlags): readonly number[] {
   const count = nodes === undefined ? undefined : parseNodeCount(nodes);
   if (ports === undefined) {
     return Array.from({ length: count ?? NODES_DEFAULT }, (_, index) => PORT_FIRST + index);

@@ -2,7 +2,7 @@
 
 import { nameOf } from "@raftkv/core/raft";
 import { describeReport, isTentativeFailure, type NodeReport } from "@raftkv/server/log/internal";
-import { describeSeconds } from "../../parse/units.ts";
+import { describeMsAsSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
 import type { FirstLeaderResult } from "./first_leader.ts";
@@ -58,7 +58,7 @@ export class ClusterPrinter {
       case "stray_line":
         return event.line;
       case "died":
-        return `died: ${event.reason}; restarting in ${describeSeconds(event.restartMs)}`;
+        return `died: ${event.reason}; restarting in ${describeMsAsSeconds(event.restartMs)}`;
       case "left_down":
         return `died and is not restarted (see docs/troubleshooting.md): ${event.reason}`;
       case "restarting":

@@ -4,9 +4,9 @@ import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { listenForStop } from "../../stop_signal.ts";
-import { countWithNoun, describeSeconds } from "../../parse/units.ts";
+import { countWithNoun, describeMsAsSeconds } from "../../parse/units.ts";
 import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
-import { copy, copyFailure } from "../../deno_kv/copy.ts";
+import { copy, errorWithCopyProgress } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Target } from "../../deno_kv/entry.ts";
 import { writeFileTarget } from "../../deno_kv/file_target.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
@@ -34,8 +34,8 @@ export async function exportDatabase(
   const { signal } = stop;
   await using source = new RemoteDatabase(openClusterTransport(invocation, database));
   const copyTo = (target: Target | null, stateAtFailure: string) =>
-    copy(source, { target: withValueSizeCheck(target), stderr: context.stderr, signal })
-      .catch((error) => Promise.reject(copyFailure(error, stateAtFailure)));
+    copy(source, { target: sizeCheckingTarget(target), stderr: context.stderr, signal })
+      .catch((error) => Promise.reject(errorWithCopyProgress(error, stateAtFailure)));
   let exported: number;
   if (isServerUrl(location)) {
     await using server = new RemoteDatabase(
@@ -52,14 +52,14 @@ export async function exportDatabase(
   await output.result({
     json: { exported, database, elapsedMs },
     text: `wrote ${countWithNoun(exported, "key")} of database ${database} to ${location} in ${
-      describeSeconds(elapsedMs)
+      describeMsAsSeconds(elapsedMs)
     }`,
   });
   if (exported === 0) await output.note(`database ${database} is empty; check --database`);
   return EXIT.ok;
 }
 
-function withValueSizeCheck(target: Target | null): Target {
+function sizeCheckingTarget(target: Target | null): Target {
   return {
     store(entries) {
       entries.forEach(checkSize);

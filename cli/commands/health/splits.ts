@@ -52,7 +52,7 @@ export function groupNodesByRivalLeader(
   // A copy of a member has its id, and may even have its term.
   const leaderOf = ({ status, lacksWrites = false }: NodeView) =>
     `${status?.leaderId} ${status?.term} ${lacksWrites}`;
-  return groupNodesByStore(views.filter(isServing))
+  return groupNodesByStore(views.filter(hasLeaderWithQuorum))
     .map((store) => [...Map.groupBy(store, leaderOf).values()])
     .filter((sides) => sides.length > 1);
 }
@@ -66,8 +66,9 @@ export function leadersWithSameIdAndTerm(
   views: readonly NodeView[],
 ): readonly NodeView[] {
   const { nodeId, term } = view.status ?? {};
-  const store = groupNodesByStore(views.filter(isServing)).find((side) => side.includes(view)) ??
-    [];
+  const store =
+    groupNodesByStore(views.filter(hasLeaderWithQuorum)).find((side) => side.includes(view)) ??
+      [];
   return store.filter(({ status }) =>
     status!.nodeId === nodeId && status!.leaderId === nodeId && status!.term === term
   );
@@ -92,7 +93,7 @@ function groupNodesByStore(views: readonly NodeView[]): readonly SplitBrainSide[
   return groupByStore(views.filter(({ health }) => health.reason !== "joining"), storeIdentityOf);
 }
 
-function isServing({ status, lacksQuorum }: NodeView): boolean {
+function hasLeaderWithQuorum({ status, lacksQuorum }: NodeView): boolean {
   return status !== undefined && status.leaderId !== null && lacksQuorum !== true;
 }
 
@@ -125,7 +126,7 @@ function buildStoreSplit(sides: readonly SplitBrainSide[]): SplitBrain {
 function nodesAtOtherStoresMemberUrls(sides: readonly SplitBrainSide[]): SplitBrainSide {
   const othersOf = (side: SplitBrainSide) => sides.filter((other) => other !== side).flat();
   const owners = sides.filter((side) => {
-    const members = side.filter(isServing).flatMap(({ status }) => status?.nodes ?? []);
+    const members = side.filter(hasLeaderWithQuorum).flatMap(({ status }) => status?.nodes ?? []);
     const urls = new Set(members.map(({ url }) => url));
     return othersOf(side).every((view) =>
       urls.has(view.endpoint) || urls.has(advertisedUrlOrEndpointOf(view))
@@ -154,7 +155,7 @@ function describeSide(side: SplitBrainSide): string {
   const endpoints = side.map(({ endpoint }) => endpoint).join(", ");
   const revisions = side.flatMap((view) => ownStatusOf(view)?.revision ?? []);
   if (revisions.length === 0) return endpoints;
-  const state = side.some(isServing) ? "" : ", no leader";
+  const state = side.some(hasLeaderWithQuorum) ? "" : ", no leader";
   return `${endpoints} (revision ${Math.max(...revisions)}${state})`;
 }
 

@@ -40,7 +40,7 @@ export type RequestEachEndpoint = (
  * The timeout of the first request to a member that is not among the endpoints, and is probably
  * down.
  */
-const PROBE_MS_MAX = 500;
+const UNREACHABLE_PROBE_MS_MAX = 500;
 
 /**
  * Asks each endpoint for its health and status. It also probes members that are reported as
@@ -51,8 +51,9 @@ export async function survey(
   requestEach: RequestEachEndpoint,
 ): Promise<Survey> {
   const given = await requestEach(endpoints, fetchHealthAndStatus);
-  const probe = (client: Client) => fetchHealthAndStatus(client, { timeoutMs: PROBE_MS_MAX });
-  const found = respondingNodeViews(await requestEach(unreachableMemberUrlsIn(given), probe));
+  const probe = (client: Client) =>
+    fetchHealthAndStatus(client, { timeoutMs: UNREACHABLE_PROBE_MS_MAX });
+  const found = respondingNodeViews(await requestEach(unreachableUrlsNotYetAsked(given), probe));
   const views = [...respondingNodeViews(given), ...found];
   const opposed = groupNodesByRivalLeader(views).flat(2);
   const rivals = views.filter((view) =>
@@ -95,7 +96,7 @@ export function withoutSilentNonMembers(responses: Survey): Survey {
   return isComplete ? { ...responses, given: views } : responses;
 }
 
-function unreachableMemberUrlsIn(given: Survey["given"]): readonly string[] {
+function unreachableUrlsNotYetAsked(given: Survey["given"]): readonly string[] {
   const views = respondingNodeViews(given);
   const asked = new Set([
     ...given.map(({ endpoint }) => endpoint),
@@ -118,7 +119,7 @@ async function fetchHealthAndStatus(
     const silent = status.nodes.filter(({ reachable }) => !reachable);
     // A leader that has lost its majority takes an election timeout to notice.
     const mayLackQuorum = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
-    return mayLackQuorum && !await hasQuorum(client)
+    return mayLackQuorum && !await tryQuorumRead(client)
       ? { health, status: await client.status(), lacksQuorum: true }
       : { health, status };
   } catch (error) {
@@ -130,11 +131,11 @@ async function fetchHealthAndStatus(
 /** Returns a view with the status after a linearizable read, or without one if the read fails. */
 async function fetchViewAfterQuorumRead(client: Client): Promise<HealthAndStatus> {
   const health = await client.health();
-  return await hasQuorum(client) ? { health, status: await client.status() } : { health };
+  return await tryQuorumRead(client) ? { health, status: await client.status() } : { health };
 }
 
 /** Whether a linearizable read succeeds. Every token may read the members. */
-async function hasQuorum(client: Client): Promise<boolean> {
+async function tryQuorumRead(client: Client): Promise<boolean> {
   try {
     await client.members();
     return true;

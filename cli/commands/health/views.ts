@@ -37,13 +37,13 @@ export function writeRefusalOf(
   const { leaderId } = view.status ?? view.health;
   if (leaderId === null || view.lacksQuorum === true) return "no_leader";
   if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
-  if (lacksDiskSpace(viewsOfStore(view, all), leaderId)) return "storage_full";
+  if (clusterLacksDiskSpace(viewsOfSameStore(view, all), leaderId)) return "storage_full";
   const leader = view.status?.nodes.find(({ id }) => id === leaderId);
   return leader?.host?.pendingCommitMs === undefined ? undefined : "timeout";
 }
 
 /** Whether the leader's disk is full, or full disks leave it no majority. */
-function lacksDiskSpace(views: readonly HealthAndStatus[], leaderId: string): boolean {
+function clusterLacksDiskSpace(views: readonly HealthAndStatus[], leaderId: string): boolean {
   // Without a token, the endpoints are all that is known of the members.
   const reports = views.flatMap(({ health, status }) => [
     { id: health.nodeId, role: health.role, reachable: true, isFull: health.shortOfRoom },
@@ -71,7 +71,7 @@ export function findingsWithBrokenLinks(
 ): readonly Finding[] {
   const { status } = view;
   if (status === undefined) return [];
-  const statuses = viewsOfStore(view, all).flatMap((each) => each.status ?? []);
+  const statuses = viewsOfSameStore(view, all).flatMap((each) => each.status ?? []);
   const running = new Map(
     statuses.flatMap(({ nodes }) => nodes.filter(({ reachable }) => reachable))
       .map((node) => [node.id, node]),
@@ -114,7 +114,7 @@ function pickFindingWithBetterOnset(one: Finding, other: Finding): Finding {
   return (a.isExact ? a.ageMs < b.ageMs : a.ageMs > b.ageMs) ? one : other;
 }
 
-function viewsOfStore(
+function viewsOfSameStore(
   view: HealthAndStatus,
   all: readonly HealthAndStatus[],
 ): readonly HealthAndStatus[] {

@@ -12,7 +12,7 @@ import {
 } from "../../failures.ts";
 import { printable } from "../../terminal/printable.ts";
 import type { ImportFailure } from "./importer.ts";
-import { BadPair } from "../../sources/pair.ts";
+import { SkippableBadLine } from "../../sources/pair.ts";
 import { describeCountsAndHowToResume } from "./stop_report.ts";
 
 /**
@@ -81,7 +81,7 @@ const SINGLE_PAIR_ERROR_CODES: readonly string[] = [
 ];
 
 function isCausedByPair(error: unknown): boolean {
-  return error instanceof BadPair ||
+  return error instanceof SkippableBadLine ||
     (error instanceof KvError && !hasUnknownOutcome(error) &&
       SINGLE_PAIR_ERROR_CODES.includes(error.code));
 }

@@ -5,11 +5,11 @@ import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { hasUnknownOutcome, UsageError } from "../../failures.ts";
 import { listenForStop } from "../../stop_signal.ts";
-import { countWithNoun, describeSeconds, parseCountFlag } from "../../parse/units.ts";
+import { countWithNoun, describeMsAsSeconds, parseCountFlag } from "../../parse/units.ts";
 import { describeCountsAndHowToResume, type ImportCounts } from "./stop_report.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { databaseOf, openClusterTransport, RemoteDatabase } from "../../deno_kv/remote_database.ts";
-import { copy, copyFailure } from "../../deno_kv/copy.ts";
+import { copy, errorWithCopyProgress } from "../../deno_kv/copy.ts";
 import { describeKey, type Entry, type Source, type Target } from "../../deno_kv/entry.ts";
 import { openFileSource } from "../../deno_kv/file_source.ts";
 import { isServerUrl } from "../../deno_kv/location.ts";
@@ -37,21 +37,27 @@ export async function importDatabase(
   const target: Target = {
     store: (entries) => output.track(cluster.store(entries)).then(() => check?.onProgress()),
   };
-  const tally = new CountingImportTarget(isDry ? null : target, parseCountFlag(flags, "skip") ?? 0);
+  const tally = new FilteringAndCountingTarget(
+    isDry ? null : target,
+    parseCountFlag(flags, "skip") ?? 0,
+  );
   await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
     ? new RemoteDatabase(new KvConnectServerTransport(invocation, { url: location, signal }))
     : await openFileSource(location);
   try {
     await copy(source, { target: tally, stderr: context.stderr, signal });
   } catch (error) {
-    throw copyFailure(error, isDry ? "nothing was stored" : describeCountsAndHowToResume(tally));
+    throw errorWithCopyProgress(
+      error,
+      isDry ? "nothing was stored" : describeCountsAndHowToResume(tally),
+    );
   }
   const { stored, expired, firstKeys } = tally;
   const { queued = 0 } = source;
   const elapsedMs = Math.round(performance.now() - startedMs);
   const what = `${countWithNoun(stored, "key")} in database ${database}`;
   const summary = [
-    isDry ? `would store ${what}` : `stored ${what} in ${describeSeconds(elapsedMs)}`,
+    isDry ? `would store ${what}` : `stored ${what} in ${describeMsAsSeconds(elapsedMs)}`,
     ...expired > 0 ? [`skipped ${countWithNoun(expired, "expired key")}`] : [],
     ...queued > 0 ? [`left ${countWithNoun(queued, "queue message")} behind`] : [],
   ].join("; ");
@@ -74,7 +80,7 @@ export async function importDatabase(
 }
 
 /** Passes on the entries that are neither skipped nor expired, and counts them. */
-class CountingImportTarget implements Target, ImportCounts {
+class FilteringAndCountingTarget implements Target, ImportCounts {
   /** The number of entries that are stored, skipped or expired. */
   done = 0;
   stored = 0;

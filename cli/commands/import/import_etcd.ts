@@ -9,14 +9,14 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import {
   countWithNoun,
-  describeSeconds,
+  describeMsAsSeconds,
   parseCountFlag,
   parseDurationMsFlag,
 } from "../../parse/units.ts";
 import { listenForStop } from "../../stop_signal.ts";
 import { warnAndConfirmIfInteractive } from "../../terminal/confirm.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { copyFailure } from "../../deno_kv/copy.ts";
+import { errorWithCopyProgress } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeCountsAndHowToResume } from "./stop_report.ts";
 import type { CallTimeoutAndSignal } from "../../etcd/calls.ts";
@@ -24,7 +24,7 @@ import { describeCountAndKeys, fetchImportWarnings } from "./dry_run.ts";
 import { ImportSizeEstimator } from "./sizes.ts";
 import { EtcdCopier } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
-import { nullIfRefused, UndoCheck } from "../../bulk/undo_check.ts";
+import { catchPermanentRefusalAsNull, UndoCheck } from "../../bulk/undo_check.ts";
 import { describeKey, EtcdTarget } from "../../etcd/target.ts";
 
 const KEYS_SHOWN = 10;
@@ -51,7 +51,7 @@ export async function importEtcd(
   using source = new EtcdSource(invocation, { url, ...limits });
   if (flags.has("dry-run")) {
     await showDryRun(invocation, { source, signal: stop.signal }).catch((error) => {
-      throw copyFailure(error, "nothing was stored");
+      throw errorWithCopyProgress(error, "nothing was stored");
     });
   } else await copyEtcdIntoCluster(invocation, { source, limits });
   return EXIT.ok;
@@ -91,14 +91,14 @@ async function copyEtcdIntoCluster(
     const warning = await check.predictHistoryLoss("compacts");
     await warnAndConfirmIfInteractive(invocation, { subject, warning, signal: limits.signal });
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(
-      rethrowWithCompactAdvice,
+      rethrowRangeTooLargeWithAdvice,
     );
     await copy.run(first.revision, skip);
     last = await source.head();
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
     if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
   } catch (error) {
-    throw copyFailure(error, describeCountsAndHowToResume(copy));
+    throw errorWithCopyProgress(error, describeCountsAndHowToResume(copy));
   } finally {
     await bar.clear();
   }
@@ -112,7 +112,7 @@ async function copyEtcdIntoCluster(
       `stored ${countWithNoun(stored, "key")} and ${
         countWithNoun(leases, "lease")
       } of etcd's revision ` +
-      `${revision} in ${describeSeconds(elapsedMs())}` +
+      `${revision} in ${describeMsAsSeconds(elapsedMs())}` +
       (expired > 0 ? `; skipped ${countWithNoun(expired, "key")} whose lease has ended` : ""),
   });
   if (missed > 0) {
@@ -128,7 +128,7 @@ async function findKeysToBeReplaced(
   part: EtcdKeySelection,
 ): Promise<readonly string[] | null> {
   // If the cluster is empty, nothing is replaced, and etcd need not be read an extra time.
-  if (await client.count({ prefix: "" }).catch(nullIfRefused) === 0) return [];
+  if (await client.count({ prefix: "" }).catch(catchPermanentRefusalAsNull) === 0) return [];
   const { sizes } = await collectEtcdKeyStats(part);
   const { footprint, existing } = await sizes.measure(client);
   return footprint === null ? null : existing;
@@ -152,7 +152,7 @@ async function collectEtcdKeyStats({ source, revision, skip }: EtcdKeySelection)
   return { firstKeys, leases, sizes };
 }
 
-function rethrowWithCompactAdvice(error: unknown): never {
+function rethrowRangeTooLargeWithAdvice(error: unknown): never {
   if (!(error instanceof KvError) || error.code !== "range_too_large") throw error;
   throw new KvError("The cluster has too much history: run raftkv compact first", error);
 }

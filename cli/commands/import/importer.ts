@@ -4,8 +4,8 @@
 
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { hasUnknownOutcome } from "../../failures.ts";
-import { type NumberedPair, PairBatch, type PairWriter } from "./batch.ts";
-import type { PairWithPosition } from "../../sources/input.ts";
+import { PairBatch, type PairWithInputIndex, type PairWriter } from "./batch.ts";
+import type { PairWithProgress } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 import type { ImportCounts } from "./stop_report.ts";
 
@@ -46,7 +46,7 @@ export interface ImportFailure {
 }
 
 export interface ImportOptions {
-  readonly pairs: AsyncIterable<PairWithPosition> | Iterable<PairWithPosition>;
+  readonly pairs: AsyncIterable<PairWithProgress> | Iterable<PairWithProgress>;
   /** Returns the writer of a pair. Only pairs of the same writer share a transaction. */
   readonly writerOf: (pair: Pair) => PairWriter;
   /** Runs a callback after a delay, unless the returned function is called first. */
@@ -120,7 +120,7 @@ class BatchSender {
   }
 
   /** Adds a pair. Waits while an earlier batch waits, so that the input is read no faster than stored. */
-  async add(item: NumberedPair): Promise<void> {
+  async add(item: PairWithInputIndex): Promise<void> {
     const writer = this.#options.writerOf(item.pair);
     if (this.#open?.writer === writer && this.#open.batch.maybeAdd(item)) return;
     this.#close();
@@ -168,7 +168,7 @@ class BatchSender {
    * Stores a batch, unless an earlier pair has failed. A rejected batch is halved until the pair at
    * fault is found.
    */
-  async #store(items: readonly NumberedPair[], writer: PairWriter): Promise<void> {
+  async #store(items: readonly PairWithInputIndex[], writer: PairWriter): Promise<void> {
     const { signal, onStored } = this.#options;
     const { before, pair } = items[0]!;
     if (this.failure !== null && this.failure.before < before) return;

@@ -28,7 +28,7 @@ const STOPPING_MESSAGE = "The proxy is stopping.";
  * The total size of the large requests that the proxy holds at a time. It rejects further ones, and
  * their programs retry them.
  */
-const PENDING_BYTES_MAX = 33_554_432;
+const PENDING_LARGE_REQUEST_BYTES_MAX = 33_554_432;
 
 /** The request handler of `raftkv proxy`, which forwards KV Connect requests to the cluster. */
 export class Forwarder {
@@ -36,7 +36,7 @@ export class Forwarder {
   readonly #onUnavailable: (reason: string) => void;
   readonly #pending = new Set<Promise<HttpResponse>>();
   /** Half of the limit, because a budget queues as many bytes as it admits. */
-  readonly #budget = new ByteBudget(PENDING_BYTES_MAX / 2);
+  readonly #budget = new ByteBudget(PENDING_LARGE_REQUEST_BYTES_MAX / 2);
   #isClosing = false;
 
   /** @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told. */

@@ -3,7 +3,7 @@
 
 import type { RawValue } from "@raftkv/client";
 import { isJsonName, readFileAsValue } from "../../sources/folder.ts";
-import { storedFormOf } from "../../sources/stored_form.ts";
+import { storedFormOfValue } from "../../sources/stored_form.ts";
 
 /**
  * A key to write as a file. `name` is the key without the prefix, and so the file's path in the
@@ -31,7 +31,8 @@ export function fileHasWantedContent(
   const { name, raw } = wanted;
   try {
     if (isWrittenAsJson(wanted)) {
-      return storedFormOf(readFileAsValue(path, { name, size })).json === storedFormOf(raw).json;
+      return storedFormOfValue(readFileAsValue(path, { name, size })).json ===
+        storedFormOfValue(raw).json;
     }
     const { bytes } = raw;
     if (size !== bytes.length) return false;

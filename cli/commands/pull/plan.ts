@@ -137,7 +137,7 @@ type FilePlacement =
   | Pick<PlannedFileWrite, "old" | "nearestFolder"> & Pick<PullPlan, "blockingPaths">;
 
 /** All entries of the target folder, grouped by whether a pull may delete them. */
-interface FolderListing {
+interface EntriesByDeletability {
   /** The regular files that are not hidden, excluded or protected. */
   readonly files: string[];
   /** The folders that were read, each listed after its subfolders. */
@@ -150,13 +150,13 @@ interface FolderListing {
 class TargetFolderCache {
   readonly #target: TargetFolder;
   readonly #found = new Map<string, Deno.FileInfo | null>();
-  #listing: FolderListing | undefined;
+  #listing: EntriesByDeletability | undefined;
 
   constructor(target: TargetFolder) {
     this.#target = target;
   }
 
-  get listing(): FolderListing {
+  get listing(): EntriesByDeletability {
     return this.#listing ??= this.#list("", { files: [], folders: [], others: [] });
   }
 
@@ -197,7 +197,7 @@ class TargetFolderCache {
     return this.#found.get(name) ?? null;
   }
 
-  #list(folder: string, listing: FolderListing): FolderListing {
+  #list(folder: string, listing: EntriesByDeletability): EntriesByDeletability {
     // A dry run does not create the target.
     if (this.#find(folder) === null) return listing;
     const entries = [...Deno.readDirSync(join(this.#target.folder, folder))];

@@ -14,7 +14,7 @@ import type { StagingAndMarkerFiles } from "./work_files.ts";
 import type { PlannedFileWrite, PullPlan } from "./plan.ts";
 
 /** The options of {@linkcode writePlan}. */
-export interface WriteOptions {
+export interface WritePlanOptions {
   readonly folder: string;
   readonly own: StagingAndMarkerFiles;
   /** Whether a reload command must run after the change. */
@@ -28,7 +28,7 @@ export interface WriteOptions {
  *
  * @throws {CommandFailure} with the exit code 3 if only some files may have changed
  */
-export async function writePlan(plan: PullPlan, options: WriteOptions): Promise<void> {
+export async function writePlan(plan: PullPlan, options: WritePlanOptions): Promise<void> {
   const { folder, own, hasCommand, signal } = options;
   const staged = new Map<string, string>();
   const prepare = async (action: string, name: string, work: () => Promise<void>) => {
@@ -48,7 +48,7 @@ export async function writePlan(plan: PullPlan, options: WriteOptions): Promise<
       await prepare("write", write.name, () => writeStagedFile(write, { path, staged }));
     }
     for (const parent of new Set([...plan.deletions, ...plan.blockingPaths].map(parentOf))) {
-      await prepare("delete in", parent, () => checkWritable(own.stagedPath(parent)));
+      await prepare("delete in", parent, () => createAndRemoveProbeFile(own.stagedPath(parent)));
     }
     await prepare("write in", "", async () => void (hasCommand && await own.markReload()));
     await applyRenamesAndDeletions(plan, { folder, staged });
@@ -92,7 +92,7 @@ async function copyOwnerAndMode({ uid, gid, mode }: Deno.FileInfo, path: string)
   await Deno.chmod(path, bits);
 }
 
-async function checkWritable(path: string): Promise<void> {
+async function createAndRemoveProbeFile(path: string): Promise<void> {
   (await Deno.open(path, { createNew: true, write: true })).close();
   await Deno.remove(path);
 }

@@ -18,7 +18,7 @@ import { listenForStop } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printable } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { queueStoreOf, requireQueue } from "./store.ts";
+import { queueStoreOf, readQueueStateOrThrow } from "./store.ts";
 
 /** The failed messages that the command line selects, and their number. */
 type SelectedFailedMessages = FailedMessageSelection & { readonly count: number };
@@ -71,7 +71,7 @@ async function selectFailedMessages(
   if (flags.has("all") === ids.length > 0) {
     throw new UsageError("Cannot choose the messages: Give the database, then either ids or --all");
   }
-  const { failed, revision } = await requireQueue(store, database);
+  const { failed, revision } = await readQueueStateOrThrow(store, database);
   if (flags.has("all")) return { database, revision, count: failed };
   for (const id of ids) {
     if (await readFailedMessageEntry(store, { database, id }) !== null) continue;

@@ -30,7 +30,10 @@ export function queueStoreOf(client: Client): QueueStore {
  * @throws {UsageError} if no database can have the name
  * @throws {CommandFailure} if it has no queue
  */
-export async function requireQueue(store: QueueStore, database: string): Promise<QueueState> {
+export async function readQueueStateOrThrow(
+  store: QueueStore,
+  database: string,
+): Promise<QueueState> {
   if (!isDatabaseName(database)) {
     const given = printableJson(database);
     throw new UsageError(`Cannot read DATABASE: Expected a name from raftkv queue list: ${given}`);

@@ -15,7 +15,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { printable } from "../../terminal/printable.ts";
 import { tableLines } from "../../terminal/table.ts";
-import { queueStoreOf, requireQueue } from "./store.ts";
+import { queueStoreOf, readQueueStateOrThrow } from "./store.ts";
 
 const LIMIT_DEFAULT = 20;
 const PAGE_MESSAGES = 1_000;
@@ -47,7 +47,7 @@ export async function show(
   const limit = parseCountFlag(flags, "limit") ?? LIMIT_DEFAULT;
   await using client = openCommandClient(invocation);
   const store = queueStoreOf(client);
-  const state = await requireQueue(store, database);
+  const state = await readQueueStateOrThrow(store, database);
   const oldest = await readOldestWaitingMessage(store, database, { dateMs: Date.now() });
   const failedMessages = await readNewestFailedMessages(store, database, { limit });
   const paragraphs = [

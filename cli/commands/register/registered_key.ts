@@ -16,7 +16,7 @@ type RegisterKeyFunction = (signal: AbortSignal) => Promise<Pick<Registration, "
  */
 const DEREGISTER_MS_MAX = 1_000;
 /** A program that outlives SIGQUIT by this time is not stopping: a JVM only prints its threads. */
-const SIGQUIT_GRACE_MS = 10_000;
+const REREGISTER_AFTER_SIGQUIT_MS = 10_000;
 
 /** Keeps a key in the store while its program is serving and has not been told to stop. */
 export class RegisteredKey implements AsyncDisposable {
@@ -75,7 +75,7 @@ export class RegisteredKey implements AsyncDisposable {
 
   async #suspendAfterSigquit(): Promise<void> {
     this.#recentQuits++;
-    await this.#pause(SIGQUIT_GRACE_MS, this.closed);
+    await this.#pause(REREGISTER_AFTER_SIGQUIT_MS, this.closed);
     this.#recentQuits--;
     this.#update();
   }

@@ -20,7 +20,7 @@ import {
   resolveRelativeTime,
   type RevisionOrTime,
 } from "../../parse/revision_or_time.ts";
-import { loadStoreBackup } from "../snapshot/backup_file.ts";
+import { loadKvMachineBackup } from "../snapshot/backup_file.ts";
 import {
   allCorruptFailure,
   describeStores,
@@ -78,7 +78,7 @@ export async function loadPrefixFromBackup(
   for await (
     const { from, others } of findCandidateBackups(path, { point, running, name, checker })
   ) {
-    const { summary: { header }, machine } = await loadStoreBackup(invocation.context, from);
+    const { summary: { header }, machine } = await loadKvMachineBackup(invocation.context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
       ? point.revision >= header.revision

@@ -23,7 +23,7 @@ import { countRollbackTransactions, measureRollback } from "../../bulk/footprint
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { runInterruptible } from "../../bulk/interruptible.ts";
 import { NOT_ATOMIC_WARNING, reportChangeAndOfferUndo } from "../../bulk/report.ts";
-import { pasteableRollbackLine } from "../../bulk/rollback_line.ts";
+import { rollbackLineWithEnvEndpoints } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
 interface RollbackTarget {
@@ -86,7 +86,7 @@ export async function rollback(
     throwIfLeasesForbidden(plan.skipped);
     return EXIT.ok;
   }
-  const explanation = describePlan(planned, SHOWN_KEYS) +
+  const explanation = describePlan(planned, CHANGES_SHOWN_BEFORE_PROMPT) +
     (warning === null ? "" : `\nwarning: ${warning}`);
   const isAsked = !flags.has("yes") && context.isInteractive;
   if (!isAsked && !output.isJson) await context.stderr.write(`${explanation}\n`);
@@ -201,7 +201,7 @@ async function applyWithResumeAdvice(
   },
 ): Promise<RollbackResult> {
   const includeLeased = invocation.flags.has("include-leased");
-  const resume = pasteableRollbackLine(
+  const resume = rollbackLineWithEnvEndpoints(
     { prefix, to, until: plan.until, from, includeLeased },
     invocation,
   );
@@ -220,7 +220,7 @@ async function applyWithResumeAdvice(
 }
 
 /** The number of changes that are listed before the confirmation prompt. */
-const SHOWN_KEYS = 20;
+const CHANGES_SHOWN_BEFORE_PROMPT = 20;
 
 function describePlan({ prefix, target, plan }: PlannedRollback, shown: number): string {
   const { changes, skipped } = plan;

@@ -11,7 +11,7 @@ import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
-import { checkBackupFile, fileFailure } from "./backup_file.ts";
+import { checkBackupFile, fileOperationFailure } from "./backup_file.ts";
 
 /**
  * Returns the backup directory from the command line, or else from `RAFTKV_BACKUP_DIR`.
@@ -31,7 +31,7 @@ export function resolveBackupDirectory({ context }: Invocation, given: string | 
  */
 export async function listBackupsByStore(directory: string): Promise<readonly StoreBackups[]> {
   const backups = await listScheduled(directory).catch((error) => {
-    throw fileFailure(error, `Cannot read "${directory}"`);
+    throw fileOperationFailure(error, `Cannot read "${directory}"`);
   });
   if (backups.length > 0) return storesOf(backups);
   throw noBackupFailure(`No scheduled backup in "${directory}": Name the --backup-dir of a node`);

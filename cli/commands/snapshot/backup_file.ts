@@ -20,7 +20,7 @@ export interface LoadedBackup<Machine = KvStateMachine | OpaqueMachineState> {
  * @throws {CommandFailure} if a newer release wrote it
  */
 export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
-  const chunks = path === "-" ? context.stdin : await openStream(path);
+  const chunks = path === "-" ? context.stdin : await openFileStream(path);
   return await loadBackupFrom(chunks, nameOf(path));
 }
 
@@ -47,7 +47,7 @@ export async function loadBackupFrom(
  * @throws as {@linkcode loadBackup}
  * @throws {UsageError} if it holds a program's own state machine
  */
-export async function loadStoreBackup(
+export async function loadKvMachineBackup(
   context: CliContext,
   path: string,
 ): Promise<LoadedBackup<KvStateMachine>> {
@@ -63,28 +63,28 @@ export async function loadStoreBackup(
  */
 export async function checkBackupFile(path: string): Promise<void> {
   const sink = { push: () => {}, finish: () => {} };
-  await checkBackup(await openStream(path), { name: path, sink });
+  await checkBackup(await openFileStream(path), { name: path, sink });
 }
 
 function nameOf(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 
-async function openStream(path: string): Promise<ReadableStream<Uint8Array>> {
+async function openFileStream(path: string): Promise<ReadableStream<Uint8Array>> {
   try {
     if (!(await Deno.stat(path)).isDirectory) return (await Deno.open(path)).readable;
   } catch (error) {
-    throw fileFailure(error, `Cannot open "${path}"`);
+    throw fileOperationFailure(error, `Cannot open "${path}"`);
   }
   const way = `choose a file from raftkv snapshot list ${path}`;
-  throw fileFailure(`It is a directory; ${way}`, `Cannot open "${path}"`);
+  throw fileOperationFailure(`It is a directory; ${way}`, `Cannot open "${path}"`);
 }
 
 /**
  * Returns the error for a failed file operation. `action` begins the message, as in
  * `Cannot open "x"`.
  */
-export function fileFailure(error: unknown, action: string): CommandFailure {
+export function fileOperationFailure(error: unknown, action: string): CommandFailure {
   const reason = error instanceof Deno.errors.NotFound
     ? "There is no such file or directory"
     : reasonOf(error);

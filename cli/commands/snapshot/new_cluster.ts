@@ -50,7 +50,7 @@ export async function restoreBackup(
   { summary: { digest, header }, machine }: LoadedBackup,
   { directory, id, members, token = "", leap = REVISION_LEAP, ...disk }: RestoreOptions,
 ): Promise<{ readonly clusterId: string; readonly meta: SnapshotMeta }> {
-  const clusterId = newClusterId({ digest, members, token, leap });
+  const clusterId = deriveRestoredClusterId({ digest, members, token, leap });
   machine.bumpRevision(leap);
   const meta = await createDataDirectory(directory, {
     ...disk,
@@ -78,7 +78,7 @@ export function newClusterSnapshotPoint(
  * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits
  */
-function newClusterId(
+function deriveRestoredClusterId(
   { digest, members, token, leap }: {
     readonly digest: string;
     readonly members: readonly Member[];

@@ -6,7 +6,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { confirm } from "../../terminal/confirm.ts";
-import { fileFailure } from "./backup_file.ts";
+import { fileOperationFailure } from "./backup_file.ts";
 import {
   listBackupsByStore,
   requireNamedStore,
@@ -35,7 +35,7 @@ export async function remove(
   const removed = backups.map(({ path }) => path);
   for (const path of removed) {
     await removeBackup(path).catch((error) => {
-      throw fileFailure(error, `Cannot delete "${path}"`);
+      throw fileOperationFailure(error, `Cannot delete "${path}"`);
     });
   }
   await output.result({ json: { store: name, removed }, text: `deleted ${what}` });

@@ -10,7 +10,7 @@ import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { fileFailure, jsonOfBackup, STALE_BACKUP_WARNING } from "./backup_file.ts";
+import { fileOperationFailure, jsonOfBackup, STALE_BACKUP_WARNING } from "./backup_file.ts";
 import {
   checkBackup,
   type CheckedBackup,
@@ -100,7 +100,7 @@ async function chooseBackupTarget(stdout: Sink, path: string): Promise<BackupTar
     }
     const name = "standard output";
     const write = (chunks: Chunks) =>
-      verifyBackup(teeChunks(chunks, (bytes) => stdout.write(bytes)), name);
+      checkBackupWouldLoad(teeChunks(chunks, (bytes) => stdout.write(bytes)), name);
     return { kind: "stream", name, write };
   }
   const found = await Deno.stat(path).catch(() => null);
@@ -118,7 +118,7 @@ async function chooseBackupTarget(stdout: Sink, path: string): Promise<BackupTar
       writeBackupFile(chunks, {
         path: real,
         draft: `${real}.partial`,
-        verify: (written) => verifyBackup(written, path),
+        verify: (written) => checkBackupWouldLoad(written, path),
       }),
   };
 }
@@ -128,7 +128,7 @@ async function writeBackupToDevice(chunks: Chunks, path: string): Promise<Checke
   const write = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
   };
-  return await verifyBackup(teeChunks(chunks, write), path);
+  return await checkBackupWouldLoad(teeChunks(chunks, write), path);
 }
 
 async function* teeChunks(chunks: Chunks, write: (bytes: Uint8Array) => Promise<void>): Chunks {
@@ -138,7 +138,7 @@ async function* teeChunks(chunks: Chunks, write: (bytes: Uint8Array) => Promise<
   }
 }
 
-function verifyBackup(chunks: Chunks, name: string): Promise<CheckedBackup> {
+function checkBackupWouldLoad(chunks: Chunks, name: string): Promise<CheckedBackup> {
   return checkBackup(chunks, {
     name,
     sink: storeOrCustomMachineRestorer(new KvStateMachine().verifier()),
@@ -183,7 +183,7 @@ function saveFailureOf(error: unknown, { name }: BackupTarget): unknown {
   // A closed pipe is a failure here, because the backup was not delivered.
   const isOfFile = error instanceof OutputClosed || /\(os error \d+\)/.test(reasonOf(error));
   return isOfFile && !(error instanceof CommandFailure)
-    ? fileFailure(error, `Cannot write the backup to ${name}`)
+    ? fileOperationFailure(error, `Cannot write the backup to ${name}`)
     : error;
 }
 

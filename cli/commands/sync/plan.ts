@@ -6,11 +6,11 @@ import { LIMITS } from "@raftkv/core";
 import type { Sink } from "../../context.ts";
 import { OPERATION_OVERHEAD_BYTES, utf8ByteLength } from "../../sources/stored_form.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import type { Source } from "./source.ts";
+import type { LoadedSource } from "./source.ts";
 
 /** The source that a sync makes the prefix match, and whether it may delete keys to do so. */
 export interface SourceAndDeleteFlag {
-  readonly source: Source;
+  readonly source: LoadedSource;
   readonly mayDelete: boolean;
 }
 

@@ -6,7 +6,7 @@ import { NOT_ATOMIC_WARNING } from "../../bulk/report.ts";
 import type { UndoCheck } from "../../bulk/undo_check.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { splitPutsAndDeletions, type SyncPlan } from "./plan.ts";
-import { emptyFolderWarning } from "./warnings.ts";
+import { emptyFolderDeletionWarning } from "./warnings.ts";
 
 /**
  * What a sync predicts before it writes: whether it would fail, what to warn about, and the order
@@ -52,7 +52,7 @@ export async function precheckAndOrderWrites(
     ? { reason: "this would grow the store beyond its quota", code: "storage_full" }
     : null;
   const warnings = [
-    emptyFolderWarning(plan.source.emptyFolders, deletions),
+    emptyFolderDeletionWarning(plan.source.emptyFolders, deletions),
     plan.isAtomic ? null : NOT_ATOMIC_WARNING,
     deletesFirst ? DELETES_FIRST_WARNING : null,
     check.quotaWarning(footprint),

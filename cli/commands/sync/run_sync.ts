@@ -11,7 +11,7 @@ import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 import { canPrompt, confirm } from "../../terminal/confirm.ts";
 import { precheckAndOrderWrites } from "./prediction.ts";
 import { planSync, type SourceAndDeleteFlag, splitPutsAndDeletions } from "./plan.ts";
-import { describeSkipped, extraKeyWarnings, showPlan, unchangedKeysJsonOf } from "./show.ts";
+import { describeSkipped, extraKeyWarnings, showPlan, skippedAndExtraKeysJsonOf } from "./show.ts";
 import { readSource } from "./source.ts";
 import { undoRevertsOthersWarning } from "./undo.ts";
 import { SyncWriter } from "./write.ts";
@@ -78,7 +78,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     measured,
     rollbacks: [{ prefix: goal.source.prefix, to, until }],
     showsUndo: !hasOtherWriter,
-    json: { ...shown, ...unchangedKeysJsonOf(last), warnings, written, revision: until },
+    json: { ...shown, ...skippedAndExtraKeysJsonOf(last), warnings, written, revision: until },
     text: [
       ...last.skipped.slice(plan.skipped.length).map(describeSkipped),
       `changed ${countWithNoun(written, "key")} ${

@@ -42,7 +42,7 @@ export async function showPlan(
         after: after && wrapRawValueForJson(after),
       }
     ));
-    return { changes: listed, ...unchangedKeysJsonOf(plan), atomic: isAtomic, revision };
+    return { changes: listed, ...skippedAndExtraKeysJsonOf(plan), atomic: isAtomic, revision };
   }
   const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
   await output.write([
@@ -107,6 +107,6 @@ export function extraKeyWarnings(
 }
 
 /** Returns the fields of the JSON result that list the skipped and the extra keys. */
-export function unchangedKeysJsonOf({ skipped, extra, extraSkipped }: SyncPlan): object {
+export function skippedAndExtraKeysJsonOf({ skipped, extra, extraSkipped }: SyncPlan): object {
   return { skipped, extra: extra.length, extraKeys: [...extra, ...extraSkipped] };
 }

@@ -3,19 +3,19 @@
 import type { PastEntry, RawValue } from "@raftkv/client";
 import { compareKeys } from "@raftkv/client/bulk/internal";
 import type { Invocation } from "../../command.ts";
-import { detectSqliteHeader, isServerUrl } from "../../deno_kv/location.ts";
+import { detectSqliteAndCancelStream, isServerUrl } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { createExcludeMatcher, type IsExcluded } from "../../sources/exclusion.ts";
 import { type FolderContents, pathAndAncestorFolders, readFolder } from "../../sources/folder.ts";
 import { FORMATS, isYamlName, parseFormatFlag } from "../../sources/pair.ts";
-import { storedFormOf, whyNodeWouldRejectPair } from "../../sources/stored_form.ts";
+import { storedFormOfValue, whyNodeWouldRejectPair } from "../../sources/stored_form.ts";
 import { formatNameList } from "../../terminal/names.ts";
 import { openSource } from "../import/failure.ts";
-import { guessedFormatWarning, sourceWarnings, yamlWarnings } from "./warnings.ts";
+import { guessedFormatWarning, invalidYamlWarnings, sourceWarnings } from "./warnings.ts";
 
 /** The keys and values that `raftkv sync` has read from a file or folder. */
-export interface Source {
+export interface LoadedSource {
   readonly prefix: string;
   /** The entries as a node would store them, in the order of their keys. */
   readonly entries: readonly PastEntry[];
@@ -40,7 +40,7 @@ type SourceContentsWithWarnings = FolderContents & { readonly warnings: readonly
 export async function readSource(
   invocation: Invocation<never, "format" | "exclude">,
   { path, prefix }: { readonly path: string; readonly prefix: string },
-): Promise<Source> {
+): Promise<LoadedSource> {
   const isFolder = path !== "-" && (await Deno.stat(path).catch(() => null))?.isDirectory === true;
   if (isFolder && invocation.flags.get("format") !== undefined) {
     throw new UsageError(`Cannot use --format: "${path}" is a folder, in which each file is a key`);
@@ -65,7 +65,7 @@ export async function readSource(
 }
 
 function toValidatedEntry(key: string, value: RawValue): PastEntry {
-  const raw = storedFormOf(value);
+  const raw = storedFormOfValue(value);
   const reason = whyNodeWouldRejectPair({ key, value: raw });
   if (reason === null) return { key, raw };
   const message = `Cannot store ${formatNameList([key])}: ${reason}; nothing was changed`;
@@ -77,7 +77,7 @@ async function readSourceFolder(
   isExcluded: IsExcluded,
 ): Promise<SourceContentsWithWarnings> {
   const { values, leftOut, empty } = readFolder(path, isExcluded);
-  return { values, leftOut, empty, warnings: await yamlWarnings(values) };
+  return { values, leftOut, empty, warnings: await invalidYamlWarnings(values) };
 }
 
 async function readSourceFile(
@@ -91,7 +91,7 @@ async function readSourceFile(
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);
   if (isServerUrl(path)) throw noFile;
   const [head, content] = (await openSource(context, path)).stream.tee();
-  if (await detectSqliteHeader(head)) {
+  if (await detectSqliteAndCancelStream(head)) {
     await content.cancel();
     throw noFile;
   }

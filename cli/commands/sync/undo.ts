@@ -1,7 +1,7 @@
 // Finds writes by other clients that the undo of a non-atomic sync would also revert.
 
 import type { Client } from "@raftkv/client";
-import { nullIfFailed } from "../../bulk/undo_check.ts";
+import { catchKvErrorAsNull } from "../../bulk/undo_check.ts";
 import type { SyncPlan } from "./plan.ts";
 import { formatNameList } from "../../terminal/names.ts";
 import type { SyncResult } from "./write.ts";
@@ -20,7 +20,7 @@ export async function undoRevertsOthersWarning(
   );
   if (plan.isAtomic || hasOtherWriter || !leavesAlone) return null;
   const undo = await client.planRollback({ prefix: plan.source.prefix, to, until })
-    .catch(nullIfFailed);
+    .catch(catchKvErrorAsNull);
   const own = new Set(plan.changes.map(({ key }) => key));
   const others = undo?.changes.map(({ key }) => key).filter((key) => !own.has(key)) ?? [];
   if (others.length === 0) return null;

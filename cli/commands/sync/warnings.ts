@@ -60,12 +60,12 @@ export function sourceWarnings(
  * Returns a warning for each invalid YAML file, up to a limit. It is not an error, because the file
  * may be a template.
  */
-export async function yamlWarnings(files: ReadonlyMap<string, RawValue>): Promise<string[]> {
+export async function invalidYamlWarnings(files: ReadonlyMap<string, RawValue>): Promise<string[]> {
   const texts = [...files].filter(([name, { encoding }]) => isYamlName(name) && !encoding);
   if (texts.length === 0) return [];
-  const { syntaxFaultOf } = await import("../../sources/yaml_syntax.ts");
+  const { findYamlSyntaxFault } = await import("../../sources/yaml_syntax.ts");
   const warnings = texts.flatMap(([name, { json }]) => {
-    const fault = syntaxFaultOf(JSON.parse(json));
+    const fault = findYamlSyntaxFault(JSON.parse(json));
     return fault === null ? [] : `${formatNameList([name])}, line ${fault.line}: ${fault.reason}`;
   });
   const more = warnings.length - NAMES_SHOWN;
@@ -74,7 +74,7 @@ export async function yamlWarnings(files: ReadonlyMap<string, RawValue>): Promis
 }
 
 /** Returns the warning about empty folders whose keys would be deleted; null if there are none. */
-export function emptyFolderWarning(
+export function emptyFolderDeletionWarning(
   folders: readonly string[],
   deletions: readonly RollbackChange[],
 ): string | null {

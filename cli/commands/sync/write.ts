@@ -17,7 +17,7 @@ import {
 import { Batch, batchesOf, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import { runInterruptible } from "../../bulk/interruptible.ts";
-import { nullIfFailed } from "../../bulk/undo_check.ts";
+import { catchKvErrorAsNull } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonWithoutFullStop } from "../../failures.ts";
@@ -93,7 +93,7 @@ export class SyncWriter {
    * current one, without listing the prefix. Returns null if the request fails.
    */
   #diffSince({ source: { prefix }, revision: from }: SyncPlan, revision?: number) {
-    return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
+    return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(catchKvErrorAsNull);
   }
 
   async #writeInParts(phases: PrecheckAndWriteOrder["phases"]): Promise<SyncResult> {
@@ -265,10 +265,10 @@ export class SyncWriter {
  * The number of transactions between two checks for conflicts. It is small because a transaction
  * with conflicts is halved repeatedly, down to single keys.
  */
-const TRANSACTIONS_PER_ROUND = 8;
+const TRANSACTIONS_PER_CONFLICT_CHECK = 8;
 
 function splitIntoWriteRounds(phase: readonly RollbackChange[]): RollbackChange[][] {
-  const limits = { itemsMax: TRANSACTIONS_PER_ROUND, sizeMax: Infinity, sizeOf: () => 0 };
+  const limits = { itemsMax: TRANSACTIONS_PER_CONFLICT_CHECK, sizeMax: Infinity, sizeOf: () => 0 };
   return Array.from(
     batchesOf(batchesOf(phase, ROLLBACK_BATCH_LIMITS), limits),
     (round) => round.flat(),

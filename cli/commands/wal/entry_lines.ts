@@ -3,7 +3,7 @@
 import { bytesOf, decodeConfiguration, DecodeError } from "@raftkv/core/codec";
 import { ANONYMOUS, decodeCommand, splitCaller } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
-import { describeBytes } from "../../terminal/binary.ts";
+import { formatBytesPreview } from "../../terminal/binary.ts";
 import { printable, shortened } from "../../terminal/printable.ts";
 
 /** Returns the decoded content of an entry, or its bytes if they cannot be decoded. */
@@ -40,16 +40,16 @@ function describeContent(content: JsonValue, isTerminal: boolean): string {
   }
   if (isTerminal && typeof content.base64 === "string" && !("undecodable" in content)) {
     const bytes = Uint8Array.fromBase64(content.base64);
-    return shortened(describeBytes(bytes, VALUE_CHARACTERS_MAX), VALUE_CHARACTERS_MAX);
+    return shortened(formatBytesPreview(bytes, VALUE_CHARACTERS_MAX), VALUE_CHARACTERS_MAX);
   }
   const { kind, ...fields } = content;
   const rest = Object.entries(fields).map(([name, field]) =>
-    `${name}=${describeField(field, isTerminal)}`
+    `${name}=${describeFieldValue(field, isTerminal)}`
   );
   return [...(typeof kind === "string" ? [kind] : []), ...rest].join(" ");
 }
 
-function describeField(field: JsonValue, isTerminal: boolean): string {
+function describeFieldValue(field: JsonValue, isTerminal: boolean): string {
   const isNested = field !== null && typeof field === "object" && !Array.isArray(field);
   const text = describeContent(field, isTerminal);
   return isNested ? `{${text}}` : text;

@@ -24,7 +24,7 @@ import type { WaitingMessage } from "./delivery.ts";
 import type { Claim } from "./held_claim.ts";
 import {
   copyMutation,
-  decodeQueueMessage,
+  decodeMessageOrMarkUnreadable,
   encodeLeaseTerms,
   encodeQueueKey,
   keyExistsCheck,
@@ -130,8 +130,8 @@ export class Consumer {
     const { closing, options: { signal } } = this.#context;
     const deliveries = this.#deliveries;
     const unlisten = [
-      whenAborted(signal, () => this.#stop()),
-      whenAborted(closing, () => this.#close()),
+      callWhenAborted(signal, () => this.#stop()),
+      callWhenAborted(closing, () => this.#close()),
     ];
     const ends = await Promise.allSettled(
       [this.#watch(), this.#claimAll(), this.#reaper.run()].map((loop) =>
@@ -315,7 +315,7 @@ export class Consumer {
 function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMessage[] {
   const waiting: WaitingMessage[] = [];
   for (const entry of entries) {
-    const message = decodeQueueMessage(entry);
+    const message = decodeMessageOrMarkUnreadable(entry);
     if (mustBeClaimedAlone(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
     waiting.push({ entry, message });
   }
@@ -327,7 +327,7 @@ function compareByKeyTime(one: QueueEntry, other: QueueEntry): number {
 }
 
 /** Calls back once a signal is aborted, unless the returned function is called before. */
-function whenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
+function callWhenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal?.aborted) callback();
   return signal === undefined ? () => {} : onAbort(signal, callback);
 }

@@ -12,7 +12,7 @@ import { type Claim, type ClaimLease, claimLostError, type HeldClaim } from "./h
 import { HeldClaims } from "./held_claims.ts";
 import {
   copyMutation,
-  decodeQueueMessage,
+  decodeMessageOrMarkUnreadable,
   encodeLeaseTerms,
   keyExistsCheck,
   type QueueEntry,
@@ -217,7 +217,7 @@ export class DeliveryRunner {
         : [copyMutation(entry, entry.key), WAKE_CONSUMERS_MUTATION];
     }
     // The handler may have changed its copy of the value.
-    const message = decodeQueueMessage(entry);
+    const message = decodeMessageOrMarkUnreadable(entry);
     const failed = withFailedAttemptCounted(message);
     const delayMs = backoffMsOf(message);
     if (delayMs === undefined) {

@@ -108,7 +108,7 @@ export function queueEntriesIn(
  * Its value is the raw bytes if this runtime cannot decode them, or the decoded value if that is
  * not a message.
  */
-export function decodeQueueMessage({ value, encoding }: QueueEntry): Message {
+export function decodeMessageOrMarkUnreadable({ value, encoding }: QueueEntry): Message {
   try {
     const message = decodeValue(value, encoding);
     if ("value" in Object(message)) return message as Message;

@@ -15,7 +15,7 @@ import { InterruptibleSleep, isQuotaExceeded, isTransient } from "./alarm.ts";
 import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
 import {
   decodeLeaseTerms,
-  decodeQueueMessage,
+  decodeMessageOrMarkUnreadable,
   type Message,
   queueEntriesIn,
   type QueueEntry,
@@ -117,7 +117,7 @@ export class Reaper {
       (await connection.read([{ ...range, limit: KV_LIMITS.checks - 1 }]))[0],
     );
     const ended = [lease, ...running];
-    const messages = running.map(decodeQueueMessage);
+    const messages = running.map(decodeMessageOrMarkUnreadable);
     const { usesAttempt } = decodeLeaseTerms(lease);
     const [first] = messages;
     const isShared = messages.length > 1;

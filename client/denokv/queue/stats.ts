@@ -5,7 +5,7 @@ import type { Connection } from "../connection.ts";
 import type { KvFailedMessage, KvQueueStats } from "../deno_kv.ts";
 import { decodeKeyAndVersionstamp } from "../entry.ts";
 import {
-  decodeQueueMessage,
+  decodeMessageOrMarkUnreadable,
   queueEntriesIn,
   queueFolderRange,
   splitDelayedRange,
@@ -31,7 +31,7 @@ export async function readQueueStats(connection: Connection): Promise<KvQueueSta
 /** Decodes an entry of the failed messages. */
 export function failedMessageOf(entry: KvEntry): KvFailedMessage<unknown> {
   const stored = queueEntriesIn({ values: [entry] })[0]!;
-  const { value, attempts = 0, error = "" } = decodeQueueMessage(stored);
+  const { value, attempts = 0, error = "" } = decodeMessageOrMarkUnreadable(stored);
   return {
     ...decodeKeyAndVersionstamp(entry),
     value,

@@ -46,7 +46,7 @@ export function applyLeaseCommand(
  * revision. This happens before the command of an entry, so that no command sees an expired value. If
  * very many are due, later entries expire the rest.
  */
-export function expireLeases(state: KvState): void {
+export function expireLeasesWithoutDeadline(state: KvState): void {
   const { leases, clock } = state;
   for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
     const lease = leases.first();

@@ -231,7 +231,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult): void {
   if ("replayed" in result) writer.u8(REPLAYED_TAG);
   switch (result.kind) {
     case "committed":
-      writer.u8(COMMITTED_TAG);
+      writer.u8(TXN_RESPONSE_TAG);
       writer.varint(result.revision);
       writer.flag(result.succeeded);
       writeResults(writer, result.results);
@@ -307,7 +307,7 @@ export function readResult(reader: ByteReader): CommandResult {
 
 function readResultOfKind(reader: ByteReader, kind: number): CommandResult {
   switch (kind) {
-    case COMMITTED_TAG:
+    case TXN_RESPONSE_TAG:
       return readTxnResponse(reader);
     case SESSION_OPENED_TAG:
       return { kind: "session_opened", session: reader.varint(), revision: reader.varint() };
@@ -346,7 +346,7 @@ function readLeaseGranted(reader: ByteReader): Omit<LeaseGranted, "kind"> {
 }
 
 const RESULT_FORMAT_VERSION = 1;
-const COMMITTED_TAG = 1;
+const TXN_RESPONSE_TAG = 1;
 const REPLAYED_TAG = 2;
 const SESSION_OPENED_TAG = 3;
 const REFUSED_TAG = 4;

@@ -18,7 +18,7 @@ export const BYTES_PER_COST_UNIT = 512;
  * The cost of writing a key with a time to live, which also creates a lease for it. A plain write
  * costs 1.
  */
-const EXPIRING_KEY_COST = 3;
+const EXPIRING_KEY_WRITE_COST = 3;
 /** The cost of a key that is only compared. A plain write costs 1. */
 const COMPARED_KEY_COST = 0.25;
 /** Cost multiplier for the bytes of a response, which the node must escape and encode. */
@@ -41,7 +41,9 @@ export function atomicWriteCost(
     const { kind, key } = mutation;
     if (kind === "delete_prefix") {
       cost += estimateVisitedKeys(store, { start: key, end: prefixEnd(key) });
-    } else cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY_COST : 1;
+    } else {cost += "expireAtMs" in mutation && mutation.expireAtMs > 0
+        ? EXPIRING_KEY_WRITE_COST
+        : 1;}
   }
   return cost;
 }
@@ -76,7 +78,7 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
       return keyReadCost(store, operation.key);
     case "put":
     case "delete":
-      return ("ttlMs" in operation ? EXPIRING_KEY_COST : 1) +
+      return ("ttlMs" in operation ? EXPIRING_KEY_WRITE_COST : 1) +
         (operation.prevKv === true || ("ignoreValue" in operation && operation.ignoreValue)
           ? keyReadCost(store, operation.key)
           : 0);

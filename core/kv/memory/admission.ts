@@ -6,7 +6,7 @@ import { decodeCallerAndCommand, isDuplicateOrExpired } from "../apply/execute.t
 import { growthBytesOf } from "../commands/command_traits.ts";
 import type { KvState } from "../state.ts";
 import { GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
-import { freeBytesOf, liveBytesOf } from "./quota.ts";
+import { liveBytesOf, liveHeadroomBytesOf } from "./quota.ts";
 import { memoryUsageOf } from "./usage.ts";
 
 /**
@@ -28,7 +28,7 @@ export function checkMemoryAdmission(
   { quotaBytes, pendingBytes }: MemoryLimit,
 ): Admission {
   const usage = memoryUsageOf(state);
-  const freeBytes = freeBytesOf(usage, quotaBytes);
+  const freeBytes = liveHeadroomBytesOf(usage, quotaBytes);
   const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
   const roughBytes = payload.length * GROWTH_PER_PAYLOAD_BYTE;

@@ -17,7 +17,7 @@ export function estimateIndexedRecordBytes(keyBytes: number, valueBytes: number)
  * Estimates the memory of a key, without its old versions. A key with a lease is charged for the
  * whole lease, as if no other key shared it.
  */
-export function estimateKeyMemoryBytes({ key, value, lease }: KvRecord): number {
+export function estimateLiveKeyMemoryBytes({ key, value, lease }: KvRecord): number {
   const leaseBytes = lease === undefined ? 0 : 2 * key.length + LEASE_MEMORY_BYTES;
   return estimateIndexedRecordBytes(key.length, value.length) + leaseBytes;
 }

@@ -28,7 +28,7 @@ export function liveBytesOf(usage: MemoryUsage, quotaBytes: number): number {
 }
 
 /** Returns the bytes by which live data may grow. A store with 0 or less is full. */
-export function freeBytesOf(usage: MemoryUsage, quotaBytes: number): number {
+export function liveHeadroomBytesOf(usage: MemoryUsage, quotaBytes: number): number {
   return quotaBytes * (1 - HISTORY_FRACTION_MIN) - liveBytesOf(usage, quotaBytes);
 }
 
@@ -65,7 +65,7 @@ const MIB = 2 ** 20;
 export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson {
   const liveBytes = liveBytesOf(usage, quotaBytes);
   const isHigh = liveBytes >= quotaBytes * HIGH_USAGE_FRACTION;
-  const level = freeBytesOf(usage, quotaBytes) <= 0 ? "full" : isHigh ? "high" : "ok";
+  const level = liveHeadroomBytesOf(usage, quotaBytes) <= 0 ? "full" : isHigh ? "high" : "ok";
   const { history: historyBytes, leases: leaseBytes } = usage;
   return { usedBytes: usedBytesOf(usage), historyBytes, leaseBytes, quotaBytes, level };
 }

@@ -4,7 +4,7 @@
 import type { TypeOf } from "../../api/shape.ts";
 import { estimateIndexedRecordBytes } from "./key_memory.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "./overhead.ts";
-import { freeBytesOf, historyBytesMaxOf } from "./quota.ts";
+import { historyBytesMaxOf, liveHeadroomBytesOf } from "./quota.ts";
 import type { MemoryUsage } from "./usage.ts";
 
 /** The size of a store's history, with the retention limits and memory figures that a node reports. */
@@ -71,7 +71,7 @@ export function predictRetentionEffect(
   const isTooLong = revisions + change.revisions > revisionsMax * REVISION_LIMIT_SLACK_FACTOR;
   if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
   const isShortened = memory.historyBytes + ownBytes > bytesMax ||
-    (isTooLong && isHistoryMuchShorter(revisionsMax - change.revisions, revisions));
+    (isTooLong && isMuchHistoryLost(revisionsMax - change.revisions, revisions));
   return isShortened && revisions > 0 ? "shortened" : "kept";
 }
 
@@ -79,7 +79,7 @@ export function predictRetentionEffect(
  * Whether only `left` of `revisions` is a real loss of history: fewer than three quarters remain.
  * Any ordinary write to a busy store may cause a smaller loss.
  */
-export function isHistoryMuchShorter(left: number, revisions: number): boolean {
+export function isMuchHistoryLost(left: number, revisions: number): boolean {
   return left < 0.75 * revisions;
 }
 
@@ -97,7 +97,8 @@ export function wouldExhaustQuota(
   memory: HistorySizeAndLimits["memory"],
   change: PlannedWritesFootprint,
 ): boolean {
-  return freeBytesOf(memoryUsageAfterGrowth(memory, change.liveBytes), memory.quotaBytes) <= 0;
+  return liveHeadroomBytesOf(memoryUsageAfterGrowth(memory, change.liveBytes), memory.quotaBytes) <=
+    0;
 }
 
 function historyLimitBytesOf(

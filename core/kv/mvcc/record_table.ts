@@ -11,7 +11,7 @@ import {
   type PairVisitor,
   Tree,
   type TreeReader,
-  type TreeView,
+  type TreeReaderWithFloor,
 } from "../records/tree.ts";
 import {
   type KeyLocationInPage,
@@ -22,7 +22,7 @@ import {
 } from "./record_page.ts";
 
 /** The pages of the index, keyed by their `start`. The first page starts at {@linkcode KEY_FIRST}. */
-type PageTreeView = TreeView<RecordAddressPage>;
+type PageTreeView = TreeReaderWithFloor<RecordAddressPage>;
 
 /** Read access to the current records or a view of them. */
 export class RecordReader implements TreeReader<StoredRecord> {

@@ -47,7 +47,7 @@ export interface TreeReader<V> {
 }
 
 /** A {@linkcode TreeReader} that can also look up the last key at or before a given one. */
-export interface TreeView<V> extends TreeReader<V> {
+export interface TreeReaderWithFloor<V> extends TreeReader<V> {
   /** Returns the value of the last key at or before `key`, or undefined. */
   floor(key: Key): V | undefined;
 }
@@ -59,7 +59,7 @@ export type Pair<V> = readonly [key: Key, value: V];
 export type PairVisitor<V> = (key: Key, value: V) => boolean;
 
 /** An ordered map from keys to values. */
-export class Tree<V> implements TreeView<V> {
+export class Tree<V> implements TreeReaderWithFloor<V> {
   /**
    * The copy-on-write token. Only nodes that carry it may change in place, since views share all
    * others. Taking a view replaces it.
@@ -173,7 +173,7 @@ export class Tree<V> implements TreeView<V> {
   }
 
   /** Returns a view of the present map in constant time. Later writes do not affect it. */
-  view(): TreeView<V> {
+  view(): TreeReaderWithFloor<V> {
     this.#owner = {};
     const root = this.#root;
     return {

@@ -47,7 +47,7 @@ export function requestDigestOf(payload: Uint8Array): RollingHash {
 }
 
 /** A request that arrives with a request key. */
-export interface RequestDigestCallerAndTime {
+export interface RequestToDeduplicate {
   /** The hash of the request. */
   readonly digest: RollingHash;
   /** The caller's credential, if authentication is enabled. */
@@ -73,7 +73,7 @@ export type ReplyLookup =
  */
 export function matchCachedReply(
   encoded: EncodedReply,
-  { digest, owner }: RequestDigestCallerAndTime,
+  { digest, owner }: RequestToDeduplicate,
 ): ReplyLookup {
   const kept = readCachedReply(
     new ByteReader(typeof encoded === "string" ? bytesOf(encoded) : encoded),

@@ -21,7 +21,7 @@ import {
   matchCachedReply,
   replyKeyAndValueBytesOf,
   type ReplyLookup,
-  type RequestDigestCallerAndTime,
+  type RequestToDeduplicate,
   writeCachedReply,
 } from "./cached_reply.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
@@ -31,7 +31,7 @@ import type { ReplyBudget } from "./reply_budget.ts";
  * Maximum number of idempotency keys that are dropped for their age each time a reply is cached. That
  * takes a fraction of a millisecond.
  */
-const EXPIRED_KEYS_PER_ENTRY_MAX = 256;
+const EXPIRIES_PER_CACHED_REPLY_MAX = 256;
 
 interface IdempotencyEntry {
   readonly key: string;
@@ -76,7 +76,7 @@ export class IdempotencyTable {
   }
 
   /** Looks up the request with the key `key`. */
-  lookup(key: string, request: RequestDigestCallerAndTime): ReplyLookup {
+  lookup(key: string, request: RequestToDeduplicate): ReplyLookup {
     const { clockMs } = request;
     const kept = this.#byKey.get(key);
     if (kept === undefined || isExpired(kept, clockMs)) return { kind: "fresh" };
@@ -98,7 +98,7 @@ export class IdempotencyTable {
     this.#add(key, reply, clockMs);
     this.trim(budget);
     for (
-      let left = EXPIRED_KEYS_PER_ENTRY_MAX;
+      let left = EXPIRIES_PER_CACHED_REPLY_MAX;
       left > 0 && isExpired(this.#oldest, clockMs);
       left--
     ) {

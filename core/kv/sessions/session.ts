@@ -17,7 +17,7 @@ import {
   readCachedReply,
   replyKeyAndValueBytesOf,
   type ReplyLookup,
-  type RequestDigestCallerAndTime,
+  type RequestToDeduplicate,
   writeCachedReply,
 } from "./cached_reply.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
@@ -101,7 +101,7 @@ export class SessionTable {
   }
 
   /** Looks up the cached reply to a request, and marks its session as just used. */
-  lookup(ref: SessionRef, request: RequestDigestCallerAndTime): ReplyLookup {
+  lookup(ref: SessionRef, request: RequestToDeduplicate): ReplyLookup {
     const { clockMs } = request;
     const known = this.#sessions.get(ref.session);
     if (known === undefined || hasIdleTimeoutExpired(known, clockMs)) return EXPIRED_LOOKUP;

@@ -41,7 +41,7 @@ const ITEM_BYTES_MAX = Math.max(
  * Whether snapshots of this version of the state may split the replies of one session across
  * frames.
  */
-export function maySplitSessionsAcrossFrames(version: number): boolean {
+export function maySplitOneSessionAcrossFrames(version: number): boolean {
   return version >= STATE_VERSIONS.deadlines;
 }
 
@@ -51,7 +51,7 @@ export function maySplitSessionsAcrossFrames(version: number): boolean {
  */
 export function frameBytesMax(version: number): number {
   return FRAME_TARGET_BYTES +
-    ITEM_BYTES_MAX * (maySplitSessionsAcrossFrames(version) ? 1 : LIMITS.sessionAnswersMax);
+    ITEM_BYTES_MAX * (maySplitOneSessionAcrossFrames(version) ? 1 : LIMITS.sessionAnswersMax);
 }
 
 invariant(REPLY_BYTES_MAX < LIMITS.payloadBytesMax, "any result fits in one message");

@@ -20,7 +20,7 @@ import {
   sectionNamesOfVersion,
   type SnapshotHead,
 } from "./snapshot_head.ts";
-import { isFreedByCompaction, type StateBuilder } from "./state_builder.ts";
+import { isChangeAlreadySwept, type StateBuilder } from "./state_builder.ts";
 
 /** Reads the sections of one snapshot, frame by frame. */
 export class SectionReader {
@@ -187,7 +187,7 @@ export class SectionReader {
     if (endRevision > this.#head.revision) {
       reader.fail("Old version was replaced or deleted after the snapshot's revision");
     }
-    if (isFreedByCompaction(this.#head, { key, revision: endRevision })) {
+    if (isChangeAlreadySwept(this.#head, { key, revision: endRevision })) {
       reader.fail("Old version is one that compaction has already freed");
     }
     this.#lastOldVersion = { key, endRevision };

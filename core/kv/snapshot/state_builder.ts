@@ -108,7 +108,7 @@ export class StateBuilder {
 
   /** Adds a change to the change log, unless the sweep has already processed it. */
   #noteChange(key: Key, revision: number): void {
-    if (!isFreedByCompaction(this.#state, { key, revision })) {
+    if (!isChangeAlreadySwept(this.#state, { key, revision })) {
       this.#state.changes.add(revision, key);
     }
   }
@@ -118,7 +118,7 @@ export class StateBuilder {
  * Whether the sweep, which frees compacted versions, has already processed the change of `key` at
  * `revision`.
  */
-export function isFreedByCompaction(
+export function isChangeAlreadySwept(
   { sweptRevision, sweptKey }: SnapshotHead,
   { key, revision }: { readonly key: Key; readonly revision: number },
 ): boolean {

@@ -89,10 +89,10 @@ export class EntryList {
   }
 
   /**
-   * @param use The result of {@linkcode countUsedBytesByBuffer} for all entries that are being appended
+   * @param use The result of {@linkcode countLargePayloadBytesByBuffer} for all entries that are being appended
    *   together.
    */
-  push(entry: StoredEntry, use?: UsedBytesByBuffer): void {
+  push(entry: StoredEntry, use?: LargePayloadBytesByBuffer): void {
     this.#recent.push(isCorrupt(entry) ? entry : withoutOversizedBuffer(entry, use));
     if (this.#recent.length < UNPACKED_NEWEST_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
@@ -163,15 +163,15 @@ function isTooLargeToPack(payload: Uint8Array): boolean {
 }
 
 /** For each buffer, the total bytes of the large payloads that are views of it. */
-export type UsedBytesByBuffer = ReadonlyMap<ArrayBufferLike, number>;
+export type LargePayloadBytesByBuffer = ReadonlyMap<ArrayBufferLike, number>;
 
 /**
  * Returns how many bytes of each underlying buffer, a message or a segment, these entries use for
  * large payloads; undefined if none is large.
  */
-export function countUsedBytesByBuffer(
+export function countLargePayloadBytesByBuffer(
   entries: Iterable<StoredEntry>,
-): UsedBytesByBuffer | undefined {
+): LargePayloadBytesByBuffer | undefined {
   let use: Map<ArrayBufferLike, number> | undefined;
   for (const entry of entries) {
     if (isCorrupt(entry) || !isTooLargeToPack(entry.payload)) continue;
@@ -185,7 +185,7 @@ export function countUsedBytesByBuffer(
  * Copies a large payload if its buffer is much larger than the payloads that use it, so that the
  * buffer can be freed.
  */
-function withoutOversizedBuffer(entry: Entry, use?: UsedBytesByBuffer): Entry {
+function withoutOversizedBuffer(entry: Entry, use?: LargePayloadBytesByBuffer): Entry {
   const { payload } = entry;
   if (!isTooLargeToPack(payload)) return entry;
   const usedBytes = use?.get(payload.buffer) ?? payload.length;

@@ -3,7 +3,11 @@
 
 import { invariant } from "../../assert.ts";
 import { type Entry, isCorrupt, type StoredEntry } from "../entry.ts";
-import { countUsedBytesByBuffer, EntryList, type UsedBytesByBuffer } from "./entry_list.ts";
+import {
+  countLargePayloadBytesByBuffer,
+  EntryList,
+  type LargePayloadBytesByBuffer,
+} from "./entry_list.ts";
 import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } from "../ids.ts";
 
 /**
@@ -20,7 +24,7 @@ export class RaftLog {
   /** @param entries The contiguous entries right after `base`. They are iterated twice. */
   constructor(base: LogPosition, entries: Iterable<StoredEntry>) {
     this.#base = base;
-    const use = countUsedBytesByBuffer(entries);
+    const use = countLargePayloadBytesByBuffer(entries);
     for (const entry of entries) this.append(entry, use);
     // Recovered payloads are views of whole segments, which a quiet node would keep in memory.
     this.#entries.copySmallPayloads();
@@ -94,9 +98,9 @@ export class RaftLog {
   /**
    * Appends the entry that follows the last one.
    *
-   * @param use The result of `countUsedBytesByBuffer` for all entries that are being appended together.
+   * @param use The result of `countLargePayloadBytesByBuffer` for all entries that are being appended together.
    */
-  append(entry: StoredEntry, use?: UsedBytesByBuffer): void {
+  append(entry: StoredEntry, use?: LargePayloadBytesByBuffer): void {
     const last = this.last;
     invariant(entry.index === last.index + 1, "the log has no gap", () => ({ last, entry }));
     invariant(entry.term >= last.term, "terms in the log never go back", () => ({ last, entry }));

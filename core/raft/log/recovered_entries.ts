@@ -28,7 +28,7 @@ export function withLazyEntries(
   const state: DurableState = {
     ...fields,
     get entries() {
-      return entries ??= [...recoveredEntries(state)];
+      return entries ??= [...iterateRecoveredEntries(state)];
     },
   };
   ENTRY_SOURCES_BY_STATE.set(state, source);
@@ -46,7 +46,7 @@ export function releaseEntries(state: DurableState): void {
 
 /** Returns the entries of a recovered log as an iterable that can be read more than once. */
 export function iterableEntries(state: DurableState): Iterable<StoredEntry> {
-  return { [Symbol.iterator]: () => recoveredEntries(state) };
+  return { [Symbol.iterator]: () => iterateRecoveredEntries(state) };
 }
 
 /** Returns the number of entries in a recovered log. */
@@ -55,7 +55,10 @@ export function recoveredEntryCount(state: DurableState): number {
 }
 
 /** Yields the entries of a recovered log whose index is greater than `afterIndex`. */
-export function* recoveredEntries(state: DurableState, afterIndex = 0): Generator<StoredEntry> {
+export function* iterateRecoveredEntries(
+  state: DurableState,
+  afterIndex = 0,
+): Generator<StoredEntry> {
   const source = entrySourceOf(state);
   const firstIndex = source.get(0)?.index ?? 0;
   for (let at = Math.max(0, afterIndex + 1 - firstIndex); at < source.length; at++) {

@@ -64,7 +64,7 @@ export function isJoint(configuration: Configuration): boolean {
  * Whether `id` is among the new voters of a joint configuration, but not the old ones. The cluster
  * still needs a majority of the old voters, so this node does not make up for a stopped member yet.
  */
-export function isIncomingVoter(configuration: Configuration, id: NodeId): boolean {
+export function isVoterOnlyInNewConfiguration(configuration: Configuration, id: NodeId): boolean {
   const { voters, votersOutgoing } = configuration;
   return isJoint(configuration) && voters.includes(id) && !votersOutgoing.includes(id);
 }

@@ -108,7 +108,7 @@ export function learnerPromotionChange({ id, replaces }: PendingVoter): Membersh
  * Returns the moves that swap two URLs: the members at each URL get the other one. This lets a
  * member take another's URL while each URL still names one machine.
  */
-export function membersWithSwappedUrls(
+export function movesToSwapUrls(
   members: readonly Member[],
   [a, b]: readonly [string, string],
 ): readonly Member[] {
@@ -120,7 +120,7 @@ export function membersWithSwappedUrls(
  * Returns `current` with the incarnations of members that have connected for the first time; null
  * if there are none. A known incarnation is never replaced.
  */
-export function withIncarnations(
+export function withNewIncarnations(
   current: Configuration,
   incarnations: ReadonlyMap<NodeId, string>,
 ): Configuration | null {

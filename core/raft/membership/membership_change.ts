@@ -19,7 +19,7 @@ import {
   type MembershipChange,
   type MembershipRefusal,
   nextConfiguration,
-  withIncarnations,
+  withNewIncarnations,
 } from "./membership.ts";
 import type { Progress } from "../progress.ts";
 import { majorityOf } from "../quorum.ts";
@@ -81,14 +81,14 @@ export function proposeChange<Token>(
     hasCaughtUp: (id) => isReadyToVote(state, role, id),
   });
   if (typeof next === "string") return { kind: "refused", reason: next };
-  if (replacesLiveMember(state, role, change)) {
+  if (healingReplacesLiveMember(state, role, change)) {
     return { kind: "refused", reason: "already_member" };
   }
   if (isJoint(next) && !isMajorityResponsive(state, role, next)) {
     return { kind: "refused", reason: "voters_unreachable" };
   }
   // Record each voter's data directory. A node that returned with another one could vote twice in a term.
-  const withIds = withIncarnations(next, state.incarnations) ?? next;
+  const withIds = withNewIncarnations(next, state.incarnations) ?? next;
   const content = { configuration: withIds, proposal: options.proposal };
   return { kind: "appended", position: appendConfiguration(state, role, content) };
 }
@@ -113,7 +113,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     return;
   }
   if (role.transfer !== null) return;
-  const withIds = withIncarnations(configuration, state.incarnations);
+  const withIds = withNewIncarnations(configuration, state.incarnations);
   if (withIds !== null) {
     appendConfiguration(state, role, { configuration: withIds });
     return;
@@ -169,7 +169,7 @@ function mayBeLatestConfigurationIndex(state: NodeState<unknown>, expectedIndex:
 /**
  * Whether a node that claims to have lost its directory would replace a member that still responds.
  */
-function replacesLiveMember(
+function healingReplacesLiveMember(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   { add, remove }: MembershipChange,
@@ -216,7 +216,7 @@ function hasCaughtUp(
   if (progress === undefined || progress.state.kind !== "replicate") return false;
   return isRecentlyActive(state, progress) &&
     state.log.lastIndex - progress.matchIndex <= PROMOTION_LAG_ENTRIES_MAX &&
-    overdueLearnerLagBytes(state, leader, progress) <= PROMOTION_LAG_BYTES_MAX;
+    overdueEntryBytesOfLearner(state, leader, progress) <= PROMOTION_LAG_BYTES_MAX;
 }
 
 /**
@@ -224,7 +224,7 @@ function hasCaughtUp(
  * the latest configuration or this term, and those older than an election timeout. Newer entries may
  * still be in flight even on a fast link.
  */
-function overdueLearnerLagBytes(
+function overdueEntryBytesOfLearner(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   learner: Progress,

@@ -28,7 +28,7 @@ export interface SnapshotDemand {
 }
 
 /** Returns whether followers need a snapshot at `appliedIndex` now, or need it to be postponed. */
-export function snapshotDemandAt(
+export function snapshotDemandOfFollowers(
   state: NodeState<unknown>,
   appliedIndex: LogIndex,
 ): SnapshotDemand {

@@ -17,7 +17,7 @@ const DISK_SYNCS_PER_VOTE = 2;
  * Returns true, once, when the failure detector suspects the leader and no slow command explains its
  * silence.
  */
-export function suspectsLeader(state: TimingState): boolean {
+export function detectLeaderFailure(state: TimingState): boolean {
   const { detector, nowMs } = state;
   return detector !== null && detector.check(nowMs) &&
     hasNoSlowCommandAfter(state, detector.appliedIndex);
@@ -33,7 +33,11 @@ function hasNoSlowCommandAfter({ log, isQuick }: TimingState, index: LogIndex): 
 }
 
 /** Whether `peer` should campaign rather than this node, when both could win an election. */
-export function isBetterCandidate(state: TimingState, peer: NodeId, last: LogPosition): boolean {
+export function isPeerBetterCandidate(
+  state: TimingState,
+  peer: NodeId,
+  last: LogPosition,
+): boolean {
   if (!isVoter(state.configuration, peer)) return false;
   return peer < state.id || !isUpToDate(state.log.last, last);
 }

@@ -78,7 +78,7 @@ export class MemberThread {
       case "event":
         return this.#options.onEvent?.(unpackEvent(report.event));
       case "log":
-        return print(report.line);
+        return printWithoutThrowing(report.line);
       case "ready":
         this.#checks.get(report.id)?.(report.isReady);
         return void this.#checks.delete(report.id);
@@ -112,7 +112,7 @@ export class MemberThread {
     const { onEvent } = this.#options;
     // A failed start rejects the app's call, and needs no second report.
     this.started.then(
-      () => onEvent ? onEvent({ kind: "failed", error }) : print(error.message),
+      () => onEvent ? onEvent({ kind: "failed", error }) : printWithoutThrowing(error.message),
       () => {},
     );
   }
@@ -131,7 +131,7 @@ function unpackEvent(event: NodeEvent): NodeEvent {
   return "error" in event ? { ...event, error: unpackError(event.error as PackedError) } : event;
 }
 
-function print(line: string): void {
+function printWithoutThrowing(line: string): void {
   try {
     console.log(line);
   } catch {

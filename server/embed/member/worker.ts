@@ -3,7 +3,7 @@
 import { type NodeConfig, type NodeEvent, variableOf } from "@raftkv/server";
 import { readChain } from "@raftkv/server/credentials";
 import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/internal";
-import { EventLog, formatLine } from "@raftkv/server/log/internal";
+import { EventLog, formatLineAsText } from "@raftkv/server/log/internal";
 import { SETTINGS } from "../option_names.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
@@ -62,7 +62,7 @@ async function startNodeAndHandleMessages(
   workerScope.onmessage = ({ data }) => {
     // `finished` reports a failure of the stop.
     if (data.kind === "close") node.close().catch(() => {});
-    if (data.kind === "check_ready") void reportReadiness(node, data.id);
+    if (data.kind === "check_ready") void answerReadinessCheck(node, data.id);
   };
   const { nodeId, url } = node;
   const rootToken = config.rootToken ?? config.rootTokenFile!;
@@ -71,7 +71,7 @@ async function startNodeAndHandleMessages(
   return node;
 }
 
-async function reportReadiness(node: StoreNode, id: number): Promise<void> {
+async function answerReadinessCheck(node: StoreNode, id: number): Promise<void> {
   const response = await node.fetch(new Request(`${node.url}/readyz`));
   await response.body?.cancel();
   workerScope.postMessage({ kind: "ready", id, isReady: response.ok });
@@ -98,7 +98,10 @@ function logSender(
     node: id,
     write(line) {
       const message = wording.ofText(line.message);
-      workerScope.postMessage({ kind: "log", line: formatLine({ ...line, message }, new Date()) });
+      workerScope.postMessage({
+        kind: "log",
+        line: formatLineAsText({ ...line, message }, new Date()),
+      });
     },
   });
   // `ofEvent` also rewords the error with which `finished` rejects.

@@ -2,8 +2,8 @@
 
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
-import { loggableRequestId, parseBearerToken } from "../../auth/tokens.ts";
-import { isOverdueInStandingQueue } from "../../flow/mod.ts";
+import { parseBearerToken, requestIdIfSafeToLog } from "../../auth/tokens.ts";
+import { shouldShedFromStandingQueue } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { StoreService } from "../../service/services.ts";
@@ -43,7 +43,7 @@ export type MethodImplementation = (
  * What a call needs the leader for: to `serve` current data, or only to `forward` lease renewals. A
  * follower whose disk hangs misses revisions, but can still forward.
  */
-type ReasonToNeedLeader = "serve" | "forward";
+type LeaderNeedToServeOrForward = "serve" | "forward";
 
 /**
  * Opens the calls of etcd's API on one node, and ends them when the node stops or has no leader for
@@ -53,9 +53,9 @@ export class Dispatcher {
   readonly service: StoreService;
   readonly #options: DispatcherOptions;
   /** The open calls that have created their abort signal, and so can be ended early. */
-  readonly #abortableCalls = new Map<OpenCall, ReasonToNeedLeader>();
+  readonly #abortableCalls = new Map<OpenCall, LeaderNeedToServeOrForward>();
   /** The time since which the node has had no leader for each use. */
-  readonly #leaderlessSinceMs: Record<ReasonToNeedLeader, number> = {
+  readonly #leaderlessSinceMs: Record<LeaderNeedToServeOrForward, number> = {
     serve: Infinity,
     forward: Infinity,
   };
@@ -73,7 +73,7 @@ export class Dispatcher {
     const authorization = metadata.get("authorization");
     const token = metadata.get("token") ?? parseBearerToken(authorization) ?? authorization;
     const credential = this.service.guard.credentialOf(token, commonName);
-    return { credential, address, requestId: loggableRequestId(metadata.get("x-request-id")) };
+    return { credential, address, requestId: requestIdIfSafeToLog(metadata.get("x-request-id")) };
   }
 
   /**
@@ -89,7 +89,7 @@ export class Dispatcher {
   ): OpenCall {
     const { source: connection, waitedMs = 0, standingMs = 0 } = client;
     const givenMs = parseGrpcTimeoutMs(metadata.get("grpc-timeout"));
-    if (givenMs && isOverdueInStandingQueue(givenMs, { waitedMs, standingMs })) {
+    if (givenMs && shouldShedFromStandingQueue(givenMs, { waitedMs, standingMs })) {
       throw ETCD_ERRORS.tooManyRequests;
     }
     const timeoutMs = givenMs && givenMs - waitedMs;
@@ -168,12 +168,12 @@ export class Dispatcher {
     for (const call of this.#abortableCalls.keys()) call.end(ETCD_ERRORS.stopped);
   }
 
-  #isLongWithoutLeader(use: ReasonToNeedLeader): boolean {
+  #isLongWithoutLeader(use: LeaderNeedToServeOrForward): boolean {
     const leaderlessMs = this.service.host.clock.nowMs() - this.#leaderlessSinceMs[use];
     return leaderlessMs >= 3 * this.#options.electionTimeoutMs;
   }
 
-  #onSignaled(call: OpenCall, use: ReasonToNeedLeader): void {
+  #onSignaled(call: OpenCall, use: LeaderNeedToServeOrForward): void {
     this.#abortableCalls.set(call, use);
     call.signal.addEventListener("abort", () => this.#abortableCalls.delete(call));
     if (this.service.isStopping) call.end(ETCD_ERRORS.stopped);

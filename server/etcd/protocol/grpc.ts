@@ -102,7 +102,7 @@ class GrpcCallServer {
       if (kind === "bidirectional") {
         return void this.#serveLongRunning(method, this.#requests(), call);
       }
-      if (WRITE_METHOD_NAMES.has(name)) stream.keepOrder();
+      if (ORDERED_WRITE_METHOD_NAMES.has(name)) stream.keepOrder();
       const bytes = await stream.receive(this.#admit);
       if (bytes === null || await stream.receive(refuseSecondMessage) !== null) {
         throw NOT_ONE_MESSAGE_ERROR;
@@ -247,7 +247,7 @@ class GrpcCallServer {
    * would otherwise keep the event loop from other work.
    */
   #mustPause(sizeBytes: number): boolean {
-    this.#workBytes += sizeBytes + FIXED_MESSAGE_COST_BYTES;
+    this.#workBytes += sizeBytes + FIXED_MESSAGE_CPU_COST_BYTES;
     if (this.#workBytes < CHUNK_BYTES) return false;
     this.#workBytes = 0;
     return true;
@@ -275,11 +275,11 @@ class GrpcCallServer {
   }
 }
 
-const WRITE_METHOD_NAMES: ReadonlySet<MethodName> = new Set(
+const ORDERED_WRITE_METHOD_NAMES: ReadonlySet<MethodName> = new Set(
   ["put", "deleteRange", "txn", "compact", "leaseGrant", "leaseRevoke"] as const,
 );
 /** The fixed cost of a message, expressed as the number of bytes that take as long to process. */
-const FIXED_MESSAGE_COST_BYTES = 1_024;
+const FIXED_MESSAGE_CPU_COST_BYTES = 1_024;
 const NOT_ONE_MESSAGE_ERROR = new GrpcError(
   STATUS.internal,
   "grpc: the method takes one request message",

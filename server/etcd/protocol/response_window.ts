@@ -17,7 +17,7 @@ export function responseMemoryRequest(
   response: Message,
   { service, call }: { readonly service: ServingNode; readonly call: Call },
 ): Pick<ResponseMemoryRequest, "sizeBytes" | "pin" | "overdraws"> {
-  const objectBytes = OBJECT_OVERHEAD_BYTES * countNestedMessages(type, response);
+  const objectBytes = OBJECT_OVERHEAD_BYTES * countSubmessagesInMemory(type, response);
   if (call.hasProposed === true) {
     const sizeBytes = objectBytes +
       encodedSizeUpToCutoff(type, response, { sizeBytesMax: Infinity });
@@ -53,7 +53,7 @@ const QUICK_ENCODE_SUBMESSAGES_MAX = 16;
  * Counts the nested messages of a response that are in memory at the same time. The encoder reads
  * one paged list after the other, so only the largest counts.
  */
-function countNestedMessages(type: MessageType, response: Message): number {
+function countSubmessagesInMemory(type: MessageType, response: Message): number {
   let count = 0;
   let pagedCount = 0;
   const visit = ({ fields }: MessageType, message: Message): void => {

@@ -122,7 +122,7 @@ export class ResponseBuffer {
  * A header of the previous response, with the cached text of the status line and all headers up to
  * this one.
  */
-interface CachedResponseHeader {
+interface HeaderWithCachedHeadPrefix {
   readonly name: string;
   readonly value: string;
   /** The cached text; null until a second response begins with the same status and headers. */
@@ -133,7 +133,7 @@ interface CachedResponseHeader {
  * The status and headers of the previous response on any connection. Most responses begin the same
  * way, so their text is reused.
  */
-const previousResponseHead = { status: 0, headers: [] as CachedResponseHeader[] };
+const previousResponseHead = { status: 0, headers: [] as HeaderWithCachedHeadPrefix[] };
 
 /** Returns the status line and the headers. */
 function formatResponseHead(status: number, headers: HttpResponse["headers"]): string {
@@ -169,7 +169,7 @@ function formatResponseHead(status: number, headers: HttpResponse["headers"]): s
  * Returns an empty marker for a body stream. It tells `ChunkFramer` to send the next `sizeBytes`
  * bytes as one HTTP chunk.
  */
-export function chunkStartMarker(sizeBytes: number): Uint8Array {
+export function chunkSizeHintForFramer(sizeBytes: number): Uint8Array {
   return Object.assign(new Uint8Array(), { chunkBytes: sizeBytes });
 }
 

@@ -10,7 +10,7 @@ import {
 import { allConnectionsBytesMax } from "../connection.ts";
 import { GrpcError, type GrpcStream, MESSAGE_PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { type Frame, HTTP2_ERROR_CODE, u32At } from "./frames.ts";
-import { type RequestHead, SMALL_REQUEST_HEAD_BYTES_MAX } from "./headers.ts";
+import { FREELY_KEPT_HEAD_BYTES_MAX, type RequestHead } from "./headers.ts";
 import {
   ADMITTED_BODY_WINDOW_BYTES,
   type Http2ConnectionContext,
@@ -64,7 +64,7 @@ export class GrpcCallStream extends Http2Stream implements GrpcStream {
     this.headers = head.headers;
     // Headers of ordinary size are not counted, so that a client with an idle watch is not
     // disconnected for holding memory.
-    this.#headBytes = head.sizeBytes > SMALL_REQUEST_HEAD_BYTES_MAX ? head.sizeBytes : 0;
+    this.#headBytes = head.sizeBytes > FREELY_KEPT_HEAD_BYTES_MAX ? head.sizeBytes : 0;
     this.holdRequest(this.#headBytes);
     // The other failures of headers concern the host and the body's length, which do not matter to
     // gRPC.

@@ -14,11 +14,11 @@ import {
   FRAME_TYPE,
   FrameReader,
   HTTP2_ERROR_CODE,
-  Http2Error,
+  Http2ConnectionError,
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "./frames.ts";
-import { parseRequestHead, type RequestHead, SMALL_REQUEST_HEAD_BYTES_MAX } from "./headers.ts";
+import { FREELY_KEPT_HEAD_BYTES_MAX, parseRequestHead, type RequestHead } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { GrpcCallStream } from "./call_stream.ts";
 import { RequestQueue } from "./request_queue.ts";
@@ -30,7 +30,7 @@ import {
   THROTTLED_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { HTTP2_ADMITTED_BODY_BYTES_MAX } from "../../flow/limits.ts";
+import { HTTP2_BODY_BYTES_PER_CONNECTION_MAX } from "../../flow/limits.ts";
 import { Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
@@ -81,7 +81,7 @@ export class Http2Connection implements Connection {
     this.#socket = socket;
     this.#windowBytes = Math.max(
       CONNECTION_WINDOW_BYTES_MIN,
-      Math.floor(allConnectionsBytesMax(options.budget) / MEMORY_LIMIT_TO_WINDOW_RATIO),
+      Math.floor(allConnectionsBytesMax(options.budget) / TOTAL_MEMORY_TO_WINDOW_RATIO),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
     this.#requests = new RequestQueue(options);
@@ -90,7 +90,7 @@ export class Http2Connection implements Connection {
       output: this.#output,
       blocked: new Set(),
       largeResponses: new Semaphore(CONCURRENT_LARGE_RESPONSES_MAX),
-      admittedBodies: new Semaphore(HTTP2_ADMITTED_BODY_BYTES_MAX),
+      admittedBodies: new Semaphore(HTTP2_BODY_BYTES_PER_CONNECTION_MAX),
       decoding: new Semaphore(1),
       streamWindowBytes: NORMAL_WINDOW_BYTES,
       heldBytes: 0,
@@ -219,8 +219,10 @@ export class Http2Connection implements Connection {
     try {
       for (let frame = reader.next(); frame !== null; frame = reader.next()) this.#onFrame(frame);
     } catch (error) {
-      if (!(error instanceof Http2Error || error instanceof DecodeError)) throw error;
-      this.#goAway(error instanceof Http2Error ? error.code : HTTP2_ERROR_CODE.compression);
+      if (!(error instanceof Http2ConnectionError || error instanceof DecodeError)) throw error;
+      this.#goAway(
+        error instanceof Http2ConnectionError ? error.code : HTTP2_ERROR_CODE.compression,
+      );
       this.#isBroken = true;
       this.#closeStreams();
     }
@@ -261,7 +263,7 @@ export class Http2Connection implements Connection {
     const head = fields === this.#last?.fields
       ? this.#last.head
       : parseRequestHead(fields, this.#owner.limits.headerBytesMax);
-    this.#last = head !== null && head.sizeBytes <= SMALL_REQUEST_HEAD_BYTES_MAX
+    this.#last = head !== null && head.sizeBytes <= FREELY_KEPT_HEAD_BYTES_MAX
       ? { fields, head }
       : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
@@ -294,11 +296,13 @@ export class Http2Connection implements Connection {
   }
 
   #onWindowUpdate(streamId: number, sizeBytes: number): void {
-    if (sizeBytes === 0) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+    if (sizeBytes === 0) throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
     const output = this.#output;
     const stream = this.#streamOf(streamId);
     if (streamId === 0) output.windowBytes += sizeBytes;
-    if (output.windowBytes > WINDOW_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.flowControl);
+    if (output.windowBytes > WINDOW_BYTES_MAX) {
+      throw new Http2ConnectionError(HTTP2_ERROR_CODE.flowControl);
+    }
     if (output.windowBytes >= 4 * SEND_WINDOW_RESERVE_BYTES) {
       output.reservedBytes = SEND_WINDOW_RESERVE_BYTES;
     }
@@ -325,7 +329,7 @@ export class Http2Connection implements Connection {
 
   /** Returns an open stream. Frames for a closed one may have been on their way, and are ignored. */
   #streamOf(id: number): Http2Stream | undefined {
-    if (id > this.#lastId) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+    if (id > this.#lastId) throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
     return this.#streams.get(id);
   }
 
@@ -379,7 +383,7 @@ const STREAMS_MAX = 16_384;
  * A connection's flow-control window is the memory limit of all connections divided by this number,
  * but at least `CONNECTION_WINDOW_BYTES_MIN`.
  */
-const MEMORY_LIMIT_TO_WINDOW_RATIO = 256;
+const TOTAL_MEMORY_TO_WINDOW_RATIO = 256;
 const CONNECTION_WINDOW_BYTES_MIN = 131_072;
 const CONCURRENT_LARGE_RESPONSES_MAX = 4;
 /**

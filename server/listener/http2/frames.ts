@@ -40,7 +40,7 @@ export const HTTP2_FRAME_HEADER_BYTES = 9;
 export const PAYLOAD_BYTES_MAX = 16_384;
 
 /** A protocol violation by the client, which ends its connection. */
-export class Http2Error extends Error {
+export class Http2ConnectionError extends Error {
   /** One of {@linkcode HTTP2_ERROR_CODE}. */
   readonly code: number;
 
@@ -108,7 +108,7 @@ export class FrameReader {
   /**
    * Returns the next frame, or null if it has not arrived whole.
    *
-   * @throws {Http2Error} if it is malformed or out of place
+   * @throws {Http2ConnectionError} if it is malformed or out of place
    */
   next(): Frame | null {
     for (let frame = this.#take(); frame !== null; frame = this.#take()) {
@@ -116,7 +116,7 @@ export class FrameReader {
       const isInPlace = this.#block === null
         ? type !== FRAME_TYPE.continuation
         : type === FRAME_TYPE.continuation && streamId === this.#block.first.streamId;
-      if (!isInPlace) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+      if (!isInPlace) throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
       const isLast = (flags & FLAG.endHeaders) !== 0;
       if (this.#block === null && (type !== FRAME_TYPE.headers || isLast)) return frame;
       const block = this.#block ??= { first: frame, parts: [], sizeBytes: 0 };
@@ -124,7 +124,7 @@ export class FrameReader {
       // Each frame counts as at least 1 KiB, or a client could send empty continuations for ever.
       block.sizeBytes += Math.max(payload.length, 1_024);
       if (block.sizeBytes > this.#blockBytesMax) {
-        throw new Http2Error(HTTP2_ERROR_CODE.enhanceYourCalm);
+        throw new Http2ConnectionError(HTTP2_ERROR_CODE.enhanceYourCalm);
       }
       if (!isLast) continue;
       this.#block = null;
@@ -138,7 +138,7 @@ export class FrameReader {
     if (this.#awaits === "preface") {
       if (this.#end < PREFACE_END.length) return null;
       if (PREFACE_END.some((byte, at) => bytes[at] !== byte)) {
-        throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+        throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
       }
       this.#start = PREFACE_END.length;
       this.#awaits = "settings";
@@ -146,12 +146,12 @@ export class FrameReader {
     const at = this.#start;
     if (this.#end - at < HTTP2_FRAME_HEADER_BYTES) return null;
     const sizeBytes = u32At(bytes, at) >>> 8;
-    if (sizeBytes > PAYLOAD_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.frameSize);
+    if (sizeBytes > PAYLOAD_BYTES_MAX) throw new Http2ConnectionError(HTTP2_ERROR_CODE.frameSize);
     if (this.#end - at < HTTP2_FRAME_HEADER_BYTES + sizeBytes) return null;
     const type = bytes[at + 3]!;
     const flags = bytes[at + 4]!;
     if (this.#awaits === "settings" && type !== FRAME_TYPE.settings) {
-      throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+      throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
     }
     this.#awaits = "any";
     let from = at + HTTP2_FRAME_HEADER_BYTES;
@@ -160,8 +160,10 @@ export class FrameReader {
     if (type === FRAME_TYPE.headers && (flags & FLAG.priority) !== 0) from += 5;
     const streamId = u32At(bytes, at + 5) & 0x7fff_ffff;
     const frame = { type, flags, streamId, payload: bytes.subarray(from, to), sizeBytes };
-    if (from > to || !hasValidStreamId(frame)) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
-    if (!hasValidSize(frame)) throw new Http2Error(HTTP2_ERROR_CODE.frameSize);
+    if (from > to || !hasValidStreamId(frame)) {
+      throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
+    }
+    if (!hasValidSize(frame)) throw new Http2ConnectionError(HTTP2_ERROR_CODE.frameSize);
     return frame;
   }
 }

@@ -20,7 +20,7 @@ export interface RequestHead {
  * Request headers up to this size count as ordinary, and may be kept for as long as their
  * connection lasts.
  */
-export const SMALL_REQUEST_HEAD_BYTES_MAX = 4_096;
+export const FREELY_KEPT_HEAD_BYTES_MAX = 4_096;
 
 /** Validates the header fields of a request, and returns them by name; null if HTTP/2 forbids them. */
 export function parseRequestHead(

@@ -3,7 +3,7 @@
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeIfTransient } from "@raftkv/core/internal";
-import { growWriterIfNeeded, SELF_GROWING_WRITER_BYTES_MAX } from "../joined_parts.ts";
+import { replaceWriterIfTooSmall, SELF_GROWING_WRITER_BYTES_MAX } from "../joined_parts.ts";
 import { closeQuietly, type CoarseClock, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
 import {
@@ -77,7 +77,7 @@ export class Http2Output {
 
   /** Queues a frame, and schedules a write. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
-    const writer = this.#filling = growWriterIfNeeded(
+    const writer = this.#filling = replaceWriterIfTooSmall(
       this.#filling,
       HTTP2_FRAME_HEADER_BYTES + payload.length,
     );

@@ -6,7 +6,7 @@
 
 import {
   HTTP2_EXTRA_URGENT_REQUESTS_MAX,
-  HTTP2_REQUESTS_IN_FLIGHT_MAX,
+  HTTP2_IN_FLIGHT_PER_CONNECTION_MAX,
   REQUEST_COST,
   REQUESTS_PER_ADMISSION_BATCH,
 } from "../../flow/limits.ts";
@@ -31,7 +31,7 @@ interface PriorityClassQueue {
 /** Starts the handlers of one connection, a bounded number at a time. */
 export class RequestQueue {
   readonly #options: Pick<ConnectionOptions, "host" | "admit">;
-  readonly #usual = createPriorityClassQueue(HTTP2_REQUESTS_IN_FLIGHT_MAX);
+  readonly #usual = createPriorityClassQueue(HTTP2_IN_FLIGHT_PER_CONNECTION_MAX);
   readonly #urgent = createPriorityClassQueue(HTTP2_EXTRA_URGENT_REQUESTS_MAX);
   /**
    * The lease requests, such as grants and revocations, that have not started yet. While there are

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { freeIfTransient } from "@raftkv/core/internal";
-import { growWriterIfNeeded } from "../joined_parts.ts";
+import { replaceWriterIfTooSmall } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";
 import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../../flow/mod.ts";
@@ -68,7 +68,7 @@ export class RequestStream extends Http2Stream {
       return this.reset(HTTP2_ERROR_CODE.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
-    this.#body = growWriterIfNeeded(this.#body, payload.length);
+    this.#body = replaceWriterIfTooSmall(this.#body, payload.length);
     this.#body.raw(payload);
     this.holdRequest(this.#head.sizeBytes + bodyBytes);
   }
@@ -107,7 +107,7 @@ export class RequestStream extends Http2Stream {
       if (this.isClosed) return;
       const { status } = response;
       const body = typeof response.body === "string"
-        ? encodeUtf8ToScratchIfSmall(response.body)
+        ? encodeUtf8PreferringScratch(response.body)
         : response.body ?? NO_BYTES;
       const isStream = body instanceof ReadableStream;
       if (this.#response === "none") {
@@ -245,7 +245,7 @@ export class RequestStream extends Http2Stream {
  * Encodes a response body as UTF-8. A small one is in a shared buffer, and valid only until the
  * next call.
  */
-function encodeUtf8ToScratchIfSmall(text: string): Uint8Array {
+function encodeUtf8PreferringScratch(text: string): Uint8Array {
   if (3 * text.length > utf8Scratch.length) return Buffer.from(text);
   return utf8Scratch.subarray(0, encoder.encodeInto(text, utf8Scratch).written);
 }

@@ -1,7 +1,7 @@
 // The frame SETTINGS of HTTP/2 (RFC 9113, section 6.5).
 
 import { Buffer } from "node:buffer";
-import { HTTP2_ERROR_CODE, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
+import { HTTP2_ERROR_CODE, Http2ConnectionError, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
 /** The largest flow-control window that HTTP/2 allows. */
@@ -25,7 +25,7 @@ export function encodeSettings(
 /**
  * Applies a client's SETTINGS frame to the output of its connection.
  *
- * @throws {Http2Error} if a value is invalid
+ * @throws {Http2ConnectionError} if a value is invalid
  */
 export function applySettings(payload: Uint8Array, output: Http2Output): void {
   for (let at = 0; at < payload.length; at += 6) {
@@ -33,10 +33,10 @@ export function applySettings(payload: Uint8Array, output: Http2Output): void {
     const value = u32At(payload, at + 2);
     const isInvalid = (name === SETTING_ID.enablePush && value > 1) ||
       (name === SETTING_ID.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
-    if (isInvalid) throw new Http2Error(HTTP2_ERROR_CODE.protocol);
+    if (isInvalid) throw new Http2ConnectionError(HTTP2_ERROR_CODE.protocol);
     if (name === SETTING_ID.headerTableSize) output.hpack.limitTable(value);
     if (name !== SETTING_ID.initialWindowSize) continue;
-    if (value > WINDOW_BYTES_MAX) throw new Http2Error(HTTP2_ERROR_CODE.flowControl);
+    if (value > WINDOW_BYTES_MAX) throw new Http2ConnectionError(HTTP2_ERROR_CODE.flowControl);
     output.streamWindowBytes = value;
   }
 }

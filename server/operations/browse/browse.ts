@@ -14,11 +14,11 @@ import { Scan } from "./scan.ts";
 import { findMatchingKeys } from "./search.ts";
 import { readLargestChildren } from "./sizes.ts";
 import {
-  booleanSchema,
   callOptionsOf,
   integerSchema,
   rangeBoundSchema,
   revision,
+  strictBooleanSchema,
   zodErrorOption,
 } from "../fields.ts";
 import { parseKeyRange, RANGE_FIELDS } from "../keys.ts";
@@ -50,17 +50,17 @@ const nonEmptyBoundSchema = rangeBoundSchema.refine(
 const PAGING_FIELDS = {
   startAfter: pageBoundSchema.meta({ description: "The `next` of the previous page." }),
   endBefore: pageBoundSchema.meta({ description: "The `previous` of the next page." }),
-  details: booleanSchema.optional().meta({
+  details: strictBooleanSchema.optional().meta({
     description: "Whether each key has a preview of its value, its sizes and its time.",
   }),
 };
 
-const FOLDER_FIELDS = {
+const FOLDER_GROUPING_FIELDS = {
   delimiter: nonEmptyBoundSchema.optional().meta({
     description:
       "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
   }),
-  collapse: booleanSchema.optional().meta({
+  collapse: strictBooleanSchema.optional().meta({
     description: "Whether to list the only child of a folder in the place of that folder.",
   }),
 };
@@ -70,8 +70,8 @@ export const folder = storeOperation("folder", {
   fields: {
     ...SCAN_FIELDS,
     ...PAGING_FIELDS,
-    ...FOLDER_FIELDS,
-    sizes: booleanSchema.optional().meta({
+    ...FOLDER_GROUPING_FIELDS,
+    sizes: strictBooleanSchema.optional().meta({
       description: "Whether each folder has its sizes. The node then reads all their keys.",
     }),
   },
@@ -89,7 +89,7 @@ export const folder = storeOperation("folder", {
 
 /** Finds the largest keys and folders. */
 export const sizes = storeOperation("sizes", {
-  fields: { ...SCAN_FIELDS, ...FOLDER_FIELDS },
+  fields: { ...SCAN_FIELDS, ...FOLDER_GROUPING_FIELDS },
   failures: SCAN_FAILURES,
   call: ({ delimiter, collapse = false, ...request }) =>
     scanCall(request, async (scan, scope) => {
@@ -112,12 +112,14 @@ export const search = storeOperation("search", {
       description:
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
     }),
-    values: booleanSchema.optional().meta({ description: "Whether to search the values too." }),
-    wholeKey: booleanSchema.optional().meta({
+    values: strictBooleanSchema.optional().meta({
+      description: "Whether to search the values too.",
+    }),
+    wholeKey: strictBooleanSchema.optional().meta({
       description:
         "Whether a match may start inside `prefix`, so that a search for a full key finds it.",
     }),
-    ignoreCase: booleanSchema.optional().meta({
+    ignoreCase: strictBooleanSchema.optional().meta({
       description: "Whether to ignore the case of Latin, Greek and Cyrillic letters.",
     }),
   },

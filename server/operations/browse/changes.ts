@@ -42,7 +42,7 @@ export async function readDiff(
       if (counts && ++count <= limit) keys.push(keyOfEvent(event));
     }
   }
-  const changes = keys.sort().map((key) => keyChangeBetween(view, key, { from, to }));
+  const changes = keys.sort().map((key) => modRevisionsBeforeAndAfter(view, key, { from, to }));
   return { changes, count, ...revisionWithTime(view, to) };
 }
 
@@ -81,7 +81,11 @@ export function revisionWithTime(
   return timeMs === undefined ? { revision } : { revision, timeMs };
 }
 
-function keyChangeBetween(view: KvReader, key: Key, { from, to }: RevisionInterval): ChangeJson {
+function modRevisionsBeforeAndAfter(
+  view: KvReader,
+  key: Key,
+  { from, to }: RevisionInterval,
+): ChangeJson {
   return {
     key: keyText(key),
     before: view.get(key, from)?.modRevision ?? 0,

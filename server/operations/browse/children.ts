@@ -36,7 +36,7 @@ export async function* childrenOf(
   const { revision } = request;
   const descending = request.before !== undefined;
   for (let bound = request.before ?? request.after;;) {
-    const rest = descending ? rangeBefore(bound!, request) : rangeAfter(bound, request);
+    const rest = descending ? rangeBeforeChild(bound!, request) : rangeAfterChild(bound, request);
     const record = rest && await firstRecordInRange(scan, { ...rest, revision, descending });
     if (record === null) return;
     const child = childContaining(record, request);
@@ -69,7 +69,7 @@ export function subfolderContaining(key: Key, { prefix, delimiter }: ParentFolde
  * Returns the deepest folder that still contains all keys of `parent`. If there is just one key,
  * `only` is its record.
  */
-export async function deepestCommonFolder(
+export async function deepestFolderWithAllKeys(
   scan: Scan,
   parent: ParentFolder,
 ): Promise<{ readonly prefix: Key; readonly only: KvRecord | null }> {
@@ -98,7 +98,7 @@ export async function collapseSingleChildFolders(
   parent: ParentFolder,
 ): Promise<Child> {
   if (child.record !== null) return child;
-  const { prefix, only } = await deepestCommonFolder(scan, { ...parent, prefix: child.key });
+  const { prefix, only } = await deepestFolderWithAllKeys(scan, { ...parent, prefix: child.key });
   return { key: only?.key ?? prefix, record: only };
 }
 
@@ -110,7 +110,7 @@ export function rangeOfPrefix(prefix: Key): KeyRange {
 /**
  * Returns the range of the parent's keys after `after`, and after the subfolder that contains `after`.
  */
-function rangeAfter(after: Key | undefined, parent: ParentFolder): KeyRange | null {
+function rangeAfterChild(after: Key | undefined, parent: ParentFolder): KeyRange | null {
   const all = rangeOfPrefix(parent.prefix);
   if (after === undefined || after < parent.prefix) return all;
   const folder = subfolderContaining(after, parent);
@@ -122,7 +122,7 @@ function rangeAfter(after: Key | undefined, parent: ParentFolder): KeyRange | nu
  * Returns the range of the parent's keys before `before`, and before the subfolder that contains
  * `before`.
  */
-function rangeBefore(before: Key, parent: ParentFolder): KeyRange | null {
+function rangeBeforeChild(before: Key, parent: ParentFolder): KeyRange | null {
   const { prefix } = parent;
   if (before.startsWith(prefix)) {
     return { start: prefix, end: subfolderContaining(before, parent) ?? before };

@@ -6,13 +6,13 @@ import type { Key } from "@raftkv/core/kv";
 import {
   childrenOf,
   collapseSingleChildFolders,
-  deepestCommonFolder,
+  deepestFolderWithAllKeys,
   type ParentFolder,
   rangeOfPrefix,
   subfolderContaining,
 } from "./children.ts";
 import type { ListedChild } from "./listing.ts";
-import { type AdjacentPages, type PageBounds, takePage } from "./paging.ts";
+import { type AdjacentPageBounds, type PageBounds, takePage } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 import { measureFolder } from "./sizes.ts";
 
@@ -25,7 +25,7 @@ export interface FolderRequest extends ParentFolder, PageBounds {
 }
 
 /** One page of a folder. */
-export interface FolderPage extends AdjacentPages {
+export interface FolderPage extends AdjacentPageBounds {
   readonly children: readonly ListedChild[];
   /** The number of all keys with the prefix. */
   readonly count: number;
@@ -43,7 +43,7 @@ const UNDONE_CHANGES_BUDGET_MIN = 16;
 
 /** Reads one page of a folder. */
 export async function readFolder(scan: Scan, asked: FolderRequest): Promise<FolderPage> {
-  const { prefix } = asked.collapse ? await deepestCommonFolder(scan, asked) : asked;
+  const { prefix } = asked.collapse ? await deepestFolderWithAllKeys(scan, asked) : asked;
   const request = { ...asked, prefix };
   const { entries, ...neighbours } = await takePage(childrenOf(scan, request), request);
   const folders = entries.filter(({ record }) => record === null).map(({ key }) => key);

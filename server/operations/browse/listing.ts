@@ -1,10 +1,10 @@
 // The JSON of the keys and folders in a list.
 
-import { estimateKeyMemoryBytes } from "@raftkv/core/internal";
+import { estimateLiveKeyMemoryBytes } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";
 import { keyJson, keyOnlyItemJson } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
-import type { AdjacentPages } from "./paging.ts";
+import type { AdjacentPageBounds } from "./paging.ts";
 import { previewOf } from "./preview.ts";
 import type { Scan } from "./scan.ts";
 import type { Sizes } from "./sizes.ts";
@@ -51,7 +51,7 @@ export async function itemsJsonFields(
 }
 
 /** Returns the JSON members for paging: `next`, and `previous` if there is an earlier page. */
-export function pagingFields({ previous, next }: AdjacentPages): string {
+export function pagingFields({ previous, next }: AdjacentPageBounds): string {
   const back = previous === null ? "" : `,"previous":${keyJson(previous)}`;
   return `"next":${next === null ? null : keyJson(next)}${back}`;
 }
@@ -69,7 +69,7 @@ async function detailedItemJson(
   const details = JSON.stringify({
     preview: previewOf(record, indexIn),
     sizeBytes: record.value.length,
-    memoryBytes: estimateKeyMemoryBytes(record),
+    memoryBytes: estimateLiveKeyMemoryBytes(record),
     timeMs: view.times.timeOf(record.modRevision),
   });
   return `${keyOnlyItemJson(record).slice(0, -1)},${details.slice(1)}`;

@@ -12,7 +12,7 @@ export interface PageBounds {
 }
 
 /** The bounds with which to request the previous and the next page; null where the list ends. */
-export interface AdjacentPages {
+export interface AdjacentPageBounds {
   readonly previous: Key | null;
   readonly next: Key | null;
 }
@@ -24,7 +24,7 @@ export interface AdjacentPages {
 export async function takePage<Entry extends { readonly key: Key }>(
   found: AsyncIterable<Entry>,
   { after, before, limit }: PageBounds,
-): Promise<AdjacentPages & { readonly entries: readonly Entry[] }> {
+): Promise<AdjacentPageBounds & { readonly entries: readonly Entry[] }> {
   const entries: Entry[] = [];
   let hasMore = false;
   for await (const entry of found) {

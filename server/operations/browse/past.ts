@@ -6,7 +6,7 @@ import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/c
 import {
   finishTextIfOneStep,
   joinWithCommas,
-  type TextSteps,
+  type TextBuildingSteps,
   withPrefixAndSuffix,
 } from "../../json/chunked_text.ts";
 import { itemJson } from "../../json/kv_json.ts";
@@ -23,20 +23,20 @@ export const history = storeOperation("history", {
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
       const revision = requireReadableRevision(reader, request.revision);
       return {
-        json: finishTextIfOneStep(historyJson(reader.view(), { key, revision, limit })),
+        json: finishTextIfOneStep(keyHistoryJson(reader.view(), { key, revision, limit })),
         revision,
       };
     }),
 });
 
-function* historyJson(
+function* keyHistoryJson(
   view: KvView,
   { key, revision, limit }: {
     readonly key: Key;
     readonly revision: number;
     readonly limit: number;
   },
-): TextSteps {
+): TextBuildingSteps {
   const { compactRevision } = view;
   const changes: KeyChange[] = [];
   let change = view.lastChange(key, revision);

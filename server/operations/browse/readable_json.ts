@@ -21,7 +21,7 @@ export function withoutNeedlessEscapes(
   for (let at = 0; at < value.length;) {
     const point = escapedCodePointAt(value, at);
     if (point !== NOT_A_UNICODE_ESCAPE) {
-      length = writeCharacter(readable, length, point);
+      length = writeJsonStringCharacter(readable, length, point);
       at += point > 0xffff ? 2 * UNICODE_ESCAPE_BYTES : UNICODE_ESCAPE_BYTES;
       continue;
     }
@@ -54,7 +54,7 @@ function escapedCodeUnitAt(json: Uint8Array, at: number): number {
 }
 
 /** Writes a character of a JSON string as UTF-8, and returns its end. */
-function writeCharacter(target: Uint8Array, at: number, point: number): number {
+function writeJsonStringCharacter(target: Uint8Array, at: number, point: number): number {
   if (point < ASCII_CHARACTERS.length) {
     for (const byte of ASCII_AS_JSON[point]!) target[at++] = byte;
     return at;

@@ -1,12 +1,12 @@
 // Adds up the keys of folders, and finds the largest children of one. Both read every key once.
 
-import { estimateKeyMemoryBytes } from "@raftkv/core/internal";
+import { estimateLiveKeyMemoryBytes } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import {
   type Child,
   childContaining,
   collapseSingleChildFolders,
-  deepestCommonFolder,
+  deepestFolderWithAllKeys,
   type ParentFolder,
   rangeOfPrefix,
 } from "./children.ts";
@@ -44,7 +44,7 @@ export async function readLargestChildren(
   request: ParentFolder & { readonly limit: number; readonly collapse: boolean },
 ): Promise<{ readonly total: Sizes; readonly children: readonly SizedChild[] }> {
   const { limit, collapse } = request;
-  const { prefix } = collapse ? await deepestCommonFolder(scan, request) : request;
+  const { prefix } = collapse ? await deepestFolderWithAllKeys(scan, request) : request;
   const parent = { ...request, prefix };
   const total = zeroSizes();
   let candidates: SizedChild[] = [];
@@ -93,5 +93,5 @@ function zeroSizes(): Sizes {
 function addRecordToSizes(sizes: Sizes, record: KvRecord): void {
   sizes.count++;
   sizes.sizeBytes += record.value.length;
-  sizes.memoryBytes += estimateKeyMemoryBytes(record);
+  sizes.memoryBytes += estimateLiveKeyMemoryBytes(record);
 }

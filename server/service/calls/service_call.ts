@@ -284,7 +284,7 @@ function runAuthorizedCall<Result>(
         reject,
       });
     case "node":
-      if (call.audited !== undefined) recordInAuditLog({ service, caller }, call.audited);
+      if (call.audited !== undefined) recordInAuditLogIfEnabled({ service, caller }, call.audited);
       return settleWithResponse(pending, () => call.respond(service, caller));
   }
 }
@@ -306,7 +306,7 @@ function maybeEndAtPrecheck<Result>(
   return response !== null;
 }
 
-function recordInAuditLog(
+function recordInAuditLogIfEnabled(
   { service: { guard, auditLog }, caller }: CallContext,
   action: AuditAction,
 ): void {
@@ -325,18 +325,18 @@ function recordInAuditLog(
  *
  * @throws {ApiError} if it is refused or times out
  */
-export function execute<Result>(
+export function authorizeAndAwaitCall<Result>(
   service: StoreService,
   call: ServiceCall<Result>,
   caller: Caller,
 ): Promise<CallResult<Result>>;
 /** Executes a call that needs no store. */
-export function execute<Result>(
+export function authorizeAndAwaitCall<Result>(
   service: ServingNode,
   call: AnyMachineCall<Result>,
   caller: Caller,
 ): Promise<CallResult<Result>>;
-export function execute<Result>(
+export function authorizeAndAwaitCall<Result>(
   service: ServingNode,
   call: ServiceCall<Result>,
   caller: Caller,
@@ -358,7 +358,7 @@ export function execute<Result>(
  *
  * @throws {ApiError} if it is refused or times out
  */
-export function repeatAuthorizedRead<Result>(
+export function repeatDroppedRead<Result>(
   service: StoreService,
   call: ReadCall<Result>,
   caller: Caller,

@@ -14,7 +14,7 @@ export interface ReportSources {
   readonly replica: Pick<Replica<unknown>, "contents" | "isShortOfRoom" | "reports">;
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
-  readonly quota?: QuotaGauges;
+  readonly quota?: OwnQuotaGauges;
   readonly tokens?: Pick<ExpiringTokens, "list">;
   /** The state of the node's scheduled backups; null if it writes none. */
   readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
@@ -63,7 +63,7 @@ export interface StoreGauges {
 }
 
 /** The memory quota of a node. */
-export interface QuotaGauges {
+export interface OwnQuotaGauges {
   /** The quota that the node reports to the cluster. */
   readonly bytes: number;
   /** The quota that would fit the node's memory. */

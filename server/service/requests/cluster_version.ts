@@ -9,9 +9,9 @@ import type { Host } from "../../host/host.ts";
 import type { Callbacks, TimeLimit } from "../services.ts";
 
 /**
- * The parts of a node from which `ClusterVersion` learns the versions of the state and of the members.
+ * The parts of a node from which `ClusterVersionTracker` learns the versions of the state and of the members.
  */
-export interface ClusterVersionOptions {
+export interface ClusterVersionTrackerOptions {
   readonly host: Host;
   readonly machine: Pick<KvStateMachine, "isExtended" | "version">;
   readonly replica: Pick<Replica<unknown>, "id" | "leaderId" | "members" | "reports">;
@@ -30,11 +30,11 @@ interface WaitingWrite extends Callbacks<TimeLimit> {
 const WAITING_WRITES_MAX = 256;
 
 /** The version of the cluster, as one node sees it. */
-export class ClusterVersion {
-  readonly #options: ClusterVersionOptions;
+export class ClusterVersionTracker {
+  readonly #options: ClusterVersionTrackerOptions;
   readonly #waiting = new Set<WaitingWrite>();
 
-  constructor(options: ClusterVersionOptions) {
+  constructor(options: ClusterVersionTrackerOptions) {
     this.#options = options;
   }
 

@@ -9,7 +9,7 @@ import { type Command, requestKeyOf, type SessionRef } from "@raftkv/core/kv";
  *
  * @returns A function that removes the listener. The caller must call it in any case.
  */
-export type AddProposalListener = (write: SessionRef, callback: () => void) => () => void;
+export type AddSessionProposalWaiter = (write: SessionRef, callback: () => void) => () => void;
 
 interface Listener {
   readonly sequence: number;
@@ -17,10 +17,10 @@ interface Listener {
 }
 
 /** The callbacks that wait for a write to be handed to the replica, by session. */
-export class ProposalListeners {
+export class SessionProposalWaiters {
   readonly #listeners = new PendingMap<number, Listener>();
 
-  readonly add: AddProposalListener = ({ session, sequence }, callback) => {
+  readonly add: AddSessionProposalWaiter = ({ session, sequence }, callback) => {
     this.#listeners.set(session, { sequence, callback });
     return () => void this.#take({ session, sequence });
   };

@@ -14,13 +14,13 @@ import {
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
-import type { ClusterVersion } from "./cluster_version.ts";
+import type { ClusterVersionTracker } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { timingSpansOfWrite } from "../response_info.ts";
 import { COSTLY_WRITES_IN_FLIGHT_COST_MAX } from "../../flow/limits.ts";
 import { fairnessKeyOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
-import { ProposalListeners } from "./proposal_listeners.ts";
+import { SessionProposalWaiters } from "./proposal_listeners.ts";
 import type { LeaseRenewalBatcher } from "./renewals.ts";
 
 /** The parts of a node that a command passes through on its way to the replica. */
@@ -29,7 +29,7 @@ export interface ProposerOptions {
   readonly machine: KvStateMachine;
   readonly monitor: Monitor;
   readonly guard: Guard;
-  readonly version: ClusterVersion;
+  readonly version: ClusterVersionTracker;
   readonly queue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
   readonly requests: ReplicaRequests<CommandResult>;
@@ -56,7 +56,7 @@ interface EncodedProposal extends ReplicaRequest<CommandResult> {
 /** Proposes the commands of one node's clients. */
 export class Proposer {
   /** The callbacks of the embedding program that wait for its writes to be proposed. */
-  readonly listeners = new ProposalListeners();
+  readonly listeners = new SessionProposalWaiters();
   readonly #options: ProposerOptions;
 
   constructor(options: ProposerOptions) {

@@ -8,7 +8,7 @@ import { WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { countKeysBefore } from "./range_index.ts";
 
 /** The changes of a run of consecutive revisions, sorted by key. */
-interface IndexedRevisionSpan {
+interface SortedChangesOfSpan {
   readonly first: number;
   /** The first revision after the span. */
   readonly end: number;
@@ -32,7 +32,7 @@ export interface NextRevisionSearchResult {
 export class ChangeIndex {
   readonly #history: Pick<EventHistory, "keysAt">;
   /** The indexed spans, in the order of their revisions. They do not overlap. */
-  #spans: IndexedRevisionSpan[] = [];
+  #spans: SortedChangesOfSpan[] = [];
 
   constructor(history: Pick<EventHistory, "keysAt">) {
     this.#history = history;
@@ -73,7 +73,7 @@ export class ChangeIndex {
    * Builds a span from revision `first` on, with at most `WORK_UNITS_PER_STEP` revisions and changes. A
    * revision with more changes is in no span, since its own keys are already sorted.
    */
-  #read(first: number, endMax: number): IndexedRevisionSpan {
+  #read(first: number, endMax: number): SortedChangesOfSpan {
     const changes: { key: Key; revision: number }[] = [];
     let revision = first;
     for (; revision < Math.min(endMax, first + WORK_UNITS_PER_STEP); revision++) {

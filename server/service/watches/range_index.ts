@@ -69,12 +69,12 @@ export class RangeIndex<Item> {
     let page: Item[];
     // No range of the subtree includes a key before `first`.
     const visit = (node: Subtree<Item>, first: Key | undefined): void => {
-      if (node === null || (keys !== null && !isBefore(first, node.endMax))) return;
+      if (node === null || (keys !== null && !isKeyBeforeEnd(first, node.endMax))) return;
       if (last !== null && !precedes(last, node)) return visit(node.right, first);
       visit(node.left, first);
       if (page.length === pageSize) return;
       const next = keys?.[countKeysBefore(keys, node.start)];
-      if ((keys === null || isBefore(next, node.end)) && page.push(node.item) === pageSize) {
+      if ((keys === null || isKeyBeforeEnd(next, node.end)) && page.push(node.item) === pageSize) {
         last = node;
       } else visit(node.right, next);
     };
@@ -88,10 +88,10 @@ export class RangeIndex<Item> {
 
 /** Counts the sorted `keys` that are before `bound`. A null bound is after all keys. */
 export function countKeysBefore(keys: readonly Key[], bound: Key | null): number {
-  return partitionPoint(keys, (key) => isBefore(key, bound));
+  return partitionPoint(keys, (key) => isKeyBeforeEnd(key, bound));
 }
 
-function isBefore(key: Key | undefined, end: Key | null): boolean {
+function isKeyBeforeEnd(key: Key | undefined, end: Key | null): boolean {
   return key !== undefined && (end === null || key < end);
 }
 
@@ -140,5 +140,5 @@ function updateSubtreeEndMax<Item>(node: TreapNode<Item>): TreapNode<Item> {
 }
 
 function maxEndWithSubtree(end: Key | null, child: Subtree<unknown>): Key | null {
-  return end !== null && child !== null && isBefore(end, child.endMax) ? child.endMax : end;
+  return end !== null && child !== null && isKeyBeforeEnd(end, child.endMax) ? child.endMax : end;
 }

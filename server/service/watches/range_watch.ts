@@ -89,7 +89,7 @@ interface RevisionChangedKeys {
  * The watches of one client's stream. The client pulls one notice at a time. The watches that are
  * up to date get their events in the order of the revisions.
  */
-export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
+export class MultiWatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
   /**

@@ -4,7 +4,7 @@
 import { type EventFreeRevisionSpan, EventHistory, type EventQuery } from "@raftkv/core/internal";
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../../host/host.ts";
-import { seededRandom } from "../../host/random.ts";
+import { randomlySeededPrng } from "../../host/random.ts";
 import type { WatchOwner } from "../../monitor/client_monitor.ts";
 import { type RunOptions, runSteps, type Steps, WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
@@ -74,7 +74,7 @@ export class RevisionFeed {
   constructor(machine: KvStateMachine, host: Host, builds: Pick<RunOptions, "largeReads"> = {}) {
     this.#machine = machine;
     this.#host = host;
-    this.#index = new RangeIndex(seededRandom(host));
+    this.#index = new RangeIndex(randomlySeededPrng(host));
     this.#readRevision = this.wokenRevision = machine.revision;
     this.#authGeneration = machine.auth.generation;
     this.shared = new SharedComputationCache({ scheduler: host.scheduler, ...builds });

@@ -36,7 +36,7 @@ export const BACKUP_FLAGS = {
 export const BACKUP_ROTATION_MS = 11_000;
 
 /** Checks which scheduled backups the nodes of one machine keep and delete. */
-export class BackupChecker {
+export class BackupRetentionChecker {
   readonly #world: World;
   readonly #drive: Drive;
   readonly #name: string;

@@ -34,7 +34,7 @@ export async function checkBareMajorityServes(operator: Operator, prng: Prng): P
   const { site } = operator;
   const { world, network } = site;
   await site.hold(async () => {
-    const majority = drawMajority(site, prng);
+    const majority = drawBareMajority(site, prng);
     if (majority === null) return;
     const { committed } = site.store.configurations;
     const isMember = ({ nodeId, isStray }: Machine) =>
@@ -67,7 +67,7 @@ export async function checkBareMajorityServes(operator: Operator, prng: Prng): P
  * Picks a random majority from which no voter can be left out. Returns null if too few are
  * available.
  */
-function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[] | null {
+function drawBareMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[] | null {
   const { committed } = store.configurations;
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
   // Two members cannot link if neither has the address of the other.

@@ -15,7 +15,7 @@ export interface ObservedKey {
 }
 
 /** The keys under the observed prefix before and after one revision, as one node applies it. */
-export interface PrefixChange {
+export interface PrefixKeysBeforeAndAfter {
   readonly revision: number;
   readonly before: readonly ObservedKey[];
   readonly after: readonly ObservedKey[];
@@ -38,7 +38,7 @@ export function describeKeyValueRevisions(
  */
 export class PrefixHistory {
   /** Called whenever a node applies a revision. */
-  onChange: (change: PrefixChange) => void = () => {};
+  onChange: (change: PrefixKeysBeforeAndAfter) => void = () => {};
   readonly #site: VirtualCluster;
   readonly #prefix: string;
   /**

@@ -14,13 +14,13 @@
 // - `../clients/fleet.ts` lists the programs that need not be listed.
 
 import type { World } from "../world/world.ts";
-import type { ObservedKey, PrefixChange } from "./prefix_history.ts";
+import type { ObservedKey, PrefixKeysBeforeAndAfter } from "./prefix_history.ts";
 
 /**
  * Checks the writes and lease revocations of the client's `register` (I92). It recognizes each
  * registration by its value, which is unique.
  */
-export class RegistrationChecker {
+export class RegistrationWriteChecker {
   readonly #world: World;
   /** Whether each registration is still open, by its value. */
   readonly #isOpen = new Map<string, boolean>();
@@ -64,7 +64,7 @@ export class RegistrationChecker {
    * Checks that a revision neither lets a registration overwrite another's key, nor revokes the
    * lease of an open registration.
    */
-  onChange({ revision, before, after, isRevocation }: PrefixChange): void {
+  onChange({ revision, before, after, isRevocation }: PrefixKeysBeforeAndAfter): void {
     for (const row of after.filter(({ modRevision }) => modRevision === revision)) {
       const creators = this.creatorsOf(row);
       if (row.createRevision === revision) creators.add(row.value);

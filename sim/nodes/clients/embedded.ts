@@ -7,7 +7,7 @@
 import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import { destinationOf } from "./node_checks.ts";
+import { runningNodeAtFirstEndpoint } from "./node_checks.ts";
 import type { ClientProgram } from "./store_client.ts";
 
 /**
@@ -23,7 +23,7 @@ export const EMBEDDED_CLIENT_FEATURE: OptionalRunFeature = {
 /** Returns the client option `direct`, with which a program calls its node without a connection. */
 export function directChannelOf(site: VirtualCluster, program: ClientProgram): DirectChannel {
   return directChannel((request) => {
-    const destination = destinationOf(site, program);
+    const destination = runningNodeAtFirstEndpoint(site, program);
     if (destination === null || destination.machine.isStray) return Promise.resolve(null);
     const { node, process } = destination.run;
     program.process.reached.add(process);

@@ -21,7 +21,7 @@ import {
   type StoreClient,
   timersOf,
   type WatchMessage,
-  withDeadline,
+  withAbortAfterTimeoutGrace,
 } from "./store_client.ts";
 
 interface KeyValue {
@@ -153,7 +153,7 @@ export class EtcdClient implements StoreClient {
   }
 
   #call(method: EtcdMethodName, request: Record<string, unknown>): Promise<EtcdResponse> {
-    return withDeadline(
+    return withAbortAfterTimeoutGrace(
       { ...this.#program, timers: timersOf(this.#program.process) },
       async (signal) => (await Array.fromAsync(this.#stream(method, request, signal)))[0]!,
     );

@@ -22,7 +22,7 @@
 import { replaceMemberWithNewMachine } from "../operator/members.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { Storm } from "../storm.ts";
-import { MEMBER_DISCOVERY_MS, SingleCallClients } from "../workloads/specialists.ts";
+import { MEMBER_DISCOVERY_MS, OneCallKindClients } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
 import { failUnlessExpected, type VirtualUser } from "./virtual_user.ts";
 
@@ -47,7 +47,7 @@ export const FAILOVER_FEATURES: readonly OptionalRunFeature[] = [
  * Starts client programs that each make only one kind of call. Returns the check of their failover,
  * which the caller must run after the fault phase.
  */
-export async function startSingleCallClients(
+export async function startOneCallKindClients(
   storm: Storm,
   load: VirtualLoad,
 ): Promise<() => Promise<void>> {
@@ -56,7 +56,7 @@ export async function startSingleCallClients(
   const prng = world.prngFor("specialists");
   const founders = prng.shuffled(members);
   const urls = founders.map(({ url }) => url);
-  const specialists = new SingleCallClients<VirtualUser>(
+  const specialists = new OneCallKindClients<VirtualUser>(
     () =>
       load.createUser({ endpoints: prng.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
     (error) => failUnlessExpected(site, error, { who: "a specialist", rule: "failover" }),

@@ -31,7 +31,7 @@ import {
   type ObservedKey,
   PrefixHistory,
 } from "../checks/prefix_history.ts";
-import { RegistrationChecker } from "../checks/registrations.ts";
+import { RegistrationWriteChecker } from "../checks/registrations.ts";
 import type { Operator } from "../operator/operator.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { InvariantKey } from "../rules.ts";
@@ -54,7 +54,7 @@ export const SERVICE_FLEET_FEATURE: OptionalRunFeature = {
 };
 
 const PREFIX = "fleet/";
-const REGISTRATION_KEY_NAMES = ["services/a", "services/b", "services/c", "services/d"];
+const REGISTRATION_KEY_CHOICES = ["services/a", "services/b", "services/c", "services/d"];
 const SERVICE_COUNT = 4;
 const TTL_SECONDS = 3;
 const SERVICE_LIFETIME_MS_MEAN = 40_000;
@@ -68,7 +68,7 @@ const SERVICE_RECOVERY_MS_MAX = 40_000;
  * If closing a service takes less than this, no request can have timed out, so the close must have
  * revoked the lease.
  */
-const QUICK_SERVICE_CLOSE_MS_MAX = 900;
+const CLOSE_WITHOUT_TIMEOUT_MS_MAX = 900;
 
 interface Service {
   /** The name of the service, which is also the value that it registers. */
@@ -92,7 +92,7 @@ export class ServiceFleet {
   readonly #site: VirtualCluster;
   readonly #prng: Prng;
   readonly #history: PrefixHistory;
-  readonly #checker: RegistrationChecker;
+  readonly #checker: RegistrationWriteChecker;
   readonly #services = new Set<Service>();
   #count = 0;
   /**
@@ -108,7 +108,7 @@ export class ServiceFleet {
     this.#site = site;
     this.#prng = site.world.prngFor("fleet");
     this.#history = new PrefixHistory(site, PREFIX);
-    this.#checker = new RegistrationChecker(site.world);
+    this.#checker = new RegistrationWriteChecker(site.world);
     this.#history.onChange = (change) => this.#checker.onChange(change);
   }
 
@@ -138,7 +138,7 @@ export class ServiceFleet {
     if (service !== undefined) {
       const startMs = world.nowMs;
       await this.#close(service);
-      if (world.nowMs - startMs < QUICK_SERVICE_CLOSE_MS_MAX && isListed(service)) {
+      if (world.nowMs - startMs < CLOSE_WITHOUT_TIMEOUT_MS_MAX && isListed(service)) {
         world.fail("registration", `${service.name} is listed after its close`);
       }
     }
@@ -185,7 +185,7 @@ export class ServiceFleet {
       ...connectOptionsOf(program, prng.pick(["HTTP", "WebSocket"] as const)),
       onError: ({ message }) => world.note(`${name}: ${message}`),
     });
-    const wanted = prng.pick(REGISTRATION_KEY_NAMES)!;
+    const wanted = prng.pick(REGISTRATION_KEY_CHOICES)!;
     const service: Service = { name, wanted, kv, process, endpoints, firstStore: store };
     world.note(`${name} starts for ${wanted}`);
     this.#services.add(service);
@@ -236,7 +236,7 @@ export class ServiceFleet {
   async #meddle(kv: Pick<ConnectedClient, "txn" | "put" | "delete">): Promise<void> {
     const prng = this.#prng;
     const value = `meddler ${++this.#count}`;
-    const key = PREFIX + prng.pick(REGISTRATION_KEY_NAMES)!;
+    const key = PREFIX + prng.pick(REGISTRATION_KEY_CHOICES)!;
     if (prng.chance(0.6)) {
       await kv.txn().then(put(`${PREFIX}host`, value), put(`${PREFIX}password`, value)).commit();
       return;
@@ -280,7 +280,8 @@ export class ServiceFleet {
 
   #isAbandoned(row: ObservedKey): boolean {
     if (
-      row.hasLease || !REGISTRATION_KEY_NAMES.includes(row.name) || !row.value.startsWith("meddler")
+      row.hasLease || !REGISTRATION_KEY_CHOICES.includes(row.name) ||
+      !row.value.startsWith("meddler")
     ) return false;
     const creators = this.#checker.creatorsOf(row);
     return ![...this.#services].some((each) =>

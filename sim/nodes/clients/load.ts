@@ -34,7 +34,7 @@ import {
 import { WORKLOADS } from "../workloads/workloads.ts";
 import { DRIFT_MAX } from "../world/hardware_clock.ts";
 import type { Prng } from "../world/prng.ts";
-import { destinationOf, hasStayedUp } from "./node_checks.ts";
+import { hasStayedUpAsMember, runningNodeAtFirstEndpoint } from "./node_checks.ts";
 import { EveryNodeReadChecker, READ_EVERY_NODE_FEATURE } from "./node_reads.ts";
 import { RareChangeWatchChecker } from "./quiet_watch.ts";
 import { failUnlessExpected, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
@@ -66,7 +66,7 @@ const STEPS_PER_CLIENT_MEAN = 12;
  * The probability with which a workload other than `numbers` is drawn, if no earlier one was.
  * `numbers` gets the rest.
  */
-const WORKLOAD_PICK_PROBABILITY = 0.07;
+const WORKLOAD_PER_STEP_PROBABILITY = 0.07;
 
 /** The time in which a request ends by its own timeout, even if its node is gone. */
 const REQUEST_MS_MAX = 7_000;
@@ -272,7 +272,7 @@ export class VirtualLoad implements FaultPhaseClientLoad {
 
   #drawWorkload(): RunningWorkload {
     const [numbers, ...others] = this.#workloads;
-    const drawn = others.find(() => this.#prng.chance(WORKLOAD_PICK_PROBABILITY));
+    const drawn = others.find(() => this.#prng.chance(WORKLOAD_PER_STEP_PROBABILITY));
     const { length } = [...this.open].filter(({ workload }) => workload === drawn);
     return drawn !== undefined && length < drawn.users ? drawn : numbers!;
   }
@@ -290,11 +290,11 @@ export class VirtualLoad implements FaultPhaseClientLoad {
   #mustEndCheckOf({ client, program }: VirtualUser): () => boolean {
     const site = this.#site;
     const endMs = site.world.nowMs + REQUEST_MS_MAX;
-    const destination = destinationOf(site, program);
+    const destination = runningNodeAtFirstEndpoint(site, program);
     // A plain client may not notice that its node is gone.
     const hasNode = () =>
       client.isPlain
-        ? destination !== null && hasStayedUp(site, destination)
+        ? destination !== null && hasStayedUpAsMember(site, destination)
         : [...site.members].some(({ url }) => program.endpoints.includes(url));
     return () => program.process.isAlive && (site.world.nowMs < endMs || hasNode());
   }

@@ -50,7 +50,7 @@ export interface Caller {
 }
 
 /** Returns the node at the first endpoint of a program, or null if it is down or still starting. */
-export function destinationOf(
+export function runningNodeAtFirstEndpoint(
   site: VirtualCluster,
   program: ClientProgram,
 ): DestinationNode | null {
@@ -62,7 +62,10 @@ export function destinationOf(
  * Whether the process that got a request is still running, as a member that is not expected to
  * stop.
  */
-export function hasStayedUp({ store }: VirtualCluster, { machine, run }: DestinationNode): boolean {
+export function hasStayedUpAsMember(
+  { store }: VirtualCluster,
+  { machine, run }: DestinationNode,
+): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
     machine.expectedErrors.length === 0 && !machine.isStray;
 }
@@ -78,7 +81,10 @@ export function withResponseChecksAndTracing(client: StoreClient, caller: Caller
     site.world.note(`${name} ${what}: ${JSON.stringify(await response)}`);
     return response;
   };
-  const request = () => ({ ...caller, destination: isPlain ? destinationOf(site, program) : null });
+  const request = () => ({
+    ...caller,
+    destination: isPlain ? runningNodeAtFirstEndpoint(site, program) : null,
+  });
   const read = <T>(response: Promise<T>) =>
     checkSurvivesLeaderChange(response, { ...request(), isWrite: false });
   return {
@@ -94,12 +100,12 @@ export function withResponseChecksAndTracing(client: StoreClient, caller: Caller
     count: client.count && ((prefix, consistency) => {
       const response = client.count!(prefix, consistency);
       const checked = consistency === "stale"
-        ? checkStaleRead(response, request())
+        ? checkStaleReadAfterRestart(response, request())
         : read(response);
       return traced(`${consistency} count`, checked);
     }),
     watch: client.watch && async function* (prefix, signal) {
-      const checkRevision = createMinimumRevisionCheck(caller);
+      const checkRevision = createNoRevisionRollbackCheck(caller);
       for await (const message of client.watch!(prefix, signal)) {
         // The real client may start a watch at the revision of its own last write, and not at the
         // node's current one. Only plain clients are therefore checked.
@@ -136,7 +142,7 @@ async function checkSurvivesLeaderChange<T>(
     () => null,
     (error) => isRequestFailure(error) ? error.code : "",
   );
-  if (!hasStayedUp(site, destination) || run.installs > installs) return response;
+  if (!hasStayedUpAsMember(site, destination) || run.installs > installs) return response;
   if (code === null && isWrite) {
     run.plainWrites.push({ startMs, endMs: world.nowMs });
     if (before?.leaderId && run.status!.term > before.term) {
@@ -156,19 +162,19 @@ async function checkSurvivesLeaderChange<T>(
 }
 
 /** Checks that a stale read shows at least the state that the node had before its start (I57). */
-async function checkStaleRead(
+async function checkStaleReadAfterRestart(
   response: Promise<KeyCountAtRevision>,
   request: CallerAndDestination,
 ): Promise<KeyCountAtRevision> {
   const { site, destination } = request;
-  const checkRevision = createMinimumRevisionCheck(request);
+  const checkRevision = createNoRevisionRollbackCheck(request);
   const isOwed = destination?.machine.past.mustServeStaleReads === true &&
     destination.machine.isHealthy;
   const code = await response.then(
     () => null,
     (error) => isRequestFailure(error) ? error.code : "",
   );
-  if (destination !== null && hasStayedUp(site, destination)) {
+  if (destination !== null && hasStayedUpAsMember(site, destination)) {
     const { machine, run } = destination;
     const isRefused = isOwed && machine.isHealthy && code === "no_leader";
     check.time(!isRefused, `${machine.name} refuses the state that it had`);
@@ -182,7 +188,7 @@ async function checkStaleRead(
 }
 
 /** Returns a function that fails if a revision is older than the caller's node may show (I57). */
-function createMinimumRevisionCheck(
+function createNoRevisionRollbackCheck(
   { site, program, isPinned }: Caller,
 ): (revision: number) => void {
   const past = machineAtFirstEndpoint(site, program)?.past;

@@ -16,7 +16,7 @@ import {
   type StoreClient,
   timersOf,
   type WatchMessage,
-  withDeadline,
+  withAbortAfterTimeoutGrace,
 } from "./store_client.ts";
 
 interface WatchLine {
@@ -56,7 +56,7 @@ export class PlainClient implements StoreClient {
   fetch(target: string, init: RequestInit = {}): Promise<Response> {
     const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#options.timeoutMs}ms`;
     const timed = target === "/metrics" ? target : target + timeout;
-    return withDeadline(this.#options, async (signal) => {
+    return withAbortAfterTimeoutGrace(this.#options, async (signal) => {
       const head = await this.#send(timed, { ...init, signal });
       return new Response(await head.bytes().catch(throwNoResponse), head);
     });

@@ -25,12 +25,16 @@ import { check } from "../workloads/checkers/failures.ts";
 import type { WriteLedger } from "../workloads/checkers/ledger.ts";
 import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
 import { EtcdClient, type EtcdResponse, toWatchMessages } from "./etcd_client.ts";
-import { type DestinationNode, destinationOf, hasStayedUp } from "./node_checks.ts";
+import {
+  type DestinationNode,
+  hasStayedUpAsMember,
+  runningNodeAtFirstEndpoint,
+} from "./node_checks.ts";
 import type { ClientProgram } from "./store_client.ts";
 import { failUnlessExpected } from "./virtual_user.ts";
 
 /** The keys of one watch, and the progress of that watch. */
-interface WatchedKeysState {
+interface WatchScopeAndProgress {
   readonly prefix: string;
   readonly matches: (key: string) => boolean;
   /** The revision at which the watch resumes; 0 until it is created. */
@@ -51,7 +55,7 @@ export class RareChangeWatchChecker {
   readonly #site: VirtualCluster;
   readonly #program: ClientProgram;
   readonly #ledger: WriteLedger;
-  #keys: WatchedKeysState;
+  #keys: WatchScopeAndProgress;
   #count = 0;
   /** Whether the cluster had the version with resumable watches when the watch was created. */
   #isResumable = false;
@@ -76,7 +80,7 @@ export class RareChangeWatchChecker {
     this.#site.world.spawn(() => this.#write());
     while (!this.#isDraining) {
       const program = this.#atAnyNode();
-      this.#destination = destinationOf(this.#site, program);
+      this.#destination = runningNodeAtFirstEndpoint(this.#site, program);
       const leave = this.#leave = new AbortController();
       process.after(prng.logUniform(300, 5_000), () => {
         if (!this.#isDraining) leave.abort();
@@ -103,7 +107,7 @@ export class RareChangeWatchChecker {
     const isDone = () =>
       ((keys.checker?.revision ?? due) >= due && (this.#hasVersion || keys.next > recent)) ||
       destination === null ||
-      destination !== this.#destination || !hasStayedUp(site, destination) ||
+      destination !== this.#destination || !hasStayedUpAsMember(site, destination) ||
       !this.#program.process.isAlive;
     if (!await site.world.until(isDone, WATCH_CATCH_UP_MS_MAX)) {
       site.world.fail("watch", `The quiet watch stands at revision ${keys.next} of ${revision}`);
@@ -196,7 +200,7 @@ export class RareChangeWatchChecker {
     await Promise.all(Array.from({ length }, () => client.put("own/busy", 0)));
   }
 
-  #newKeys(): WatchedKeysState {
+  #newKeys(): WatchScopeAndProgress {
     const prefix = `data/quiet/${++this.#count}/`;
     return { prefix, matches: (key) => key.startsWith(prefix), next: 0, unknownChangeCount: 0 };
   }

@@ -151,7 +151,7 @@ export function timersOf(process: Process): Timers {
  * Runs a request of a plain client. It aborts the request a second after the timeout, by which the
  * node should have responded.
  */
-export async function withDeadline<T>(
+export async function withAbortAfterTimeoutGrace<T>(
   { timers, timeoutMs }: { readonly timers: Timers; readonly timeoutMs: number },
   request: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

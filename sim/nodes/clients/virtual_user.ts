@@ -53,7 +53,7 @@ export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.
  * known strays, and this process dies if a node that it has reached turns out to be one. The
  * clients in `long_lived.ts` test contact with strays instead.
  */
-class SingleStoreProcess extends Process {
+class ProcessKilledOnStrayContact extends Process {
   readonly #site: VirtualCluster;
 
   constructor(site: VirtualCluster, address: string) {
@@ -84,7 +84,7 @@ export class VirtualUser extends User {
     const { transport = isEmbedded ? "direct" : drawn } = options;
     const hasLibrary = protocol === "native" || protocol === "denoKv";
     const name = `${options.name} (${protocol}${hasLibrary ? `, ${transport}` : ""} at ${hosts})`;
-    const process = new SingleStoreProcess(site, prng.pick(USER_ADDRESSES)!);
+    const process = new ProcessKilledOnStrayContact(site, prng.pick(USER_ADDRESSES)!);
     process.mayDial = (to) => {
       if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
       return ![...site.machines].some(({ address, isStray }) => isStray && address === to);

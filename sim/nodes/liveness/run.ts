@@ -56,7 +56,7 @@ const SLOW_DNS_LOOKUP_MS = 5_000;
 const REQUEST_ROUND_MS = 20_000;
 
 /** The mean time between two steps of the workloads. */
-const WORKLOAD_STEP_INTERVAL_MS = 600;
+const WORKLOAD_STEP_INTERVAL_MS_MEAN = 600;
 
 /** Derives the plan of a run with lasting slowness from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
@@ -156,7 +156,7 @@ async function runUnderSlowness(
     const prng = world.prngFor("steps");
     while (!isOver) {
       world.spawn(() => load.act());
-      await world.sleep(prng.waitMs(WORKLOAD_STEP_INTERVAL_MS));
+      await world.sleep(prng.waitMs(WORKLOAD_STEP_INTERVAL_MS_MEAN));
     }
   });
   const succeeded = await slowDownAndCheckProgress(operator, { slowness, programs });

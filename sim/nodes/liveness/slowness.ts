@@ -53,7 +53,7 @@ const FAST_DISK_MEAN_SYNC_MS_MAX = 60;
  * The longest one-way delay on the link of a machine that must keep serving. A round trip has four
  * such delays, since it crosses the links of both machines twice.
  */
-const LINK_DELAY_MS_MAX = 70;
+const MAJORITY_LINK_DELAY_MS_MAX = 70;
 
 /**
  * Chooses and applies the lasting slowness of each disk and link in one run. `core` is the majority
@@ -105,10 +105,13 @@ export class SlownessInjector {
       const { name, drive, address } = machine;
       const fate = this.#minorityFaults.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
-      network.delaysMs.set(address, faults.includes("slow-links") ? upTo(LINK_DELAY_MS_MAX) : 0);
+      network.delaysMs.set(
+        address,
+        faults.includes("slow-links") ? upTo(MAJORITY_LINK_DELAY_MS_MAX) : 0,
+      );
       if (fate === "bad-disk") drive.syncMs = prng.logUniform(MAJORITY_MEAN_SYNC_MS_MAX, 13_000);
       if (fate === "bad-link") {
-        network.delaysMs.set(address, prng.logUniform(LINK_DELAY_MS_MAX, 2_000));
+        network.delaysMs.set(address, prng.logUniform(MAJORITY_LINK_DELAY_MS_MAX, 2_000));
       }
       if (fate === "hung-disk") drive[prng.pick(["syncMs", "extraMs"] as const)!] = Infinity;
       if (fate === "dead-node") machine[prng.pick(["kill", "cutPower"] as const)!]();

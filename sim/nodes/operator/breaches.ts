@@ -136,9 +136,12 @@ async function runPartitionedClone(job: ProcedureRun): Promise<void> {
     removed.expectedErrors = ["NotAMemberError"];
   }
   markAssumptionsBroken(job);
-  const hidden = partitionBetween([clone], [original, ...others]);
+  const hidden = partitionPredicateBetween([clone], [original, ...others]);
   site.network.cuts.add(hidden);
-  const apart = partitionBetween(allies.filter(() => prng.chance(0.8)), [original, ...others]);
+  const apart = partitionPredicateBetween(allies.filter(() => prng.chance(0.8)), [
+    original,
+    ...others,
+  ]);
   site.network.cuts.add(apart);
   for (const machine of [clone, ...allies]) machine.start();
   await job.pause(3_000, 8_000);
@@ -189,7 +192,10 @@ async function writeNewKeysThroughNode(
  */
 const FILLER_VALUE = "x".repeat(2_500);
 
-function partitionBetween(one: readonly Machine[], other: readonly Machine[]): PartitionPredicate {
+function partitionPredicateBetween(
+  one: readonly Machine[],
+  other: readonly Machine[],
+): PartitionPredicate {
   const has = (side: readonly Machine[], at: string) => side.some(({ address }) => address === at);
   return (from, to) => (has(one, from) && has(other, to)) || (has(other, from) && has(one, to));
 }

@@ -48,7 +48,7 @@ export const CORRUPT_DISK_PROCEDURE: Procedure = {
       allowLossOfVote(job, machine);
       machine.isStray = true;
     }
-    await startAndRepair(job, machine);
+    await startAndAwaitRepairOrReplace(job, machine);
   },
 };
 
@@ -96,7 +96,7 @@ const CORRUPTIONS = [
   blankSector,
   damageSnapshots,
   damageSnapshots,
-  damageRecord,
+  damageMetadataFile,
   loseFile,
 ];
 
@@ -114,7 +114,7 @@ function canFindPeersWithoutLog(machine: Machine): boolean {
  * Starts a member with a corrupt data directory, and waits for its repair. The operator replaces it
  * if it exits with code 5, 7 or 8.
  */
-async function startAndRepair(job: ProcedureRun, machine: Machine): Promise<void> {
+async function startAndAwaitRepairOrReplace(job: ProcedureRun, machine: Machine): Promise<void> {
   machine.start();
   const isWhole = () => !!machine.run?.status?.leaderId && !machine.run.lacksData;
   await job.until(`the repair of ${machine.name}`, () => machine.hasFailed || isWhole());
@@ -154,7 +154,7 @@ function damageSnapshots(machine: Machine, prng: Prng): string[] {
   return names;
 }
 
-function damageRecord(machine: Machine, prng: Prng): string[] {
+function damageMetadataFile(machine: Machine, prng: Prng): string[] {
   const name = prng.pick(dataFileNames(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
   rewriteDataFile(machine, name, (bytes) => truncatedOrFlipped(bytes, prng));
   return [name];

@@ -60,7 +60,7 @@ export const DISASTERS: readonly Disaster[] = [
     name: "total-loss",
     what: "all members lose their data, and start empty beside their scheduled backups",
     share: 0.2,
-    run: wipeAllAndMaybeRestore,
+    run: wipeAllAndCheckRestoreAdvice,
   },
   {
     name: "forgotten-volumes",
@@ -78,7 +78,7 @@ function hasAnyClockBeenWrong({ site }: ProcedureRun): boolean {
   return site.wrongClocks.size > 0;
 }
 
-async function wipeAllAndMaybeRestore(job: ProcedureRun): Promise<number> {
+async function wipeAllAndCheckRestoreAdvice(job: ProcedureRun): Promise<number> {
   const { site, operator } = job;
   const lost = site.store;
   for (const machine of site.members) machine.wipe(0);

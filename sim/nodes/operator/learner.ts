@@ -21,10 +21,10 @@ export const REPLACE_LEARNER_PROCEDURE: Procedure = {
         const add = [{ url: machine.url, voter: false }];
         await kv.changeMembers({ add, remove, expectedIndex: index });
       }));
-    const former = await joinAndAwaitMemberEntry(job, machine, {});
+    const former = await joinAndAwaitIncarnation(job, machine, {});
     killAndWipeNode(job, machine);
     if (prng.chance(0.5)) machine.address = site.newAddress();
-    const successor = await joinAndAwaitMemberEntry(job, machine, { replaces: former.id });
+    const successor = await joinAndAwaitIncarnation(job, machine, { replaces: former.id });
     const { members } = await job.members();
     if (successor.role !== "learner" || members.some(({ id }) => id === former.id)) {
       site.world.fail("place", `The successor of the learner ${former.id} lacks its role`);
@@ -40,7 +40,7 @@ export const REPLACE_LEARNER_PROCEDURE: Procedure = {
  * Starts a machine with `--join`, and returns its entry in the member list once the cluster has
  * recorded the id of its data directory.
  */
-async function joinAndAwaitMemberEntry(
+async function joinAndAwaitIncarnation(
   job: ProcedureRun,
   machine: Machine,
   flags: { readonly replaces?: string },

@@ -44,7 +44,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
-      const former = job.prng.chance(0.2) ? copyDiskToSpareMachine(job, machine) : null;
+      const former = job.prng.chance(0.2) ? killAndCopyDiskToIdleSpare(job, machine) : null;
       await wipeAndRestart(job, machine);
       if (job.site.plan.heals && job.prng.chance(0.2)) {
         await job.pause(10, 2_000);
@@ -219,7 +219,7 @@ const DATA_LOSS_DETECTION_MS_MAX = 5_000;
  * Kills a member, and copies its data directory to a new machine that stays off for now. Returns
  * the new machine.
  */
-function copyDiskToSpareMachine({ site }: ProcedureRun, machine: Machine): Machine {
+function killAndCopyDiskToIdleSpare({ site }: ProcedureRun, machine: Machine): Machine {
   const former = site.addMachine();
   machine.kill();
   former.mount(machine.copyVolume());
@@ -255,7 +255,7 @@ async function awaitExitAndRetireMachine(job: ProcedureRun, machine: Machine): P
   await site.untilReleased();
   if (machine.isEnabled || job.prng.chance(0.5)) {
     machine.start();
-    while (!await site.world.until(() => machine.hasFailed, EXIT_WAIT_MS)) {
+    while (!await site.world.until(() => machine.hasFailed, REMOVED_NODE_RECHECK_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
       await restartIfPeerUrlsOutdated(job, machine);
       if (cannotVerifyRemoval(job, machine)) return site.retire(machine);
@@ -277,7 +277,7 @@ function cannotVerifyRemoval({ site }: ProcedureRun, { run, configuration }: Mac
   return !members.some(({ incarnation = "" }) => known.includes(incarnation));
 }
 
-const EXIT_WAIT_MS = 3_000;
+const REMOVED_NODE_RECHECK_MS = 3_000;
 
 /** Runs an empty clone for a while. Procedures and faults may restart its original meanwhile. */
 async function runEmptyClone(job: ProcedureRun, clone: Machine): Promise<void> {

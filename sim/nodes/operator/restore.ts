@@ -89,7 +89,7 @@ export async function restoreAll(job: ProcedureRun, backup: Backup): Promise<voi
   if (prng.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
   await stopAndWipeAllMembers(job, backup);
   site.store = site.bootstrap();
-  await restoreAndStart(job, backup);
+  await restoreAndStartAllMembers(job, backup);
 }
 
 /**
@@ -109,7 +109,7 @@ async function maybeRestoreWithOldSettings(job: ProcedureRun, backup: Backup): P
     [...site.members].every(({ flags }) => flags["id"] !== id)
   );
   for (const { id } of absent) site.store.dismissed.add(id);
-  await restoreAndStart(job, backup);
+  await restoreAndStartAllMembers(job, backup);
   await job.pause(1_000, 3_000);
   if (await operator.command((kv) => kv.members()) instanceof Failure) return false;
   // `health` advises to remove a member that does not respond.
@@ -125,7 +125,7 @@ async function stopAndWipeAllMembers(job: ProcedureRun, { revision }: Backup): P
   job.operator.inRepair.clear();
 }
 
-async function restoreAndStart(job: ProcedureRun, backup: Backup): Promise<void> {
+async function restoreAndStartAllMembers(job: ProcedureRun, backup: Backup): Promise<void> {
   const { site, operator, prng } = job;
   for (const machine of site.members) {
     if (await maybeRestoreOnMachine(machine, backup)) continue;

@@ -23,7 +23,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { hasStayedUp } from "../clients/node_checks.ts";
+import { hasStayedUpAsMember } from "../clients/node_checks.ts";
 import { Failure } from "../clients/store_client.ts";
 import { resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
@@ -159,8 +159,8 @@ export class PaymentLoad implements FaultPhaseClientLoad {
     const { world } = this.#site;
     if (result instanceof Failure) {
       const mayBeInDoubt = !hasIds || process === undefined || process.run.installs !== installs ||
-        hasJustInstalledSnapshot(process.run) ||
-        !hasStayedUp(this.#site, { machine, run: process.run });
+        hasUncountedSnapshotInstall(process.run) ||
+        !hasStayedUpAsMember(this.#site, { machine, run: process.run });
       const isEarly = world.nowMs < startMs + CALL_TIMEOUT_MS - EARLY_TIMEOUT_MARGIN_MS;
       if (result.code === "leadership_lost" && isEarly && !mayBeInDoubt) {
         world.fail("leaderChange", `${machine.name} pays ${id}: ${result.code}`);
@@ -201,7 +201,7 @@ export class PaymentLoad implements FaultPhaseClientLoad {
 }
 
 /** Whether a node has just installed a snapshot that `NodeRun.installs` does not count yet. */
-function hasJustInstalledSnapshot({ node, status }: NodeRun): boolean {
+function hasUncountedSnapshotInstall({ node, status }: NodeRun): boolean {
   return node !== null && status !== null &&
     node.service.status().snapshotIndex > status.appliedIndex;
 }

@@ -35,7 +35,7 @@ import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import type { ReplicaLoopParts, StoreNode } from "@raftkv/server/internal";
 import { CorruptLogError } from "@raftkv/storage";
 import { SAVING_SNAPSHOT_NAME } from "@raftkv/storage/internal";
-import { BackupChecker } from "../checks/backups.ts";
+import { BackupRetentionChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
 import { Drive, type FileCopy, IO_ERROR_MESSAGE } from "../world/drive.ts";
@@ -94,7 +94,7 @@ export class Machine {
   readonly drive: Drive;
   readonly clock = new HardwareClock();
   /** The checker of the scheduled backups on this machine's disk. */
-  readonly backups: BackupChecker;
+  readonly backups: BackupRetentionChecker;
   /** The machine's IP address. */
   address: string;
   /** The settings of this machine alone. They override the shared ones, from the next start on. */
@@ -153,7 +153,7 @@ export class Machine {
     this.#prng = site.world.prngFor(name);
     this.drive = new Drive(site.world.prngFor(`disk of ${name}`), site.plan.syncMs);
     const store = () => this.isStray ? null : site.storeName;
-    this.backups = new BackupChecker(site.world, { name, drive: this.drive, store });
+    this.backups = new BackupRetentionChecker(site.world, { name, drive: this.drive, store });
   }
 
   /** The URL at which the machine's node listens. */

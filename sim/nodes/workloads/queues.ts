@@ -28,10 +28,10 @@ const SLOW_HANDLER_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
 /**
  * The number of writes in a step of the queue workload. It is `many` while the run must still
- * enqueue more messages and the queue's backlog is below `BACKLOG_MAX`, and `few` otherwise.
+ * enqueue more messages and the queue's backlog is below `BULK_ENQUEUE_BACKLOG_MAX`, and `few` otherwise.
  */
 const WRITES_PER_STEP = { few: 2, many: 300 };
-const BACKLOG_MAX = 5_000;
+const BULK_ENQUEUE_BACKLOG_MAX = 5_000;
 
 /**
  * The workload that tests Deno KV's queues. Each step enqueues messages while it runs a listener of
@@ -49,13 +49,14 @@ export const QUEUES_WORKLOAD: Workload = {
       summary: () => `${checker.acknowledged} messages so far`,
       async step(user) {
         await using kv = await user.openKv("own");
-        const isHurried = isUnfinished() && (await kv.queueStats()).ready < BACKLOG_MAX;
+        const isHurried = isUnfinished() &&
+          (await kv.queueStats()).ready < BULK_ENQUEUE_BACKLOG_MAX;
         const length = isHurried ? WRITES_PER_STEP.many : WRITES_PER_STEP.few;
         const writes = Array.from({ length }, () => enqueueRandomMessages(kv, { user, checker }));
         const end = user.sleep(user.draw.between(200, LEASE_MS));
         await awaitAllAndThrowWorst([
           ...writes,
-          runListenerWithFaults(user, { checker, end, isFaulty: true }),
+          runListenerWithOptionalFault(user, { checker, end, isFaulty: true }),
         ]);
       },
       async verify(user) {
@@ -66,7 +67,7 @@ export const QUEUES_WORKLOAD: Workload = {
           const end = waitForEmpty(kv, user);
           await awaitAllAndThrowWorst([
             end,
-            runListenerWithFaults(user, { checker, end, isFaulty: false, aheadMs }),
+            runListenerWithOptionalFault(user, { checker, end, isFaulty: false, aheadMs }),
           ]);
         }
         const failed = await checkAndListFailedMessages(kv, { mayHaveExpired: hasDateJumped() });
@@ -105,7 +106,7 @@ interface ListenOptions {
   readonly aheadMs?: number;
 }
 
-async function runListenerWithFaults(
+async function runListenerWithOptionalFault(
   user: User,
   { checker, end, isFaulty, aheadMs = 0 }: ListenOptions,
 ): Promise<void> {
@@ -138,7 +139,7 @@ async function runListenerWithFaults(
     }
     if (fault === "slow" || fault === "cut") {
       isCutOff = fault === "cut";
-      rival = runListenerWithFaults(user, {
+      rival = runListenerWithOptionalFault(user, {
         checker,
         end: user.sleep(SLOW_HANDLER_MS),
         isFaulty: false,

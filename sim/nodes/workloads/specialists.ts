@@ -38,7 +38,7 @@ interface ProgressReporter {
 }
 
 /**
- * The kinds of calls, one for each program of `SingleCallClients`. A program repeats its call
+ * The kinds of calls, one for each program of `OneCallKindClients`. A program repeats its call
  * whenever the call ends or fails.
  */
 const CALLS_BY_CLIENT_KIND = {
@@ -73,7 +73,7 @@ const CALLS_BY_CLIENT_KIND = {
  * Runs client programs that each make only one kind of call, and checks that all of them make
  * progress.
  */
-export class SingleCallClients<U extends User> implements AsyncDisposable {
+export class OneCallKindClients<U extends User> implements AsyncDisposable {
   /**
    * The programs, by the names of their calls. Delete one to exempt it from later calls of `probe`.
    */

@@ -21,7 +21,7 @@ import type { Workload } from "./workload.ts";
  * The largest total size of the values that one transaction writes. The old and the new values,
  * with their keys, then nearly fill the response of the transaction.
  */
-const TRANSACTION_VALUE_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
+const TXN_TOTAL_VALUE_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
 
 /** The workload that tests that no reader sees half of a transaction. */
 export const TRANSACTIONS_WORKLOAD: Workload = {
@@ -36,8 +36,8 @@ export const TRANSACTIONS_WORKLOAD: Workload = {
       const changes = Array.from({ length }, (_, index) => ({
         key: prefix + index,
         value: isFull
-          ? draw.text(draw.limit(TRANSACTION_VALUE_BYTES_MAX / length))
-          : draw.value(TRANSACTION_VALUE_BYTES_MAX / length),
+          ? draw.text(draw.limit(TXN_TOTAL_VALUE_BYTES_MAX / length))
+          : draw.value(TXN_TOTAL_VALUE_BYTES_MAX / length),
       }));
       const prevKv = draw.chance(0.5);
       await ledger.write(changes, async () => {

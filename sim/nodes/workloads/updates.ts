@@ -21,13 +21,13 @@ export const UPDATES_WORKLOAD: Workload = {
   pauseMs: 1_500,
   create() {
     const tally = new CounterBoundsChecker("exactlyOnce");
-    const verify = ({ kv }: User) => tally.read(async () => readUpdateCount(await kv.get(KEY)));
+    const verify = ({ kv }: User) => tally.read(async () => updateCountOf(await kv.get(KEY)));
     return {
       verify,
       async step(user) {
         const { kv, draw } = user;
         const text = draw.text(draw.size(131_072));
-        const update = () => kv.update(KEY, (found) => [readUpdateCount(found) + 1, text]);
+        const update = () => kv.update(KEY, (found) => [updateCountOf(found) + 1, text]);
         await awaitAllAndThrowWorst(Array.from({ length: draw.size(10) }, () => tally.add(update)));
         await verify(user);
       },
@@ -35,6 +35,6 @@ export const UPDATES_WORKLOAD: Workload = {
   },
 };
 
-function readUpdateCount(found: StoredEntry | null): number {
+function updateCountOf(found: StoredEntry | null): number {
   return found === null ? 0 : (found.value as [number, string])[0];
 }

@@ -14,7 +14,7 @@ export class GrpcFailure extends Error {
 }
 
 /** One gRPC call: the method's path, the request message and its metadata. */
-export interface GrpcCall {
+export interface GrpcRequest {
   readonly path: string;
   /** The only message of the request, including its five-byte gRPC prefix. */
   readonly message: Uint8Array;
@@ -59,7 +59,7 @@ export class GrpcChannel {
    * @throws {GrpcFailure} if the node ends the call with an error status. Any other error means
    * that no status has arrived.
    */
-  async *call(call: GrpcCall): AsyncGenerator<Uint8Array> {
+  async *call(call: GrpcRequest): AsyncGenerator<Uint8Array> {
     const connecting = this.#connection ??= this.#connect().then((socket) =>
       new Connection(socket)
     );
@@ -134,7 +134,7 @@ class Connection {
   }
 
   /** Sends a request, and returns the data of its response. */
-  open(authority: string, call: GrpcCall): ReadableStream<Uint8Array> {
+  open(authority: string, call: GrpcRequest): ReadableStream<Uint8Array> {
     if (this.#failure !== null) throw this.#failure;
     const stream = this.#lastStream += 2;
     const payload = encodeHpackHeaders({

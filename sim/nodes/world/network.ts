@@ -5,7 +5,7 @@
 import { BandwidthLimitedLink } from "./bottleneck.ts";
 import type { Prng } from "./prng.ts";
 import type { Process, SocketOrPortResource } from "./process.ts";
-import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
+import { type OneWayNetworkPath, RETRANSMIT_MS_MAX, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -162,7 +162,7 @@ export class Network {
     return near;
   }
 
-  #routeOf(from: string, to: string): Route {
+  #routeOf(from: string, to: string): OneWayNetworkPath {
     const prng = this.#prng;
     return {
       isOpen: () => this.reaches(from, to),

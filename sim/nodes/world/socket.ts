@@ -9,7 +9,7 @@ import type { Process, SocketOrPortResource } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** The network path from one end of a connection to the other, in one direction. */
-export interface Route {
+export interface OneWayNetworkPath {
   /** Whether packets pass. */
   isOpen(): boolean;
   /**
@@ -29,7 +29,7 @@ type Packet = Uint8Array | "fin" | "reset";
 export class Socket implements SocketOrPortResource {
   readonly process: Process;
   readonly #world: World;
-  readonly #route: Route;
+  readonly #route: OneWayNetworkPath;
   #peer!: Socket;
   /** The packets that wait for a link with limited bandwidth. */
   #queued: Packet[] = [];
@@ -44,7 +44,7 @@ export class Socket implements SocketOrPortResource {
   #onReadable: (() => void) | null = null;
   #onWritable: (() => void)[] = [];
 
-  constructor(world: World, process: Process, route: Route) {
+  constructor(world: World, process: Process, route: OneWayNetworkPath) {
     this.#world = world;
     this.process = process;
     this.#route = route;

@@ -1,8 +1,8 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { syntaxFaultOf } from "../../../cli/sources/yaml_syntax.ts";
+import { findYamlSyntaxFault } from "../../../cli/sources/yaml_syntax.ts";
 import { heavy } from "../../support/heavy.ts";
 
-Deno.test("syntaxFaultOf accepts valid YAML, even if it cannot be represented as JSON", () => {
+Deno.test("findYamlSyntaxFault accepts valid YAML, even if it cannot be represented as JSON", () => {
   const texts = [
     "",
     "a: 1\n---\na: 2\n---\n- b\n--- text\n...\n",
@@ -14,10 +14,10 @@ Deno.test("syntaxFaultOf accepts valid YAML, even if it cannot be represented as
     "a: |\n  <<<<<<< HEAD\n  =======\n  >>>>>>> main\n",
     "\uFEFFa: 1\rb: 2\r",
   ];
-  for (const text of texts) assertEquals(syntaxFaultOf(text), null, text);
+  for (const text of texts) assertEquals(findYamlSyntaxFault(text), null, text);
 });
 
-Deno.test("syntaxFaultOf reports invalid YAML with its line number, without quoting the value", () => {
+Deno.test("findYamlSyntaxFault reports invalid YAML with its line number, without quoting the value", () => {
   const cases = {
     "\tb: hunter2": "Tabs",
     "b: hunter2: c": "Nested mappings",
@@ -31,17 +31,24 @@ Deno.test("syntaxFaultOf reports invalid YAML with its line number, without quot
     "<<<<<<< HEAD\nb: hunter2\n=======\nb: 2\n>>>>>>> main": "conflict markers",
   };
   for (const [text, says] of Object.entries(cases)) {
-    const { line, reason = "" } = syntaxFaultOf(`a: &x 1\n${text}`) ?? {};
+    const { line, reason = "" } = findYamlSyntaxFault(`a: &x 1\n${text}`) ?? {};
     assertStringIncludes(reason, says);
     assertEquals([line, reason.includes("hunter2")], [2, false], text);
   }
 });
 
-Deno.test("syntaxFaultOf reports Git conflict markers even if they parse as a valid scalar", () => {
-  assertEquals(syntaxFaultOf("<<<<<<< HEAD\r\na\r\n=======\r\nb\r\n>>>>>>> main\r\n")?.line, 1);
+Deno.test("findYamlSyntaxFault reports Git conflict markers even if they parse as a valid scalar", () => {
+  assertEquals(
+    findYamlSyntaxFault("<<<<<<< HEAD\r\na\r\n=======\r\nb\r\n>>>>>>> main\r\n")?.line,
+    1,
+  );
 });
 
-Deno.test("syntaxFaultOf reports no error for YAML that is too complex to check", heavy, () => {
-  const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
-  for (const text of texts) assertEquals(syntaxFaultOf(text), null);
-});
+Deno.test(
+  "findYamlSyntaxFault reports no error for YAML that is too complex to check",
+  heavy,
+  () => {
+    const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
+    for (const text of texts) assertEquals(findYamlSyntaxFault(text), null);
+  },
+);

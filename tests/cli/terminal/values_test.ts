@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { rawJson } from "@raftkv/client";
-import { describeBytes, hexdump } from "../../../cli/terminal/binary.ts";
+import { formatBytesPreview, hexdump } from "../../../cli/terminal/binary.ts";
 import { formatValueForTerminal } from "../../../cli/terminal/printable.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
@@ -40,9 +40,9 @@ Deno.test("formatValueForTerminal quotes strings so that they cannot be mistaken
   }
 });
 
-Deno.test("describeBytes replaces control and bidirectional characters with dots", () => {
+Deno.test("formatBytesPreview replaces control and bidirectional characters with dots", () => {
   const bytes = new TextEncoder().encode("Zoë\x1b\x9b\u202e\u2028\u0301\u05d0\r東");
-  assertEquals(describeBytes(bytes), `${bytes.length} bytes |Zoë.......東|`);
+  assertEquals(formatBytesPreview(bytes), `${bytes.length} bytes |Zoë.......東|`);
 });
 
 Deno.test("hexdump uses shorter rows on a narrow terminal", () => {

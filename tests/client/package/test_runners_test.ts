@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import { assertEquals } from "@std/assert";
 import { classifyNetworkError } from "../../../client/wire/network_failure.ts";
 import { SocketConnection } from "../../../client/connection/subchannel.ts";
-import { withCause } from "../../../client/kv_error.ts";
+import { appendCause } from "../../../client/kv_error.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 Deno.test("a socket sends a request although queueMicrotask is replaced", async () => {
@@ -33,6 +33,6 @@ Deno.test("a fetch error from another JavaScript realm keeps its cause and is cl
   for (const cause of [refused, `new AggregateError([${refused}], "ECONNREFUSED")`]) {
     const error = runInNewContext(`new TypeError("fetch failed", { cause: ${cause} })`);
     assertEquals(classifyNetworkError(error), { kind: "refused", message: "ECONNREFUSED" });
-    assertEquals(withCause(new Error("Lost"), error).message, "Lost (fetch failed)");
+    assertEquals(appendCause(new Error("Lost"), error).message, "Lost (fetch failed)");
   }
 });

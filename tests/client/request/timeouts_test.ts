@@ -5,7 +5,7 @@ import { claim } from "../../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { watchWithReconnects } from "../../../client/watch/watcher.ts";
-import { LockQueuePositions } from "../../../client/lease/places.ts";
+import { LeasesToRevokeOnClose } from "../../../client/lease/places.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
@@ -117,7 +117,7 @@ Deno.test("a lock attempt that times out rejects promptly, even if revoking its 
   const store: Partial<ClaimStore> = {
     timers: time,
     random: () => 0,
-    places: new LockQueuePositions({
+    places: new LeasesToRevokeOnClose({
       timers: time,
       lastUnknownMs: () => -Infinity,
       revoke: () => Promise.resolve(),

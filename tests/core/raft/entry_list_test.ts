@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { Entry, LogIndex, StoredEntry, Term } from "@raftkv/core/raft";
 import { entrySizeBytes } from "@raftkv/core/raft";
 import fc from "fast-check";
-import { countUsedBytesByBuffer, EntryList } from "../../../core/raft/log/entry_list.ts";
+import { countLargePayloadBytesByBuffer, EntryList } from "../../../core/raft/log/entry_list.ts";
 import { heavy } from "../../support/heavy.ts";
 
 function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index)): Entry {
@@ -111,7 +111,7 @@ Deno.test("large payloads that together fill their message buffer are not copied
   );
   const buffersOf = (batch: readonly Entry[]) => {
     const list = new EntryList();
-    for (const entry of batch) list.push(entry, countUsedBytesByBuffer(batch));
+    for (const entry of batch) list.push(entry, countLargePayloadBytesByBuffer(batch));
     return list.slice(0).map((entry) => (entry as Entry).payload.buffer === message.buffer);
   };
   assertEquals(buffersOf(entries), [true, true]);

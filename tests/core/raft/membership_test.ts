@@ -14,7 +14,7 @@ import {
   learnerPromotionChange,
   leaveJoint,
   nextConfiguration,
-  withIncarnations,
+  withNewIncarnations,
 } from "../../../core/raft/membership/membership.ts";
 import { voteResult } from "../../../core/raft/quorum.ts";
 import { subsets, tuples } from "../../support/core/sets.ts";
@@ -255,13 +255,13 @@ Deno.test("moving a member changes only its URL", () => {
 });
 
 // [M-10]
-Deno.test("withIncarnations records a member's first incarnation id and never overwrites it", () => {
+Deno.test("withNewIncarnations records a member's first incarnation id and never overwrites it", () => {
   const current = configuration([N1, N2, N3]);
-  const met = withIncarnations(current, new Map([[N1, "a"], [N3, "c"], [N4, "d"]]))!;
+  const met = withNewIncarnations(current, new Map([[N1, "a"], [N3, "c"], [N4, "d"]]))!;
   assertEquals(met.members.map(({ incarnation }) => incarnation), ["a", undefined, "c"]);
   assertEquals([met.voters, met.learners], [current.voters, current.learners]);
-  assertEquals(withIncarnations(met, new Map([[N1, "other"]])), null);
-  assertEquals(withIncarnations(met, new Map()), null);
-  const later = withIncarnations(met, new Map([[N1, "other"], [N2, "b"]]))!;
+  assertEquals(withNewIncarnations(met, new Map([[N1, "other"]])), null);
+  assertEquals(withNewIncarnations(met, new Map()), null);
+  const later = withNewIncarnations(met, new Map([[N1, "other"], [N2, "b"]]))!;
   assertEquals(later.members.map(({ incarnation }) => incarnation), ["a", "b", "c"]);
 });

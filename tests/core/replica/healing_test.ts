@@ -1,10 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { configurationOf, type Member, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { healingChange, nextHealingStep, type Survey } from "@raftkv/core/replica";
-import {
-  membersWithSwappedUrls,
-  nextConfiguration,
-} from "../../../core/raft/membership/membership.ts";
+import { movesToSwapUrls, nextConfiguration } from "../../../core/raft/membership/membership.ts";
 
 const memberOf = (id: string): Member => ({ id: id as NodeId, url: `http://${id.slice(0, 2)}` });
 const [N1, N2, N3] = [memberOf("n1"), memberOf("n2"), memberOf("n3")];
@@ -69,7 +66,7 @@ Deno.test("a wiped node that rejoins at another member's URL replaces its own ol
   assertEquals(next.candidates, [{ id: successor.id, replaces: N2.id }]);
   assertEquals(next.members.map(({ url }) => url), [N1.url, N3.url, N3.url, N2.url]);
 
-  const move = membersWithSwappedUrls(next.members, [N1.url, N3.url]);
+  const move = movesToSwapUrls(next.members, [N1.url, N3.url]);
   const moved = nextConfiguration(next, { ...change, add: [], move }, { hasCaughtUp: () => false });
   assert(typeof moved !== "string", "a member and its successor move together");
   assertEquals(moved.members.map(({ url }) => url), [N3.url, N1.url, N1.url, N2.url]);

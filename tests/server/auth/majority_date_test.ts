@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { majorityDateMs } from "../../../server/auth/majority_date.ts";
+import { ownDateUnlessOutvotedMs } from "../../../server/auth/majority_date.ts";
 import { members } from "../../support/harness/raft_messages.ts";
 import { hostWithClock } from "../../support/host.ts";
 
@@ -12,19 +12,19 @@ function dateOf(peersMs: readonly number[], ownMs = 50_500): number {
       at,
     ) => [`n${at + 2}` as NodeId, { timeMs, receivedMs: 0, skewMs: timeMs - 50_000 }]),
   );
-  return majorityDateMs(
+  return ownDateUnlessOutvotedMs(
     { configuration: members(3), reports },
     hostWithClock({ dateMs: () => ownMs, nowMs: () => 500 }).clock,
   );
 }
 
-Deno.test("majorityDateMs uses the local clock unless a quorum of clocks is ahead of it or a quorum is behind it", () => {
+Deno.test("ownDateUnlessOutvotedMs uses the local clock unless a quorum of clocks is ahead of it or a quorum is behind it", () => {
   for (const peersMs of [[], [10_000], [90_000], [10_000, 90_000], [50_900, 90_000]]) {
     assertEquals(dateOf(peersMs), 50_500);
   }
   assertEquals([dateOf([80_000, 90_000]), dateOf([10_000, 20_000])], [80_500, 20_500]);
 });
 
-Deno.test("majorityDateMs does not apply the peers' reported skew again after the local clock was corrected", () => {
+Deno.test("ownDateUnlessOutvotedMs does not apply the peers' reported skew again after the local clock was corrected", () => {
   assertEquals(dateOf([20_000, 20_000], 20_500), 20_500);
 });

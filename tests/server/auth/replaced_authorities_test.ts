@@ -9,7 +9,7 @@ import { Credentials } from "../../../server/auth/credentials.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { PeerSockets } from "../../../server/node/peer_sockets.ts";
+import { PeerDialerAndAcceptor } from "../../../server/node/peer_sockets.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -27,7 +27,7 @@ function portOf(sites: readonly [InProcessCluster, ...InProcessCluster[]]) {
     secret: null,
     tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("cas"), mode: "mutual" },
   }, { clock: systemHost.clock });
-  const sockets = new PeerSockets(credentials, systemHost);
+  const sockets = new PeerDialerAndAcceptor(credentials, systemHost);
   const events = { onOpen() {}, onClose() {} };
   const listener = listen({
     host: systemHost,

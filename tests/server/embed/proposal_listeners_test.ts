@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { Command } from "@raftkv/core/kv";
-import { ProposalListeners } from "../../../server/service/requests/proposal_listeners.ts";
+import { SessionProposalWaiters } from "../../../server/service/requests/proposal_listeners.ts";
 
 const commandOf = (session: number, sequence: number): Command => ({
   kind: "commit",
@@ -8,8 +8,8 @@ const commandOf = (session: number, sequence: number): Command => ({
   once: { session, sequence },
 });
 
-Deno.test("ProposalListeners calls only the listener registered for a command's session and sequence, and only once", () => {
-  const listeners = new ProposalListeners();
+Deno.test("SessionProposalWaiters calls only the listener registered for a command's session and sequence, and only once", () => {
+  const listeners = new SessionProposalWaiters();
   const called: string[] = [];
   const [, remove] = [7, 8].map((session) =>
     listeners.add({ session, sequence: 1 }, () => called.push(`${session}/1`))

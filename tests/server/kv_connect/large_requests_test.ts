@@ -17,7 +17,7 @@ import { Semaphore } from "../../../server/flow/mod.ts";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseServingNode } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
-import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
+import { v8OfJsonTextInSteps } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { FakeService } from "../fake_service.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -44,7 +44,7 @@ Deno.test(
         "a".repeat(STEP_BYTES - shift)
       }", ${json}, {"b":1,"__proto__":2,"1":3,"b":4}]`;
       const value = JSON.parse(text);
-      assertEquals(deserialize(finish(v8OfLargeJson(text)).result), value);
+      assertEquals(deserialize(finish(v8OfJsonTextInSteps(text)).result), value);
       assertEquals(finish(readableOfV8(serialize(value))).result?.text, JSON.stringify(value));
     }));
   },
@@ -57,7 +57,7 @@ Deno.test(
     const value = [[Array.from({ length: 30_000 }, () => [])]];
     const [json, v8] = [JSON.stringify(value), serialize(value)];
     assert(finish(readableOfV8(v8)).count >= v8.length / STEP_BYTES - 2);
-    assert(finish(v8OfLargeJson(json)).count >= (json.length + v8.length) / STEP_BYTES - 2);
+    assert(finish(v8OfJsonTextInSteps(json)).count >= (json.length + v8.length) / STEP_BYTES - 2);
   },
 );
 

@@ -2,10 +2,10 @@
 
 import { assertEquals } from "@std/assert";
 import { Http1Parser } from "../../../server/listener/http1/parser.ts";
-import { ReadBuffer } from "../../../server/listener/read_buffer.ts";
+import { AdaptiveReadSpace } from "../../../server/listener/read_buffer.ts";
 
-Deno.test("ReadBuffer grows while reads fill it and shrinks after a read that does not", () => {
-  const buffer = new ReadBuffer((bytes) => bytes.slice());
+Deno.test("AdaptiveReadSpace grows while reads fill it and shrinks after a read that does not", () => {
+  const buffer = new AdaptiveReadSpace((bytes) => bytes.slice());
   const sizes = [10, 4_096, 16_384, 65_536, 30_000, 10].map((sizeBytes) => {
     buffer.space.fill(7);
     assertEquals(buffer.take(sizeBytes).lastIndexOf(7), sizeBytes - 1);

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import type { Member, NodeId } from "@raftkv/core/raft";
-import { LingeringPeers } from "../../../server/membership/lingering_peers.ts";
+import { CurrentAndLingeringPeers } from "../../../server/membership/lingering_peers.ts";
 import { ManualClock } from "../../support/host.ts";
 
 const [A, B] = ["a", "b"].map((id): Member => ({ id: id as NodeId, url: `http://${id}.test` }));
@@ -11,13 +11,13 @@ const [A, B] = ["a", "b"].map((id): Member => ({ id: id as NodeId, url: `http://
 function afterRemoval() {
   const clock = new ManualClock();
   const dropped: NodeId[] = [];
-  const peers = new LingeringPeers(clock, (peer) => dropped.push(peer));
+  const peers = new CurrentAndLingeringPeers(clock, (peer) => dropped.push(peer));
   peers.setWanted([A!, B!]);
   peers.setWanted([A!]);
   return { clock, dropped, peers };
 }
 
-Deno.test("LingeringPeers drops a removed peer one second after its removal", () => {
+Deno.test("CurrentAndLingeringPeers drops a removed peer one second after its removal", () => {
   const { clock, dropped, peers } = afterRemoval();
   clock.advance(999);
   peers.setWanted([A!]);
@@ -26,7 +26,7 @@ Deno.test("LingeringPeers drops a removed peer one second after its removal", ()
   assertEquals([peers.all, dropped], [[A], [B!.id]]);
 });
 
-Deno.test("LingeringPeers keeps a removed peer that is added again", () => {
+Deno.test("CurrentAndLingeringPeers keeps a removed peer that is added again", () => {
   const { clock, dropped, peers } = afterRemoval();
   clock.advance(500);
   peers.setWanted([A!, B!]);
@@ -34,7 +34,7 @@ Deno.test("LingeringPeers keeps a removed peer that is added again", () => {
   assertEquals([peers.all, dropped], [[A, B], []]);
 });
 
-Deno.test("LingeringPeers gives a peer that is removed again a whole new second", () => {
+Deno.test("CurrentAndLingeringPeers gives a peer that is removed again a whole new second", () => {
   const { clock, dropped, peers } = afterRemoval();
   clock.advance(500);
   peers.setWanted([A!, B!]);
@@ -45,7 +45,7 @@ Deno.test("LingeringPeers gives a peer that is removed again a whole new second"
   assertEquals(dropped, [B!.id]);
 });
 
-Deno.test("LingeringPeers.close cancels the pending drops", () => {
+Deno.test("CurrentAndLingeringPeers.close cancels the pending drops", () => {
   const { clock, dropped, peers } = afterRemoval();
   peers.close();
   clock.advance(10_000);

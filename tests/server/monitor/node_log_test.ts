@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { LogLevel } from "@raftkv/server";
-import { NodeLog } from "../../../cli/commands/cluster/node_log.ts";
+import { NodeEventPrinter } from "../../../cli/commands/cluster/node_log.ts";
 import { LEVEL_BY_EVENT, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
 import type { Invocation } from "../../../cli/command.ts";
 import { rowsOf } from "../../docs/tables.ts";
@@ -16,7 +16,7 @@ async function linesOf(
   const lines: string[] = [];
   const output = { result: ({ text }: { text: string }) => lines.push(text) };
   const invocation = { output, flags: new Set(), context: { stdout: { keepsTime } } };
-  const log = new NodeLog(invocation as unknown as Invocation<"supervised">);
+  const log = new NodeEventPrinter(invocation as unknown as Invocation<"supervised">);
   log.configure({ node: "n1", level });
   for (const report of reports) log.print(report);
   await log.flush();
@@ -67,7 +67,7 @@ Deno.test("the JSON log has every failed attempt with its fields, at the default
     flags: new Set(),
     context: { stdout: {} },
   };
-  const log = new NodeLog(invocation as unknown as Invocation<"supervised">);
+  const log = new NodeEventPrinter(invocation as unknown as Invocation<"supervised">);
   for (const report of ATTEMPTS) log.print(report);
   await log.flush();
   assertEquals(lines, ATTEMPTS.map((report) => ({ ...report, level: "info", node: null })));

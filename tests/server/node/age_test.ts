@@ -8,7 +8,7 @@ import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import { startMachineOnHost, startNodeOn, systemHost } from "@raftkv/server/internal";
 import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
 import { joinCluster } from "../../../server/membership/join.ts";
-import { AuthTasks } from "../../../server/node/auth_tasks.ts";
+import { AuthStartupTasks } from "../../../server/node/auth_tasks.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -126,7 +126,7 @@ Deno.test("a failing attempt to enable authentication is retried once per heartb
   };
   const version = { outdatedMembers: () => [] };
   const options = { config: CONFIG, store: { recovered: { entries: [] } } };
-  const tasks = new AuthTasks(service as never, version as never, options as never);
+  const tasks = new AuthStartupTasks(service as never, version as never, options as never);
   for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onCycle(nowMs);
   assertEquals(attempts, 10);
 });

@@ -6,7 +6,7 @@ import { IGNORE_EVENTS } from "@raftkv/transport/links";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { listen } from "../../../server/listener/listener.ts";
-import { PeerSockets } from "../../../server/node/peer_sockets.ts";
+import { PeerDialerAndAcceptor } from "../../../server/node/peer_sockets.ts";
 import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -38,7 +38,7 @@ for (const scheme of ["ws", "wss"]) {
       secret: null,
       ...scheme === "wss" && { tls: { ...files, mode: "mutual" } },
     }, { clock: systemHost.clock });
-    const sockets = new PeerSockets(credentials, systemHost);
+    const sockets = new PeerDialerAndAcceptor(credentials, systemHost);
     const accepted = Promise.withResolvers<PeerSocket>();
     const listener = listen({
       host: systemHost,

@@ -2,7 +2,7 @@
 // Its arguments are the subject and an empty directory.
 
 import type { Storage } from "@raftkv/core";
-import { recoveredEntries } from "@raftkv/core/internal";
+import { iterateRecoveredEntries } from "@raftkv/core/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import {
   configurationOf,
@@ -106,7 +106,7 @@ function keepRecovered({ store }: ReplicaLoopParts): void {
 }
 
 function watchSegments(recovered: DurableState): void {
-  const buffers = recoveredEntries(recovered)
+  const buffers = iterateRecoveredEntries(recovered)
     .flatMap((entry) => isCorrupt(entry) ? [] : [entry.payload.buffer]);
   for (const buffer of new Set(buffers)) segments.push(new WeakRef(buffer));
   if (segments.length === 0) throw new Error("The log has no entries");

@@ -23,7 +23,7 @@ import { hostWithClock } from "../../support/host.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 import { WORK_BETWEEN_POLLS_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { monotonicInstantOf } from "../../../server/host/clock.ts";
+import { nowWithMonotonicTimestamp } from "../../../server/host/clock.ts";
 
 const recovered = {
   hardState: { term: 0 as Term, votedFor: null },
@@ -115,7 +115,7 @@ class Harness {
       timing: DEFAULT_TIMING,
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
-      now: monotonicInstantOf(host.clock),
+      now: nowWithMonotonicTimestamp(host.clock),
       machine,
       snapshotLogBytesMin: 1 << 20,
     });

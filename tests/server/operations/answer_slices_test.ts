@@ -8,7 +8,7 @@ import { keyResponseJson, listJson } from "../../../server/json/kv_json.ts";
 import {
   type ChunkedText,
   finishTextIfOneStep,
-  type TextSteps,
+  type TextBuildingSteps,
 } from "../../../server/json/chunked_text.ts";
 import { deleteRangeResponseJson, txnJson } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
@@ -40,7 +40,10 @@ class Pen {
 }
 
 /** The most values that were written between two yields, and the whole. */
-function slicesOf(pen: Pen, slices: TextSteps): { readonly most: number; readonly text: string } {
+function slicesOf(
+  pen: Pen,
+  slices: TextBuildingSteps,
+): { readonly most: number; readonly text: string } {
   let most = 0;
   for (;;) {
     const before = pen.written;

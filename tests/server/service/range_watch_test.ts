@@ -7,7 +7,7 @@ import {
   PRE_COMPACTION_VIEW_AGE_MS_MAX,
   PRE_COMPACTION_VIEWS_MAX,
 } from "../../../core/kv/mvcc/event_history.ts";
-import { WatchSession } from "../../../server/service/watches/range_watch.ts";
+import { MultiWatchSession } from "../../../server/service/watches/range_watch.ts";
 import type { RangeWatch } from "../../../server/service/watches/revision_feed.ts";
 import { FakeService } from "../fake_service.ts";
 
@@ -52,7 +52,7 @@ class Node extends FakeService {
   /** Opens a session with some watches of the prefix `k`. Its messages are the events. */
   open({ count = 1, next = this.events.revision + 1, isBatched = false } = {}) {
     const onBuild = () => this.builds++;
-    const session = new WatchSession<readonly KvEvent[]>(this, ANONYMOUS, {
+    const session = new MultiWatchSession<readonly KvEvent[]>(this, ANONYMOUS, {
       nameOf: () => "events",
       isBatched,
       *build(events) {

@@ -5,7 +5,7 @@ import { pcg32 } from "@raftkv/core";
 import type { Key } from "@raftkv/core/kv";
 import { isKeyInRange } from "../../../server/operations/browse/scan.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
-import type { WatchSession } from "../../../server/service/watches/range_watch.ts";
+import type { MultiWatchSession } from "../../../server/service/watches/range_watch.ts";
 import { spendBudget } from "../../support/probes/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
@@ -82,7 +82,7 @@ for (let seed = 1; seed <= 20; seed++) {
         expected(service, each).slice(0, each.countAtCancel ?? Infinity)
       );
       // Watches of the same events may sleep as one.
-      const sessions = [...service.events.sessions] as WatchSession<string>[];
+      const sessions = [...service.events.sessions] as MultiWatchSession<string>[];
       await turnsUntil(() =>
         service.events.waitingCount === sessions.reduce((sum, { watches }) => sum + watches.size, 0)
       );

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { checkRestoredEntriesMatch } from "../../../sim/nodes/checks/agreement.ts";
-import { BACKUP_DIRECTORY, BackupChecker } from "../../../sim/nodes/checks/backups.ts";
+import { BACKUP_DIRECTORY, BackupRetentionChecker } from "../../../sim/nodes/checks/backups.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
 import { INVARIANT_NAMES, type InvariantKey } from "../../../sim/nodes/rules.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
@@ -82,7 +82,7 @@ Deno.test("the checker's Store.awaits is true only for a voter that has not been
 /** Returns a shelf, and the means to save and delete backups as a node does. */
 function shelfIn(world: World) {
   const drive = new Drive(world.prngFor("disk"), 0);
-  const shelf = new BackupChecker(world, { name: "m1", drive, store: () => "a store" });
+  const shelf = new BackupRetentionChecker(world, { name: "m1", drive, store: () => "a store" });
   const nameOf = (revision: number) => `raftkv-time-${revision}-ids.backup`;
   return {
     shelf,
@@ -100,7 +100,7 @@ function shelfIn(world: World) {
   };
 }
 
-Deno.test("BackupChecker flags the deletion of a backup that holds writes the store has since lost", () => {
+Deno.test("BackupRetentionChecker flags the deletion of a backup that holds writes the store has since lost", () => {
   const rotate = (setBackTo: number) => (world: World) => {
     const { shelf, save, remove } = shelfIn(world);
     save(5);
@@ -112,7 +112,7 @@ Deno.test("BackupChecker flags the deletion of a backup that holds writes the st
   assertBreaks("lastCopy", rotate(4));
 });
 
-Deno.test("BackupChecker flags a node that saves a new backup without reporting that its only one is damaged", () => {
+Deno.test("BackupRetentionChecker flags a node that saves a new backup without reporting that its only one is damaged", () => {
   const report = (revision: number) => (world: World) => {
     const { shelf, nameOf, save } = shelfIn(world);
     save(5);

@@ -2,13 +2,16 @@
 
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { ADMISSION_COST_MIN, UNQUEUED_COST_PER_POLL_MAX } from "../../../server/flow/limits.ts";
+import {
+  UNQUEUED_ADMISSION_COST_MIN,
+  UNQUEUED_COST_PER_POLL_MAX,
+} from "../../../server/flow/limits.ts";
 import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { slow } from "../../support/needs.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
-const WRITERS = 3 * UNQUEUED_COST_PER_POLL_MAX / ADMISSION_COST_MIN;
+const WRITERS = 3 * UNQUEUED_COST_PER_POLL_MAX / UNQUEUED_ADMISSION_COST_MIN;
 const WRITES = 8;
 
 Deno.test(

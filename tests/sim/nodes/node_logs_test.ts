@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import type { NodeEvent } from "@raftkv/server";
-import { EventLog, formatLine } from "@raftkv/server/log/internal";
+import { EventLog, formatLineAsText } from "@raftkv/server/log/internal";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -23,7 +23,7 @@ class Journal {
     const log = new EventLog({
       level: "warn",
       node: null,
-      write: (line) => this.warnings.push(formatLine(line, null)),
+      write: (line) => this.warnings.push(formatLineAsText(line, null)),
     });
     machine.onEvent = (event) => {
       this.events.push(event);

@@ -2,7 +2,10 @@
 //
 // `deno task test:only FILE -- --control` runs a test of an outside program against etcd.
 
-import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
+import {
+  parseSubjects,
+  writeMissingOrRenewedCredentials,
+} from "../../../cli/commands/certs/directory.ts";
 import { Cluster, electionTimeout } from "../harness/processes/cluster.ts";
 import { EtcdCluster } from "../harness/processes/etcd_cluster.ts";
 import type { NodeProcess } from "../harness/processes/node_process.ts";
@@ -38,7 +41,7 @@ export class Servers implements AsyncDisposable {
 
   private constructor() {
     const subjects = parseSubjects({ nodes: ["node=127.0.0.1"], clients: ["client"], days: 1 });
-    writeCredentials(this.#files.path, { subjects, renews: false });
+    writeMissingOrRenewedCredentials(this.#files.path, { subjects, renews: false });
   }
 
   /** Starts a new cluster and waits until it serves. */

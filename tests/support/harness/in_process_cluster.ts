@@ -8,7 +8,10 @@ import {
   type StartOptions,
 } from "@raftkv/server";
 import { startNodeOn, type StoreNode, systemHost } from "@raftkv/server/internal";
-import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
+import {
+  parseSubjects,
+  writeMissingOrRenewedCredentials,
+} from "../../../cli/commands/certs/directory.ts";
 import { HeldLinks } from "./held_links.ts";
 import { Ports } from "./ports.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";
@@ -69,7 +72,7 @@ export class InProcessCluster implements AsyncDisposable {
     this.#options = { security, flags: { ...credentials[security], ...flags } };
     if (security === "none") return;
     const subjects = parseSubjects({ nodes: ["n1=localhost"], clients: ["client"], days: 1 });
-    writeCredentials(this.files.path, { subjects, renews: false });
+    writeMissingOrRenewedCredentials(this.files.path, { subjects, renews: false });
   }
 
   get root(): string {

@@ -2,9 +2,9 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sign } from "node:crypto";
-import { encodeSequence, encodeTagged, encodeUtf8 } from "../../../cli/commands/certs/der.ts";
+import { encodeSequence, encodeTagged, utf8BytesOf } from "../../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
-import { decodePem, parseCertificate } from "../../../transport/tls/certificate.ts";
+import { decodePemCertificates, parseCertificate } from "../../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
 import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
@@ -13,7 +13,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const ca = createAuthority();
 const { cert } = issue(ca.key, { name: "n1", hosts: ["kv.test"], days: 4_000 });
-const [leaf, root] = decodePem(cert + ca.cert) as [Uint8Array, Uint8Array];
+const [leaf, root] = decodePemCertificates(cert + ca.cert) as [Uint8Array, Uint8Array];
 
 function reasonOf(
   trust: CertificateVerifier,
@@ -65,7 +65,9 @@ Deno.test(
     const trust = new CertificateVerifier(cert);
     reasonOf(trust, [root]);
     assertEquals(trust.counts.decisions, 0);
-    for (let at = 0; at <= CACHED_DECISIONS_MAX; at++) reasonOf(trust, [leaf, encodeUtf8(`${at}`)]);
+    for (let at = 0; at <= CACHED_DECISIONS_MAX; at++) {
+      reasonOf(trust, [leaf, utf8BytesOf(`${at}`)]);
+    }
     assertEquals(trust.counts.decisions, CACHED_DECISIONS_MAX);
   },
 );
@@ -124,7 +126,7 @@ Deno.test("a certificate chain with very many candidate paths is rejected after 
     level === 0 ? partsOf(partsOf(root)[0]!)[SUBJECT]! : encodeSequence(
       encodeTagged(
         0x31,
-        encodeSequence([6, 3, 0x55, 4, 3], encodeTagged(0x0c, encodeUtf8(`${level}`))),
+        encodeSequence([6, 3, 0x55, 4, 3], encodeTagged(0x0c, utf8BytesOf(`${level}`))),
       ),
     );
   const forge = (serial: number, subject: number, issuer: number) =>
@@ -147,7 +149,7 @@ Deno.test("a certificate chain with very many candidate paths is rejected after 
 
 Deno.test("with an expired and a valid certificate for the same CA, the valid one is used, in either order", () => {
   const past = encodeSequence(
-    ...["200101000000Z", "210101000000Z"].map((it) => encodeTagged(0x17, encodeUtf8(it))),
+    ...["200101000000Z", "210101000000Z"].map((it) => encodeTagged(0x17, utf8BytesOf(it))),
   );
   const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
     parseCertificate(der)!

@@ -11,7 +11,7 @@ import {
 } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
 import {
-  mayChangeMembers,
+  canChangeMembersNow,
   offeredMemberChanges,
 } from "../../../web/dashboard/cluster/member_changes.ts";
 import { parseWriteSteps } from "../../../web/dashboard/cluster/write_steps.ts";
@@ -112,7 +112,7 @@ Deno.test("the dashboard offers no membership change that would lose the quorum 
 
 Deno.test("the dashboard offers no membership change when the leader cannot reach a majority", () => {
   const offers = (states: Parameters<typeof polled>[0]) =>
-    mayChangeMembers({ ...polled(states), configurationIndex: 1 }, ["members"]);
+    canChangeMembersNow({ ...polled(states), configurationIndex: 1 }, ["members"]);
   assertEquals([offers([{}, {}, null]), offers([{}, null, null])], [true, false]);
 });
 

@@ -7,7 +7,7 @@ import { headlineOf } from "../../../web/playground/record/summary.ts";
 import { Run } from "../../../web/playground/run/run.ts";
 import type { Script } from "../../../web/playground/run/scenario.ts";
 import {
-  clusterWithLeader,
+  clusterWithLeaderAndOneWrite,
   untilLastRequestEnded,
   untilNodeHasRole,
   untilNodeMatches,
@@ -23,7 +23,7 @@ function runOf(script: Script): Run {
   return new Run({
     title: "",
     intro: "",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     steps: [{ text: "", rule: "C-1", script }],
   });
 }

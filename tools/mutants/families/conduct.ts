@@ -9,7 +9,7 @@ export const CONDUCT: readonly Mutant[] = [
     row: "I36",
     bug: "a learner votes before it is written down which directory it has",
     file: "core/raft/membership/membership_change.ts",
-    anchor: "  const withIds = withIncarnations(next, state.incarnations) ?? next;",
+    anchor: "  const withIds = withNewIncarnations(next, state.incarnations) ?? next;",
     replacement: "  const withIds = next;",
     also: [{
       file: "core/raft/membership/membership_change.ts",

@@ -219,8 +219,8 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 121",
     bug: "an empty node replaces a member that still answers",
     file: "core/raft/membership/membership_change.ts",
-    anchor: "if (replacesLiveMember(state, role, change))",
-    replacement: "if (change.add.length < 0 && replacesLiveMember(state, role, change))",
+    anchor: "if (healingReplacesLiveMember(state, role, change))",
+    replacement: "if (change.add.length < 0 && healingReplacesLiveMember(state, role, change))",
     killer: {
       harness: "test",
       file: "core/raft/membership_change_test.ts",

@@ -63,7 +63,7 @@ export const FLEET: readonly Mutant[] = [
     row: "own 456",
     bug: "a closed registration leaves its key to expire",
     file: REGISTRATION,
-    anchor: "await revoke({ timeoutMs: LEAVE_QUEUE_TIMEOUT_MS }).catch(() => {});",
+    anchor: "await revoke({ timeoutMs: CLEANUP_REVOKE_TIMEOUT_MS }).catch(() => {});",
     replacement: "",
     killer: fleetSeeds("I92"),
   },

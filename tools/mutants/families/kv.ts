@@ -107,8 +107,8 @@ export const KV: readonly Mutant[] = [
     row: "K8",
     bug: "after a snapshot was installed, a watch does not find what changed before it",
     file: "core/kv/snapshot/state_builder.ts",
-    anchor: "if (!isFreedByCompaction(this.#state, { key, revision }))",
-    replacement: "if (isFreedByCompaction(this.#state, { key, revision }))",
+    anchor: "if (!isChangeAlreadySwept(this.#state, { key, revision }))",
+    replacement: "if (isChangeAlreadySwept(this.#state, { key, revision }))",
     killer: { harness: "sim", seeds: 60, rules: ["I27", "I13", "I45"] },
   },
   {
@@ -191,7 +191,7 @@ export const KV: readonly Mutant[] = [
     row: "K14",
     bug: "a value is served after its time is over",
     file: "core/kv/state_machine.ts",
-    anchor: "    expireLeases(state);\n",
+    anchor: "    expireLeasesWithoutDeadline(state);\n",
     replacement: "",
     killer: {
       harness: "test",

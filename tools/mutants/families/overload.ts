@@ -88,7 +88,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 427",
     bug: "a small call overtakes a large one of its connection",
     file: "server/etcd/protocol/grpc.ts",
-    anchor: "if (WRITE_METHOD_NAMES.has(name)) stream.keepOrder();",
+    anchor: "if (ORDERED_WRITE_METHOD_NAMES.has(name)) stream.keepOrder();",
     replacement: "",
     killer: { harness: "test", file: ARRIVAL, name: "on one HTTP/2 connection commit in order" },
   },

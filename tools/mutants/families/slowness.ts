@@ -170,7 +170,7 @@ export const SLOWNESS: readonly Mutant[] = [
     row: "own 365",
     bug: "a dial of a frozen server keeps its socket",
     file: "transport/tls/connect.ts",
-    anchor: "    await probeHandshake(address, signal);\n",
+    anchor: "    await probeThatServerResponds(address, signal);\n",
     replacement: "",
     killer: {
       harness: "test",

@@ -96,7 +96,7 @@ export const TIME: readonly Mutant[] = [
     row: "own 310",
     bug: "a node dates tokens by its own clock, against those of a majority",
     file: "server/node/store_service.ts",
-    anchor: "majorityDateMs(replica, host.clock)",
+    anchor: "ownDateUnlessOutvotedMs(replica, host.clock)",
     replacement: "host.clock.dateMs()",
     killer: {
       harness: "test",

@@ -9,7 +9,7 @@ import { countWithNoun } from "../format.ts";
 import { nameOfPrefix } from "../keys/names.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { CheckboxGroup, checkedOptionsOf, type FormFields } from "../ui/form.tsx";
 import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
 
@@ -50,14 +50,14 @@ export function RolesCard(
       </table>
       {toEdit && <RoleEditor role={toEdit} roles={roles} onClose={() => setToEdit(null)} />}
       {toDelete !== null && (
-        <Dialog
+        <FormDialog
           title={`Delete the role ${toDelete}?`}
           verb="Delete"
           change={async () => void await send("deleteRole", { name: toDelete })}
           onClose={() => setToDelete(null)}
         >
           <p>{countWithNoun(holders, "token loses", "tokens lose")} this role at once.</p>
-        </Dialog>
+        </FormDialog>
       )}
     </Card>
   );
@@ -112,7 +112,7 @@ function RoleEditor({ role, roles, onClose }: {
   }
 
   return (
-    <Dialog
+    <FormDialog
       title={role === BLANK_NEW_ROLE ? "New role" : `Edit the role ${role.name}`}
       verb="Save"
       change={save}
@@ -135,6 +135,6 @@ function RoleEditor({ role, roles, onClose }: {
       </label>
       <p class="quiet">One prefix in each line. A star alone stands for all keys.</p>
       <CheckboxGroup legend="Rights" options={rights} checked={role.rights} />
-    </Dialog>
+    </FormDialog>
   );
 }

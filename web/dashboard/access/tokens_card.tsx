@@ -6,7 +6,7 @@ import type { NewTokenAnswer, RoleJson, TokenJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { send } from "../api/store.ts";
 import { Card } from "../ui/card.tsx";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import {
   CheckboxGroup,
   checkedOptionsOf,
@@ -69,7 +69,7 @@ export function TokensCard({ tokens, roles, own }: {
       )}
       {isCreating && <NewTokenDialog roles={roles} onClose={() => setCreating(false)} />}
       {toRevoke !== null && (
-        <Dialog
+        <FormDialog
           title={`Revoke ${toRevoke}?`}
           verb="Revoke"
           change={async () => void await send("revokeToken", { name: toRevoke })}
@@ -79,7 +79,7 @@ export function TokensCard({ tokens, roles, own }: {
           {toRevoke === own && (
             <p class="notice warning">This is your own token: you will be signed out.</p>
           )}
-        </Dialog>
+        </FormDialog>
       )}
     </Card>
   );
@@ -105,17 +105,17 @@ function NewTokenDialog(
 
   if (created !== null) {
     return (
-      <Dialog key="done" title={`Created ${created.name}`} onClose={onClose}>
+      <FormDialog key="done" title={`Created ${created.name}`} onClose={onClose}>
         <label>
           Secret{" "}
           <input readOnly value={created.token} onFocus={(event) => event.currentTarget.select()} />
         </label>
         <p>Copy it now. The cluster stores only its hash, and cannot show it again.</p>
-      </Dialog>
+      </FormDialog>
     );
   }
   return (
-    <Dialog
+    <FormDialog
       title="New token"
       verb="Create"
       change={create}
@@ -144,6 +144,6 @@ function NewTokenDialog(
         onChoose={setExpiry}
       />
       {expiry === "ttl" && <DurationField label="Time to live" />}
-    </Dialog>
+    </FormDialog>
   );
 }

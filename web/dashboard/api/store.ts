@@ -12,7 +12,7 @@ import { type Value, valueFields } from "../keys/value.ts";
 import { token } from "./token.ts";
 
 const NODE_TIMEOUT_MS = 5_000;
-/** The timeout of `readWithScanTimeout`. A busy node needs seconds to read a million keys. */
+/** The timeout of `readStaleWithScanTimeout`. A busy node needs seconds to read a million keys. */
 const SCAN_TIMEOUT_MS = 30_000;
 
 const nodeConnection = connectionWithTimeout(NODE_TIMEOUT_MS);
@@ -70,7 +70,7 @@ export function readStale<Name extends OperationName>(
 }
 
 /** Like `readStale`, but with a longer timeout, for operations that scan all keys of a folder. */
-export async function readWithScanTimeout<Name extends "folder" | "sizes" | "search">(
+export async function readStaleWithScanTimeout<Name extends "folder" | "sizes" | "search">(
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {

@@ -12,7 +12,7 @@ import { QueryResultView } from "../ui/loaded.tsx";
 import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ChangeRow } from "./change_row.tsx";
-import { Undo, UNDO_KEYS_MAX } from "./undo.tsx";
+import { ATOMIC_UNDO_KEYS_MAX, UndoDiffButton } from "./undo.tsx";
 
 const INITIALLY_EXPANDED_ROWS = 3;
 
@@ -22,7 +22,7 @@ const INITIALLY_EXPANDED_ROWS = 3;
  */
 export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const { prefix, key, revision } = useSession().route;
-  const fields = { prefix, from, revision, limit: UNDO_KEYS_MAX };
+  const fields = { prefix, from, revision, limit: ATOMIC_UNDO_KEYS_MAX };
   const query = useQuery(
     () => key === undefined ? readStale("diff", fields) : diffOfKey(key, fields),
     {
@@ -34,7 +34,7 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const controls = query.value && (
     <div class="row">
       <a href={hrefOf({ page: "keys", prefix, key, revision: from })}>Keys before</a>
-      <Undo diff={query.value} from={from} />
+      <UndoDiffButton diff={query.value} from={from} />
     </div>
   );
   return (

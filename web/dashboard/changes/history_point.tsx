@@ -101,7 +101,7 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
     if (text === "") return undefined;
     if (kind === REVISION_OPTION_LABEL) return Number(text);
     try {
-      return (await readStale("revisionAt", parseTimeInput(text, kind))).revision;
+      return (await readStale("revisionAt", parseAgoOrDateInput(text, kind))).revision;
     } catch (error) {
       if (!hasCode(error, "compacted")) throw error;
       setNotice({ level: "warning", text: BEFORE_HISTORY_WARNING });
@@ -125,7 +125,7 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
 const BEFORE_HISTORY_WARNING =
   "The history does not reach back to that time: its first revision is used.";
 
-function parseTimeInput(text: string, kind: string): RequestOf<"revisionAt"> {
+function parseAgoOrDateInput(text: string, kind: string): RequestOf<"revisionAt"> {
   if (kind !== DATE_OPTION_LABEL) return { agoMs: Math.round(Number(text) * UNIT_MS[kind]!) };
   // A time that is shown to the second includes the writes of that second.
   return { timeMs: Math.max(0, new Date(text).getTime() + 999) };

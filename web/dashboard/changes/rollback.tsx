@@ -13,14 +13,14 @@ import {
 import { send } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey, nameOfPrefix } from "../keys/names.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
 import { IfUndoAvailable } from "./undo_offer.tsx";
 
 const LISTED_KEYS_MAX = 20;
-const TARGET_KIND_LABELS = { ago: "A time", revision: "A revision" };
+const TIME_OR_REVISION_LABELS = { ago: "A time", revision: "A revision" };
 
 /** The prefix to roll back, and the range of revisions to undo. */
 export interface RollbackProps {
@@ -33,8 +33,8 @@ export interface RollbackProps {
 }
 
 /** The rollback dialog: asks for a time or revision, previews the changes, and then applies them. */
-export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Element {
-  const [target, setTarget] = useState<keyof typeof TARGET_KIND_LABELS>(
+export function RollbackDialog({ prefix, to, until, onClose }: RollbackProps): JSX.Element {
+  const [target, setTarget] = useState<keyof typeof TIME_OR_REVISION_LABELS>(
     to === undefined ? "ago" : "revision",
   );
   const [planned, setPlanned] = useState<{ to: number; plan: RollbackPlan } | null>(null);
@@ -52,7 +52,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
     return <RollbackPlanDialog prefix={prefix} {...planned} onClose={onClose} />;
   }
   return (
-    <Dialog
+    <FormDialog
       title={`Roll back ${nameOfPrefix(prefix) || "all keys"}`}
       verb="Preview"
       change={preview}
@@ -62,7 +62,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
       <p>The keys get their earlier values, as new revisions. The preview changes nothing.</p>
       <RadioGroup
         legend="Back to"
-        options={TARGET_KIND_LABELS}
+        options={TIME_OR_REVISION_LABELS}
         chosen={target}
         onChoose={setTarget}
       />
@@ -72,7 +72,7 @@ export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Ele
         </label>
       )}
       {progress}
-    </Dialog>
+    </FormDialog>
   );
 }
 
@@ -95,7 +95,7 @@ function RollbackPlanDialog(
 
   if (result !== null) {
     return (
-      <Dialog
+      <FormDialog
         key="done"
         title={`Restored ${countWithNoun(result.restored, "key")}`}
         onClose={onClose}
@@ -106,11 +106,11 @@ function RollbackPlanDialog(
           </IfUndoAvailable>
         </p>
         <SkippedKeysNotice keys={result.skipped} />
-      </Dialog>
+      </FormDialog>
     );
   }
   return (
-    <Dialog
+    <FormDialog
       title={`Roll back ${countWithNoun(changes.length, "key")} to revision ${formatInteger(to)}?`}
       {...changes.length > 0 && { verb: "Roll back", change: apply }}
       staysOpen
@@ -130,7 +130,7 @@ function RollbackPlanDialog(
       </TruncatedList>
       <SkippedKeysNotice keys={skipped} />
       {progress}
-    </Dialog>
+    </FormDialog>
   );
 }
 

@@ -9,14 +9,14 @@ import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
-import { Rollback } from "./rollback.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
+import { RollbackDialog } from "./rollback.tsx";
 
 /** Maximum number of keys in an atomic undo, which is the limit of operations in a transaction. */
-export const UNDO_KEYS_MAX = 128;
+export const ATOMIC_UNDO_KEYS_MAX = 128;
 
 /** The Undo button of a diff. It is shown only if the user may write the changed keys. */
-export function Undo(
+export function UndoDiffButton(
   { diff: { changes, count, revision }, from }: {
     readonly diff: DiffAnswer;
     readonly from: number;
@@ -42,7 +42,7 @@ export function Undo(
     <>
       <button type="button" onClick={() => setAsking(true)}>Undo</button>
       {isAsking && !isAtomic && (
-        <Rollback
+        <RollbackDialog
           prefix={prefix}
           to={from}
           until={revision}
@@ -50,7 +50,7 @@ export function Undo(
         />
       )}
       {isAsking && isAtomic && (
-        <Dialog
+        <FormDialog
           title={`Undo the change of ${countWithNoun(count, "key")}?`}
           verb="Undo"
           change={undo}
@@ -62,7 +62,7 @@ export function Undo(
             now, or had one that has ended.
             {prefix && " Changes outside of the prefix stay."}
           </p>
-        </Dialog>
+        </FormDialog>
       )}
     </>
   );

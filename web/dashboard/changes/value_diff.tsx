@@ -16,7 +16,7 @@ import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
 /** The hunks share `SHOWN_LENGTH_MAX` characters, but none is cut to fewer than this. */
-const HUNK_TRUNCATION_LENGTH_MIN = 2_000;
+const SHOWN_CHARACTERS_PER_HUNK_MIN = 2_000;
 const HTML_TAG_AND_SIGN_BY_CHANGE = {
   added: ["ins", "+"],
   removed: ["del", "−"],
@@ -37,7 +37,10 @@ export function ValueDiff(
   },
 ): JSX.Element {
   const lines = useMemo(
-    () => renderDiff(linesOf(before, name), linesOf(after, name), { contextLines }),
+    () =>
+      renderDiff(formattedValueLinesOf(before, name), formattedValueLinesOf(after, name), {
+        contextLines,
+      }),
     [before?.modRevision, after?.modRevision, contextLines],
   );
   const isDump = useMemo(
@@ -68,7 +71,7 @@ function renderDiff(
   const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
     coarseFallbackDiff(old, next);
   const lengthMax = Math.max(
-    HUNK_TRUNCATION_LENGTH_MIN,
+    SHOWN_CHARACTERS_PER_HUNK_MIN,
     Math.floor(SHOWN_LENGTH_MAX / parts.length),
   );
   return parts.map(({ value, added, removed }, at) => {
@@ -89,7 +92,7 @@ function coarseFallbackDiff(old: string[], next: string[]): Omit<ArrayChange<str
   ].filter(({ value }) => value.length > 0);
 }
 
-function linesOf(entry: Entry | null, key: string): string[] {
+function formattedValueLinesOf(entry: Entry | null, key: string): string[] {
   return entry === null ? [] : formatValue(entry, defaultDisplayFormat(entry, key)).split("\n");
 }
 

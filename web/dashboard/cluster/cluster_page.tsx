@@ -7,10 +7,10 @@ import { Charts } from "./charts.tsx";
 import { ClientsCard } from "./clients_card.tsx";
 import type { Cluster } from "./cluster.ts";
 import { EventsCard } from "./events_card.tsx";
-import { LeaderCard } from "./leader_card.tsx";
+import { LastElectionCard } from "./leader_card.tsx";
 import { NodeTable } from "./node_table.tsx";
 import { StoreCard } from "./store_card.tsx";
-import { WriteTimingCard } from "./write_card.tsx";
+import { LastWriteTimingCard } from "./write_card.tsx";
 
 /** Shows the cluster. */
 export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Element {
@@ -20,8 +20,8 @@ export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Ele
       <>
         <a href="#cluster">Back to the cluster</a>
         <div class="columns">
-          <LeaderCard cluster={cluster} />
-          {permissions.write.length > 0 && <WriteTimingCard />}
+          <LastElectionCard cluster={cluster} />
+          {permissions.write.length > 0 && <LastWriteTimingCard />}
         </div>
       </>
     );

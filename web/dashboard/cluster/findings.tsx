@@ -7,7 +7,7 @@ import { formatQueryString } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Icon } from "../ui/icon.tsx";
 import type { Cluster } from "./cluster.ts";
-import { RecoveryDialog } from "./recovery_dialog.tsx";
+import { MemberRecoveryDialog } from "./recovery_dialog.tsx";
 
 const TIME_FORMAT = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const DATE_AND_TIME_FORMAT = new Intl.DateTimeFormat("en-GB", {
@@ -28,12 +28,12 @@ export function Findings({ findings: [first, ...others], cluster }: {
       {first && (
         <li class="finding">
           <div>
-            <Problem finding={first} />
+            <ProblemHeadline finding={first} />
             <p>{first.remedy}</p>
           </div>
           <RemedyButton finding={first} isMain onRecover={setRecovering} />
           {member && (
-            <RecoveryDialog
+            <MemberRecoveryDialog
               cluster={cluster}
               member={member}
               onClose={() => setRecovering(null)}
@@ -46,7 +46,7 @@ export function Findings({ findings: [first, ...others], cluster }: {
           <details>
             <summary>
               {finding.level === "critical" && <Icon name="bad" />}
-              <Problem finding={finding} />
+              <ProblemHeadline finding={finding} />
             </summary>
             <div class="finding">
               <p>{finding.remedy}</p>
@@ -59,7 +59,7 @@ export function Findings({ findings: [first, ...others], cluster }: {
   );
 }
 
-function Problem(
+function ProblemHeadline(
   { finding: { problem, since } }: { readonly finding: Finding },
 ): JSX.Element {
   return (

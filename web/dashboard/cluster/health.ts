@@ -41,7 +41,7 @@ export function healthOf(cluster: Cluster): Health {
   const { pendingCommitMs, stalledFollowers = [] } = leader?.host ?? {};
   const isAdvancing = (member: Member) => !stalledFollowers.some(({ id }) => id === member.id);
   const lagging = cluster.members.filter(isAdvancing)
-    .flatMap((member) => lagFindingOf(member, leader) ?? []);
+    .flatMap((member) => replicationFindingOf(member, leader) ?? []);
   const findings = [...findingsOf(status), ...lagging];
   if (leader === undefined) {
     const since = status.since?.leaderless;
@@ -90,7 +90,7 @@ export function healthOf(cluster: Cluster): Health {
  * Returns a finding if a reachable member does not follow the leader or lags behind it; otherwise
  * null.
  */
-function lagFindingOf(
+function replicationFindingOf(
   { id, reachable, leaderId, lag }: Member,
   leader: Member | undefined,
 ): Finding | null {

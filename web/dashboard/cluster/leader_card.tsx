@@ -9,7 +9,7 @@ import { describePreviousLeader } from "./events.ts";
 import { playgroundUrlForNodeStop } from "./what_if.ts";
 
 /** Explains the last election. */
-export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Element {
+export function LastElectionCard({ cluster }: { readonly cluster: Cluster }): JSX.Element {
   const { events } = useSession().node;
   const { leader, voters, nodeId: self } = cluster;
   const majority = `${quorumOf(voters.length)} of ${countWithNoun(voters.length, "voter")}`;

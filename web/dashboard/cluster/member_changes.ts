@@ -20,7 +20,7 @@ export interface MemberChange {
 }
 
 /** Whether a token with these rights can change the members now. */
-export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): boolean {
+export function canChangeMembersNow(cluster: Cluster, rights: readonly string[]): boolean {
   const { leader, configurationIndex } = cluster;
   return rights.includes("members") && leader !== undefined && configurationIndex !== undefined &&
     !lacksQuorum(cluster);

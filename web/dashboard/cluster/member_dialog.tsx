@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { send } from "../api/store.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { type FormFields, RadioGroup } from "../ui/form.tsx";
 import type { Cluster, Member } from "./cluster.ts";
 import { offeredMemberChanges } from "./member_changes.ts";
@@ -38,7 +38,7 @@ export function MemberDialog(
   }
 
   return (
-    <Dialog
+    <FormDialog
       title={member ? `Manage ${member.id}` : "Add a member"}
       verb="Confirm"
       change={change}
@@ -61,6 +61,6 @@ export function MemberDialog(
           Type {member?.id} to confirm <input name="id" required />
         </label>
       )}
-    </Dialog>
+    </FormDialog>
   );
 }

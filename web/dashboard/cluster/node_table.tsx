@@ -9,7 +9,7 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { type Cluster, differenceFromLeader, type Member } from "./cluster.ts";
-import { mayChangeMembers } from "./member_changes.ts";
+import { canChangeMembersNow } from "./member_changes.ts";
 import { MemberDialog, type MemberDialogTarget } from "./member_dialog.tsx";
 
 const TERM_AND_INDEX_COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit"], [
@@ -22,7 +22,7 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
   const { rights } = useSession().node.permissions;
   const [subject, setSubject] = useState<MemberDialogTarget | null>(null);
   const { members, leader } = cluster;
-  const mayChange = mayChangeMembers(cluster, rights);
+  const mayChange = canChangeMembersNow(cluster, rights);
   return (
     <Card
       id="nodes"

@@ -3,16 +3,16 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import type { Cluster, Member } from "./cluster.ts";
-import { mayChangeMembers, offeredMemberChanges } from "./member_changes.ts";
+import { canChangeMembersNow, offeredMemberChanges } from "./member_changes.ts";
 import { MemberDialog, type MemberDialogTarget } from "./member_dialog.tsx";
 
 /**
  * Lists the steps to bring back an unreachable member, with buttons to replace or remove it if that
  * is possible now.
  */
-export function RecoveryDialog({ cluster, member, onClose }: {
+export function MemberRecoveryDialog({ cluster, member, onClose }: {
   readonly cluster: Cluster;
   readonly member: Member;
   readonly onClose: () => void;
@@ -21,11 +21,11 @@ export function RecoveryDialog({ cluster, member, onClose }: {
   const [subject, setSubject] = useState<MemberDialogTarget | null>(null);
   if (subject !== null) return <MemberDialog {...subject} onClose={onClose} />;
   const { id, url } = member;
-  const verbs = mayChangeMembers(cluster, rights)
+  const verbs = canChangeMembersNow(cluster, rights)
     ? offeredMemberChanges(cluster, member).map(({ verb }) => verb)
     : [];
   return (
-    <Dialog title={`Bring ${id} back`} onClose={onClose}>
+    <FormDialog title={`Bring ${id} back`} onClose={onClose}>
       <ol class="steps">
         <li>
           <b>Start it</b>{" "}
@@ -62,6 +62,6 @@ export function RecoveryDialog({ cluster, member, onClose }: {
           </div>
         </li>
       </ol>
-    </Dialog>
+    </FormDialog>
   );
 }

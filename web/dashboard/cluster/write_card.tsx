@@ -9,7 +9,7 @@ import { useAction } from "../ui/use_action.tsx";
 import { parseWriteSteps } from "./write_steps.ts";
 
 /** Shows how long each phase of the last write took, and a button that traces an empty transaction. */
-export function WriteTimingCard(): JSX.Element {
+export function LastWriteTimingCard(): JSX.Element {
   const { lastCommit } = useSession();
   const { run, outcome } = useAction();
   return (

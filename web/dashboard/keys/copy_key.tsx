@@ -7,10 +7,10 @@ import { type Commit, commit, type Entry, hasCode, send } from "../api/store.ts"
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { KeyField } from "./key_field.tsx";
 import { keyOfText, nameOfKey } from "./names.ts";
-import { isUnsaved } from "./unsaved.ts";
+import { hasUnsavedDraft } from "./unsaved.ts";
 
 /** The key to copy or rename, with the version of it that the user sees. */
 interface SourceKey {
@@ -79,13 +79,13 @@ function CopyOrRenameDialog({ verb, name, entry, onClose }: SourceKey & {
   }
 
   return (
-    <Dialog title={`${verb} ${nameOfKey(name)}`} verb={verb} change={change} onClose={onClose}>
+    <FormDialog title={`${verb} ${nameOfKey(name)}`} verb={verb} change={change} onClose={onClose}>
       <KeyField label="New name" text={typed} folder={name} onInput={setTyped} />
       {entry.lease !== null && <p>The new key expires together with this one.</p>}
-      {isUnsaved({ name, isNew: false }) && (
+      {hasUnsavedDraft({ name, isNew: false }) && (
         <p class="notice warning">The new key gets the stored value, not your unsaved draft.</p>
       )}
       {verb === "Rename" && <p class="quiet">The history stays under the old name.</p>}
-    </Dialog>
+    </FormDialog>
   );
 }

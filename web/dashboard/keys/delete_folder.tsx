@@ -8,7 +8,7 @@ import { IfUndoAvailable } from "../changes/undo_offer.tsx";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
@@ -16,7 +16,7 @@ import { useQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
 
 /** The dialog that confirms and deletes all keys under a prefix, and then offers to undo that. */
-export function DeleteFolder(
+export function DeleteFolderDialog(
   { prefix, onClose }: { readonly prefix: string; readonly onClose: () => void },
 ): JSX.Element {
   const query = useQuery(() => readStale("folder", { prefix, limit: 1 }), { key: [prefix] });
@@ -34,7 +34,7 @@ export function DeleteFolder(
     const { deleted, batches, firstRevision, revision } = result;
     const change = hrefOf({ page: "changes", prefix, from: firstRevision - 1, revision });
     return (
-      <Dialog key="done" title={`Deleted ${countWithNoun(deleted, "key")}`} onClose={onClose}>
+      <FormDialog key="done" title={`Deleted ${countWithNoun(deleted, "key")}`} onClose={onClose}>
         <p>
           {batches > 1 &&
             `This took ${formatInteger(batches)} transactions, so it was not atomic. `}
@@ -47,11 +47,11 @@ export function DeleteFolder(
         {wasFull && (level === "full"
           ? <p class="notice warning">The store is still full.</p>
           : <p class="notice good">The store accepts writes again.</p>)}
-      </Dialog>
+      </FormDialog>
     );
   }
   return (
-    <Dialog
+    <FormDialog
       title={`Delete ${nameOfPrefix(prefix)}?`}
       verb="Delete"
       change={remove}
@@ -75,6 +75,6 @@ export function DeleteFolder(
         Type delete to confirm <input name="word" required />
       </label>
       {progress}
-    </Dialog>
+    </FormDialog>
   );
 }

@@ -7,7 +7,7 @@ import { type Commit, commit, type Entry } from "../api/store.ts";
 import { ValueDiff } from "../changes/value_diff.tsx";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
 import { CodeField } from "./code_field.tsx";
 import { convertDraftToForm } from "./conversion.ts";
@@ -49,7 +49,7 @@ export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
   }
 
   return (
-    <Dialog
+    <FormDialog
       title={isNew ? "New key" : `Edit ${nameOfKey(name)}`}
       verb="Save"
       change={save}
@@ -83,7 +83,7 @@ export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
           </button>
         </div>
       )}
-    </Dialog>
+    </FormDialog>
   );
 }
 

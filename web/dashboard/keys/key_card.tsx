@@ -10,7 +10,7 @@ import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { LabeledValue } from "../ui/fact.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { RevisionTime } from "../ui/time.tsx";
@@ -19,7 +19,7 @@ import { Author } from "./author.tsx";
 import { CopyAndRenameButtons } from "./copy_key.tsx";
 import { KeyEditorDialog } from "./editor.tsx";
 import { nameOfKey } from "./names.ts";
-import { isUnsaved } from "./unsaved.ts";
+import { hasUnsavedDraft } from "./unsaved.ts";
 import { ENCODING_LABELS } from "./value.ts";
 import { ValueView } from "./value_view.tsx";
 
@@ -59,7 +59,7 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
   const mayEdit = mayWrite && isChangeable;
   // An unsaved draft can still be opened after its key was deleted.
   const hasDraft = query.value !== undefined && revision === undefined &&
-    isUnsaved({ name, isNew: false });
+    hasUnsavedDraft({ name, isNew: false });
   const controls = (
     <div class="row">
       <a href={hrefOf({ ...route, key: undefined })}>Close</a>
@@ -100,14 +100,14 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
         />
       )}
       {toDelete && (
-        <Dialog
+        <FormDialog
           title={`Delete ${nameOfKey(name)}?`}
           verb="Delete"
           onClose={() => setToDelete(null)}
           change={(id) => commit([{ key: name, expected: toDelete.modRevision, value: null }], id)}
         >
           <p>You can undo this under Changes while the store keeps the revision.</p>
-        </Dialog>
+        </FormDialog>
       )}
     </Card>
   );

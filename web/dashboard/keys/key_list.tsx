@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import type { FolderAnswer } from "@raftkv/core/api";
-import { readStale, readWithScanTimeout } from "../api/store.ts";
+import { readStale, readStaleWithScanTimeout } from "../api/store.ts";
 import { countWithNoun, formatByteSize } from "../format.ts";
 import { useSession } from "../session.ts";
 import { QueryResultView } from "../ui/loaded.tsx";
@@ -32,14 +32,14 @@ export function FolderList(): JSX.Element {
   };
   // Counting keys at an old revision may scan all of them, so it gets the longer timeout.
   const load = () =>
-    (revision === undefined ? readStale : readWithScanTimeout)("folder", {
+    (revision === undefined ? readStale : readStaleWithScanTimeout)("folder", {
       ...fields,
       details: true,
     });
   const query = useStoreQuery(load, { key: [fields], revision });
   const keys = query.value?.folders.reduce((sum, { count }) => sum + count, 0) ?? 0;
   const measure = async () =>
-    keys > 0 ? await readWithScanTimeout("folder", { ...fields, sizes: true }) : null;
+    keys > 0 ? await readStaleWithScanTimeout("folder", { ...fields, sizes: true }) : null;
   const measured = useThrottledScanQuery(measure, { key: [fields, keys > 0], keys }).value?.folders;
   const withSizes = ({ folders }: FolderAnswer) =>
     folders.map((folder) => ({
@@ -50,7 +50,7 @@ export function FolderList(): JSX.Element {
     <QueryResultView query={query}>
       {(page) => (
         <>
-          <KeyCountNote count={page.count} />
+          <TotalKeyCountNote count={page.count} />
           <KeyTable {...page} folders={withSizes(page)} />
           <Pager previous={page.previous} next={page.next} />
         </>
@@ -65,7 +65,8 @@ export function LargestList(): JSX.Element {
   const count = () => readStale("range", { prefix, countOnly: true });
   const { value: present } = useStoreQuery(count, { key: [prefix] });
   const keys = present && "count" in present ? present.count : Infinity;
-  const load = () => readWithScanTimeout("sizes", { prefix, revision, delimiter, collapse: true });
+  const load = () =>
+    readStaleWithScanTimeout("sizes", { prefix, revision, delimiter, collapse: true });
   return (
     <QueryResultView
       query={useThrottledScanQuery(load, { key: [prefix, revision, delimiter], keys })}
@@ -74,9 +75,9 @@ export function LargestList(): JSX.Element {
         const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
         return (
           <>
-            <KeyCountNote count={page.count}>
+            <TotalKeyCountNote count={page.count}>
               , {formatByteSize(page.memoryBytes)} of memory
-            </KeyCountNote>
+            </TotalKeyCountNote>
             <KeyTable {...page} totalBytes={page.memoryBytes} />
             {listed < page.count && (
               <p class="quiet">
@@ -107,7 +108,7 @@ export function SearchList(): JSX.Element {
     ignoreCase,
   };
   const load = () =>
-    readWithScanTimeout("search", { ...fields, wholeKey: true, values: true, details: true });
+    readStaleWithScanTimeout("search", { ...fields, wholeKey: true, values: true, details: true });
   return (
     <QueryResultView query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
@@ -125,7 +126,7 @@ export function SearchList(): JSX.Element {
   );
 }
 
-function KeyCountNote(
+function TotalKeyCountNote(
   { count, children }: { readonly count: number; readonly children?: ComponentChildren },
 ): JSX.Element {
   if (count === 0) return <p class="quiet">There are no keys here.</p>;

@@ -2,20 +2,20 @@
 
 import { useState } from "preact/hooks";
 import type { JSX } from "preact";
-import { Rollback } from "../changes/rollback.tsx";
+import { RollbackDialog } from "../changes/rollback.tsx";
 import { isUnderAnyPrefix, permittedPrefixesWithin } from "../permissions.ts";
 import { EXTRA_FOLDER_DELIMITERS, hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
 import { IfPrefixReadable } from "../ui/readable.tsx";
-import { DeleteFolder } from "./delete_folder.tsx";
+import { DeleteFolderDialog } from "./delete_folder.tsx";
 import { KeyEditorDialog } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
 import { FolderList, LargestList, SearchList } from "./key_list.tsx";
 import { crumbsOf } from "./names.ts";
 import { PastRevisionBar } from "./past_bar.tsx";
-import { QuotaNote } from "./quota_note.tsx";
+import { StoreMemoryQuotaNote } from "./quota_note.tsx";
 
 /** Shows the keys. */
 export function KeysPage(): JSX.Element {
@@ -128,7 +128,7 @@ function FolderBrowser(): JSX.Element {
         </Form>
       </div>
       {search !== undefined ? <SearchList /> : sort === "size" ? <LargestList /> : <FolderList />}
-      {search === undefined && sort === "size" && <QuotaNote />}
+      {search === undefined && sort === "size" && <StoreMemoryQuotaNote />}
       {search === undefined && <FolderActions key={`actions ${prefix}`} />}
     </>
   );
@@ -152,8 +152,8 @@ function FolderActions(): JSX.Element {
           Delete folder…
         </button>
       )}
-      {open === "rollback" && <Rollback prefix={prefix} to={revision} onClose={onClose} />}
-      {open === "delete" && <DeleteFolder prefix={prefix} onClose={onClose} />}
+      {open === "rollback" && <RollbackDialog prefix={prefix} to={revision} onClose={onClose} />}
+      {open === "delete" && <DeleteFolderDialog prefix={prefix} onClose={onClose} />}
     </div>
   );
 }

@@ -7,7 +7,7 @@ import { useSession } from "../session.ts";
 /**
  * Shows the store's memory use and quota, and how to free memory if it is nearly or completely full.
  */
-export function QuotaNote(): JSX.Element | null {
+export function StoreMemoryQuotaNote(): JSX.Element | null {
   const memory = useSession().node.history?.memory;
   if (memory === undefined) return null;
   const { usedBytes, quotaBytes, historyBytes, leaseBytes = 0, level } = memory;

@@ -46,7 +46,7 @@ addEventListener("beforeunload", (event) => {
 });
 
 /** Whether this key, or a new key in this folder, has a draft that was neither saved nor cancelled. */
-export function isUnsaved(subject: EditTarget): boolean {
+export function hasUnsavedDraft(subject: EditTarget): boolean {
   return unsavedEditsById.has(idOf(subject));
 }
 

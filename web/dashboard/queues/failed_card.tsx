@@ -87,7 +87,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
                 />
               ))}
             </ul>
-            <PageLinks database={database} next={next} />
+            <NewestAndOlderLinks database={database} next={next} />
           </>
         )}
       </QueryResultView>
@@ -102,7 +102,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   );
 }
 
-function PageLinks(
+function NewestAndOlderLinks(
   { database, next }: { readonly database: string; readonly next: string | null },
 ): JSX.Element {
   const { after } = useSession().route;

@@ -9,7 +9,7 @@ import {
 } from "@raftkv/denokv/queues/internal";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { useSession } from "../session.ts";
-import { Dialog } from "../ui/dialog.tsx";
+import { FormDialog } from "../ui/dialog.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { QUEUE_ADAPTER } from "./use_queues.ts";
 
@@ -52,7 +52,7 @@ export function RetryOrDiscardDialog({ change, onResult, onClose }: {
     "message",
   );
   return (
-    <Dialog
+    <FormDialog
       title={`${verb} ${countWithNoun(count, "failed message")} of ${database}?`}
       verb={verb}
       change={async () =>
@@ -67,6 +67,6 @@ export function RetryOrDiscardDialog({ change, onResult, onClose }: {
         {value === undefined && " Messages that fail from now on stay in the list."}
       </p>
       {progress}
-    </Dialog>
+    </FormDialog>
   );
 }

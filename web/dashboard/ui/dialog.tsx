@@ -10,7 +10,7 @@ import { useAction } from "./use_action.tsx";
  * Shows a modal form that runs `change` on submit, and closes on success. Without `change`, it only
  * displays its content.
  */
-export function Dialog(
+export function FormDialog(
   { title, verb, change, staysOpen, fillsWindow, onCancel, onClose, children }: {
     readonly title: string;
     /** The text of the button that makes the change. */

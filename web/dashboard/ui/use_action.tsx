@@ -34,7 +34,7 @@ interface FailedAttempt {
  * an unknown outcome, because the browser may have sent the request twice; retrying that would not
  * help.
  */
-function isWorthRepeating({ code, retryable, outcome }: KvError): boolean {
+function couldRetryResolveUnknownOutcome({ code, retryable, outcome }: KvError): boolean {
   return outcome === "unknown" && (retryable || code === "internal");
 }
 
@@ -61,7 +61,8 @@ export function useAction(onDone: () => void = () => {}): ActionRunner {
       setFailure({
         message: (error as Error).message,
         // If a retry is rejected, the outcome of the first attempt is still unknown.
-        isOutcomeUnknown: error instanceof KvError && (isRepeat || isWorthRepeating(error)),
+        isOutcomeUnknown: error instanceof KvError &&
+          (isRepeat || couldRetryResolveUnknownOutcome(error)),
         repeat: () => attempt(change, key, { isRepeat: true }),
       });
     }

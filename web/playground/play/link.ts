@@ -5,7 +5,7 @@ import { NODES_MAX } from "../run/actions.ts";
 import { FRAMES_MAX, type Recording, Run, type UserMove } from "../run/run.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { BUGS, bugScenarioOf } from "../scenarios/bugs.ts";
-import { clusterWithLeader } from "../scenarios/conditions.ts";
+import { clusterWithLeaderAndOneWrite } from "../scenarios/conditions.ts";
 import { FIRST_LESSON_NAME, LESSONS } from "../scenarios/lessons.ts";
 import { nodeStopScenario } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
@@ -20,7 +20,7 @@ const URL_FIELDS_BY_RUN_KIND = {
 } as const;
 
 /** The longest that a step of a lesson animates. A step with more events plays faster. */
-const LESSON_STEP_MS_MAX = 10_000;
+const LESSON_STEP_ANIMATION_MS_MAX = 10_000;
 
 /** The run that a playground URL describes, with its text and its player. */
 export interface PlaygroundSession {
@@ -57,7 +57,7 @@ export async function simulateLinkedRun(fragment: string): Promise<PlaygroundSes
     : openScenario(kind, fields);
   const last = kind === "seed" || recording.moves.length > 0 ? recording.frames.length - 1 : 0;
   const player = new Player(recording, at ?? last, {
-    stepMsMax: kind === "lesson" ? LESSON_STEP_MS_MAX : Infinity,
+    stepMsMax: kind === "lesson" ? LESSON_STEP_ANIMATION_MS_MAX : Infinity,
   });
   player.branch.reveal(last);
   const hasDiverged = fields.has("digest") && fields.get("digest") !== player.frame.digest;
@@ -108,7 +108,7 @@ function scenarioOf(kind: PlaygroundSession["kind"], fields: URLSearchParams): S
     title: "Try to lose a write",
     intro:
       "These nodes run the Raft code of RaftKV on a simulated network and disks. They store one value, x. Write it, break something, and go back in time to try again.",
-    setup: clusterWithLeader(size),
+    setup: clusterWithLeaderAndOneWrite(size),
     steps: [],
   };
 }

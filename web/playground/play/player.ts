@@ -183,7 +183,7 @@ export class Player extends EventTarget {
 /** Real milliseconds in which a message crosses the picture. */
 const MESSAGE_ANIMATION_MS = { notable: 650, routine: 220 };
 
-const NOTABLE_FRAME_PAUSE_MS = 700;
+const ACTION_OR_VIOLATION_PAUSE_MS = 700;
 const DISK_SYNC_PLAYBACK_RATE = 0.03;
 const IDLE_PLAYBACK_RATE = 0.25;
 
@@ -220,6 +220,6 @@ function playbackDurationMsOf(frames: readonly Frame[]): number {
  */
 function framePauseMsOf({ notes }: Frame): number {
   return notes.some(({ kind }) => kind === "action" || kind === "violation")
-    ? NOTABLE_FRAME_PAUSE_MS
+    ? ACTION_OR_VIOLATION_PAUSE_MS
     : 0;
 }

@@ -11,7 +11,7 @@ export interface Frame {
   readonly nodes: readonly NodeView[];
   readonly flights: readonly InFlightMessage[];
   /** The network links that are cut or slow, with one item per direction. */
-  readonly links: readonly LinkFault[];
+  readonly links: readonly OneWayLinkFault[];
   readonly requests: readonly ClientRequest[];
   /** A sentence that describes the event behind this frame. */
   readonly cause: string;
@@ -42,7 +42,7 @@ export interface NodeView {
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
   /** The node's value of `x`. Null before the first write, and in the replay of a simulator seed. */
-  readonly copy: NodeRegisterValue | null;
+  readonly copy: LastSavedRegisterValue | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
   readonly baseIndex: number;
@@ -60,7 +60,7 @@ export interface NodeView {
 }
 
 /** A node's copy of `x`: the last write that it has on disk, or knows to be committed. */
-export interface NodeRegisterValue {
+export interface LastSavedRegisterValue {
   readonly label: string;
   /** Whether the node has learnt that the write is committed, also before a restart. */
   readonly isCommitted: boolean;
@@ -88,7 +88,7 @@ export interface InFlightMessage {
 }
 
 /** A fault of one direction of a link. */
-export interface LinkFault {
+export interface OneWayLinkFault {
   readonly from: string;
   readonly to: string;
   readonly kind: "cut" | "slow";
@@ -130,7 +130,7 @@ export function nodeOf({ nodes }: Pick<Frame, "nodes">, id: string): NodeView | 
 export function linkStateOf(
   { links }: Frame,
   [from, to]: readonly [string, string],
-): LinkFault["kind"] | "open" {
+): OneWayLinkFault["kind"] | "open" {
   return links.find((link) => link.from === from && link.to === to)?.kind ?? "open";
 }
 

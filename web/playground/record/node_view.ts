@@ -3,7 +3,7 @@
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Entry, isJoint, isVoter } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
-import type { DiskFault, EntryView, NodeRegisterValue, NodeView } from "./frame.ts";
+import type { DiskFault, EntryView, LastSavedRegisterValue, NodeView } from "./frame.ts";
 
 /** Number of entries that a frame keeps of each log. */
 export const LOG_ENTRIES_PER_FRAME_MAX = 24;
@@ -68,14 +68,14 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
     clockRate: node.clock.rate,
     isPaused: node.isPaused,
   };
-  return { ...view, copy: registerValueOf(node, view, options) };
+  return { ...view, copy: lastSavedRegisterValueOf(node, view, options) };
 }
 
-function registerValueOf(
+function lastSavedRegisterValueOf(
   node: SimulatedNode<unknown>,
   { entries, durableIndex, commitIndex }: Omit<NodeView, "copy">,
   { before, labels: { appliedOf } }: ViewOptions,
-): NodeRegisterValue | null {
+): LastSavedRegisterValue | null {
   if (appliedOf === undefined) return null;
   const known = before?.copy?.isCommitted ? before.copy : null;
   const write = entries.findLast(({ kind, index }) =>

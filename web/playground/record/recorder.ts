@@ -9,9 +9,9 @@ import type {
   DiskFault,
   Frame,
   InFlightMessage,
-  LinkFault,
   NodeView,
   Note,
+  OneWayLinkFault,
 } from "./frame.ts";
 import { narrate, type NodeEvent } from "./narration.ts";
 import { type CommandLabelers, viewOf } from "./node_view.ts";
@@ -38,7 +38,7 @@ export class Recorder {
   #flightCount = 0;
   #seen = new ObservationsSinceLastFrame();
   #nodes: readonly NodeView[] = [];
-  #links: readonly LinkFault[] = [];
+  #links: readonly OneWayLinkFault[] = [];
   #violation: string | null = null;
 
   constructor(cluster: BaseCluster<unknown>, labels: CommandLabelers) {
@@ -157,9 +157,9 @@ export class Recorder {
     return notes;
   }
 
-  #linkFaults(): readonly LinkFault[] {
+  #linkFaults(): readonly OneWayLinkFault[] {
     const { nodes, network } = this.#cluster;
-    const links: LinkFault[] = [];
+    const links: OneWayLinkFault[] = [];
     for (const { id: from } of nodes) {
       for (const { id: to } of nodes) {
         if (!network.isOpen(from, to)) links.push({ from, to, kind: "cut" });

@@ -55,7 +55,7 @@ function isAcknowledgedWrite({ kind, outcome }: ClientRequest): boolean {
  * Describes a safety failure in a frame: two leaders in one term, or a leader that lacks an
  * acknowledged write. Returns null if there is neither.
  */
-export function findSafetyFailure(frame: Frame): string | null {
+export function safetyFailureTextOf(frame: Frame): string | null {
   const leader = leaderOf(frame);
   // A deposed leader may lack acknowledged writes, so only the leader of the latest term is checked.
   if (leader === undefined || frame.nodes.some(({ term }) => term > leader.term)) return null;

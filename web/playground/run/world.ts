@@ -17,7 +17,7 @@ import {
 } from "@raftkv/sim/cluster";
 import type { Frame } from "../record/frame.ts";
 import { Recorder } from "../record/recorder.ts";
-import { findSafetyFailure } from "../record/summary.ts";
+import { safetyFailureTextOf } from "../record/summary.ts";
 import { Clients } from "./clients.ts";
 import { labelOfWrite, Register } from "./register.ts";
 import type { ScenarioClusterSetup } from "./scenario.ts";
@@ -105,7 +105,7 @@ export class World {
     const frame = this.recorder.capture();
     if (frame === null) return null;
     if (this.#harm !== null) return { ...frame, harm: this.#harm };
-    const harm = this.#harm = this.clients.harm ?? findSafetyFailure(frame);
+    const harm = this.#harm = this.clients.harm ?? safetyFailureTextOf(frame);
     if (harm === null) return frame;
     return { ...frame, harm, notes: [...frame.notes, { kind: "violation", text: harm }] };
   }

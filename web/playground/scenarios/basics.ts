@@ -3,7 +3,7 @@
 
 import type { Lesson, Script } from "../run/scenario.ts";
 import {
-  clusterWithLeader,
+  clusterWithLeaderAndOneWrite,
   untilClusterIdle,
   untilLastRequestEnded,
   untilNodeHasRole,
@@ -33,7 +33,7 @@ export const BASICS_LESSON: Lesson = {
   summary: "Start here. One machine, then two, then three.",
   intro:
     "The circle is a node: a machine that stores one value, x. The box is the client: a program that uses x. At the start, the node n1 has x=1.",
-  setup: clusterWithLeader(1),
+  setup: clusterWithLeaderAndOneWrite(1),
   shows: ["client"],
   steps: [{
     text:

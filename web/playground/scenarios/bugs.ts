@@ -5,7 +5,7 @@
 import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, ScenarioClusterSetup, Script } from "../run/scenario.ts";
 import {
-  clusterWithLeader,
+  clusterWithLeaderAndOneWrite,
   newCluster,
   untilClusterIdle,
   untilLastRequestEnded,
@@ -31,7 +31,7 @@ export interface Bug {
 }
 
 /** Waits until a leader of this term or a later one has committed its log. */
-function untilCommittedInTermOrLater(term: number): Condition {
+function untilLeaderCommittedInTermOrLater(term: number): Condition {
   return (frame) =>
     untilLeaderLogCommitted(frame) &&
     frame.nodes.some((each) => each.role === "leader" && each.term >= term);
@@ -52,13 +52,13 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     rule: "E-2",
     mutant: "among logs of one last term any is good enough",
     story: "n2 misses a write. Then the leader dies, and n2 asks for votes.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "link n1 n2 cut",
       "write n1",
       untilLastRequestEnded,
       "kill n1",
-      untilCommittedInTermOrLater(2),
+      untilLeaderCommittedInTermOrLater(2),
     ],
   },
   "long-log": {
@@ -67,17 +67,17 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "the longer log wins, whatever its last term",
     story:
       "n1 is cut off and collects writes that it cannot commit. The others commit x=5. Then n1 comes back with the longest log.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "isolate n1",
       "write n1",
       "write n1",
       "write n1",
-      untilCommittedInTermOrLater(2),
+      untilLeaderCommittedInTermOrLater(2),
       "write n3",
       untilLastRequestEnded,
       "partition n1,n2",
-      untilCommittedInTermOrLater(3),
+      untilLeaderCommittedInTermOrLater(3),
     ],
   },
   "minority-commit": {
@@ -85,15 +85,15 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     rule: "C-1",
     mutant: "one acknowledgement too few is taken for a majority",
     story: "n1 is cut off and takes two writes. The others elect a new leader.",
-    setup: clusterWithLeader(3),
-    script: ["isolate n1", "write n1", "write n1", untilCommittedInTermOrLater(2)],
+    setup: clusterWithLeaderAndOneWrite(3),
+    script: ["isolate n1", "write n1", "write n1", untilLeaderCommittedInTermOrLater(2)],
   },
   "early-ack": {
     title: "Sync before you acknowledge",
     rule: "D-3",
     mutant: "a follower acknowledges entries before its disk has them",
     story: "A write reaches only n2, whose disk hangs. n2 restarts, and the leader dies.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "link n1 n3 cut",
       "disk n2 hung",
@@ -102,7 +102,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n2",
       "kill n1",
       "restart n2",
-      untilCommittedInTermOrLater(2),
+      untilLeaderCommittedInTermOrLater(2),
     ],
   },
   "unsynced-leader": {
@@ -111,7 +111,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a leader counts its own entries before its disk has them",
     story:
       "The leader's disk hangs, and a write reaches only n2. The leader restarts, and n2 is cut off.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "link n1 n3 cut",
       "disk n1 hung",
@@ -120,7 +120,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
       "kill n1",
       "partition n1,n3",
       "restart n1",
-      untilCommittedInTermOrLater(2),
+      untilLeaderCommittedInTermOrLater(2),
     ],
   },
   "figure-8": {
@@ -138,10 +138,10 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a leader serves reads without asking anyone",
     story:
       "n1 is cut off and has not noticed yet. The others commit x=2. Then a client reads at n1.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "isolate n1",
-      untilCommittedInTermOrLater(2),
+      untilLeaderCommittedInTermOrLater(2),
       "write n2",
       untilLastRequestEnded,
       "read n1",
@@ -154,7 +154,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
     mutant: "a new leader serves reads before it has committed in its own term",
     story:
       "n1 acknowledges x=2 and is cut off before the others learn that it is committed. A client reads at the new leader.",
-    setup: clusterWithLeader(3),
+    setup: clusterWithLeaderAndOneWrite(3),
     script: [
       "write n1",
       untilLastRequestEnded,

@@ -72,7 +72,7 @@ export function newCluster(size: number): ScenarioClusterSetup {
 }
 
 /** Returns the setup of a cluster that n1 leads, with x=1 as entry 3 on every node. */
-export function clusterWithLeader(size: number): ScenarioClusterSetup {
+export function clusterWithLeaderAndOneWrite(size: number): ScenarioClusterSetup {
   return {
     ...newCluster(size),
     prelude: [

@@ -5,7 +5,7 @@ import { leaderOf, nodeIdsWithEntryOnDisk } from "../record/frame.ts";
 import type { Lesson, Script } from "../run/scenario.ts";
 import { BASICS_LESSON } from "./basics.ts";
 import {
-  clusterWithLeader,
+  clusterWithLeaderAndOneWrite,
   newCluster,
   untilClusterIdle,
   untilLastRequestEnded,
@@ -36,7 +36,7 @@ const LOG_LESSON: Lesson = {
   summary: "How a node that was down gets what it has missed.",
   intro:
     "A node that was down must find out what it has missed. See how, with three nodes again: n1 is the leader, and n1, n2 and n3 have x=1.",
-  setup: clusterWithLeader(3),
+  setup: clusterWithLeaderAndOneWrite(3),
   shows: [...BASIC_DIAGRAM_PARTS, "client"],
   steps: [{
     text:
@@ -133,7 +133,7 @@ const WRITE_LESSON: Lesson = {
   summary: "An entry in memory, on disk, committed and applied.",
   intro:
     "An entry is first in memory, then on disk. It is committed once it counts, and applied once a node has changed x by it. The legend shows these four stages. Follow one write through them.",
-  setup: clusterWithLeader(3),
+  setup: clusterWithLeaderAndOneWrite(3),
   shows: [...DIAGRAM_AND_LOG_PARTS, "client"],
   steps: [{
     text:
@@ -173,7 +173,7 @@ const SPLIT_BRAIN_LESSON: Lesson = {
   summary: "Two leaders, of which only one can commit.",
   intro:
     "Two nodes can believe at the same time that they lead. See why only one of them can commit.",
-  setup: clusterWithLeader(5),
+  setup: clusterWithLeaderAndOneWrite(5),
   shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
@@ -230,7 +230,7 @@ export const FIGURE_8: Lesson = {
   summary: "An entry on a majority of disks that is still replaced.",
   intro:
     "The subtlest case of the Raft paper: an entry is on a majority of disks, and is still not safe. Leaders send one entry at a time here.",
-  setup: { ...clusterWithLeader(5), isOneByOne: true },
+  setup: { ...clusterWithLeaderAndOneWrite(5), isOneByOne: true },
   shows: [...DIAGRAM_AND_LOG_PARTS, "requests"],
   steps: [{
     text: "(a) n1 leads term 1. Its entry 4, x=2, reaches only n2.",
@@ -292,7 +292,7 @@ const SNAPSHOT_LESSON: Lesson = {
   summary: "A follower that needs deleted entries.",
   intro:
     "A log cannot grow for ever. Nodes save their state as a snapshot and delete the entries before it. Here they do so every few entries.",
-  setup: { ...clusterWithLeader(3), snapshotLogBytesMin: 100 },
+  setup: { ...clusterWithLeaderAndOneWrite(3), snapshotLogBytesMin: 100 },
   shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
@@ -320,7 +320,7 @@ const MEMBERSHIP_LESSON: Lesson = {
   summary: "A node joins, and the leader leaves.",
   intro:
     "The list of members is an entry of the log, and nodes get it at different times. Yet the old and the new members must never elect a leader each.",
-  setup: clusterWithLeader(3),
+  setup: clusterWithLeaderAndOneWrite(3),
   shows: DIAGRAM_AND_LOG_PARTS,
   steps: [{
     text:
@@ -353,7 +353,7 @@ const STALE_READ_LESSON: Lesson = {
   summary: "Why even a read needs a majority.",
   intro:
     "A read changes nothing, so why not answer it at once? Because a leader cannot tell by itself that it has been replaced.",
-  setup: clusterWithLeader(3),
+  setup: clusterWithLeaderAndOneWrite(3),
   shows: [...DIAGRAM_PARTS, "client"],
   steps: [{
     text:

@@ -68,7 +68,7 @@ export function ClusterDiagram(
     <svg id="ring" viewBox={viewBox} role="group" aria-label="Nodes">
       {ids.flatMap((from) =>
         ids.filter((to) => to !== from).map((to) => (
-          <NetworkLink
+          <OneWayLink
             key={`${from} ${to}`}
             way={wayOf(from, to)}
             state={linkStateOf(frame, [from, to])}
@@ -115,7 +115,7 @@ export function ClusterDiagram(
  * Draws one direction of a network link: as half of a shared line if both directions have the same
  * state, and otherwise as a separate arrow.
  */
-function NetworkLink(
+function OneWayLink(
   { way, state, back }: {
     readonly way: LineSegment;
     readonly state: LinkState;

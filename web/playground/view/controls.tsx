@@ -35,7 +35,7 @@ export function ActionButton({ player, action, label, isPrimary }: {
 /**
  * A group of buttons that each perform `action` with one of `choices` appended, as in `disk n1 hung`.
  */
-export function ActionButtonGroup({ player, label, action, choices, value, unit = "" }: {
+export function ActionChoiceButtons({ player, label, action, choices, value, unit = "" }: {
   readonly player: Player;
   readonly label: string;
   readonly action: Action;

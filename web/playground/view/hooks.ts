@@ -55,7 +55,10 @@ export function usePlaybackShortcuts(player: Player, isEnabled: boolean): void {
 }
 
 /** Calls `onArrow` with -1 for the key Left and with 1 for Right, while `isEnabled` is true. */
-export function useArrowKeys(isEnabled: boolean, onArrow: (direction: 1 | -1) => void): void {
+export function useArrowKeyCallback(
+  isEnabled: boolean,
+  onArrow: (direction: 1 | -1) => void,
+): void {
   useLayoutEffect(() => {
     if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {

@@ -6,7 +6,7 @@ import type { Player } from "../play/player.ts";
 import { leaderOf, linkStateOf, type NodeView } from "../record/frame.ts";
 import { roleName } from "../record/wording.ts";
 import { CLOCK_RATES } from "../run/actions.ts";
-import { ActionButton, ActionButtonGroup, type LabeledAction } from "./controls.tsx";
+import { ActionButton, ActionChoiceButtons, type LabeledAction } from "./controls.tsx";
 
 /** Shows the state and actions of the selected node, or the messages in flight if none is selected. */
 export function Inspector({ player, node, onSelect }: {
@@ -30,7 +30,7 @@ export function Inspector({ player, node, onSelect }: {
         <button type="button" aria-pressed={!node} onClick={() => onSelect(null)}>Messages</button>
       </div>
       {node && player.canAct && <NodeActions player={player} node={node} />}
-      {node ? <NodeState node={node} /> : <Messages player={player} />}
+      {node ? <NodeState node={node} /> : <AllMessagesInFlight player={player} />}
     </section>
   );
 }
@@ -89,7 +89,7 @@ function NodeActions(
       </div>
       <div class="choices">
         {isUp && (
-          <ActionButtonGroup
+          <ActionChoiceButtons
             player={player}
             label="Disk"
             action={`disk ${id}`}
@@ -97,7 +97,7 @@ function NodeActions(
             value={disk === "hung" || disk === "full" ? disk : "ok"}
           />
         )}
-        <ActionButtonGroup
+        <ActionChoiceButtons
           player={player}
           label="Clock"
           action={`clock ${id}`}
@@ -106,7 +106,7 @@ function NodeActions(
           unit="×"
         />
         {frame.nodes.filter((peer) => peer !== node).map(({ id: to }) => (
-          <ActionButtonGroup
+          <ActionChoiceButtons
             key={to}
             player={player}
             label={`To ${to}`}
@@ -120,7 +120,7 @@ function NodeActions(
   );
 }
 
-function Messages({ player }: { readonly player: Player }): VNode {
+function AllMessagesInFlight({ player }: { readonly player: Player }): VNode {
   const { flights } = player.frame;
   if (flights.length === 0) {
     return <p class="quiet">No message is in flight. Step forward to catch one.</p>;

@@ -6,7 +6,7 @@ import type { PlaygroundSession } from "../play/link.ts";
 import { progressOf } from "../play/progress.ts";
 import { describeRequestOutcome, requestName } from "../record/wording.ts";
 import type { Question } from "../run/scenario.ts";
-import { useArrowKeys } from "./hooks.ts";
+import { useArrowKeyCallback } from "./hooks.ts";
 import { RuleLink } from "./rule.tsx";
 
 /** Selects Start, Next, Skip ahead or the link to the next lesson. */
@@ -49,7 +49,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
     proceed();
   };
   const goBack = () => player.seek(stepEnds[at - 1] ?? 0);
-  useArrowKeys(hasArrowKeys, (direction) => {
+  useArrowKeyCallback(hasArrowKeys, (direction) => {
     hasInteracted.current = true;
     if (direction < 0) goBack();
     else if (question) find(".question button")!.focus();

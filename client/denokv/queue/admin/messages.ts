@@ -91,14 +91,14 @@ export async function readFailedMessageEntry(
  * handler must get those as a value.
  */
 export function retryableObjectOf(entry: KeyValueJson): StoredObjectProperties | null {
-  const object = parseStoredObject(encodedValueOf(entry));
+  const object = parseStoredObject(encodedValueOfEntry(entry));
   if (!object?.property("value") || idOfKey(entry.key).startsWith("/")) return null;
   const error = `${object.primitive("error")}`.replace(/^TypeError: /, "");
   return error.startsWith(`${UNREADABLE_ERROR_PREFIX}: `) ? null : object;
 }
 
 function messageOf(entry: KeyValueJson): QueueMessage {
-  const encoded = encodedValueOf(entry);
+  const encoded = encodedValueOfEntry(entry);
   const object = parseStoredObject(encoded);
   const [attempts, error] = ["attempts", "error"].map((name) => object?.primitive(name));
   const printed = printValue(object?.property("value") ?? encoded, {
@@ -117,7 +117,7 @@ function messageOf(entry: KeyValueJson): QueueMessage {
   };
 }
 
-function encodedValueOf(
+function encodedValueOfEntry(
   { value, encoding }: KeyValueJson,
 ): Parameters<typeof parseStoredObject>[0] {
   return encoding === "base64"

@@ -38,7 +38,7 @@ export async function listQueues(
   { readable, dateMs }: { readonly readable: readonly string[]; readonly dateMs: number },
 ): Promise<QueueState[]> {
   const found = await Promise.all(
-    readable.map((prefix) => listDatabasesUnderPrefix(store, prefix)),
+    readable.map((prefix) => listDatabasesWithQueueAccess(store, prefix)),
   );
   const databases = [...new Set(found.flat())].sort();
   const states: (QueueState | null)[] = [];
@@ -50,7 +50,10 @@ export async function listQueues(
 }
 
 /** Returns the databases whose whole queue lies under the prefix `readable`. */
-async function listDatabasesUnderPrefix(store: QueueStore, readable: string): Promise<string[]> {
+async function listDatabasesWithQueueAccess(
+  store: QueueStore,
+  readable: string,
+): Promise<string[]> {
   const named = databaseOf(readable);
   if (named !== null) return prefixOfQueue(named).startsWith(readable) ? [named] : [];
   const prefix = DATABASES_PREFIX.startsWith(readable) ? DATABASES_PREFIX : readable;

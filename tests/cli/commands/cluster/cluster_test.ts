@@ -3,11 +3,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { NODE_SETTINGS, PortTakenError, variableOf } from "@raftkv/server";
-import { CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
+import { NODE_CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
 import {
   describeReport,
   type NodeReport,
-  parseReport,
+  parseNodeLogLine,
 } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 import { UsageError } from "../../../../cli/failures.ts";
@@ -71,13 +71,13 @@ const REPORTS: readonly NodeReport[] = [
   { event: "stopped" },
 ];
 
-Deno.test("node reports round-trip through JSON and parseReport, and each is described in one line", () => {
+Deno.test("node reports round-trip through JSON and parseNodeLogLine, and each is described in one line", () => {
   for (const report of REPORTS) {
-    assertEquals(parseReport(JSON.stringify(report)), report);
+    assertEquals(parseNodeLogLine(JSON.stringify(report)), report);
     assert(!describeReport(report, null).includes("\n"));
   }
   for (const line of ["", "{", "null", "[]", '{"event": "other"}', '"started"']) {
-    assertEquals(parseReport(line), null, line);
+    assertEquals(parseNodeLogLine(line), null, line);
   }
 });
 
@@ -213,7 +213,7 @@ Deno.test("every path setting is in the list of variables whose paths a node get
   const paths = NODE_SETTINGS.filter(({ expected }) => expected === "a path");
   assertEquals(
     new Set(paths.map(({ name }) => variableOf(name))),
-    new Set(["RAFTKV_DATA", "RAFTKV_BACKUP_DIR", ...CREDENTIAL_FILE_VARIABLES]),
+    new Set(["RAFTKV_DATA", "RAFTKV_BACKUP_DIR", ...NODE_CREDENTIAL_FILE_VARIABLES]),
   );
 });
 

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";
-import { copyFailure } from "../../../../cli/deno_kv/copy.ts";
+import { errorWithCopyProgress } from "../../../../cli/deno_kv/copy.ts";
 import { commandFailureOf } from "../../../../cli/etcd/target.ts";
 import type { CommandFailure } from "../../../../cli/failures.ts";
 import { Ports } from "../../../support/harness/ports.ts";
@@ -171,7 +171,7 @@ Deno.test("an interrupted or failed import from etcd reports the cause and what 
 Deno.test("import from etcd exits 3 (unknown outcome) after gRPC UNAVAILABLE, and 1 after FAILED_PRECONDITION", () => {
   const exitCodeAfter = (status: number) => {
     const failure = commandFailureOf(Object.assign(new Error("Failed"), { code: status }));
-    return (copyFailure(failure, "0 keys stored") as CommandFailure).exitCode;
+    return (errorWithCopyProgress(failure, "0 keys stored") as CommandFailure).exitCode;
   };
   const [unavailable, failedPrecondition] = [14, 9];
   assertEquals([exitCodeAfter(unavailable), exitCodeAfter(failedPrecondition)], [3, 1]);

@@ -5,8 +5,8 @@ import { importCommand } from "../../../../cli/commands/import.ts";
 import { KvError, rawJson } from "@raftkv/client";
 import { BadLine } from "../../../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../../../cli/commands/import/batch.ts";
-import type { PairWithPosition } from "../../../../cli/sources/input.ts";
-import { readLines } from "../../../../cli/sources/lines.ts";
+import type { PairWithProgress } from "../../../../cli/sources/input.ts";
+import { readNonBlankLines } from "../../../../cli/sources/lines.ts";
 import {
   IMPORT_CONCURRENCY,
   type ImportOptions,
@@ -30,7 +30,7 @@ function chunked(text: string | Uint8Array, size: number): ReadableStream<Uint8A
 Deno.test("readLines returns complete lines for any chunk size", async () => {
   const text = '{"a": "ü☃"}\n\n  \r\n{"b": 1}\r\nlast';
   for (let size = 1; size < 40; size += 1) {
-    const lines = await Array.fromAsync(readLines(chunked(text, size)));
+    const lines = await Array.fromAsync(readNonBlankLines(chunked(text, size)));
     assertEquals(lines.map((line) => [line.number, line.text.trim()]), [
       [1, '{"a": "ü☃"}'],
       [4, '{"b": 1}'],
@@ -42,18 +42,21 @@ Deno.test("readLines returns complete lines for any chunk size", async () => {
 
 Deno.test("readLines rejects invalid UTF-8 and overlong lines with the line number", async () => {
   const broken = new Uint8Array([...encoder.encode("{}\n"), 0x22, 0xff, 0x22, 0x0a]);
-  const bad = await assertRejects(() => Array.fromAsync(readLines(chunked(broken, 2))), BadLine);
+  const bad = await assertRejects(
+    () => Array.fromAsync(readNonBlankLines(chunked(broken, 2))),
+    BadLine,
+  );
   assertEquals([bad.line, bad.message.split(":")[0]], [2, "Byte 2 (0xFF) is not UTF-8"]);
   const endless = "{}\n".padEnd(11_000_000, "x");
   const long = await assertRejects(
-    () => Array.fromAsync(readLines(chunked(endless, 9_999))),
+    () => Array.fromAsync(readNonBlankLines(chunked(endless, 9_999))),
     BadLine,
   );
   assertEquals(long.line, 2);
 });
 
 /** Pairs with these keys, `k1` to `k…`; the value of each is its place. */
-function pairs(keys: number | readonly string[]): readonly PairWithPosition[] {
+function pairs(keys: number | readonly string[]): readonly PairWithProgress[] {
   const all = typeof keys === "number"
     ? Array.from({ length: keys }, (_, index) => `k${index + 1}`)
     : keys;

@@ -7,7 +7,7 @@ import { EtcdClient } from "@raftkv/server/etcd-client";
 import { dialWs } from "@raftkv/transport";
 import {
   CertificateVerifier,
-  decodePem,
+  decodePemCertificates,
   loadSignatureLibraries,
   type Role,
 } from "@raftkv/transport/internal";
@@ -17,7 +17,7 @@ import { listen } from "../../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../../server/listener/options.ts";
 import { http2Fetch } from "../../../../client/runtime/choice.ts";
 import { createClientTransport } from "../../../../client/runtime/transport.ts";
-import { HttpClientCache } from "../../../../cli/connect/client_transport.ts";
+import { HttpClientsByOrigin } from "../../../../cli/connect/client_transport.ts";
 import { ok } from "../../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { shell } from "../../../deploy/namespaces.ts";
@@ -45,7 +45,7 @@ async function verdictOfOpenSsl(made: Made, host: string): Promise<Accepted> {
 function verdictOfCheck({ ca, cert }: Made, { host = "localhost", reason }: Case): Accepted {
   const accepts = (role: Role) => {
     const verdict = new CertificateVerifier(ca).verify(
-      { chain: () => decodePem(cert), role },
+      { chain: () => decodePemCertificates(cert), role },
       Date.now(),
     );
     if (verdict.kind === "refused") assertMatch(verdict.reason, reason ?? /^no refusal$/);
@@ -133,7 +133,7 @@ const FETCH_CLIENTS: Record<string, Client> = {
     return fetch(url, { method: "GET", headers: {} } as never).finally(close);
   },
   "the command line": (url, ca) => {
-    const connections = new HttpClientCache({ ca });
+    const connections = new HttpClientsByOrigin({ ca });
     return fetch(url, connections.to(url)).finally(() => connections.close());
   },
 };

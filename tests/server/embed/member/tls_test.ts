@@ -1,7 +1,10 @@
 // The connection of an app to a member that has a certificate.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { parseSubjects, writeCredentials } from "../../../../cli/commands/certs/directory.ts";
+import {
+  parseSubjects,
+  writeMissingOrRenewedCredentials,
+} from "../../../../cli/commands/certs/directory.ts";
 import { heavy } from "../../../support/heavy.ts";
 import { slow } from "../../../support/needs.ts";
 import { Members } from "./members.ts";
@@ -9,7 +12,7 @@ import { Members } from "./members.ts";
 /** Writes a certificate that names only `localhost`, and returns the options that use it. */
 function certify({ files: { path }, ports }: Members) {
   const subjects = parseSubjects({ nodes: ["node=localhost"], clients: ["app"], days: 1 });
-  writeCredentials(path, { subjects, renews: false });
+  writeMissingOrRenewedCredentials(path, { subjects, renews: false });
   const [cert, key] = ["crt", "key"].map((type) => Deno.readTextFileSync(`${path}/app.${type}`));
   return {
     node: {
