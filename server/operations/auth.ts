@@ -51,6 +51,10 @@ const tokenOrRoleNameSchema = textSchema.transform((given, context) =>
     },
   )
 );
+const roleNameSchema = tokenOrRoleNameSchema.meta({ description: "The name of the role." });
+const tokenNameSchema = tokenOrRoleNameSchema.meta({
+  description: "The name of the token, which is not secret.",
+});
 
 function deduplicatingListSchema<T>(item: z.ZodType<T>, max: number) {
   const list = zodErrorOption(`must be a list of at most ${max} items`);
@@ -119,7 +123,7 @@ export const roles = storeOperation("roles", {
 /** Creates or replaces a role. */
 export const putRole = storeOperation("putRole", {
   fields: {
-    name: tokenOrRoleNameSchema,
+    name: roleNameSchema,
     timeout,
     read: deduplicatingListSchema(rangeBoundSchema, PREFIXES_PER_ROLE_MAX).optional().meta({
       description: "Prefixes of the keys that it may read.",
@@ -141,7 +145,7 @@ export const putRole = storeOperation("putRole", {
 
 /** Deletes a role. */
 export const deleteRole = storeOperation("deleteRole", {
-  fields: { name: tokenOrRoleNameSchema, timeout },
+  fields: { name: roleNameSchema, timeout },
   failures: ["role_not_found", "members_outdated"],
   call: (request) =>
     authChangeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
@@ -162,7 +166,7 @@ export const tokens = storeOperation("tokens", {
 
 const NEW_TOKEN_FIELDS = {
   timeout,
-  name: tokenOrRoleNameSchema.meta({ description: "The name of the token, which is not secret." }),
+  name: tokenNameSchema,
   roles: deduplicatingListSchema(tokenOrRoleNameSchema, ROLES_PER_TOKEN_MAX).meta({
     description: "The names of its roles.",
   }),
@@ -210,7 +214,7 @@ export const bindCertificate = storeOperation("bindCertificate", {
 
 /** Revokes a token. */
 export const revokeToken = storeOperation("revokeToken", {
-  fields: { name: tokenOrRoleNameSchema, timeout },
+  fields: { name: tokenNameSchema, timeout },
   failures: ["token_not_found", "members_outdated"],
   call: (request) => authChangeCall({ kind: "revoke_token", name: request.name }, request),
 });

@@ -33,7 +33,10 @@ const leaseIdOrNotFoundSchema: z.ZodType<number> = z.unknown().transform((given,
   return Number.isSafeInteger(id)
     ? id
     : addZodIssue(context, "must be an integer from 1 to 2^53 - 1", { code: "lease_not_found" });
-}).meta({ override: { type: ["string", "integer"], pattern: "^[1-9]\\d{0,15}$" } });
+}).meta({
+  description: "The id of the lease.",
+  override: { type: ["string", "integer"], pattern: "^[1-9]\\d{0,15}$" },
+});
 
 /** Grants a lease. */
 export const leaseGrant = storeOperation("leaseGrant", {

@@ -3,7 +3,11 @@ import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
 import { callLargePackage } from "../../support/harness/large_package.ts";
-import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
+import {
+  failuresOf,
+  type OpenApiDocument,
+  type OperationObject,
+} from "../../../server/openapi/document.ts";
 import type { Schema } from "../../../server/openapi/json_schema.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { sampleRequest } from "../sample_requests.ts";
@@ -61,6 +65,15 @@ Deno.test("/openapi.json describes every field of every request body and respons
     ];
   };
   assertEquals(undescribed(DOCUMENT, ""), [], "See the top of core/api/operations.ts");
+});
+
+Deno.test("/openapi.json describes every path, query and header parameter", () => {
+  const undescribed = Object.values(DOCUMENT.paths).flatMap(Object.values<OperationObject>)
+    .flatMap(({ operationId, parameters }) =>
+      parameters.filter(({ description }) => !description)
+        .map(({ name }) => `${operationId}: ${name}`)
+    );
+  assertEquals(undescribed, []);
 });
 
 Deno.test("/openapi.json describes fields of the same name by the shape that they belong to", () => {
