@@ -46,6 +46,10 @@ export function createApp(member: RunningMember): Hono {
     const isAborted = error.name === "AbortError";
     if (!(error instanceof KvError) && !isAborted) return c.text("Internal error.\n", 500);
     const isUnknown = isAborted || (error as KvError).outcome === "unknown";
+    // Trying again would not help, as when the store is full. The log has the reason.
+    if (!isUnknown && !(error as KvError).retryable) {
+      return c.text("The store has refused the request.\n", 500);
+    }
     const advice = isUnknown ? "Your note may have been saved." : "Try again.";
     return c.text(`The store is not available. ${advice}\n`, 503);
   });
