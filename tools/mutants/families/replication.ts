@@ -83,12 +83,12 @@ export const REPLICATION: readonly Mutant[] = [
   },
   {
     row: "R6",
-    bug: "one acknowledgement too few is taken for a majority",
+    bug: "a leader counts all but its last entry as acknowledged by every follower",
     file: "core/raft/leader.ts",
     anchor:
       "    (id) => id === state.id ? state.durability.index : role.progress.get(id)?.matchIndex ?? 0,",
     replacement:
-      "    (id) => id === state.id ? state.durability.index : Math.max(role.progress.get(id)?.matchIndex ?? 0, state.durability.index - 1),",
+      "    (id) => id === state.id ? state.durability.index : Math.max(state.durability.index - 1, role.progress.get(id)?.matchIndex ?? 0),",
     killer: { harness: "explore", start: "led", depth: 6, rules: ["I9"] },
   },
   {

@@ -83,7 +83,7 @@ export const BUGS: ReadonlyMap<string, Bug> = new Map(Object.entries<Bug>({
   "minority-commit": {
     title: "Commit with a majority",
     rule: "C-1",
-    mutant: "one acknowledgement too few is taken for a majority",
+    mutant: "a leader counts all but its last entry as acknowledged by every follower",
     story: "n1 is cut off and takes two writes. The others elect a new leader.",
     setup: clusterWithLeaderAndOneWrite(3),
     script: ["isolate n1", "write n1", "write n1", untilLeaderCommittedInTermOrLater(2)],
