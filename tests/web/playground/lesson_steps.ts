@@ -1,6 +1,6 @@
 // The lessons in a browser: what is on the page at each step.
 
-import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
+import { assert, assertEquals, assertLessOrEqual, assertStringIncludes } from "@std/assert";
 import type { Step } from "../../../web/playground/run/scenario.ts";
 import { BASICS_LESSON } from "../../../web/playground/scenarios/basics.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
@@ -90,6 +90,24 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     assertEquals(await panelsOf(page), "");
   },
 
+  "the menu restarts a lesson even before the address bar shows the latest step": async (page) => {
+    await page.click("Lessons");
+    await page.click(BASICS_LESSON.title);
+    await page.shows("#step", /^The circle is a node/);
+    // All in one task, so that the timer that updates the address bar cannot fire in between.
+    const afterStart = await page.evaluate<string>(`(async () => {
+      document.querySelector("#guide .primary").click();
+      await null;
+      const text = document.querySelector("#step").textContent;
+      [...document.querySelectorAll("button")].find((each) => each.textContent === "Lessons").click();
+      await null;
+      document.querySelector("dialog a").click();
+      return text;
+    })()`);
+    assertStringIncludes(afterStart, BASICS_LESSON.steps[0]!.text);
+    await page.shows("#step", /^The circle is a node/);
+  },
+
   "a lesson step plays with animation, and the lesson can be completed by keyboard alone": async (
     page,
   ) => {
@@ -127,6 +145,10 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
       for (const [at, step] of steps.entries()) {
         if (step.question && ["log", "figure-8"].includes(name)) await assertAccessible(page);
         await play(page, step, at);
+        // Two questions in a row may have the same choices, but must not share the focused button.
+        if (steps[at + 1]?.question) {
+          assert(await page.evaluate(`document.activeElement.matches(".question")`), name);
+        }
       }
       assertEquals([name, start, await panelsOf(page)], [name, ...PANELS[name]!]);
     }

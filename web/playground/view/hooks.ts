@@ -85,11 +85,18 @@ export function useReplayUrlSync(session: PlaygroundSession): void {
   useLayoutEffect(() => {
     if (index === 0 && !location.hash.includes("at=")) return;
     const { hash } = location;
-    // Browsers limit the rate of changes to the history.
-    const timer = setTimeout(() => {
+    const sync = () => {
       if (location.hash === hash) history.replaceState(null, "", linkTo(session));
-    }, 200);
-    return () => clearTimeout(timer);
+    };
+    // Browsers limit the rate of changes to the history.
+    const timer = setTimeout(sync, 200);
+    // A link to the outdated URL, such as the start of this lesson, would otherwise do nothing.
+    const syncBeforeLink = ({ target }: Event) => (target as Element).closest("a") && sync();
+    addEventListener("click", syncBeforeLink, true);
+    return () => {
+      clearTimeout(timer);
+      removeEventListener("click", syncBeforeLink, true);
+    };
   }, [recording, isPlaying || index]);
 }
 

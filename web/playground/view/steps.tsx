@@ -68,7 +68,8 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
           </p>
         )}
       </div>
-      {question && <QuizChoices question={question} onGuess={onGuess} />}
+      {/* With a key, the next question replaces the focused button instead of reusing it. */}
+      {question && <QuizChoices key={doneCount} question={question} onGuess={onGuess} />}
       <div class="buttons">
         {!next && onward}
         {next && !question && (
