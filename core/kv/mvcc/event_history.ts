@@ -16,11 +16,11 @@ import type { WatchScope } from "./watch_cursor.ts";
  * The symbol of the property through which `KvStateMachine` exposes its state and retention policy
  * to `EventHistory`.
  */
-export const STATE_AND_RETENTION_POLICY: unique symbol = Symbol("history");
+export const HISTORY: unique symbol = Symbol("history");
 
 /** The part of `KvStateMachine` that `EventHistory` reads. */
 interface Store {
-  readonly [STATE_AND_RETENTION_POLICY]: {
+  readonly [HISTORY]: {
     readonly state: KvState;
     readonly policy: RetentionPolicy;
   };
@@ -92,7 +92,7 @@ export class EventHistory {
    */
   onCompacted(nowMs: number): void {
     this.release(nowMs);
-    const { state } = this.#store[STATE_AND_RETENTION_POLICY];
+    const { state } = this.#store[HISTORY];
     const compactRevision = state.sweptRevision + (state.sweptKey === KEY_FIRST ? 0 : 1);
     const lastRevision = state.compactRevision;
     if (
@@ -125,7 +125,7 @@ export class EventHistory {
 
   /** Returns the date at which a revision was written; undefined if it is not known. */
   timeOf(revision: number): number | undefined {
-    return this.#store[STATE_AND_RETENTION_POLICY].state.times.timeOf(revision);
+    return this.#store[HISTORY].state.times.timeOf(revision);
   }
 
   /**
@@ -146,7 +146,7 @@ export class EventHistory {
 
   /** The first revision at which a watch may resume after a compaction. */
   get resumeFloor(): number {
-    return this.#store[STATE_AND_RETENTION_POLICY].state.resumeFloor;
+    return this.#store[HISTORY].state.resumeFloor;
   }
 
   /**
@@ -154,7 +154,7 @@ export class EventHistory {
    * no event.
    */
   quietSpanOf(scope: WatchScope): Steps<EventFreeRevisionSpan> {
-    return findEventFreeSpan(this.#store[STATE_AND_RETENTION_POLICY].state, scope);
+    return findEventFreeSpan(this.#store[HISTORY].state, scope);
   }
 
   /**
@@ -162,7 +162,7 @@ export class EventHistory {
    * would resume from before it should be sent a newer revision. See `oldestRevisionFarFromCompaction`.
    */
   agingRevision(now: { readonly idleMs: number; readonly quotaBytes: number }): number {
-    const { state, policy } = this.#store[STATE_AND_RETENTION_POLICY];
+    const { state, policy } = this.#store[HISTORY];
     return oldestRevisionFarFromCompaction(state, { policy, ...now });
   }
 
@@ -172,13 +172,13 @@ export class EventHistory {
    */
   #withPreviousValue({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
     const history = this.#viewOf(revision)?.history ??
-      this.#store[STATE_AND_RETENTION_POLICY].state.history.view();
+      this.#store[HISTORY].state.history.view();
     const before = history.at(event.before!.key, revision - 1)!.toRecord({ asViews: true });
     return { ...event, before };
   }
 
   #sourceOf(revision: number): EventSourceState | undefined {
-    const { state } = this.#store[STATE_AND_RETENTION_POLICY];
+    const { state } = this.#store[HISTORY];
     return revision > state.compactRevision ? state : this.#viewOf(revision);
   }
 

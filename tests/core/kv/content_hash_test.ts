@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { runRemainingSteps, VERSIONS, WORK_UNITS_PER_STEP } from "@raftkv/core/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
-import { STATE_AND_RETENTION_POLICY } from "../../../core/kv/mvcc/event_history.ts";
+import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import type { KvState } from "../../../core/kv/state.ts";
 import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -21,7 +21,7 @@ function sample(keys = 0): { machine: KvStateMachine; log: Log; state: KvState }
   const token = { name: "app", hash: "h".repeat(43), roles: ["reader"], expiresMs: 0 };
   log.apply(machine, { kind: "auth", change: { kind: "create_token", token } });
   for (let at = 0; at < 2 * keys; at++) log.commit(machine, put(`k${at * 7 % keys}`, `v${at}`));
-  return { machine, log, state: machine[STATE_AND_RETENTION_POLICY].state };
+  return { machine, log, state: machine[HISTORY].state };
 }
 
 Deno.test("the content hash of sample stores matches fixed values", () => {

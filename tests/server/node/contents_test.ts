@@ -5,7 +5,7 @@ import { VERSIONS } from "@raftkv/core/internal";
 import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
 import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
-import { STATE_AND_RETENTION_POLICY } from "../../../core/kv/mvcc/event_history.ts";
+import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -30,7 +30,7 @@ async function flipBit(node: RunningNode): Promise<void> {
   const machine = await (node as StoreNode).service.readable({
     timeoutMs: 30_000,
   }) as KvStateMachine;
-  machine[STATE_AND_RETENTION_POLICY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
+  machine[HISTORY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
 }
 
 Deno.test(
