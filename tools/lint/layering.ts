@@ -52,7 +52,7 @@ const SERVER_ORDER: readonly string[] = [
     "auth",
     "service",
   ],
-  ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect"],
+  ...["operations", "membership", "listener", "websocket", "kv_connect", "openapi"],
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts"],
   ...["mod.ts", "embedded.ts", "internal.ts"],
 ];
