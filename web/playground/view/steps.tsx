@@ -68,7 +68,6 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
           </p>
         )}
       </div>
-      {/* With a key, the next question replaces the focused button instead of reusing it. */}
       {question && <QuizChoices key={doneCount} question={question} onGuess={onGuess} />}
       <div class="buttons">
         {!next && onward}
@@ -101,6 +100,7 @@ function QuizAnswer({ question: { text, answer }, guess }: {
   );
 }
 
+/** Shows a question. Each needs its own `key`, or the next would reuse the focused button. */
 function QuizChoices(
   { question, onGuess }: {
     readonly question: Question;
