@@ -297,8 +297,9 @@ export class ContentChecker implements ContentStatus {
   }
 
   /**
-   * Whether a round is over: all connected members have sent a hash, or the grace period has
-   * passed. A hash that arrives later is still evaluated.
+   * Whether a round is over: this node and all connected members have sent a hash, or the grace
+   * period has passed since the latest hash. Before the first hash, a round does not time out. A
+   * hash that arrives later is still evaluated.
    */
   #hasEnded(
     { hashes, heardMs, workMs }: HashComparisonRound,

@@ -27,12 +27,12 @@ export class MemberQuotas {
   }
 
   /**
-   * Returns the memory quota of each member. A learner whose quota is too small for the state is
-   * listed with 0, which means no quota.
+   * Returns the memory quota of each member: null if it has not reported one, and 0 (no quota) for
+   * a learner whose quota is too small for the state.
    *
-   * @returns Undefined until the leader has applied all entries of earlier terms. For a member that
-   *   has not reported, the leader takes the quota from its state, and could otherwise overwrite a
-   *   newer quota that is still in the log.
+   * @returns Undefined until the leader has applied all entries of earlier terms. The leader
+   *   replaces null with the quota in its state, and could otherwise overwrite a newer quota that
+   *   is still in the log.
    */
   list(
     configuration: Configuration,

@@ -45,7 +45,10 @@ export class PendingEntries {
     return this.#term < term && this.#byIndex.size > 0;
   }
 
-  /** Tracks a newly appended entry. No other pending entry may have its index. */
+  /**
+   * Tracks a newly appended entry. No other pending entry may have its index, or be from an earlier
+   * term.
+   */
   add({ index, term }: LogPosition, first: Command, hash: number | null): void {
     invariant(!this.isBefore(term), "a leader appends once its earlier entries are decided");
     invariant(this.#byIndex.get(index) === undefined, "an index has one pending entry");

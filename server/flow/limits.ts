@@ -30,7 +30,10 @@ export const HANDSHAKE_COST = 8 * REQUEST_COST;
  * would delay the peers' messages.
  */
 export const ADMITTED_COST_PER_SLICE_MAX = REQUESTS_PER_ADMISSION_BATCH * REQUEST_COST;
-/** The total cost of work that a node admits without queueing between two polls of the sockets. */
+/**
+ * The total cost of work that one `Admission` admits without queueing between two polls of the
+ * sockets. Each port has two: one for reads and requests, and one for TLS handshakes.
+ */
 export const UNQUEUED_COST_PER_POLL_MAX = 6 * ADMITTED_COST_PER_SLICE_MAX;
 /** The minimum cost that each admission counts toward `UNQUEUED_COST_PER_POLL_MAX`. */
 export const UNQUEUED_ADMISSION_COST_MIN = REQUEST_COST;

@@ -61,7 +61,7 @@ export function* translateReadRanges(
 export interface DeferredLargeResponse {
   /** The approximate size of the response. */
   readonly sizeBytes: number;
-  /** The size of the largest value in the response. */
+  /** The stored size of the largest value in the response. Its encoded size may differ. */
   readonly valueBytesMax: number;
   /** Encodes the whole response into one buffer. */
   whole(): Promise<Uint8Array>;

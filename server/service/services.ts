@@ -53,7 +53,8 @@ export interface ReadConsistency {
   /** The read waits until the node has applied this revision. */
   readonly minRevision?: number;
   /**
-   * Whether the read needs only the member list, which a node must serve even before it has caught up.
+   * Whether the read needs only the member list. A node serves a stale read of that even before it
+   * has caught up.
    */
   readonly isOfMembers?: boolean;
 }

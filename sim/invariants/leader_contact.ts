@@ -39,7 +39,7 @@ export class LeaderContactTracker implements Rule {
 
   /**
    * Returns the leader from which `node` has heard so recently that it must not support another
-   * candidate; null if there is none.
+   * candidate, except in a leadership transfer; null if there is none.
    */
   leaderOf(node: ObservableNode): NodeId | null {
     return this.#heardWithin(node, this.#suspicionMs);

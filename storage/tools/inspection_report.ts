@@ -117,7 +117,10 @@ export interface DirectoryReport {
   readonly otherNames: readonly string[];
   /** What would happen if a node opened the directory now. */
   readonly outlook: OpenForecast;
-  /** Whether a file is corrupt or the directory would be refused. */
+  /**
+   * Whether a segment or snapshot is `damaged`, or the directory would be refused. `torn` and
+   * `mended` files do not count.
+   */
   readonly isDamaged: boolean;
 }
 

@@ -108,7 +108,11 @@ function ongoingTransferTo(
   return progress?.state.kind === "snapshot" ? { progress, sending: progress.state } : null;
 }
 
-/** Handles InstallSnapshot (§7): asks storage to stage a chunk from the leader of this term. */
+/**
+ * Handles InstallSnapshot (§7): asks storage to stage a chunk from the leader of this term. It
+ * stages nothing if the snapshot's entries are already committed here or end before the log begins,
+ * or while another snapshot is being installed.
+ */
 export function onSnapshotRequest<Token>(
   state: NodeState<Token>,
   from: NodeId,

@@ -6,8 +6,8 @@ import { diskReasonToStepDown } from "./slow_disk.ts";
 import type { LeaderStateForTiming, TimingState } from "./timing_state.ts";
 
 /**
- * Returns why the leader should step down now: it has lost its quorum, or its disk is slow. Null if
- * neither.
+ * Returns why the leader should step down now: it has lost its quorum, or its disk is much slower
+ * than the followers' or has stalled. Null otherwise.
  */
 export function reasonToStepDown(
   state: TimingState,

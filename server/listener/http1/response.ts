@@ -23,7 +23,10 @@ export class ResponseBuffer {
   /** Text is joined before it is encoded: a small response is one string. */
   #text = "";
   #parts: Uint8Array[] = [];
-  /** A reusable buffer for the first response of each write, if that response is small. */
+  /**
+   * A reusable buffer for the first response of each write, if that is small and its body is an
+   * ASCII string.
+   */
   #buffer: Uint8Array | undefined;
   /** The bodies and joined parts that are freed once they are written. */
   readonly #owned: Uint8Array[] = [];

@@ -8,7 +8,10 @@ import { Card } from "../ui/card.tsx";
 import { useAction } from "../ui/use_action.tsx";
 import { parseWriteSteps } from "./write_steps.ts";
 
-/** Shows how long each phase of the last write took, and a button that traces an empty transaction. */
+/**
+ * Shows how long each phase of this dashboard's last `commit` took, and a button that traces an
+ * empty transaction.
+ */
 export function LastWriteTimingCard(): JSX.Element {
   const { lastCommit } = useSession();
   const { run, outcome } = useAction();

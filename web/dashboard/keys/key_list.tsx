@@ -135,7 +135,7 @@ function TotalKeyCountNote(
 
 /**
  * Runs a query that scans `keys` keys. The more keys, the less often it reloads after the store
- * changes.
+ * changes. A commit from this dashboard makes it reload without that delay.
  */
 function useThrottledScanQuery<T>(
   load: () => Promise<T>,
