@@ -125,9 +125,9 @@ export async function measureWrites(
 }
 
 /**
- * Yields the stored entries of the given keys, and possibly of other keys between them. Each page
- * starts at the next given key that no page has covered yet, so that a few keys do not cause a scan
- * of a large store.
+ * Yields the stored entries of the given keys, and possibly of other keys. Each page starts at the
+ * next given key that no page has covered yet, so that a few keys do not cause a scan of a large
+ * store. Keys that are too long or not UTF-8 do cause a scan of their common prefix.
  */
 async function* readEntriesCoveringKeys(
   client: Client,

@@ -66,8 +66,8 @@ export class ChildProcessTree {
 
   /**
    * Records that this process has received a SIGTERM, and sends no signal itself. If `isForGroup`
-   * resolves to true, the descendants in the same process group got it too, and are not sent a
-   * second one later.
+   * resolves to true, the descendants in the same process group got it too, except perhaps those
+   * that had only just started. The others are not sent a second one unless the lock is lost.
    */
   onSigterm(isForGroup: Promise<boolean>): void {
     const noticedTicks = this.#clock();

@@ -1,5 +1,5 @@
-// Starts a program so that it inherits the same streams, process group and ignored signals as if
-// the user had started it directly.
+// Starts a program so that it inherits the same streams and process group as if the user had
+// started it directly. It also inherits an ignored SIGHUP or SIGQUIT.
 
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { IGNORABLE_SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
@@ -70,10 +70,10 @@ function runWithVariablesUnset<T>(names: readonly string[], work: () => T): T {
 }
 
 /**
- * Until the result is disposed, ignores the signals that this process inherited as ignored, so that
- * a new program inherits that too. It calls libc, because Deno cannot ignore a signal once it has
- * listened for it. Starting the program through a shell would also work, but the shell would drop
- * variables such as `a.b`, and hide that the program is missing.
+ * Until the result is disposed, ignores SIGHUP and SIGQUIT if this process inherited them as
+ * ignored, so that a new program inherits that too. It calls libc, because Deno cannot ignore a
+ * signal once it has listened for it. Starting the program through a shell would also work, but the
+ * shell would drop variables such as `a.b`, and hide that the program is missing.
  */
 function reignoreSignalsUntilDisposed(): Disposable | null {
   const ignored = signalsIgnoredAtStart() ?? [];

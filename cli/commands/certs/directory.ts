@@ -55,9 +55,9 @@ function parseNodeSubject(text: string): Omit<Subject, "days"> {
 }
 
 /**
- * Writes the certificates, keys, secret and root token that the directory lacks. With `renews`, it
- * also replaces the certificates and keys of `subjects`. Returns the names of the written and the
- * kept files.
+ * Writes the certificates, secret and root token that the directory lacks, each certificate with a
+ * new key. With `renews`, it also replaces the certificates and keys of `subjects`. Returns the
+ * names of the written and the kept files.
  *
  * @throws {UsageError} if another program created the CA, or a certificate that would be kept has
  * another CA or other hosts; nothing is written then

@@ -9,10 +9,10 @@ import type { Invocation } from "../../command.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
- * Drops from the plan each node that has no data directory and is not a member of the existing
- * cluster, as after a removal or a recovery. Such nodes would form a second cluster. It also prints
- * a note about nodes that have data but are not in the plan, without failing, since they may be
- * running separately.
+ * Drops from the plan each node that has no data directory and is in none of the configurations
+ * that the first existing node has stored, as after a recovery or long after a removal. Such nodes
+ * would form a second cluster. It also prints a note about nodes that have data but are not in the
+ * plan, without failing, since they may be running separately.
  *
  * @throws {UsageError} if `--nodes` asks for such new nodes
  */

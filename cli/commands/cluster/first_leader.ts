@@ -34,7 +34,7 @@ export class FirstLeaderWaiter implements AsyncDisposable {
    * another cluster may be listening on the port of any other node.
    */
   readonly #running = new Set<string>();
-  /** By node id, why the node has exited for good, or why others will reject its credentials. */
+  /** By node id, why the node has exited for good, or why others may reject its credentials. */
   readonly #faults = new Map<string, string>();
   /** The reasons why members cannot be reached, by id. */
   readonly #unreachable = new Map<string, string>();

@@ -20,7 +20,7 @@ export function sizeText(bytes: number): string {
   return `${(bytes / 1_024 ** power).toFixed(1)} ${"KMG"[power - 1]}iB`;
 }
 
-/** Returns the name of a row, in the form that other commands accept as an argument. */
+/** Returns the name of a row: a key or prefix as other commands accept it, or else a label. */
 function nameOf(row: Row): string {
   if ("key" in row) return printableKey(row.key);
   if ("restOf" in row) return "(the rest)";

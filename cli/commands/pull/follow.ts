@@ -11,7 +11,7 @@ export interface MirrorStateSource<State> {
   states(): AsyncIterator<State>;
 }
 
-/** The action that `actOnStateChanges` runs for each state, and its timing. */
+/** The action that `actOnStateChanges` runs, and its timing. */
 export interface FollowOptions<State> {
   /** Acts on a state, and resolves to whether that succeeded. */
   readonly act: (state: State) => Promise<boolean>;

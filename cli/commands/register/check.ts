@@ -34,8 +34,8 @@ export function parseCheckUrl(text: string | undefined): URL | null {
 }
 
 /**
- * Probes the URL every second until `end` is aborted. It marks the program as serving after each
- * success, and as not serving after three failures in a row.
+ * Probes the URL until `end` is aborted, and pauses for a second after each probe. It marks the
+ * program as serving after each success, and as not serving after three failures in a row.
  */
 export async function runHealthCheckLoop(
   end: AbortSignal,

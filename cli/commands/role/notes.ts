@@ -15,8 +15,8 @@ export function lostPermissionWarnings(old: RoleJson, role: RoleJson): string[] 
 }
 
 /**
- * Returns a warning for each prefix that does not end in a slash, and so may match other keys than
- * intended.
+ * Returns a warning for each prefix that may match other keys than intended because it does not end
+ * in a slash. The empty prefix gets none, nor does one in `raftkv/` that ends in an encoded slash.
  */
 export function missingSlashWarnings({ read, write }: RoleJson): string[] {
   // The name of a lock or an election has its slashes encoded.
