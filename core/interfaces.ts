@@ -69,11 +69,11 @@ export interface Storage {
   /**
    * Writes a snapshot of the state machine and makes it durable. It writes one slice at a time and
    * pauses between them, so that other work is not delayed. Of the older snapshots, only the newest
-   * is kept.
+   * is kept. The host must not start another call of it before this one has ended.
    *
    * @param slices The state's bytes, produced lazily.
    * @param isUrgent Whether to finish soon even if that delays other work, such as by leaving out
-   *   the pauses. It is called for each slice. Default: not urgent.
+   *   the pauses. It may be called repeatedly, or not at all. Default: not urgent.
    * @throws {DecodeError} if `slices` throws it; nothing has changed then
    */
   saveSnapshot(

@@ -66,8 +66,9 @@ export function sweepStepsAfterEntry(
 }
 
 /**
- * Records the date of each new revision, from version 4 on. In every version, at most once a
- * minute, it adds a mark with the current revision and the replicated time, for compaction by age.
+ * Records the date of each new revision, from version 4 on. In every version, it also adds marks of
+ * the current revision and the replicated time, for compaction by age. The marks in the state are
+ * at least a minute apart.
  */
 export function recordRevisionTime(state: KvState): void {
   if (state.version >= STATE_VERSIONS.etcd) state.times.advance(state, state.clock.dateMs);

@@ -69,7 +69,7 @@ export function dateForTokenExpiryMs({ version, clock }: KvState): number {
 
 /**
  * Whether the store would respond to a command from its request key alone, without executing it:
- * that key was used before, or its session or sequence number has expired.
+ * the store still remembers that key, or its session or sequence number has expired.
  */
 export function isDuplicateOrExpired(
   { idempotency, sessions, clock }: KvState,

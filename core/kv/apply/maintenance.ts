@@ -68,8 +68,8 @@ function isSetTimeCommandDue(
 
 /**
  * Whether there are leases without a deadline, and they need a log entry now: one has expired, this
- * term has no entry yet, or the last entry is `LEASE_CHECKPOINT_MS` old. Replicated time only
- * resumes with the first entry of a term, and the time after the last entry of a term is lost.
+ * term has no command yet, or the last command is `LEASE_CHECKPOINT_MS` old. Replicated time only
+ * resumes with the first command of a term, and the time after the last command of a term is lost.
  */
 function leasesNeedLogEntry({ leases, clock }: KvState, now: LeaderTime): boolean {
   const first = leases.first();

@@ -67,7 +67,7 @@ export interface SetMutation {
 
 /**
  * Deno KV's `sum`, `min` or `max`: combines the number stored in a key with an operand. A missing
- * key is set to the operand.
+ * key is set to the operand. The bounds are not applied then, nor if the operand is a `KvU64`.
  */
 export interface ArithmeticMutation {
   /** The kind of mutation. */

@@ -88,8 +88,8 @@ export interface SetVersionCommand {
 }
 
 /**
- * Sets the store's date to a time that the clocks of a quorum have reached, and deletes the keys
- * whose expiry deadline has passed by then.
+ * Sets the store's date to a time that the clocks of a quorum have reached, and deletes keys whose
+ * expiry deadline has passed by then. Some may be left for a later `set_time`.
  */
 export interface SetTimeCommand extends QuorumTime {
   /** The kind of command. */

@@ -56,7 +56,8 @@ export function encodeCallerAndCommand(command: Command, caller: Caller | null):
 /**
  * Decodes a command. Its values are views of `bytes`.
  *
- * @throws {DecodeError} if `bytes` contain no command, or it exceeds a limit or writes a key twice
+ * @throws {DecodeError} if `bytes` contain no command, or it exceeds a limit, or it is a
+ *   transaction that writes a key twice
  */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);

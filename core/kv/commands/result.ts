@@ -118,8 +118,8 @@ export interface Refused extends Replayable {
   /** The reason of the failure. */
   readonly reason: RefusalReason;
   /**
-   * For the reason `compacted`, the first readable revision. For `future_revision`, the store's
-   * current revision.
+   * Present only if a compaction was refused: the first readable revision for the reason
+   * `compacted`, and the store's current revision for `future_revision`.
    */
   readonly revision?: number;
 }
@@ -166,7 +166,7 @@ export type RefusalReason =
 /**
  * Whether the store caches this result for retries. Failures that depend on the state are cached
  * too. Otherwise a delayed duplicate of the request could take effect after its client was told
- * that nothing happened.
+ * that nothing happened. Denials of access are not cached: each attempt is authorized anew.
  */
 export function isCacheable(result: CommandResult): result is CacheableResult {
   switch (result.kind) {
