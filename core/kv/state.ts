@@ -43,7 +43,8 @@ export interface KvState {
   leaseLast: number;
   /**
    * The current revision. It grows by one with each change, such as a transaction or the expiry of
-   * a lease's keys. An empty store has revision 1, as in etcd.
+   * a lease's keys. `raise_revision` and `bumpRevision` skip ahead. An empty store has revision 1,
+   * as in etcd.
    */
   revision: number;
   /** The first readable revision, or 0 if all are readable. */

@@ -28,7 +28,7 @@ export interface KvEntry {
   readonly encoding?: number;
   /** The ten-byte versionstamp of the key's last write. */
   readonly versionstamp?: string;
-  /** RaftKV extension: the time at which the key expires, if it does. */
+  /** RaftKV extension: the time at which the key expires, if it does. Watches do not send it. */
   readonly expireAtMs?: number;
 }
 
@@ -147,7 +147,10 @@ export interface Mutation {
   readonly sumMin?: Uint8Array;
   /** The upper bound for the result of a sum, in V8's format. */
   readonly sumMax?: Uint8Array;
-  /** Whether a sum outside its bounds is clamped to them. Otherwise the write fails. */
+  /**
+   * Whether a sum outside its bounds is clamped to them. Otherwise the write fails. The bounds do
+   * not apply if the key is missing or the operand is a `KvU64`.
+   */
   readonly sumClamp?: boolean;
 }
 

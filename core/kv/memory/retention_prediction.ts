@@ -92,7 +92,10 @@ export function isHistoryOverLimit(state: HistorySizeAndLimits): boolean {
     state.revisions > state.retention.revisionsMax * REVISION_LIMIT_SLACK_FACTOR);
 }
 
-/** Whether the store's live data would have used up its memory quota after a change. */
+/**
+ * Whether the store would be full after a change: live data would have used up the memory quota,
+ * apart from the reserve for history.
+ */
 export function wouldExhaustQuota(
   memory: HistorySizeAndLimits["memory"],
   change: PlannedWritesFootprint,

@@ -55,8 +55,8 @@ interface PreCompactionView extends EventSourceState {
 }
 
 /**
- * Maximum number of pre-compaction views that are kept at a time. Each one pins the memory that the
- * store has freed since it was taken.
+ * Maximum number of pre-compaction views that are kept at a time. Each one keeps the records that
+ * existed when it was taken in memory, even after the store has freed them.
  */
 export const PRE_COMPACTION_VIEWS_MAX = 2;
 

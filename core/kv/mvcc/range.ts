@@ -91,7 +91,8 @@ export interface RangeRequest extends KeyRange {
   readonly keysOnly?: boolean;
   /**
    * Whether to return values as views of the store's memory. That saves a copy, but each view keeps
-   * a whole block of that memory from being freed.
+   * a whole block of that memory from being freed. Later entries may overwrite such values, unless
+   * they were read from a {@linkcode KvView}.
    */
   readonly asViews?: boolean;
   /** The `next` of the previous page. Reading continues after it. */

@@ -22,7 +22,8 @@ export interface Leaf<V> extends TreeNodeFields<V> {
 
 /**
  * An inner node of the B+ tree. Each key is a lower bound of all keys below its child and greater
- * than all keys below the previous child. A search never reads the first key.
+ * than all keys below the previous child. Only the first key of a level's leftmost node may be too
+ * large for that. A search never reads the first key of a node.
  */
 export interface InnerNode<V> extends TreeNodeFields<Node<V>> {
   readonly isLeaf: false;

@@ -69,7 +69,7 @@ export type ReplyLookup =
 
 /**
  * Compares a request with the cached reply under its request key. Returns the cached result, or
- * `reused` if the request's hash or caller differs.
+ * `reused` if their hashes differ, or if both have a credential and those differ.
  */
 export function matchCachedReply(
   encoded: EncodedReply,

@@ -49,8 +49,8 @@ interface Session {
   /** The memory of the session and its replies. */
   memoryBytes: number;
   /**
-   * A ring buffer of replies, indexed by `sequence % 64`. A slot may still hold the reply to an
-   * older sequence. That one is never returned, since `lookup` rejects expired sequences first.
+   * A ring buffer of replies, indexed by `sequence % 64`. A slot may still belong to an older
+   * sequence, so `findReplyBySequence` compares the numbers.
    */
   readonly replies: (SessionReply | undefined)[];
 }
