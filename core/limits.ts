@@ -26,8 +26,8 @@ export const LIMITS: {
   /** Most bytes of the keys that one transaction may delete by ranges. */
   readonly commitRangeKeyBytesMax: number;
   /**
-   * Most bytes that one transaction may compare. A comparison counts the size of its operand once
-   * for each key that it covers.
+   * Most bytes that one transaction may compare. A comparison of values counts the size of its
+   * operand once for each key that it covers.
    */
   readonly commitCompareBytesMax: number;
   /** Most bytes of keys and values in the response to one transaction. */
@@ -36,7 +36,7 @@ export const LIMITS: {
   readonly commitAnswerRecordsMax: number;
   /**
    * Largest encoded command in bytes. Range ends that a request only implies, and does not spell
-   * out, are not counted.
+   * out, are not counted. Commands of etcd's API and of custom state machines can be larger.
    */
   readonly commandBytesMax: number;
   /** Largest command or result of any state machine that fits in a message, in bytes. */
@@ -65,15 +65,19 @@ export const LIMITS: {
    */
   readonly sessionAnswersMax: number;
   /**
-   * Most bytes of keys and values in the cached responses of all sessions. Older sessions are
-   * evicted to stay within it, but never the session in use.
+   * Most bytes of memory for all sessions and their cached responses; a small memory quota lowers
+   * it. Older sessions are evicted to stay within it, but never the session in use. Before cluster
+   * version 3, only the keys and values in the responses count.
    */
   readonly sessionsBytesMax: number;
   /** Longest idempotency key in bytes. */
   readonly idempotencyKeyBytesMax: number;
   /** Most stored idempotency keys. They are limited because they are part of the replicated state. */
   readonly idempotencyKeysMax: number;
-  /** Most bytes of idempotency keys, and of keys and values in their stored responses. */
+  /**
+   * Most bytes of memory for idempotency keys and their stored responses; a small memory quota
+   * lowers it. Before cluster version 3, only the keys and values in a response count as its size.
+   */
   readonly idempotencyBytesMax: number;
   /**
    * Longest time for which an idempotency key is stored, in milliseconds. Time is measured by the
@@ -82,9 +86,12 @@ export const LIMITS: {
   readonly idempotencyAgeMsMax: number;
   /** Longest time to live of a lease in milliseconds. */
   readonly leaseTtlMsMax: number;
-  /** Most keys attached to one lease. They are all deleted at once when the lease ends. */
+  /**
+   * Most keys attached to one lease, since they are all deleted at once when it ends. etcd's API
+   * has a higher limit.
+   */
   readonly leaseKeysMax: number;
-  /** Most bytes of the keys of one lease. */
+  /** Most bytes of the keys of one lease. etcd's API has a higher limit. */
   readonly leaseKeyBytesMax: number;
   /**
    * Time without a request after which a session ends, in milliseconds. Time is measured by the

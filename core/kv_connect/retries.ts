@@ -6,7 +6,7 @@ import { MUTATION_TYPE, STATUS } from "./constants.ts";
 import { ATOMIC_WRITE_OUTPUT, type AtomicWrite } from "./messages.ts";
 
 /**
- * Whether a write is safe to retry: a second execution gives the same result and leaves the same
+ * Whether a write is safe to retry: a second execution gives the same status and leaves the same
  * values. That holds if it has no checks, sums or versionstamped keys.
  */
 export function isRepeatable({ checks = [], mutations = [] }: AtomicWrite): boolean {

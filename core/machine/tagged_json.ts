@@ -87,8 +87,9 @@ type IndexableContainer = Record<string | number, unknown>;
 type TextOrNullIfPlain = string | null;
 
 /**
- * Serializes a state as tagged JSON. It checks every value, but builds text only for tagged values
- * and the containers around them. Each plain subtree is left to one call of `JSON.stringify`.
+ * Serializes a state as tagged JSON. It checks every value, but builds text only for the parts that
+ * `JSON.stringify` cannot write, such as tagged values, and the containers around them. Each plain
+ * subtree is left to one call of `JSON.stringify`.
  */
 class StateWriter {
   readonly #isJsonOnly: boolean;

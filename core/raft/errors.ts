@@ -41,7 +41,7 @@ export class StateDivergedError extends Error {
  * correct one.
  */
 export class ContentsOutvotedError extends StateDivergedError {
-  /** Creates the error from the hashes of all members, including this node. */
+  /** Creates the error from the hashes that members have sent, including this node's own. */
   constructor(
     { index, hashes, nodeId }: {
       readonly index: LogIndex;

@@ -12,7 +12,10 @@ export interface RaftTiming {
   readonly heartbeatMs: number;
   /** Shortest time without a leader until a follower campaigns; also the length of a lease. */
   readonly electionTimeoutMsMin: number;
-  /** Longest time without a leader until a follower campaigns. */
+  /**
+   * Longest time without a leader until a follower campaigns, unless a slow disk delays that. A
+   * leader steps down if no quorum has responded for this long.
+   */
   readonly electionTimeoutMsMax: number;
   /**
    * Shortest silence after which a follower suspects that a leader with regular messages has died,
@@ -92,7 +95,7 @@ export const DEFAULT_TIMING: RaftTiming = {
   electionTimeoutMsMax: 2_000,
 };
 
-/** The default timeouts, with followers that suspect a silent leader after 500 ms. */
+/** The default timeouts, with followers that may suspect a silent leader after 500 ms. */
 export const ADAPTIVE_TIMING: RaftTiming = { ...DEFAULT_TIMING, suspicionMsMin: 500 };
 
 /** The default flow control, for a local network. */

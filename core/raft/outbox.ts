@@ -167,7 +167,7 @@ function mustWaitForDisk(message: RaftMessage): boolean {
   }
 }
 
-/** Whether the term of a message is durable on this node's disk. */
+/** Whether the term of a message is durable on this node's disk, or need not be. */
 function isTermDurable(message: RaftMessage, durable: DurabilityWatermark): boolean {
   // No node has entered the term of a pre-vote.
   if (message.type === "pre_vote_request") return true;

@@ -182,8 +182,8 @@ export function countLargePayloadBytesByBuffer(
 }
 
 /**
- * Copies a large payload if its buffer is much larger than the payloads that use it, so that the
- * buffer can be freed.
+ * Copies a large payload if its buffer is more than a sixteenth larger than the payloads that use
+ * it, so that the buffer can be freed.
  */
 function withoutOversizedBuffer(entry: Entry, use?: LargePayloadBytesByBuffer): Entry {
   const { payload } = entry;

@@ -4,7 +4,10 @@
 import type { Random } from "../../random.ts";
 import type { NodeId } from "../ids.ts";
 
-/** The most characters of a member's name. With its suffix of nine, it must fit the 64 of an id. */
+/**
+ * The most characters of a name under which a member can rejoin. With its suffix of nine, it must
+ * fit the 64 of an id.
+ */
 export const NAME_LENGTH_MAX = 55;
 
 const REJOIN_SUFFIX_PATTERN = /\.[\da-f]{8}$/;

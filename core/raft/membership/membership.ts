@@ -30,11 +30,12 @@ export interface MembershipChange {
  * The reason why the leader refuses a change. A refused change has no effect.
  * - `change_in_progress`: another change has not ended, or the leader has not committed in its term
  *   yet.
- * - `configuration_changed`: the members have changed since the index that the caller names.
+ * - `configuration_changed`: the index that the caller names is not that of the latest
+ *   configuration. The members may still be the same.
  * - `already_member`: a member already has the id or the URL, or the member that a healing node
  *   would replace still responds.
- * - `not_caught_up`: a learner to promote lacks too many entries, or has too little memory for the
- *   store.
+ * - `not_caught_up`: a learner to promote lacks too many entries, does not respond, or has too
+ *   little memory for the store.
  * - `voters_unreachable`: no majority of the new voters responds. The change could start but not
  *   end, and would block writes meanwhile.
  */

@@ -180,7 +180,10 @@ function healingReplacesLiveMember(
   );
 }
 
-/** Whether a member is the leader itself, or has responded to it recently. */
+/**
+ * Whether a member is the leader itself, or has responded to it recently. A member also counts for
+ * one election timeout after the leader was elected or added it, even without a response.
+ */
 function isResponsive(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
@@ -190,7 +193,7 @@ function isResponsive(
   return id === state.id || (progress !== undefined && isRecentlyActive(state, progress));
 }
 
-/** Whether a majority of the new voters has responded recently. */
+/** Whether a majority of the new voters passes {@linkcode isResponsive}. */
 function isMajorityResponsive(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,

@@ -36,7 +36,8 @@ export function newLease(now: { readonly nowMs: number; readonly systemMs: numbe
 }
 
 /**
- * Promises the leader that this node will not vote for another node until the lease ends.
+ * Promises the leader that this node will not vote for another node until the lease ends, except in
+ * a leadership transfer.
  *
  * @returns The length of the lease in milliseconds; 0 if leases are off.
  */

@@ -16,7 +16,7 @@ export interface TermStart extends LogPosition {
 export interface LogHistory {
   /**
    * The timestamp of the first entry that was recorded: the store's first entry, or the first after
-   * an upgrade.
+   * a snapshot without a history, such as one from before cluster version 9.
    */
   readonly sinceMs: number;
   /** The most recent terms that have entries, in order and without a gap. */
