@@ -8,9 +8,9 @@ import type { NodeState } from "./state.ts";
 
 /**
  * Handles a message with a later term than the node's own: adopts the term and becomes a follower
- * (§5.1). There are two exceptions. A pre-vote request or grant names a term that nobody has entered
- * yet. And a vote request is ignored while this node still has a leader, unless that leader has
- * asked for the election.
+ * (§5.1). There are two exceptions. A pre-vote request or grant names a term that the candidate has
+ * not entered yet. And a vote request is ignored while this node still has a leader, unless that
+ * leader has asked for the election.
  *
  * @returns Whether the node should go on to handle the message.
  */
@@ -23,7 +23,7 @@ export function onLaterTermMessage<Token>(
     case "pre_vote_request":
       return true;
     case "pre_vote_response":
-      // A granted pre-vote carries the term of the next campaign, which no node has entered.
+      // A granted pre-vote carries the term of the next campaign, which has not begun yet.
       if (message.granted) return true;
       break;
     case "vote_request":

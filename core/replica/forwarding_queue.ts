@@ -53,8 +53,8 @@ import { RequestDeduplicator } from "./request_deduplicator.ts";
 export interface ForwardingOptions<Result> {
   readonly output: ReplicaOutput<Result>;
   /**
-   * A random id of this process, which differs from that of every earlier run. It is part of each
-   * proposal id.
+   * A random id of this process, which differs from that of every earlier run. It is part of the
+   * proposal id of each request that this node forwards.
    */
   readonly sender: number;
   /** The term that storage recovered. An earlier run of this node may have led in it. */
@@ -75,7 +75,10 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
 /** Maximum number of requests in a queue. */
 export const FORWARDING_QUEUE_REQUESTS_MAX = 10_000;
 
-/** Maximum total size of the requests in a queue. It equals a leader's limit on uncommitted bytes. */
+/**
+ * Maximum total size of the requests in a queue, which retries and the state machine's own commands
+ * may exceed. It equals a leader's default limit on uncommitted bytes.
+ */
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
 /**

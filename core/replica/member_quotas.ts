@@ -27,8 +27,8 @@ export class MemberQuotas {
   }
 
   /**
-   * Returns the memory quota of each member: null if it has not reported one, and 0 (no quota) for
-   * a learner whose quota is too small for the state.
+   * Returns the memory quota of each member: null if it is disconnected or has not reported one,
+   * and 0 (no quota) for a learner whose quota is too small for the state.
    *
    * @returns Undefined until the leader has applied all entries of earlier terms. The leader
    *   replaces null with the quota in its state, and could otherwise overwrite a newer quota that

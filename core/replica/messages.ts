@@ -149,8 +149,9 @@ export type Input =
   | { readonly kind: "stop" };
 
 /**
- * Background work for the host, apart from writing log batches. The host reports the end of each
- * task, except `compact`, with an `Input`.
+ * Background work for the host, apart from writing log batches. The host reports each task that it
+ * finishes, except `compact`, with an `Input`. It may drop a `stage_chunk` task while the previous
+ * one runs, since the chunk is sent again.
  */
 export type StorageTask =
   | Exclude<SnapshotTask, { kind: "install" }>

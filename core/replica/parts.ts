@@ -47,8 +47,8 @@ export class ReplicaComponents<Result> {
   readonly policy: SnapshotPolicy;
   readonly heartbeatMs: number;
   /**
-   * How long the node waits for a peer's response before it repeats the request or stops expecting
-   * one.
+   * How long the node waits before it repeats a read index or status request, or stops expecting a
+   * former leader's response to a command.
    */
   readonly responseTimeoutMs: number;
 

@@ -11,7 +11,7 @@ export class AppendLatencyMeter {
   #timedIndex: LogIndex | null = null;
   #sentMs = 0;
   #lastDurationMs = 0;
-  /** The longest duration of the appends that were acknowledged since the leader's batch began. */
+  /** The longest duration of the timed appends acknowledged since the leader's batch began. */
   #longestMs = 0;
 
   /** Returns the duration of the last timed append, or the age of the present one if that is more. */

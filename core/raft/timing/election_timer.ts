@@ -28,7 +28,7 @@ export function restartLeaderSilenceTimers(state: TimingState): void {
 /**
  * Makes the election timer expire soon. All followers lose a leader at the same moment, so a random
  * delay keeps them from campaigning together. The delay grows fourfold with each campaign that
- * elects no leader, until it is long enough for the slowest link.
+ * elects no leader, to allow for slow links, up to the shortest election timeout.
  */
 export function campaignSoon(state: TimingState): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
@@ -48,7 +48,10 @@ export function startPreVoteTimer(state: TimingState): void {
     randomMs(state, { min: 2 * heartbeatMs, max: 4 * heartbeatMs });
 }
 
-/** Sets the timer of a candidate, which waits for votes for at most the shortest election timeout. */
+/**
+ * Sets the timer of a candidate to at most the shortest election timeout. Once its own vote is
+ * durable, the timer is extended by the time that the voters need to write theirs.
+ */
 export function startCandidateTimer(state: TimingState): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
   state.electionDeadlineMs = state.nowMs +

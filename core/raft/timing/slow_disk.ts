@@ -24,8 +24,8 @@ const SLOWER_DISK_FACTOR = 8;
 const STALL_MS_MAX = 6_500;
 
 /**
- * The election timeouts for which the leader's batch may be late while the followers still commit
- * without it.
+ * While the followers still commit, the leader's batch does not count as stalled for this many
+ * election timeouts. The leader still steps down sooner if its disk is clearly slower than theirs.
  */
 const LATE_WRITE_ELECTION_TIMEOUTS_MAX = 5;
 
