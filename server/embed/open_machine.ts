@@ -24,7 +24,8 @@ export interface MachineQueryOptions extends MachineCallOptions {
 /**
  * Thrown by `propose` if the state machine's `apply` threw for the command, or returned nothing. It
  * is also thrown for a result that is not JSON, if the state is a primitive, which `apply` cannot
- * have changed in place. That happens on every node alike, and the command has no effect.
+ * have changed in place. That happens on every node alike. The command has no effect, unless
+ * `apply` had already changed the state in place: such changes are not undone.
  */
 export class CommandRefused extends Error {
   /** Always `CommandRefused`. */
@@ -48,7 +49,8 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
   /**
    * Replicates a command, applies it on all nodes, and resolves to its result.
    *
-   * @throws {CommandRefused} if `apply` threw or returned nothing; the state has not changed
+   * @throws {CommandRefused} if `apply` threw or returned nothing; the state has not changed,
+   *   unless `apply` changed it in place first
    * @throws {TypeError} if JSON would turn a part of the command, such as a `Set`, into `{}` (the
    *   command is then not proposed); or if `apply` returned a result that is not JSON, and may have
    *   changed the state in place

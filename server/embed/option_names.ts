@@ -46,7 +46,8 @@ export function formatSettingsEntryName(name: string): string {
  * break programs that pass an object with further fields.
  *
  * @param further Additional option names that are valid for this call.
- * @throws {ConfigError} if an unknown option looks like a root token or TLS option
+ * @throws {ConfigError} if an unknown option looks like a root token or TLS option, unless it is in
+ *   `settings`
  */
 export function warnOrThrowOnUnknownOptions(
   options: Pick<OpenOptions, "settings">,

@@ -6,7 +6,8 @@ import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
  * The node reads no environment variable. It ignores an unknown option, with a warning on the
- * console, but refuses one that looks like a root token or TLS option.
+ * console, but refuses one that looks like a root token or TLS option. An unknown name in
+ * `settings` only gets the warning.
  */
 export interface OpenOptions<Token extends TokenSource = string> {
   /** The data directory. If not given, the data is in memory and lost when the node is closed. */
@@ -44,9 +45,9 @@ export interface OpenOptions<Token extends TokenSource = string> {
    */
   readonly secretFile?: string;
   /**
-   * A token with all rights, of 16 to 255 ASCII characters. A node that has one gives no access to
-   * its data without a token. An explicit `undefined` is an error, so that an unset variable cannot
-   * leave the store open.
+   * A token with all rights, of 16 to 255 ASCII characters without spaces. A node that has one
+   * gives no access to its data without a token. An explicit `undefined` is an error, so that an
+   * unset variable cannot leave the store open.
    */
   readonly rootToken?: string;
   /**
@@ -69,8 +70,9 @@ export interface OpenOptions<Token extends TokenSource = string> {
   /** The path of the CA certificates with which the node verifies peers and clients. */
   readonly tlsCa?: string;
   /**
-   * Which connections a node with a certificate accepts. `required` (the default): only TLS.
-   * `mutual`: only TLS with a client certificate. `optional`: also connections without TLS.
+   * Which connections a node with a certificate serves, apart from health probes. `required` (the
+   * default): only TLS. `mutual`: only TLS with a client certificate. `optional`: also connections
+   * without TLS.
    */
   readonly tlsMode?: TlsMode;
   /** Origins of web pages that may use the node, such as `https://app.example.com`; `*` for all. */
@@ -106,7 +108,10 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly historyRevisionsMax?: number;
   /** The memory that the history may take, in bytes or as `"64MiB"`; 256 MiB if not given. */
   readonly historyBytesMax?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
-  /** The bytes of log after which the node writes a snapshot; 64 MiB if not given. `settings` takes units. */
+  /**
+   * Roughly the bytes of log between two snapshots; a large state waits longer. If not given, 64
+   * MiB, or less with a small quota. `settings` takes units.
+   */
   readonly snapshotLogBytesMin?: number;
   /**
    * The highest cluster version that this node lets the cluster upgrade to; by default the newest

@@ -171,7 +171,7 @@ function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResul
 
 /**
  * Returns the function that reads the ranges of one request. While other responses wait for memory,
- * this one may have to wait too, so it keeps only a few records in memory.
+ * this one may have to wait too, so even short ranges are then read in pages.
  */
 function createMemoryAwareRangeReader(
   { service }: EtcdStore,
@@ -182,8 +182,9 @@ function createMemoryAwareRangeReader(
 }
 
 /**
- * How many records a range response may keep in memory; a longer one is read in pages. Kubernetes
- * asks for 500 at a time.
+ * How many records the ranges of one request may return without paging. Kubernetes asks for 500 at
+ * a time. A paged range that is sorted by anything but its key still has all its results in memory
+ * while it is read.
  */
 const UNPAGED_RECORDS_MAX = 1_024;
 const LOW_MEMORY_UNPAGED_RECORDS_MAX = 16;

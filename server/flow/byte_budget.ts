@@ -89,9 +89,9 @@ export class ByteBudget {
   }
 
   /**
-   * Reserves memory for a request of the maximum size, as soon as half of the budget is free. The
-   * other half is left for work that cannot wait. A reservation expires after a second, so that a
-   * slow client does not keep others waiting.
+   * Reserves `LIMITS.requestBytesMax` for a request of any size, as soon as half of the budget is
+   * free. The other half is left for work that cannot wait. A reservation expires after a second,
+   * so that a slow client does not keep others waiting.
    */
   reserve(): Reservation {
     const { promise: ready, resolve } = Promise.withResolvers<void>();

@@ -16,7 +16,7 @@ import { FORWARDING_QUEUE_REQUESTS_MAX } from "@raftkv/core/internal";
 export const REQUESTS_PER_ADMISSION_BATCH = 16;
 /**
  * The admission cost of one read from a socket, not counting its bytes. It is the unit of all
- * costs.
+ * admission costs.
  */
 export const SOCKET_READ_COST = 1;
 /** A socket read is charged one more unit of cost for this many bytes. */
@@ -38,8 +38,9 @@ export const UNQUEUED_COST_PER_POLL_MAX = 6 * ADMITTED_COST_PER_SLICE_MAX;
 /** The minimum cost that each admission counts toward `UNQUEUED_COST_PER_POLL_MAX`. */
 export const UNQUEUED_ADMISSION_COST_MIN = REQUEST_COST;
 /**
- * Queued work is charged extra: this share of the cost that its connection already has waiting. The
- * requests of a busy connection then accumulate, and one socket read fetches several.
+ * Queued work is charged extra: this share of the cost that its connection already has waiting,
+ * counted up to `ADMITTED_COST_PER_SLICE_MAX`. The requests of a busy connection then accumulate,
+ * and one socket read fetches several.
  */
 export const BACKLOG_SURCHARGE_FRACTION = 1 / 8;
 /** Deno 2.9 completes this many reads and writes per poll. */
@@ -63,7 +64,7 @@ invariant(HANDSHAKE_COST <= ADMITTED_COST_PER_SLICE_MAX, "a handshake fits in a 
 
 /**
  * The maximum number of requests on one HTTP/2 connection that are being handled or have an unsent
- * response.
+ * response. A streaming or waiting gRPC call counts only until it has begun.
  */
 export const HTTP2_IN_FLIGHT_PER_CONNECTION_MAX = 8 * REQUESTS_PER_ADMISSION_BATCH;
 /**
@@ -100,7 +101,7 @@ invariant(
 
 /** The smallest size of the byte budget, which a node with very little memory gets. */
 export const BUDGET_BYTES_MIN = 16_777_216;
-/** A request up to this size is not charged to the byte budget, and is parsed at once. */
+/** A request up to this size is not charged to the byte budget, and may be parsed at once. */
 export const SMALL_REQUEST_BYTES = 16_384;
 /** A connection reads this much of a request before it must reserve memory in the byte budget. */
 export const READ_BEFORE_RESERVING_BYTES_MAX = 4 * SMALL_REQUEST_BYTES;
@@ -121,11 +122,11 @@ export const WRITE_QUEUE_CLASS_BYTES_MAX = 67_108_864;
 export const WRITE_QUEUE_CLASS_BUDGET_SHARE_MAX = 0.75;
 /** A waiting write counts as at least this many bytes, to cover the memory of its request. */
 export const QUEUED_WRITE_CHARGE_BYTES_MIN = 1_024;
-/** The maximum total size of the large gRPC requests that are processed at a time. */
+/** The maximum total size of the large unary gRPC requests that are processed at a time. */
 export const LARGE_GRPC_IN_FLIGHT_BYTES_MAX = WRITE_QUEUE_CLASS_BYTES_MAX / 8;
 /**
- * The maximum total size of the request bodies that one HTTP/2 connection admits at a time. It fits
- * two of the largest requests in the base64 of etcd's JSON gateway.
+ * The maximum total size of the request bodies that one HTTP/2 connection admits at a time, not
+ * counting gRPC. It fits two of the largest requests in the base64 of etcd's JSON gateway.
  */
 export const HTTP2_BODY_BYTES_PER_CONNECTION_MAX = 4 * LIMITS.requestBytesMax;
 

@@ -280,9 +280,9 @@ function isStalled({ blockedSeconds }: OpenResponse): boolean {
 }
 
 /**
- * The share of the response memory that stalled responses may hold without being evicted. A slow
- * client looks stalled while it reads the megabytes in its socket's buffers, and a burst of other
- * responses must not abort its download of a backup.
+ * The share of the response memory that stalled responses may hold without being evicted to make
+ * room for others. A slow client looks stalled while it reads the megabytes in its socket's
+ * buffers, and a burst of other responses must not abort its download of a backup.
  */
 const STALLED_MEMORY_SHARE_MAX = 1 / 8;
 const SECOND_MS = 1_000;

@@ -34,7 +34,7 @@ export interface QueuedWrite {
   readonly payload: Uint8Array;
   /** The estimated work of applying the write, from `writeCostOf`. */
   readonly cost: number;
-  /** The connection that sent the write, if any. Writes of one connection keep their order. */
+  /** The connection that sent the write, if any. Its writes keep their order, except renewals. */
   readonly connection: Partial<PipelinedConnection> | undefined;
   /** Identifies the client, such as by its access token, for fair queueing. */
   readonly owner: string;
@@ -63,8 +63,8 @@ interface WriteQueueEntry {
   readonly flow: ConnectionWriteFlow<WriteQueueEntry>;
   readonly owner: string;
   /**
-   * What the write counts toward the limit of its class: its estimated cost if it is costly,
-   * otherwise 1.
+   * What the write counts toward the limit of its class. For a costly write, that is its estimated
+   * cost plus `LOG_ENTRY_FIXED_COST`, up to the whole limit. For any other it is 1.
    */
   readonly cost: number;
   readonly sizeBytes: number;
@@ -289,8 +289,8 @@ export class WriteQueue {
 /** The minimum time between two scans of the whole queue for writes that have waited too long. */
 const EXPIRY_SWEEP_INTERVAL_MS = 50;
 /**
- * If no lease renewal was proposed for this long, those in flight stop counting toward their limit,
- * so that waiting renewals can proceed.
+ * If no lease renewal was proposed for this long and there is a leader, those in flight stop
+ * counting toward their limit, so that waiting renewals can proceed.
  */
 const RENEWAL_SLOTS_RESET_AFTER_MS = 250;
 

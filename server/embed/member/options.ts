@@ -6,8 +6,8 @@ import type { OpenOptions } from "../options.ts";
 
 /**
  * Options of {@linkcode startMember}: the options of `RaftKV.open`, with the differences below. A
- * member without a secret or a root token uses a random one, which keeps all other programs out. To
- * share a cluster with others, it needs both.
+ * member without a secret or a root token uses a random one, which no other program knows. To share
+ * a cluster with others, it needs both.
  */
 export interface MemberOptions extends OpenOptions<TokenSource> {
   /** The data directory. It is required, unless `env` has `RAFTKV_DATA`. */

@@ -14,7 +14,7 @@ import type { MemberOptions } from "./options.ts";
 
 /** A member of a cluster that runs on its own thread of this process. */
 export interface RunningMember extends AsyncDisposable {
-  /** A client of the store. Its requests go to this member, which forwards them to the leader. */
+  /** A client of the store. Its requests go to this member, which forwards writes to the leader. */
   readonly kv: ConnectedClient;
   /** The member's id in the cluster. */
   readonly nodeId: string;

@@ -47,7 +47,7 @@ export interface EtcdClientOptions {
   readonly tls?:
     | { readonly ca?: string | undefined; readonly cert?: string; readonly key?: string }
     | undefined;
-  /** The timeout of each call, in milliseconds. */
+  /** The timeout of each call, in milliseconds. Connecting has a timeout of the same length. */
   readonly timeoutMs: number;
   /** Aborts all calls of the client. */
   readonly signal: AbortSignal;
