@@ -88,9 +88,9 @@ export interface StoreOptions extends NodeIdentity {
   /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /**
-   * Called between two slices of a snapshot, with the milliseconds of work since the last pause, to
-   * let other work run. By default it sleeps a multiple of that time, or yields for one turn of the
-   * event loop if the time is 0.
+   * Called between two slices of a snapshot, to let other work run. It gets the milliseconds of
+   * work since the last pause, or 0 if the store should not sleep. By default it sleeps a multiple
+   * of that time, or yields for one turn of the event loop if it gets 0.
    */
   readonly pause?: Pause;
   /** Returns monotonic time in milliseconds; `performance.now()` by default. */

@@ -28,8 +28,9 @@ export interface SegmentFacts {
 export interface Refusal {
   readonly action: "refuse";
   /**
-   * Which error to throw. `damaged` (`CorruptLogError`): the files contradict each other. `lost`
-   * (`LostLogError`): the end of the log or the last vote may be missing.
+   * Which error to throw. `damaged` (`CorruptLogError`): a segment has corruption that no crash
+   * explains and peers cannot repair. `lost` (`LostLogError`): the end of the log or the last vote
+   * may be missing.
    */
   readonly as: "damaged" | "lost";
   /** The reason, as a sentence. */

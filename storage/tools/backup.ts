@@ -350,7 +350,7 @@ function startsWithMagic(bytes: Uint8Array): boolean {
 const TRAILING_DATA_MESSAGE = "Unexpected data after its end";
 const MAGIC = "RaftKVbk";
 /**
- * The format version of a backup that is marked as stale. Releases that cannot show that mark
+ * The first format version that can mark a backup as stale. Releases that cannot show that mark
  * refuse this version.
  */
 const FORMAT_VERSION_WITH_STALE_MARK = 2;

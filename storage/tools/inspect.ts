@@ -132,8 +132,8 @@ async function retryIfDirectoryChanged<Seen>(
 }
 
 /**
- * Returns the cluster and node that own the files, from the first readable header; null if there is
- * none.
+ * Returns the cluster and node that own the files, from the first segment that could be scanned, or
+ * else from the first readable snapshot header; null if there is neither.
  */
 function owningNodeIdentityOf(
   { segments, snapshots }: FoundSegmentsAndSnapshots,
@@ -216,8 +216,8 @@ async function inspectSnapshots(
 }
 
 /**
- * Changes the condition of a corrupt segment to `mended` if the log lacks none of the entries that
- * were in its corrupt ranges.
+ * Changes the condition of a corrupt segment to `mended` if the directory would open, and the node
+ * would have to fetch none of the entries that were in the segment's corrupt ranges.
  */
 function markMendedIfNoEntryIsMissing(
   report: SegmentReport,
@@ -373,7 +373,8 @@ export type DumpItem =
     /** The record. */
     readonly record: LogRecord;
     /**
-     * Whether the record's batch is complete. Recovery ignores the records of an incomplete batch.
+     * Whether the record's batch could be read up to its commit. If not, the batch is torn or
+     * corrupt. Recovery ignores a torn batch, but may keep the intact records of a corrupt one.
      */
     readonly isWhole: boolean;
   };

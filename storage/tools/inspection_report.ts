@@ -33,7 +33,7 @@ export interface SegmentReport {
      * obsolete.
      */
     readonly startsAnew: boolean;
-    /** Index and term of the entry right before the segment's first entry. */
+    /** Where the log ended before this segment, whose entries may overwrite earlier ones. */
     readonly previous: LogPosition;
     /** Position of the last entry in a complete batch. */
     readonly last: LogPosition;
@@ -85,7 +85,7 @@ export type OpenForecast =
     readonly base: LogPosition;
     /** Position of the last entry. */
     readonly last: LogPosition;
-    /** Positions of corrupt entries, which the node would have to fetch from other members. */
+    /** Positions of the corrupt entries after the snapshot, which other members must supply. */
     readonly lost: readonly LogPosition[];
     /**
      * Whether the node needs a snapshot from the leader, because its log is compacted and no usable
@@ -104,7 +104,7 @@ export type OpenForecast =
 export interface DirectoryReport {
   /** The path of the data directory. */
   readonly path: string;
-  /** The cluster and node that own the directory; null if no file header is readable. */
+  /** The cluster and node that own the directory; null if no segment or snapshot is readable. */
   readonly identity: NodeIdentity | null;
   /** The log segments, ordered by sequence number. */
   readonly segments: readonly SegmentReport[];

@@ -61,7 +61,7 @@ export interface RecoveredCluster {
  * @throws {DirectoryInUseError} if another process has it open
  * @throws {IdentityMismatchError} if it belongs to another node, or an earlier recovery was interrupted
  * @throws {CorruptLogError} if it is corrupt
- * @throws {StorageFullError} if the disk is full; the old files are unchanged then
+ * @throws {StorageFullError} if the disk is full; the directory is still the old member's then
  */
 export async function recoverAsNewCluster(
   path: string,

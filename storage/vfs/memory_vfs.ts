@@ -32,7 +32,8 @@ export interface DiskOperation {
 /** A file system in memory. */
 export class MemoryVfs implements Vfs {
   /**
-   * Hook for injecting faults. It is called before each operation, which fails if the hook throws.
+   * Hook for injecting faults. It is called before each {@linkcode DiskOperation}, which fails if
+   * the hook throws. It is not called for opening, listing, locking or reading.
    */
   beforeOperation: (operation: DiskOperation) => void = () => {};
   /** Capacity in bytes. */

@@ -89,9 +89,9 @@ export function findUnreadableGap(
 /**
  * Deduces the index and term of each entry that was in a corrupt range, from the records around it.
  *
- * @param around `before`: position of the last entry before the gap; `isContiguous`: whether an
- *   entry of the same batch precedes it; `target`: position that the first record after the gap
- *   names as the one before itself.
+ * @param around `before`: position of the last entry before the gap; `isContiguous`: whether the
+ *   gap lies within one batch, after an entry of that batch; `target`: position that the first
+ *   entry or commit record after the gap names as the one before itself.
  * @returns null if they cannot be identified
  */
 export function deduceEntriesLostInGap(
@@ -167,8 +167,8 @@ function nextValidFrameOffset(
 }
 
 /**
- * Whether a byte range decodes as exactly one entry, so that only its type, length or checksum is
- * corrupt.
+ * Whether a byte range decodes as exactly one entry record, if its type, length and checksum are
+ * ignored. The entry's content may still be corrupt.
  */
 function decodesAsOneEntry(bytes: Uint8Array, startBytes: number, endBytes: number): boolean {
   if (endBytes - startBytes <= FRAME_OVERHEAD_BYTES) return false;

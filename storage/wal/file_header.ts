@@ -23,7 +23,7 @@ export const FORMAT_VERSION = 1;
 
 const PLAUSIBLE_VERSION_MAX = 255;
 
-/** Maximum size of a file header. A larger one is refused before memory is allocated. */
+/** Maximum size of a file header. No larger one is written, so a reader needs no more bytes. */
 export const HEADER_BYTES_MAX = 1_048_576;
 
 /** Result of parsing a header. */

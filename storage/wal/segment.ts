@@ -6,7 +6,7 @@
 // node id            text
 // sequence           u64   one more than that of the segment before it
 // starts anew        flag  the log before it is void: a received snapshot took its place
-// previous index     u64   the entry right before the first this segment can hold
+// previous index     u64   the last entry of the log before this segment
 // previous term      u64
 // previous end       u64   where the segment before it ends, without its seal; 0 if it starts anew
 // previous checksum  u32   the checksum there
@@ -39,7 +39,7 @@ export interface SegmentHeader {
    * obsolete.
    */
   readonly startsAnew: boolean;
-  /** Position before the first entry of this segment. */
+  /** Where the log ended before this segment, whose entries may overwrite earlier ones. */
   readonly previous: LogPosition;
   /**
    * Where the previous segment ends, not counting its seal; `NO_PREVIOUS_SEGMENT_END` if this

@@ -32,7 +32,7 @@ export interface EntryRun {
  * follows.
  */
 export interface CorruptRange {
-  /** Offset of the first corrupt byte in the segment. */
+  /** Offset in the segment at which the range begins. The corrupt bytes may be anywhere in it. */
   readonly offsetBytes: number;
   /** Offset right after the corrupt range. */
   readonly endBytes: number;
@@ -155,11 +155,11 @@ interface UnresolvedGap {
   readonly reason: string;
   /** Index and term of the last entry before the gap. */
   readonly before: LogPosition;
-  /** Whether an entry of the same batch precedes the gap. */
+  /** Whether the gap lies within one batch, after an entry of that batch. */
   readonly isContiguous: boolean;
   /**
-   * Whether a record of the same batch precedes the gap. If so, the gap cannot have held a vote,
-   * which is always the first record of a batch.
+   * Whether the gap lies within one batch, after a record of that batch. If so, the gap cannot have
+   * held a vote, which is always the first record of a batch.
    */
   readonly isWithinBatch: boolean;
 }
