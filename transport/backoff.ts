@@ -10,8 +10,8 @@ export interface BackoffLimits {
 
 /**
  * Exponential backoff with full jitter: each delay is random, up to a limit that doubles with each
- * failure. With a fixed delay the nodes of a restarted cluster would dial each other at the same
- * times.
+ * failure until it reaches `delayMsMax`. With a fixed delay the nodes of a restarted cluster would
+ * dial each other at the same times.
  */
 export class Backoff {
   readonly #limits: BackoffLimits;

@@ -1,5 +1,5 @@
-// The time limit of an attempt to reach a peer. The wait for DNS does not count, since a peer that was
-// not yet asked cannot have been silent.
+// The time limit of an attempt to reach a peer. The wait for DNS has a separate allowance, since a
+// peer that was not yet asked cannot have been silent.
 
 import type { Timers } from "./timers.ts";
 

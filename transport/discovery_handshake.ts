@@ -46,8 +46,8 @@ export interface DiscoveryMessage {
 }
 
 /**
- * The discovery message of a sender that has proven that it knows the cluster secret and the
- * cluster id.
+ * The discovery message of a sender that has proven that it knows the cluster secret. The sender
+ * has the same cluster id, unless either side has set `acceptsAnyCluster`.
  */
 export interface AuthenticatedDiscoveryMessage extends DiscoveryMessage {
   /** The id of the sender. */

@@ -34,7 +34,8 @@ export class DuplicateProcessDetector {
    * an open link, since a copy would acknowledge entries that the original lacks. This node closes
    * the link instead, and gives the process at its other end time to dial again.
    *
-   * @param run The id of the process; null if its release sends none.
+   * @param run The id of the process; null if its release sends none. Such a process is not
+   *   checked, and its link is not protected.
    */
   rejectionReason(run: string | null): Refusal | null {
     if (run === null || run === this.#current || this.#former.includes(run)) return null;

@@ -71,8 +71,8 @@ export interface HandshakeFrame {
   /** The sender's nonce, in a hello, an introduce and a welcome. */
   readonly nonce: Uint8Array<ArrayBuffer>;
   /**
-   * The sender's proof in a welcome and a confirm; in a hello, this field holds the id of the
-   * sender's process instead.
+   * The sender's proof in a welcome and in the dialer's confirm; in a hello, this field holds the
+   * id of the sender's process instead.
    */
   readonly proof: Uint8Array<ArrayBuffer>;
   /** The id of the sender's data directory, in the frames that have a nonce; null for zeros. */

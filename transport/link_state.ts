@@ -32,8 +32,8 @@ export type LinkEvent = "dial" | "connected" | "authenticated" | "adopted" | "br
  * - `listen`: receive messages, and detect a silent peer.
  * - `wait`: set the timer for the next attempt, if this node dials.
  * - `reportUp`, `reportDown`: report to the host that the link opened or broke.
- * - `reportFailure`: report a failed attempt, if it is the first of an outage, or a refusal with a
- *   new reason.
+ * - `reportFailure`: report a failed attempt, if the outage has not been reported yet, or if it is
+ *   a refusal with a new reason.
  */
 export type LinkAction =
   | "connect"

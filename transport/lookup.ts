@@ -10,7 +10,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** Thrown when a caller's signal aborts while its DNS lookup is still running. */
+/** Thrown when a caller's signal aborts while its DNS lookup is still queued or running. */
 export class UnansweredLookupError extends Error {
   override readonly name = "UnansweredLookupError";
 
@@ -31,7 +31,7 @@ interface PendingDnsLookup {
   readonly address: Address;
   readonly waiters: Map<LookupCallback, AbortSignal>;
   isRunning: boolean;
-  /** Whether a caller has stopped waiting for this lookup, which suggests that DNS is slow. */
+  /** Whether a caller's signal has aborted during this lookup, which suggests that DNS is slow. */
   isOverdue: boolean;
 }
 

@@ -32,8 +32,8 @@ export interface MeshOptions {
   /** This node's id: 1 to 64 bytes. */
   readonly nodeId: NodeId;
   /**
-   * The id of this node's data directory: 32 hex digits. If it is absent, a peer that expects one
-   * refuses this node.
+   * The id of this node's data directory: 32 lower-case hex digits, not all zero. If it is absent,
+   * a peer that expects one refuses this node.
    */
   readonly incarnation?: string;
   /** The secret of the cluster. Without one, anybody who reaches the port can join as a member. */
@@ -101,7 +101,10 @@ export class SocketMesh implements Mesh {
   readonly #context: SharedLinkDependencies;
   readonly #handshakeServer: HandshakeServer;
   readonly #links = new Map<string, PeerLink>();
-  /** For each peer, the sequence number of the newest accepted socket that passed the handshake. */
+  /**
+   * For each peer, the sequence number of the newest accepted socket that opened a link, or whose
+   * process the duplicate process detector held back. Older sockets are refused.
+   */
   readonly #serials = new Map<string, number>();
   /** For each peer, the detector of two processes that connect with its id. */
   readonly #processDetectors = new Map<string, DuplicateProcessDetector>();

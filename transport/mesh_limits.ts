@@ -6,8 +6,8 @@ import type { BackoffLimits } from "./backoff.ts";
 /** The timeouts and limits of a mesh. */
 export interface MeshLimits extends BackoffLimits {
   /**
-   * Longest time from dialing, or from an accepted socket, to the end of the handshake. The wait
-   * for DNS does not count.
+   * Longest time from dialing, or from an accepted socket, to the end of the handshake. Up to
+   * about ten seconds of waiting for DNS do not count.
    */
   readonly handshakeMsMax: number;
   /** Most accepted sockets whose handshake has not ended. */

@@ -100,8 +100,8 @@ export class MovingSocket implements PeerSocket {
   }
 
   /**
-   * Moves the link to a new connection or, on the accepting side, asks the dialer to. If the
-   * attempt fails, the link stays on the old connection.
+   * Moves the link to a new connection or, on the accepting side, asks the dialer to. If the new
+   * connection fails before the accepting side has taken it, the link stays on the old one.
    */
   renew(): void {
     const { redial } = this.#options;

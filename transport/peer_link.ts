@@ -47,8 +47,8 @@ interface LinkFailure {
    */
   readonly refused: boolean;
   /**
-   * Whether the peer refused only because both nodes dialed at once, and its own attempt is
-   * succeeding.
+   * Whether the peer has probably refused only because both nodes dialed at once. Such a failure is
+   * not reported.
    */
   readonly isCrossing?: boolean;
 }
@@ -402,7 +402,8 @@ export class PeerLink {
   }
 
   /**
-   * Reports the first failed attempt of an outage, and after that only refusals with a new reason.
+   * Reports a failed attempt if the outage has not been reported yet, as a broken link or a failed
+   * attempt. After that, it reports only refusals with a new reason.
    */
   #maybeReportFailure(): void {
     if (this.#failure?.isCrossing === true) return;

@@ -4,7 +4,10 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";
 import { encodeIdField, encodeIncarnation, PROOF_BYTES } from "./handshake_frame.ts";
 
-/** The fields that the two sides have exchanged in a handshake. A proof signs all of them. */
+/**
+ * The fields of a handshake that a proof signs. The id of the dialer's process, member lists and
+ * discovery messages are not among them.
+ */
 export interface Transcript {
   /** Oldest protocol version the dialer offered. */
   readonly versionMin: number;

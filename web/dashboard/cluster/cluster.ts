@@ -55,8 +55,8 @@ export function quorumOf(voters: number): number {
 }
 
 /**
- * Whether the serving node reaches no majority of voters. It is false if another node reports that it
- * leads, since that node may reach voters that this one does not.
+ * Whether the serving node reaches no majority of voters. It is false if another node reports that
+ * it leads the latest term, since that node may reach voters that this one does not.
  */
 export function lacksQuorum({ nodeId, leader, voters }: Cluster): boolean {
   const up = voters.filter(({ reachable }) => reachable);
