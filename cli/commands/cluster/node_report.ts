@@ -10,7 +10,7 @@ export {
 } from "@raftkv/server/log/internal";
 
 /** Parses a JSON log line; returns null for any other text. */
-export function parseNodeLogLine(line: string): NodeReport | null {
+export function parseReport(line: string): NodeReport | null {
   try {
     const report = JSON.parse(line);
     return Object.hasOwn(LEVEL_BY_EVENT, report?.event) ? report : null;

@@ -2,7 +2,7 @@
 
 import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
-import { type NodeReport, parseNodeLogLine } from "./node_report.ts";
+import { type NodeReport, parseReport } from "./node_report.ts";
 import type { PlannedNode } from "./plan.ts";
 
 /** An event of a local cluster. */
@@ -150,7 +150,7 @@ export class Supervisor {
 
   async #readReports(slot: SupervisedNode, lines: AsyncIterable<string>): Promise<void> {
     for await (const line of lines) {
-      const report = parseNodeLogLine(line);
+      const report = parseReport(line);
       if (report === null) this.#stray(slot, line);
       else this.#onReport(slot, report);
     }

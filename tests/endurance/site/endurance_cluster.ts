@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
-import { parseNodeLogLine } from "../../../cli/commands/cluster/node_report.ts";
+import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
 import { Network, type NodeAddresses, routeOf } from "../../support/harness/processes/network.ts";
 import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
@@ -160,7 +160,7 @@ export class EnduranceCluster implements AsyncDisposable {
 
   #onLine(node: ServedNode, line: string): void {
     if (this.#checked.has(node) && isAlarming(line)) this.#journal.fail(`log of ${node.id}`, line);
-    const report = parseNodeLogLine(line);
+    const report = parseReport(line);
     if (report?.event !== "leader_elected" || !this.#members.includes(node)) return;
     this.#journal.check("elections", () => this.#elections.onLeader(report.term));
   }

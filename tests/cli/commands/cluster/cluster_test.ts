@@ -7,7 +7,7 @@ import { NODE_CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster
 import {
   describeReport,
   type NodeReport,
-  parseNodeLogLine,
+  parseReport,
 } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 import { UsageError } from "../../../../cli/failures.ts";
@@ -71,13 +71,13 @@ const REPORTS: readonly NodeReport[] = [
   { event: "stopped" },
 ];
 
-Deno.test("node reports round-trip through JSON and parseNodeLogLine, and each is described in one line", () => {
+Deno.test("node reports round-trip through JSON and parseReport, and each is described in one line", () => {
   for (const report of REPORTS) {
-    assertEquals(parseNodeLogLine(JSON.stringify(report)), report);
+    assertEquals(parseReport(JSON.stringify(report)), report);
     assert(!describeReport(report, null).includes("\n"));
   }
   for (const line of ["", "{", "null", "[]", '{"event": "other"}', '"started"']) {
-    assertEquals(parseNodeLogLine(line), null, line);
+    assertEquals(parseReport(line), null, line);
   }
 });
 

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
-import { type NodeReport, parseNodeLogLine } from "../../../../cli/commands/cluster/node_report.ts";
+import { type NodeReport, parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../../../cli/exit_code.ts";
 import { nodeCommandLine } from "../../../../cli/program.ts";
 import { NodeProcess } from "./node_process.ts";
@@ -112,7 +112,7 @@ export class ServedNode extends NodeProcess {
     await until(`${this.id} to end`, () => this.hasEnded);
     const { code } = await this.end("SIGKILL");
     const last = this.stray.pop() ?? "";
-    assertEquals([code, parseNodeLogLine(last)?.event], [EXIT.notAMember, "failed"], last);
+    assertEquals([code, parseReport(last)?.event], [EXIT.notAMember, "failed"], last);
     // It may have been started more than once, and have reported its removal each time.
     const isTold = (line: string) => line.includes(" member of its cluster: ");
     assertEquals([last, ...this.stray].filter((line) => !isTold(line)), []);
@@ -136,7 +136,7 @@ export class ServedNode extends NodeProcess {
   }
 
   #onLine(line: string): void {
-    const report = parseNodeLogLine(line);
+    const report = parseReport(line);
     if (report === null || report.event === "failed" || report.event === "internal_error") {
       this.stray.push(line);
     }
