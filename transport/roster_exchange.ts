@@ -16,7 +16,7 @@ export interface RosterExchange {
  * Returns the frame field that carries the node's encoded member list, or no field if `exchange` is
  * undefined.
  */
-export function memberListField(
+export function encodeMemberListForHandshake(
   exchange: RosterExchange | undefined,
 ): Pick<HandshakeFrame, "roster"> {
   if (exchange === undefined) return {};

@@ -29,7 +29,7 @@ function detectRuntime(scope = globalThis as RuntimeGlobals): "deno" | "node" | 
 }
 
 /** Whether Node's modules can be loaded, as in Node from 20.16 and in some other runtimes. */
-function hasNodeModules(): boolean {
+function canLoadNodeBuiltins(): boolean {
   return (globalThis as RuntimeGlobals).process?.getBuiltinModule !== undefined;
 }
 
@@ -41,13 +41,13 @@ function hasNodeModules(): boolean {
 export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
   const runtime = detectRuntime();
   if (runtime === "deno") return deno.createDenoNetwork(tls, endpoints);
-  if (runtime === "node" && hasNodeModules()) return node.createNodeNetwork(tls);
+  if (runtime === "node" && canLoadNodeBuiltins()) return node.createNodeNetwork(tls);
   if (tls === undefined) {
     return runtime === "node"
       ? { ...web.createWebNetwork(), lookups: node.fetchDnsTracker }
       : web.createWebNetwork();
   }
-  if (hasNodeModules()) return { ...node.createNodeNetwork(tls), webSocket: false };
+  if (canLoadNodeBuiltins()) return { ...node.createNodeNetwork(tls), webSocket: false };
   throw new TypeError(
     "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
   );
@@ -64,7 +64,7 @@ export function nonResendingFetch(fetch: Fetch, scope?: RuntimeGlobals): Fetch |
  */
 export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
   if (detectRuntime() === "deno") return deno.http2Fetch(tls);
-  return hasNodeModules() ? node.http2Fetch(tls) : null;
+  return canLoadNodeBuiltins() ? node.http2Fetch(tls) : null;
 }
 
 /**
@@ -77,7 +77,7 @@ export function createInterceptionCheck(
   const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"
     ? deno.createDenoInterceptionCheck()
-    : () => runtime !== "node" || !hasNodeModules() || node.isIntercepted(tls);
+    : () => runtime !== "node" || !canLoadNodeBuiltins() || node.isIntercepted(tls);
   return (endpoint) => web.hasTracer() || isIntercepted(endpoint);
 }
 

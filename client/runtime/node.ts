@@ -22,7 +22,7 @@ interface NodeGlobals {
   readonly [dispatcher: symbol]: Readonly<Record<PropertyKey, unknown>> | undefined;
 }
 
-const nodeGlobals = globalThis as unknown as NodeGlobals;
+const nodeInternalGlobals = globalThis as unknown as NodeGlobals;
 
 /** Creates the `fetch`, WebSocket opener and DNS tracker of one client in Node. */
 export function createNodeNetwork(tls: TlsOptions | undefined): Network {
@@ -76,8 +76,8 @@ function nodeDial(tls: TlsOptions): Dial {
  * never opens its own socket.
  */
 function hasCustomDispatcher(): boolean {
-  const dispatcher = nodeGlobals[Symbol.for("undici.globalDispatcher.2")] ??
-    nodeGlobals[Symbol.for("undici.globalDispatcher.1")];
+  const dispatcher = nodeInternalGlobals[Symbol.for("undici.globalDispatcher.2")] ??
+    nodeInternalGlobals[Symbol.for("undici.globalDispatcher.1")];
   if (dispatcher === undefined) return false;
   const key = Object.getOwnPropertySymbols(dispatcher).find((key) => key.description === "options");
   const { connect } = (key && dispatcher[key] || {}) as { readonly connect?: unknown };
@@ -95,7 +95,7 @@ const CONCURRENT_DNS_LOOKUPS_MAX = 2;
  */
 export const fetchDnsTracker: DnsLookupTracker = {
   waitReasonOf(url) {
-    const requests = nodeGlobals.process._getActiveRequests?.() ?? [];
+    const requests = nodeInternalGlobals.process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);
     const { hostname } = new URL(url);
     const index = hosts.indexOf(hostname);

@@ -196,7 +196,7 @@ function* leafOrContainerStartFragments(token: Start | Leaf, opened: OpenContain
     default:
       opened.push({ start: token, count: 0 });
       if (token.kind !== "object" && token.kind !== "array") {
-        yield `${CONTAINER_CLASS_NAMES[token.kind]} `;
+        yield `${CLASS_NAMES_BY_CONTAINER_KIND[token.kind]} `;
       }
   }
 }
@@ -223,7 +223,7 @@ function printPrimitive(value: Primitive): string {
   return typeof value === "bigint" ? `${value}n` : Object.is(value, -0) ? "-0" : `${value}`;
 }
 
-const CONTAINER_CLASS_NAMES = { map: "Map", set: "Set", host: "HostObject" };
+const CLASS_NAMES_BY_CONTAINER_KIND = { map: "Map", set: "Set", host: "HostObject" };
 const BOXED_CLASS_NAMES_BY_TYPE = {
   string: "String",
   number: "Number",

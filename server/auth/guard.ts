@@ -14,7 +14,7 @@ import {
   prefixEnd,
   VOUCHED,
 } from "@raftkv/core/kv";
-import { keyJson } from "../json/kv_json.ts";
+import { keyToJsonString } from "../json/kv_json.ts";
 import type { Credentials } from "./credentials.ts";
 import { hashToken, TOKEN_PREFIX } from "./tokens.ts";
 
@@ -176,7 +176,7 @@ function describeMissingPermission(lacking: Exclude<Permission, { kind: "token" 
     case "right":
       return `lacks the right "${lacking.right}"`;
     case "key":
-      return `may not ${lacking.mode} the key ${keyJson(lacking.key)}`;
+      return `may not ${lacking.mode} the key ${keyToJsonString(lacking.key)}`;
     case "lease":
       return `may not ${lacking.mode} ${lacking.lease === 0 ? "any key" : "all keys of the lease"}`;
     case "range": {
@@ -187,7 +187,7 @@ function describeMissingPermission(lacking: Exclude<Permission, { kind: "token" 
         : end === prefixEnd(start)
         ? "all keys with the prefix"
         : "all keys of the range from";
-      return `may not ${mode} ${keys} ${keyJson(start)}`;
+      return `may not ${mode} ${keys} ${keyToJsonString(start)}`;
     }
   }
 }

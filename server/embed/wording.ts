@@ -12,9 +12,9 @@ const REWORDED_FIELD_NAMES = ["message", "source", "reason", "problem"];
  * How messages name a setting that the program has not given: as an option, or as an environment
  * variable.
  */
-export type SettingNamingStyle = keyof typeof WORDINGS_BY_NAMING_STYLE;
+export type SettingNamingStyle = keyof typeof FLAG_REWORDINGS_AS_OPTION_OR_ENV;
 
-const WORDINGS_BY_NAMING_STYLE = {
+const FLAG_REWORDINGS_AS_OPTION_OR_ENV = {
   options: {
     nameOf: optionNameOfSetting,
     healing: "`heal: true`",
@@ -34,11 +34,11 @@ const WORDINGS_BY_NAMING_STYLE = {
 export class FlagRewriter {
   /** The name of each setting in the program, by its flag. */
   readonly #names: ReadonlyMap<string, string>;
-  readonly #naming: typeof WORDINGS_BY_NAMING_STYLE[SettingNamingStyle];
+  readonly #naming: typeof FLAG_REWORDINGS_AS_OPTION_OR_ENV[SettingNamingStyle];
 
   /** @param written The names under which the program has given settings, by their flags. */
   constructor(written: ReadonlyMap<string, string>, naming: SettingNamingStyle = "options") {
-    this.#naming = WORDINGS_BY_NAMING_STYLE[naming];
+    this.#naming = FLAG_REWORDINGS_AS_OPTION_OR_ENV[naming];
     const names = SETTINGS.map((setting) => [setting.name, this.#naming.nameOf(setting)] as const);
     this.#names = new Map([...names, ...written]);
   }

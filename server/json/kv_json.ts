@@ -31,7 +31,7 @@ export function keyResponseJsonParts(record: KvRecord, revision: number): Iterab
 export function keyResponseBytesForJsonValue(record: KvRecord, revision: number): Uint8Array[] {
   if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
   return [
-    Buffer.from(`{"key":${keyJson(record.key)},"value":`),
+    Buffer.from(`{"key":${keyToJsonString(record.key)},"value":`),
     record.value,
     Buffer.from(`,${revisionAndLeaseJsonFields(record)},"revision":${revision}}\n`),
   ];
@@ -99,18 +99,18 @@ export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean
 
 /** Returns the JSON of a key (`KeyValueJson`) without its value. */
 export function keyOnlyItemJson(record: KvRecord): string {
-  return `{"key":${keyJson(record.key)},${revisionAndLeaseJsonFields(record)}}`;
+  return `{"key":${keyToJsonString(record.key)},${revisionAndLeaseJsonFields(record)}}`;
 }
 
 function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
   return withPrefixAndSuffix(valueFields(record), [
-    `{"key":${keyJson(record.key)},`,
+    `{"key":${keyToJsonString(record.key)},`,
     `,${revisionAndLeaseJsonFields(record)}${moreFields}}`,
   ]);
 }
 
 function* keyValueJsonParts(record: KvRecord, moreFields: string): Generator<string> {
-  yield `{"key":${keyJson(record.key)},`;
+  yield `{"key":${keyToJsonString(record.key)},`;
   yield* valueFieldJsonParts(record);
   yield `,${revisionAndLeaseJsonFields(record)}${moreFields}}`;
 }
@@ -178,7 +178,7 @@ const LONG_TEXT_BYTES = 131_072;
 const VALUE_PART_BYTES = 12_288;
 
 /** Returns a key as a quoted JSON string. */
-export function keyJson(key: Key): string {
+export function keyToJsonString(key: Key): string {
   return JSON.stringify(keyText(key));
 }
 

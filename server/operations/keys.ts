@@ -18,7 +18,7 @@ import {
   validateTxn,
 } from "@raftkv/core/kv";
 import * as z from "zod";
-import { keyJson } from "../json/kv_json.ts";
+import { keyToJsonString } from "../json/kv_json.ts";
 import { ReplayedFailure } from "../service/calls/error_response.ts";
 import {
   type AcceptedResult,
@@ -175,7 +175,7 @@ export function validatedTxnCall(
 function duplicateKeyFailure(command: TxnCommand): ApiError {
   const key = duplicateKey(command);
   // A duplicate that is the empty prefix has no key to name.
-  const text = key === null || key === "" ? "a key" : `the key ${keyJson(key)}`;
+  const text = key === null || key === "" ? "a key" : `the key ${keyToJsonString(key)}`;
   return new ApiError("duplicate_key", `The transaction may write ${text} twice.`);
 }
 

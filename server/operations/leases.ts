@@ -4,7 +4,7 @@ import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { LeaseCommand, LeaseTime } from "@raftkv/core/kv";
 import * as z from "zod";
-import { keyJson } from "../json/kv_json.ts";
+import { keyToJsonString } from "../json/kv_json.ts";
 import {
   type AcceptedResult,
   type ProposeCall,
@@ -153,5 +153,5 @@ function leaseResponse(accepted: AcceptedResult): ServiceResponse {
 
 function leaseJson({ id, ttlMs, leftMs, keys }: LeaseTime, revision: number): string {
   return `{"lease":"${id}","ttl":${leftMs / 1_000},"grantedTtl":${ttlMs / 1_000},` +
-    `"keys":[${keys.map(keyJson).join(",")}],"revision":${revision}}`;
+    `"keys":[${keys.map(keyToJsonString).join(",")}],"revision":${revision}}`;
 }

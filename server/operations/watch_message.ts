@@ -2,7 +2,7 @@
 
 import type { Key, KvEvent } from "@raftkv/core/kv";
 import type { ChunkedText } from "../json/chunked_text.ts";
-import { itemJson, keyJson } from "../json/kv_json.ts";
+import { itemJson, keyToJsonString } from "../json/kv_json.ts";
 import { prevKvField } from "../json/txn_json.ts";
 import type { RangeWatch, RevisionFeed } from "../service/watches/revision_feed.ts";
 import type { ApiError } from "@raftkv/core/api";
@@ -31,7 +31,7 @@ export function* eventsMessage(
       ? `"type":"put","kv":${yield* chunkedTextToString(
         itemJson(event.record, { keysOnly: false }),
       )}`
-      : `"type":"delete","key":${keyJson(event.key)}`;
+      : `"type":"delete","key":${keyToJsonString(event.key)}`;
     if (previous !== "none" && event.isBeforeCut !== true) {
       json += yield* chunkedTextToString(prevKvField(event.before));
     }

@@ -41,7 +41,7 @@ interface EntryWithLatestRequest extends EntryRevisions {
  * Finds responses and watch messages that reveal a log entry before its request, or that of an
  * earlier entry, was sent. `places` covers the whole log, in order.
  */
-export function checkCausality(
+export function checkNoEffectBeforeRequest(
   history: readonly KvOperation[],
   places: readonly EntryRevisions[],
   watches: readonly WatchRecord[],

@@ -22,7 +22,7 @@
 
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkResponsesAgainstLog } from "./exactly_once.ts";
-import { checkCausality } from "./causality.ts";
+import { checkNoEffectBeforeRequest } from "./causality.ts";
 import { checkKeyExpiryAndStoreDate, type SystemClocks } from "./deadlines.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -168,7 +168,7 @@ function replayAndCheckLog(
   const found = differences.length > 0 ? differences : [
     ...checkReads(history, store),
     // A log rebuilt from responses only guesses the positions of commands, so skip this check.
-    ...account.journal === undefined ? [] : checkCausality(history, places, watches),
+    ...account.journal === undefined ? [] : checkNoEffectBeforeRequest(history, places, watches),
     ...watches.flatMap((watch) => checkWatch(watch, store)),
     ...checkFinalRecords(store, account.finalRecords),
     ...account.finalAuth === undefined ? [] : checkFinalAuth(account.finalAuth, store),

@@ -148,7 +148,7 @@ async function connectWithRuntimeCas(
     plain.setNoDelay(true);
     connection = await Deno.startTls(plain, options);
   }
-  const stream = toNodeDuplex(connection).on("error", () => {});
+  const stream = denoTlsConnToDuplex(connection).on("error", () => {});
   const abort = () => void stream.destroy();
   signal.addEventListener("abort", abort);
   try {
@@ -164,7 +164,7 @@ async function connectWithRuntimeCas(
   }
 }
 
-function toNodeDuplex(connection: Deno.TlsConn): Duplex {
+function denoTlsConnToDuplex(connection: Deno.TlsConn): Duplex {
   const writer = connection.writable.getWriter();
   const space = new Uint8Array(16_384);
   return new Duplex({

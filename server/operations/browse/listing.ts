@@ -2,7 +2,7 @@
 
 import { estimateLiveKeyMemoryBytes } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";
-import { keyJson, keyOnlyItemJson } from "../../json/kv_json.ts";
+import { keyOnlyItemJson, keyToJsonString } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
 import type { AdjacentPageBounds } from "./paging.ts";
 import { previewOf } from "./preview.ts";
@@ -25,7 +25,7 @@ interface ItemJsonOptions {
 /** Returns the JSON member `folders` of a listing. */
 export function foldersField(children: readonly ListedChild[]): string {
   const folders = children.filter(({ record }) => record === null).map(({ key, sizes }) =>
-    `{"prefix":${keyJson(key)},${JSON.stringify(sizes).slice(1)}`
+    `{"prefix":${keyToJsonString(key)},${JSON.stringify(sizes).slice(1)}`
   );
   return `"folders":[${folders}]`;
 }
@@ -52,8 +52,8 @@ export async function itemsJsonFields(
 
 /** Returns the JSON members for paging: `next`, and `previous` if there is an earlier page. */
 export function pagingFields({ previous, next }: AdjacentPageBounds): string {
-  const back = previous === null ? "" : `,"previous":${keyJson(previous)}`;
-  return `"next":${next === null ? null : keyJson(next)}${back}`;
+  const back = previous === null ? "" : `,"previous":${keyToJsonString(previous)}`;
+  return `"next":${next === null ? null : keyToJsonString(next)}${back}`;
 }
 
 async function detailedItemJson(
