@@ -145,7 +145,10 @@ async function parseAsDetectedFormatOrYaml(bytes: Uint8Array): Promise<PairsWith
   try {
     const read = parseTextToPairs(text);
     if (isLikeJson(text)) return read;
-    return { ...read, warning: `this is read as ${read.format}; for YAML, add --format yaml` };
+    return {
+      ...read,
+      warning: `this is read as ${read.format} despite its extension; for YAML, add --format yaml`,
+    };
   } catch (error) {
     if (!(error instanceof BadLine)) throw error;
     return await parseWholeInput(bytes, "yaml");

@@ -43,7 +43,7 @@ export function sourceWarnings(
       formatNameList(leftOut)
     }`,
     !hasFolder &&
-    "PREFIX does not end in /, : or a full stop, so these keys have no folder of their own",
+    'PREFIX does not end in "/", ":" or ".", so it is joined to each name without a separator',
     doubled.length > 0 &&
     `${
         countWithNoun(doubled.length, "key")
