@@ -153,7 +153,10 @@ export class BackupReader {
   /** Remaining bytes of the current chunk. */
   #chunkLeft = 0;
   #sizeBytes = 0;
-  /** The optional etcd trailer that may follow the backup, and how many of its bytes have arrived. */
+  /**
+   * The bytes that an etcd trailer must have if one follows the backup, and how many of them the
+   * input has matched.
+   */
   #trailer: { readonly bytes: Uint8Array; seenBytes: number } = {
     bytes: new Uint8Array(),
     seenBytes: 0,

@@ -41,7 +41,10 @@ export interface NodeView {
   readonly votersOutgoing: readonly string[];
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
-  /** The node's value of `x`. Null before the first write, and in the replay of a simulator seed. */
+  /**
+   * The last write of `x` that the node has on disk or knows to be committed, so it may be
+   * uncommitted. Null before the first write, and in the replay of a simulator seed.
+   */
   readonly copy: LastSavedRegisterValue | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
