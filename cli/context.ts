@@ -27,7 +27,7 @@ export interface Sink {
 
 /**
  * Thrown by a write if the reader of the output has exited, as after `| head`. A command that only
- * prints then ends, and other commands continue.
+ * prints then ends. Other commands continue, unless the output must arrive, as a backup must.
  */
 export class OutputClosed extends Error {
   /** Always `OutputClosed`. */

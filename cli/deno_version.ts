@@ -10,8 +10,8 @@ const TLS_STABLE_DENO_VERSION_MIN = "2.9.5";
 const UPGRADE_ADVICE = `upgrade to Deno ${TLS_STABLE_DENO_VERSION_MIN} or later with deno upgrade`;
 
 /**
- * Returns a warning if this Deno release is too old for some commands, or has bugs that affect
- * nodes; otherwise null.
+ * Returns a warning if this Deno release is too old for some commands, or has bugs that affect the
+ * nodes that the command starts; otherwise null.
  *
  * @throws {CommandFailure} if the command starts nodes, and the release cannot run one
  */

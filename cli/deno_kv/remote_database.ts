@@ -16,7 +16,7 @@ import { connectOptionsOf } from "../connect/connection.ts";
 import { withTypeErrorsAsUsage } from "../failures.ts";
 import { parseDurationMsFlag } from "../parse/units.ts";
 
-/** The number of entries per read, which fit in one response however large they are. */
+/** The number of entries per read. With values of up to 1 MiB, they fit in one response. */
 const PAGE_SIZE = 100;
 
 /** The time limit of a request without `--timeout`: enough for a page of large values. */

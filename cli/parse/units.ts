@@ -12,7 +12,7 @@ export function parseDurationMs(text: string): number | null {
 /**
  * Returns the duration in a flag, in milliseconds; undefined if the flag is not given.
  *
- * @throws {UsageError} if it is not a duration
+ * @throws {UsageError} if it is not a duration, or is 0
  */
 export function parseDurationMsFlag<Name extends string>(
   flags: FlagValues<never, Name>,

@@ -137,8 +137,8 @@ async function parseWholeInput(
 }
 
 /**
- * Reads a file with a YAML extension. If another format is detected in it, that format wins,
- * because scripts may rely on it.
+ * Reads a file with a YAML extension. If another format is detected in it and parses without an
+ * error, that format wins, because scripts may rely on it.
  */
 async function parseAsDetectedFormatOrYaml(bytes: Uint8Array): Promise<PairsWithFormat> {
   const text = decodeText(bytes);

@@ -17,10 +17,10 @@ import { createDataDirectory } from "@raftkv/storage/create";
 import type { LoadedBackup } from "./backup_file.ts";
 
 /**
- * The distance between the last index of the state and the first index of the new log. The old
- * cluster may have continued after the state was saved. Session ids are log indexes: without the
- * distance, the new cluster would give the same ids to other clients, and respond to the late retry
- * of an old client with the result of a new one.
+ * The number of indexes that the new log skips after the last index of the state. The old cluster
+ * may have continued after the state was saved. Session ids are log indexes: without the gap, the
+ * new cluster would give the same ids to other clients, and respond to the late retry of an old
+ * client with the result of a new one.
  */
 const INDEX_LEAP = RESTORED_INDEX_MIN;
 
