@@ -28,8 +28,8 @@ export interface CertificateOptions extends TokenOptions {
 }
 
 /**
- * Manages access tokens, roles and auditing. The client retries a change only if it is certain that
- * the failed attempts had no effect.
+ * Manages access tokens, roles and auditing. The client retries a change only if the last attempt
+ * was refused or never sent.
  */
 export interface Auth {
   /**

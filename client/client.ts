@@ -136,7 +136,7 @@ export interface Client extends Kv {
 
   /**
    * Lists the keys below a prefix that contain a string, either in the part of the key after the
-   * prefix or in the value.
+   * prefix or in the value. Values are searched only with `values: true`.
    *
    * @example
    * ```ts
@@ -393,7 +393,8 @@ export interface ConnectedClient extends Client {
   namespace(name: string): Namespace;
 
   /**
-   * Returns the requests per second, connections and watches of each client of one node.
+   * Returns the requests per second, connections and watches of each client of one node. Clients
+   * that are not among the top 50 by any of these measures share one row.
    *
    * @example
    * ```ts

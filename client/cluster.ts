@@ -51,8 +51,8 @@ export interface ClusterMethods {
 
   /**
    * Changes the members in one step; resolves when the change is committed. The client retries only
-   * if it is certain that the failed attempts had no effect. After an `unknown` outcome, read the
-   * members to see whether the change was made.
+   * if the last attempt was refused or never sent. After an `unknown` outcome, read the members to
+   * see whether the change was made.
    *
    * @example
    * ```ts

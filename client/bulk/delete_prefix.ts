@@ -18,8 +18,8 @@ export interface PrefixDeleted {
   /** The number of transactions. The deletion was atomic only if it is 1. */
   readonly batches: number;
   /**
-   * The revision of the first transaction. The revision before it shows the state before the
-   * deletion.
+   * The revision of the first transaction. If that deleted any key, the revision before it shows
+   * the state before the deletion.
    */
   readonly firstRevision: number;
   /** The revision of the last transaction. */

@@ -35,8 +35,8 @@ export type AttemptFailure =
     readonly retryable: boolean;
     readonly outcome: Outcome;
     /**
-     * Set if `fetch` may have resent the request. This failure may then be the response to the
-     * second copy, while the first copy was applied.
+     * Set if `fetch` may have resent a write, and this failure may be the response to the second
+     * copy, while the first copy was applied.
      */
     readonly mayBeSecondCopy?: true;
   }
@@ -134,9 +134,9 @@ export interface Attempt {
   /** Whether the attempt renews a lease. A repeated renewal may use the client's spare socket. */
   readonly isRenewal?: boolean;
   /**
-   * Called if the attempt is sent on a WebSocket. `isHeard` tells whether that socket is ready and
-   * has received anything since. Called again, with a function that returns false, if the attempt
-   * then moves to HTTP.
+   * Called if the attempt is sent on a WebSocket other than the spare. `isHeard` tells whether that
+   * socket is ready and has received anything since. Called again, with a function that returns
+   * false, if the attempt then moves to HTTP.
    */
   readonly onSocket?: (isHeard: () => boolean) => void;
   /**

@@ -25,7 +25,8 @@ export interface FetchFunctions {
   /** Sends a request, and may send it again when a connection breaks. */
   readonly fetch: Fetch;
   /**
-   * Sends a request at most once; null if neither the runtime nor the program offers such a `fetch`.
+   * Sends a request at most once. Unless the program passes such a function, it is null with a
+   * custom `fetch`, and in a runtime that offers none.
    */
   readonly fetchOnce: Fetch | null;
 }

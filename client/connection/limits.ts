@@ -16,8 +16,8 @@ export const UNREFERENCED_SOCKET_IDLE_MS_MAX = 60_000;
 export const SLOW_RESPONSE_THRESHOLD_MS = 1_000;
 
 /**
- * The shortest time that the client waits for a socket to respond to a ping, before it tries
- * another connection.
+ * The shortest time that the client waits for the response to a ping, before it tries HTTP in place
+ * of a socket that was idle, or races the ping with a new dial.
  */
 export const PING_WAIT_MS_MIN = 50;
 

@@ -96,7 +96,7 @@ export function httpFallbackDelayMsOf(state: SocketState): number {
   return Math.min(Math.max(PING_WAIT_MS_MIN, openedMs - dialedMs), SLOW_RESPONSE_THRESHOLD_MS);
 }
 
-/** The state between two dials. In `backoff`, the next dial is allowed from `untilMs` on. */
+/** The state between two dials. In `backoff`, the next dial normally waits until `untilMs`. */
 type IdleOrBackoffState =
   | { readonly kind: "idle" }
   | { readonly kind: "backoff"; readonly failures: number; readonly untilMs: number };

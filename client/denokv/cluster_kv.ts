@@ -35,7 +35,8 @@ import { watchStream } from "./watch_stream.ts";
 
 /**
  * The number of keys that `deletePrefix` deletes per write if it needs several. That many fit into
- * one write even if all have the maximum size.
+ * one write unless they average more than about 8 KB as stored. A key of at most 2,048 bytes can
+ * grow up to sevenfold when it is stored.
  */
 const DELETE_PREFIX_BATCH_SIZE = 200;
 

@@ -318,9 +318,10 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult>;
 
   /**
-   * Calls `handler` with messages of the queue. Each message goes to one listener. It is delivered
-   * again if the handler throws or its process dies, as long as it has attempts left. Once the
-   * listener has started, it continues through outages.
+   * Calls `handler` with messages of the queue. Each message goes to one listener, but several may
+   * get it while the store is full. It is delivered again if the handler throws or its process
+   * dies, as long as it has attempts left. Once the listener has started, it continues through
+   * outages.
    *
    * Resolves when the database is closed, or after `signal` when the running handlers have ended.
    *
