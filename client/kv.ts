@@ -220,9 +220,9 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * outages and misses no event. If the next events were compacted, or the store was restored from
    * a backup, it yields the current entries as a `reset` event instead.
    *
-   * It yields every write that this client makes after the call. It yields the writes of other
-   * clients from the time at which a node has accepted the watch. With `bookmarks`, the first event
-   * marks that point.
+   * Without `initial`, `revision` or `after`, it yields every write that this client makes after
+   * the call, and the writes of other clients from the time at which a node has accepted the watch.
+   * With `bookmarks`, the first event marks that point.
    *
    * @example
    * ```ts
@@ -357,8 +357,8 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * end without an error.
    *
    * It aborts the `signal` of each held lock and leadership, and then releases them. A lock or
-   * leadership is instead left to expire if a write that was sent while it was held has an unknown
-   * outcome. Other leases are left to expire.
+   * leadership is instead left to expire if a write is still pending, or one has ended with an
+   * unknown outcome while it was held. Leases from `lease` and `adoptLease` are left to expire.
    *
    * @example
    * ```ts

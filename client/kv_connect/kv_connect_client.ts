@@ -29,8 +29,8 @@ import { WatchPools } from "./watch_pools.ts";
 export { backoffMs, onAbort };
 
 /**
- * The longest wait before the client also sends a request to a second node: about the length of an
- * election.
+ * The longest wait for a request's first attempt before the client also sends it to a second node:
+ * about the length of an election. The limit grows by as much with each further attempt.
  */
 const HEDGE_DELAY_MS_MAX = 1_500;
 /**
@@ -101,8 +101,8 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Describes the latest failed attempts of a read or write; undefined if the store has served or
-   * finally refused one since.
+   * Describes the latest failed attempts of a read or write; undefined if one has since succeeded,
+   * or was refused for good and certainly not applied.
    */
   get obstacle(): Error | undefined {
     return this.#requester.waitReason;
@@ -121,8 +121,8 @@ export class KvConnectClient implements AsyncDisposable {
 
   /**
    * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. If several callers share the
-   * client, each passes its own object as `caller`. Each caller then has its own queue, so that its
-   * bursts do not delay the others.
+   * client, each passes its own object as `caller`. Each caller then has its own queue, so that the
+   * others do not wait for the whole of its bursts.
    */
   read(
     database: string,
@@ -141,7 +141,10 @@ export class KvConnectClient implements AsyncDisposable {
     });
   }
 
-  /** Checks an `AtomicWrite` without applying it. Rejects if the write would fail now. */
+  /**
+   * Checks an `AtomicWrite` without applying it. Rejects if the store would refuse it now, but not
+   * if one of the write's own checks would fail.
+   */
   async dryRun(database: string, message: Uint8Array): Promise<void> {
     const call = { op: "dryRun", fields: { database }, message, prefer: "leader" } as const;
     await this.#read({ ...call, check: isBytes });

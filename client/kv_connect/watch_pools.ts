@@ -19,7 +19,10 @@ export interface WatchConnectionPool {
 }
 
 const UNSHARED_WATCHES_MAX = 16;
-/** The greatest number of watches in one HTTP/2 pool. A node accepts 4,096 streams on a connection. */
+/**
+ * The greatest number of watches in one HTTP/2 pool. It is below the number of streams that a node
+ * accepts on a connection.
+ */
 const SHARED_WATCHES_MAX = 4_000;
 
 /** Assigns the KV Connect watches of one client to connection pools. */

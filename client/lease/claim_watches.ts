@@ -34,7 +34,8 @@ interface SharedWatch {
 }
 
 /**
- * The number of held keys that each get their own watch, by transport. Further keys share one watch.
+ * The number of held keys that each get their own watch, by transport. Further locks share one
+ * watch, and further leaderships another.
  */
 const KEY_WATCHES_BEFORE_SHARING = { http: 2, sockets: 32 };
 /**
@@ -55,7 +56,10 @@ export class ClaimWatches {
     this.#context = context;
   }
 
-  /** Watches a held key until its `signal` is aborted. */
+  /**
+   * Watches a held key until its `signal` is aborted. Does nothing if the store has refused the
+   * shared watch, and `FALLBACK_KEY_WATCHES_MAX` is reached.
+   */
   add(watched: WatchedClaimKey): void {
     if (watched.signal.aborted) return;
     const prefix = watched.key.startsWith(LOCKS_PREFIX) ? LOCKS_PREFIX : ELECTIONS_PREFIX;

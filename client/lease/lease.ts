@@ -24,9 +24,9 @@ export interface LeaseContext extends KeepAliveContext {
  * ```
  *
  * Its time is counted from when the last successful renewal was *sent*, by the local monotonic
- * clock; the store counts from a later time. So `signal` is aborted before the keys are deleted,
- * unless the local clock is slower than the leader's or this process is paused. Use a fencing token
- * where that matters.
+ * clock; the store counts from a later time. So `signal` is aborted before the keys expire, unless
+ * the local clock is slower than the leader's or this process is paused. A revocation by another
+ * client is noticed only at the next renewal. Use a fencing token where that matters.
  */
 export class Lease implements AsyncDisposable {
   /** The id of the lease in the store. */

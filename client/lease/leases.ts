@@ -31,8 +31,8 @@ export class Leases {
   }
 
   /**
-   * Describes the latest failed attempts; undefined if the store has served or finally refused a
-   * request since.
+   * Describes the latest failed attempts; undefined if a request has since succeeded, or was
+   * refused for good and certainly not applied.
    */
   get waitReason(): Error | undefined {
     return this.#context.requester.waitReason;

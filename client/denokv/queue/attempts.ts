@@ -23,8 +23,9 @@ export function backoffMsOf(message: Message): number | undefined {
 }
 
 /**
- * Whether a message must be claimed alone: it has only one attempt left, and an earlier listener died
- * with it, so it may be the cause. The reaper marks a message as failed only if it was claimed alone.
+ * Whether a message must be claimed alone: it has only one attempt left, and an earlier listener
+ * died with it, so it may be the cause. The reaper marks a message as failed only if it is the only
+ * unfinished one of its claim.
  */
 export function mustBeClaimedAlone(message: Message): boolean {
   return (message.losses ?? 0) > 0 && backoffMsOf(message) === undefined;

@@ -31,8 +31,8 @@ interface PendingChange extends QueueChange {
 }
 
 /**
- * The limit on the keys and values in one write of a consumer, in bytes. A single message may
- * exceed it.
+ * The limit in bytes on the keys and values in one batch of changes, and on the values in one
+ * claim. A single change or message may exceed it.
  */
 export const WRITE_BYTES_MAX = 524_288;
 

@@ -158,10 +158,10 @@ export class Reaper {
   }
 
   /**
-   * Returns the mutation that requeues a message of a dead consumer. If the claim had several
-   * messages, any of them may have killed the consumer, and the handlers of the others may never
-   * have run. So none of them uses up its last attempt, and growing random delays separate them
-   * into different claims.
+   * Returns the mutation that requeues a message of a dead consumer. If the claim has several
+   * unfinished messages, any of them may have killed the consumer, and the handlers of the others
+   * may never have run. So none of them uses up its last attempt, and growing random delays
+   * separate them into different claims.
    */
   async #requeueMutation(
     message: Message,
