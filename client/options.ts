@@ -124,9 +124,10 @@ export interface ListOptions extends ReadOptions, Selection {
   /** The greatest number of entries; no limit if not given. */
   readonly maxItems?: number;
   /**
-   * The number of entries per request, from 1 to 1,000. If not given, `list` starts with the
-   * server's default, enlarges its pages on a fast link, and retries with a small page if a large
-   * one times out. Choose a size if the link may turn very slow during a list.
+   * The number of entries per request, from 1 to 1,000. If neither this nor `maxItems` is given,
+   * `list` starts with the server's default, enlarges its pages on a fast link, and retries with a
+   * small page if a large one times out. With `maxItems` alone, each page has up to 1,000 entries.
+   * Choose a size if the link may turn very slow during a list.
    */
   readonly pageSize?: number;
   /**

@@ -6,8 +6,8 @@ import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Timers } from "../time/timers.ts";
 
 /**
- * How long the leader must be silent before the other nodes are pinged. They elect no new leader
- * sooner.
+ * How long the leader must be silent before the other nodes are pinged. With the default timing,
+ * they need about as long to elect a new leader.
  */
 const SILENCE_BEFORE_PINGS_MS = 550;
 /** The factor by which the leader's silence must grow before the other nodes are pinged again. */

@@ -12,8 +12,8 @@ import { rawValueOf } from "../wire/raw_json.ts";
 /** The number of entries in a page if the request sets no limit. */
 const PAGE_SIZE_DEFAULT = 100;
 /**
- * The largest possible page in bytes. A node ends a page with the entry that brings it to 1 MiB,
- * and that entry may itself have 1 MiB.
+ * The largest possible page in stored bytes; its JSON may be larger. A node ends a page with the
+ * entry that brings it to 1 MiB, and that entry may itself have 1 MiB.
  */
 const PAGE_BYTES_MAX = 2 * 2 ** 20;
 /**

@@ -47,7 +47,7 @@ export interface MirrorSource<T> extends MirrorOptions {
   ) => Promise<StoredEntry<T> | null>;
 }
 
-/** The longest time that `states()` and its consumers may run before they yield to the event loop. */
+/** Once `states()` and its consumers have run for this long, they yield to the event loop. */
 const EVENT_LOOP_BLOCKING_MS_MAX = 5;
 
 /**
@@ -89,7 +89,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
   #changed = deferred();
   /** How long it took to build the last snapshot. */
   #copyMs = 0;
-  /** The time that `states()` and its consumers have run since they last yielded to the event loop. */
+  /** The time that `states()` and its consumers have spent on states since the last `#pause`. */
   #busyMs = 0;
   /** The pause that all `states()` iterators share; null while none is in progress. */
   #pausing: Promise<void> | null = null;
@@ -195,8 +195,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
   }
 
   /**
-   * Applies watch events until the mirror is closed. A failure before the first load closes it, and
-   * later ones are retried.
+   * Applies watch events until the mirror is closed. A permanent failure before the first load
+   * closes it. All other failures are retried.
    */
   async #follow(): Promise<void> {
     const { random, report } = this.#context;
