@@ -3,7 +3,10 @@
 /** The identity of the node that sent a response, and its view of the cluster. */
 export interface ResponseSource {
   readonly nodeId: string | null;
-  /** The id of the leader that the node follows; null if it knows none. */
+  /**
+   * The id of the leader that the node follows; null if it knows none, or if it is a follower whose
+   * disk has stalled.
+   */
   readonly leaderId: string | null;
   /** The id of the node's cluster; null or undefined if the node does not report it. */
   readonly clusterId?: string | null;

@@ -4,7 +4,7 @@ import type { TypeOf } from "./shape.ts";
 
 /** The state of a cluster's scheduled backups, as `GET /cluster/status` reports it. */
 export interface BackupsJson extends TypeOf<"Backups"> {
-  /** The time between scheduled backups. If the members' settings differ, the shortest. */
+  /** The time between scheduled backups. If connected members' settings differ, the shortest. */
   readonly intervalMs: number;
   /** The newest verified backup of any connected member; null if there is none yet. */
   readonly last: {
@@ -15,7 +15,7 @@ export interface BackupsJson extends TypeOf<"Backups"> {
     /** The latest revision that the backup contains. */
     readonly revision: number;
   } | null;
-  /** The members whose last attempt to write a backup failed. */
+  /** The connected members whose last attempt to write a backup failed. */
   readonly failures: readonly {
     /** The id of the member that failed to write a backup. */
     readonly nodeId: string;

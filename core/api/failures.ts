@@ -254,7 +254,7 @@ export interface FailureBody {
     readonly retryable: boolean;
     /** If the failed request was a write: whether it may have taken effect anyway. */
     readonly outcome: Outcome;
-    /** Only for the code `compacted`: the oldest revision that can still be read. */
+    /** Only for `compacted`: the oldest readable revision. A watch can start only after it. */
     readonly compactRevision?: number;
   };
 }
@@ -287,7 +287,7 @@ export class ApiError extends Error {
 
 /** The error of a request, such as a read or a watch, for a revision that has been compacted. */
 export class CompactedFailure extends ApiError {
-  /** The oldest revision that can still be read. */
+  /** The oldest revision that can still be read. A watch can start only after it. */
   readonly compactRevision: number;
 
   /** Creates an error with the code `compacted`. The default message names `compactRevision`. */

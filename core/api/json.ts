@@ -364,19 +364,19 @@ export interface HostJson extends TypeOf<"Host"> {
   };
   /** Why the node cannot save the state of its custom state machine; absent if it can. */
   readonly unsavedState?: {
-    /** Why saving failed, naming the value or function of the program that caused it. */
+    /** Why saving failed, such as a value in the state that a snapshot would not restore. */
     readonly reason: string;
     /** Whether the program has also lost its state, which only replaying the log can restore. */
     readonly isLost: boolean;
   };
   /** Present while the node knows that the members' stores have different contents. */
   readonly difference?: {
-    /** The members, grouped by equal contents. A group with a majority of the voters comes first. */
+    /** The compared members, grouped by equal contents. A majority of the voters comes first. */
     readonly sides: readonly {
       /** The ids of members whose stores have equal contents. */
       readonly members: readonly string[];
     }[];
-    /** Whether the first group is a majority of the voters. If so, the other members shut down. */
+    /** Whether the first group is a majority of the voters. If so, the other groups shut down. */
     readonly hasMajority: boolean;
     /** The last revision at which all members agreed; absent if none since the node started. */
     readonly agreedRevision?: number;
@@ -418,7 +418,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
   readonly backups?: TypeOf<"Backups">;
   /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
   readonly expiringTokens?: TypeOf<"ExpiringTokens">;
-  /** When each current problem of the responding node started; absent if there is none. */
+  /** When this node began to lack a leader, memory or disk space; absent if it lacks none. */
   readonly since?: {
     /**
      * Since when the responding node has known no leader; absent if it knows one.
@@ -426,7 +426,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
      */
     readonly leaderless?: TypeOf<"Onset">;
     /**
-     * Since when `memory.level` has been at its current `high` or `full`; absent if it is `ok`.
+     * When `memory.level` became `high` or `full`. A drop in level shows only after 10 seconds.
      * @see {@linkcode Onset}
      */
     readonly memory?: TypeOf<"Onset">;
@@ -520,7 +520,7 @@ export interface NodeAnswer extends ResponseOf<"node"> {
    * @see {@linkcode EventJson}
    */
   readonly events: readonly TypeOf<"Event">[];
-  /** The limits and memory use of the history; absent until the leader's limits are known. */
+  /** The limits and memory use of the history; absent while the leader's limits are unknown. */
   readonly history?: {
     /** The limits on the history that are configured on the leader. */
     readonly retention: {

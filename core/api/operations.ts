@@ -84,7 +84,7 @@ export type Subject =
 
 /** The definition of one API operation: a row of {@linkcode OPERATIONS}. */
 export interface OperationSpec {
-  /** What the operation does, in one sentence for the API reference. */
+  /** A short description of what the operation does, for the API reference. */
   readonly summary: string;
   /** The HTTP method of the operation's route. */
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
@@ -106,7 +106,7 @@ export interface OperationSpec {
     | "read and write"
     | "read or write"
     | "compaction and write";
-  /** Whether the node responds on its own, so that cluster errors such as `timeout` do not apply. */
+  /** Whether the errors common to operations on the cluster, such as `timeout`, do not apply. */
   readonly isLocal?: true;
   /** Whether the operation is unavailable over a WebSocket, although it has a JSON `response`. */
   readonly isHttpOnly?: true;
@@ -178,7 +178,10 @@ export function specOf(name: OperationName): OperationSpec {
   return OPERATIONS[name];
 }
 
-/** Whether an operation can be sent over a WebSocket as one message that gets one response. */
+/**
+ * Whether an operation has a JSON response and can be sent over a WebSocket. It is false for
+ * `watch`, `snapshotRead` and `atomicWrite`, which have WebSocket messages of their own.
+ */
 export function isSocketOperation(name: OperationName): boolean {
   const { response, isHttpOnly = false } = specOf(name);
   return response !== undefined && !isHttpOnly;

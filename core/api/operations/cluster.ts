@@ -22,7 +22,7 @@ export const CLUSTER_OPERATIONS = {
       tokenName: "string?",
       /** The latest events since the node started (at most 100), oldest first. */
       events: "Event[]",
-      /** The limits and memory use of the history; absent until the leader's limits are known. */
+      /** The limits and memory use of the history; absent while the leader's limits are unknown. */
       history: "HistoryRoom?",
     },
   },
@@ -80,7 +80,7 @@ export const CLUSTER_OPERATIONS = {
       shortOfRoom: "boolean?",
       /** The state of scheduled backups; absent if no connected member has `--backup-dir`. */
       backups: "Backups?",
-      /** When each current problem of the responding node started; absent if there is none. */
+      /** When this node began to lack a leader, memory or disk space; absent if it lacks none. */
       since: "Onsets?",
       /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
       expiringTokens: "ExpiringTokens?",
@@ -323,7 +323,7 @@ export const CLUSTER_SHAPES = {
   Onsets: {
     /** Since when the responding node has known no leader; absent if it knows one. */
     leaderless: "Onset?",
-    /** Since when `memory.level` has been at its current `high` or `full`; absent if it is `ok`. */
+    /** When `memory.level` became `high` or `full`. A drop in level shows only after 10 seconds. */
     memory: "Onset?",
     /** Since when the responding node's disk has been full or nearly full; absent if it is not. */
     shortOfRoom: "Onset?",
@@ -407,9 +407,9 @@ export const CLUSTER_SHAPES = {
     sides: "ContentSide[]",
   },
   ContentDifference: {
-    /** The members, grouped by equal contents. A group with a majority of the voters comes first. */
+    /** The compared members, grouped by equal contents. A majority of the voters comes first. */
     sides: "ContentSide[]",
-    /** Whether the first group is a majority of the voters. If so, the other members shut down. */
+    /** Whether the first group is a majority of the voters. If so, the other groups shut down. */
     hasMajority: "boolean",
     /** The last revision at which all members agreed; absent if none since the node started. */
     agreedRevision: "integer?",
@@ -419,7 +419,7 @@ export const CLUSTER_SHAPES = {
     members: "string[]",
   },
   UnsavedState: {
-    /** Why saving failed, naming the value or function of the program that caused it. */
+    /** Why saving failed, such as a value in the state that a snapshot would not restore. */
     reason: "string",
     /** Whether the program has also lost its state, which only replaying the log can restore. */
     isLost: "boolean",

@@ -268,7 +268,7 @@ export const KEY_SHAPES = {
   WatchCompacted: {
     /** Marks the last message of a watch whose next revision has been compacted. */
     type: "'compacted'",
-    /** The oldest revision that can still be read. */
+    /** The oldest revision that can still be read. A watch can start only after it. */
     compactRevision: "integer",
   },
   WatchEvent: "PutEvent | DeleteEvent",

@@ -364,11 +364,11 @@ export const STORE_SHAPES = {
     ttl: "number",
   },
   Backups: {
-    /** The time between scheduled backups. If the members' settings differ, the shortest. */
+    /** The time between scheduled backups. If connected members' settings differ, the shortest. */
     intervalMs: "integer",
     /** The newest verified backup of any connected member; null if there is none yet. */
     last: "LastBackup | null",
-    /** The members whose last attempt to write a backup failed. */
+    /** The connected members whose last attempt to write a backup failed. */
     failures: "BackupFailure[]",
   },
   LastBackup: {
