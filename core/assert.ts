@@ -3,7 +3,7 @@
 
 /** A violated invariant: an error in this code. A caller must not catch it to continue. */
 export class InvariantViolation extends Error {
-  /** Always `"InvariantViolation"`. */
+  /** `"InvariantViolation"`, unless a subclass overrides it. */
   override readonly name: string = "InvariantViolation";
   /** The values that violate the rule, for a bug report. */
   readonly detail: unknown;

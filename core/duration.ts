@@ -54,7 +54,7 @@ export function parseDuration(given: string, bareUnitMs?: number): number | null
 }
 
 /**
- * Turns `P1DT30M` of ISO 8601 into `1d30m`. Before the `T`, an `M` means months. It stays
+ * Turns `P1DT30M` of ISO 8601 into `1D30m`. Before the `T`, an `M` means months. It stays
  * upper-case, so that `sumDurationPartsMs` rejects it.
  */
 function isoToPlainDuration(text: string): string {

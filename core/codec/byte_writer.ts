@@ -14,8 +14,8 @@ export class ByteWriter {
   /**
    * Creates an empty writer.
    *
-   * @param sizeOrBuffer The expected size, or a buffer to write into. A larger one is allocated only if
-   *   needed.
+   * @param sizeOrBuffer The expected size, or a buffer to write into. A larger one is allocated
+   *   when it runs out of space, or has fewer than eight bytes left for a `varint`.
    */
   constructor(sizeOrBuffer: number | Uint8Array = 64) {
     this.#buffer = typeof sizeOrBuffer === "number" ? new Uint8Array(sizeOrBuffer) : sizeOrBuffer;

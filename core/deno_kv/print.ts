@@ -86,7 +86,7 @@ export function* printFragments(
 
 /**
  * Joins the fragments of a printed value into lines of about `columns` characters. An object that
- * does not fit in its line gets a line for each of its items.
+ * does not fit in its line gets a line for each of its items, except that numbers may share one.
  */
 export function wrapIntoLines(fragments: readonly string[], columns: number): string {
   const lines: string[] = [];

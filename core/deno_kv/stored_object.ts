@@ -34,7 +34,7 @@ export interface StoredObjectProperties {
 
 /**
  * Returns access to the properties of a stored value, in JSON or V8's format. Null if the value is
- * not a plain object that can be read.
+ * not a plain object that can be read, or is in V8's format and has more than 127 properties.
  */
 export function parseStoredObject(
   { encoding, value }: EncodedValue,

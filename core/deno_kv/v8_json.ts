@@ -22,8 +22,9 @@ export interface Readable {
 
 /**
  * Converts a V8-serialized value to plain text or JSON, in steps. Returns null if JSON would lose
- * something, such as a date, `undefined` or an object that occurs twice, if the JSON grows beyond
- * the size or depth limit of a value, or if the format is unknown.
+ * something, such as a date, `undefined` or an object that occurs twice, if it nests deeper than a
+ * value may, or if the format is unknown. It also gives up between steps once the JSON exceeds the
+ * size limit of a value, but the caller must still check the size of the result.
  */
 export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
   try {

@@ -31,8 +31,8 @@ import {
 interface OpenContainer {
   readonly start: Start;
   /**
-   * The number of properties or values read so far. It is checked against the count that V8 writes
-   * at the container's end.
+   * The number of properties or values read so far, without the items of a dense array. It is
+   * checked against the count that V8 writes at the container's end.
    */
   count: number;
   /** The index of the next item of an array. */

@@ -24,8 +24,8 @@ import {
 interface OpenContainer {
   readonly start: Start;
   /**
-   * The number of properties or values written so far. V8's format has this count at the
-   * container's end.
+   * The number of properties or values written so far, without the items of a dense array. V8's
+   * format has this count at the container's end.
    */
   count: number;
   /** The index of the next item of an array. */

@@ -18,7 +18,10 @@ export interface BackupMetadata {
 export interface StoreWithBackups {
   /** The store's backups. The one with the latest data comes last. */
   readonly backups: readonly BackupMetadata[];
-  /** When the store began, according to its log history. Undefined before cluster version 9. */
+  /**
+   * When the store began, according to its log history. Only the running store has it, from cluster
+   * version 9 on.
+   */
   readonly sinceMs?: number | undefined;
 }
 

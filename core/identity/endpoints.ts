@@ -26,7 +26,10 @@ export interface NodeStoreReport {
    * that store's member list.
    */
   readonly wasMember: boolean;
-  /** Whether the node failed to confirm that its own store has a quorum. */
+  /**
+   * Whether a linearizable read showed that the node has no quorum. False for a node of another
+   * store, which is not tested.
+   */
   readonly lacksQuorum: boolean;
 }
 
@@ -53,8 +56,9 @@ export function findReplacementStore(
 }
 
 /**
- * Whether `successor`, the store that has replaced `former`, provably began empty instead of being
- * restored or recovered.
+ * Whether a response from `successor`, the store that has replaced `former`, indicates that it
+ * began empty instead of being restored or recovered. One response is no proof, since a node that
+ * is joining a restored store has no log yet.
  *
  * @param successor `membersIndex` is the log index of its member list, if it names one.
  */

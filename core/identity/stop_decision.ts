@@ -234,13 +234,13 @@ export interface EmptyNode extends Member {
   readonly clusterId: string;
 }
 
-/** The result of an empty node's query to one of the other members in its settings. */
+/** The result of a node's query to one of the other members in its settings. */
 export interface Survey {
   /** The member that was queried. */
   readonly member: Member;
   /**
-   * The member list that it returned. `empty` if it has no data directory yet, and null if it did
-   * not respond.
+   * The member list that it returned. `empty` if it told an empty node that it has no data
+   * directory yet, and null if it returned no list for any other reason.
    */
   readonly answer: RosterAnswer | "empty" | null;
 }
