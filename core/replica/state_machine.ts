@@ -29,8 +29,8 @@ export interface StateMachine<Result> {
   isQuick?(payload: Uint8Array): boolean;
 
   /**
-   * The earliest time at which a maintenance command becomes due, as measured by the clocks of a
-   * quorum. Default: never.
+   * The earliest deadline that `maintenance` checks against the clocks of a quorum. Other
+   * maintenance may be due sooner. Default: none.
    */
   readonly nextDeadlineMs?: number;
 

@@ -138,7 +138,7 @@ export class Credentials implements Disposable {
     ]);
   }
 
-  /** Whether the node uses TLS for all connections, because its mode is `required` or `mutual`. */
+  /** Whether the node requires TLS, because its mode is `required` or `mutual`. */
   get requiresTls(): boolean {
     return this.tlsMode === "required" || this.tlsMode === "mutual";
   }

@@ -50,7 +50,7 @@ export interface BackupDirectoryOptions {
   readonly contents: ContentStatus;
   /** Aborts the backup that is being written or read. */
   readonly signal: AbortSignal;
-  /** Called whenever a disk operation has completed, so that a hung disk can be detected. */
+  /** Called as the work on the disk makes progress, so that a hung disk can be detected. */
   readonly onProgress: () => void;
   /** Called once for each backup file that is found to be corrupt or cannot be decoded. */
   readonly onDamaged: (error: Error) => void;
@@ -122,8 +122,8 @@ export class BackupDirectory {
   }
 
   /**
-   * The backups that are not certainly this store's: those of other stores, those from before a
-   * rollback, and those whose store is unknown.
+   * The backups that are not certainly this store's: those of other stores, those with writes that
+   * it has lost in a rollback, and those whose store is unknown.
    */
   get others(): readonly ScheduledBackup[] {
     return this.#listed.filter((backup) => !this.#isOfStore(backup));
@@ -170,8 +170,8 @@ export class BackupDirectory {
   }
 
   /**
-   * Determines for each newly found backup whether the store still continues its history. `store`
-   * must come from a linearizable read that began after the directory was listed.
+   * Determines for each new backup with this store's id whether the store continues its history.
+   * `store` must come from a linearizable read that began after the directory was listed.
    */
   compareWith(store: StoreView): void {
     for (const { path, revision } of this.#uncompared) {
@@ -272,7 +272,7 @@ export class BackupDirectory {
   /**
    * Returns the backups that the node may delete, corrupt ones first and then the oldest. These are
    * the backups in `rotated`, except the newest one that is intact. That one is read again to make
-   * sure, since a file may become corrupt after it was written.
+   * sure, since a file may become corrupt after it was written. If none is intact, all are kept.
    *
    * The members' contents may differ without anybody knowing it yet. So if they compare their
    * contents, the newest backup from before the last successful comparison is kept too, or the

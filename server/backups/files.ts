@@ -113,8 +113,8 @@ export interface ScheduledBackup {
    */
   readonly isOfLostHistory?: boolean;
   /**
-   * When the backed-up store began, in milliseconds since 1970; set if the backup's header was read
-   * and records it.
+   * When the backed-up store began, or was upgraded to record that, in milliseconds since 1970; set
+   * if the backup's header was read and records it.
    */
   readonly sinceMs?: number;
 }

@@ -31,8 +31,8 @@ export interface ScheduledBackupsOptions extends BackupConfig {
   readonly machine: BackedUpStateMachine;
   readonly contents: ContentStatus;
   /**
-   * Returns an upper bound for the size of a backup. It is called after the state has been
-   * captured.
+   * Returns an estimate of the disk space that a backup needs. It is called after the state has
+   * been captured.
    */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
@@ -53,7 +53,7 @@ export class ScheduledBackups {
    */
   readonly #slotMs: number;
   /**
-   * Whether the store was restored from a backup, and when it began. Null until the node has caught
+   * Whether the store was restored or recovered, and when it began. Null until the node has caught
    * up with a majority, since before that it may not know its store's id.
    */
   #origin: Pick<RunningStore, "isRestored" | "sinceMs"> | null = null;
@@ -154,8 +154,8 @@ export class ScheduledBackups {
   }
 
   /**
-   * Saves a backup if one is due, and returns whether it did. It does not throw: a failure is
-   * recorded in `state`, unless the node lacks a quorum or is stopping.
+   * Saves a backup if one is due, and returns whether it did and nothing failed. It does not throw:
+   * a failure is recorded in `state`, unless the node lacks a quorum or is stopping.
    */
   async maybeSave(): Promise<boolean> {
     try {

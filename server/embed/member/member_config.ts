@@ -16,7 +16,7 @@ const REQUIRED_SETTING_MESSAGES = {
 
 /**
  * The settings that get a random value unless they are given directly or as a file, with their
- * names in messages.
+ * names in messages. A member whose settings name peers must be given them.
  */
 const RANDOM_BY_DEFAULT_CREDENTIALS = { "secret": "secret", "root-token": "root token" };
 
