@@ -40,7 +40,10 @@ const metricsHandler: ClusterHandler = async (c, route) => {
   return replyBytes(c, result, { type: "text/plain; version=0.0.4; charset=utf-8" });
 };
 
-/** Streams the audit log. It includes all changes that were acknowledged before the request. */
+/**
+ * Streams this node's audit log, once the node has applied all changes that were acknowledged
+ * before the request.
+ */
 export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));

@@ -139,7 +139,7 @@ export function prefersMediaType(
 }
 
 /**
- * How many characters of `Accept` and `Accept-Encoding` the node reads, since parsing each item
- * costs microseconds.
+ * How many characters of `Accept` and `Accept-Encoding` content negotiation reads, since parsing
+ * each item costs microseconds.
  */
 export const ACCEPT_LENGTH_MAX = 2_048;

@@ -183,8 +183,8 @@ export function keyToJsonString(key: Key): string {
 }
 
 /**
- * Converts a key to text. Only etcd's clients can write keys that are not UTF-8. Such a key is
- * escaped, so that no byte is lost, and so is a key that contains U+FFFD.
+ * Converts a key to text. Only etcd's clients can write keys that are not UTF-8. The invalid bytes
+ * of such a key are escaped, so that none is lost.
  */
 export function keyText(key: Key): string {
   if (ONLY_ASCII_PATTERN.test(key)) return key;

@@ -184,8 +184,9 @@ export class AtomicWrites {
   }
 
   /**
-   * Proposes a write, and retries it under the same session and sequence number until there is a
-   * result or the timeout expires.
+   * Proposes a write, and retries it after transient failures, under the same session and sequence
+   * number, until the timeout expires. If the session is lost, it goes on in another one only if no
+   * attempt can have been applied.
    */
   async #proposeInSession(
     sender: WriteCallContext,
@@ -290,7 +291,10 @@ const TRANSIENT_FAILURE_CODES: ReadonlySet<string> = new Set([
   "timeout",
   "overloaded",
 ]);
-/** The timeout of one attempt to propose a write. A leader that hangs has been replaced by then. */
+/**
+ * The longest timeout of one attempt to propose a write in a session. A leader that hangs has been
+ * replaced by then.
+ */
 const ATTEMPT_TIMEOUT_MS = 2_000;
 const RETRY_PAUSE_MS = 10;
 /**

@@ -18,7 +18,7 @@ export interface DatabaseServingNode {
   readonly outdatedFailure: () => ApiError | null;
   /** Whether the cluster is about to upgrade to the version that stores `expireIn` as a deadline. */
   readonly isUpgrading: () => boolean;
-  /** Limits how many large responses are built at the same time. */
+  /** Limits how many large reads run at the same time, for Deno KV and etcd's API together. */
   readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;
 }

@@ -15,8 +15,8 @@ export interface Connection {
    */
   readonly waitingSinceMs: number;
   /**
-   * The memory that the connection holds: partly received requests, and responses that the client
-   * has not read yet.
+   * The connection's share of the memory limit: partly received requests and, for HTTP, responses
+   * that the client has not read yet. It is 0 for a link between peers.
    */
   readonly heldBytes: number;
   /** The time after which {@linkcode Connection.expire} is due. */
