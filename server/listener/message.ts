@@ -77,8 +77,9 @@ export interface HttpRequest extends Client {
    */
   whenSent?: ((onSent: () => void) => void) | undefined;
   /**
-   * Registers a callback for when the client disconnects, which may be after the response. Once
-   * this is called, `body` is no longer valid.
+   * Registers a callback for when the client disconnects, which may be after the response. With
+   * HTTP/2 it runs whenever the stream closes, even after a complete response. Once `watchClient`
+   * is called, `body` is no longer valid.
    */
   watchClient?: ((onLeft: () => void) => void) | undefined;
 }

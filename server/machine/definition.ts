@@ -38,8 +38,8 @@ export interface StateMachineDefinition<State, Command, Result, Query, Answer> {
   /** Returns the state before the first command. */
   readonly initial: () => State;
   /**
-   * Applies a command, and returns the new state. If it throws, the state stays, and the caller gets
-   * the message.
+   * Applies a command, and returns the new state. If it throws, the caller gets the message, and
+   * the node keeps the old state, including any changes that `apply` has made to it in place.
    */
   readonly apply: (
     state: State,

@@ -199,7 +199,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /**
    * Returns the present state in slices. It is encoded at once, in case `apply` changes it in
-   * place. The iteration throws a `DecodeError` if the state could not be restored exactly.
+   * place. The iteration throws a `DecodeError` if the state is lost or cannot be saved.
    */
   snapshot(): Iterable<Uint8Array> {
     const limits = {

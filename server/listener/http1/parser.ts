@@ -54,7 +54,7 @@ export class Http1Parser {
     return this.#input.sizeBytes === 0 ? null : "head";
   }
 
-  /** The number of bytes received so far for the incomplete request. */
+  /** The approximate size of what has arrived of the incomplete request. */
   get heldBytes(): number {
     const headBytes = this.#head === null ? 0 : this.#lines!.length + this.#head.query.length;
     return headBytes + this.#input.sizeBytes + (this.#body?.sizeBytes ?? 0);

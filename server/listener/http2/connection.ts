@@ -387,8 +387,9 @@ const TOTAL_MEMORY_TO_WINDOW_RATIO = 256;
 const CONNECTION_WINDOW_BYTES_MIN = 131_072;
 const CONCURRENT_LARGE_RESPONSES_MAX = 4;
 /**
- * The part of the client's connection window that streamed responses leave to others. It applies only
- * if it is at most a quarter of that window, since clients replenish a window when half is used.
+ * The part of the client's connection window that streamed HTTP responses leave to others. It
+ * applies only if it is at most a quarter of that window, since clients replenish a window when
+ * half is used.
  */
 const SEND_WINDOW_RESERVE_BYTES = 1_048_576;
 const UNSENT_OUTPUT_BYTES_MAX = 524_288;

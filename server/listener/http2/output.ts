@@ -56,8 +56,9 @@ export class Http2Output {
   /** The client's initial flow-control window for each stream. */
   streamWindowBytes = 65_535;
   /**
-   * The part of the connection's flow-control window that streamed responses must leave to others,
-   * since a client may never read a watch.
+   * The part of the connection's flow-control window that streamed HTTP responses must leave to
+   * others, since a client may never read a watch. A finite stream leaves half of it, and a gRPC
+   * call none.
    */
   reservedBytes = 0;
 

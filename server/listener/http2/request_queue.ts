@@ -21,8 +21,8 @@ interface PriorityClassQueue {
   /** Since when the queue has been continuously non-empty. */
   sinceMs: number;
   /**
-   * How many more handlers may run. A handler counts until it ends, even if the client has reset
-   * its stream.
+   * How many more handlers may run. A handler counts until the stream's `respond` resolves, even if
+   * the client has reset the stream.
    */
   freeHandlers: number;
   isAwaitingAdmission: boolean;

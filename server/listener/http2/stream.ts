@@ -11,11 +11,14 @@ export interface Http2ConnectionContext extends ConnectionOptions {
   readonly output: Http2Output;
   /** The streams with response bytes that wait for flow control, or for the socket to drain. */
   readonly blocked: Set<Http2Stream>;
-  /** Limits the connection's concurrent large responses. Each holds a permit until it is sent. */
+  /**
+   * Limits the concurrent large responses of the handlers that call `awaitRoom`. Each holds a
+   * permit until it is sent.
+   */
   readonly largeResponses: Semaphore;
   /**
    * Limits the total size of the request bodies that may exceed the initial flow-control window.
-   * Each holds its share until it has a response.
+   * Each holds its share until it has a response. The messages of gRPC calls do not count.
    */
   readonly admittedBodies: Semaphore;
   /**
