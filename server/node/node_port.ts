@@ -24,7 +24,10 @@ export class NodePort {
   node: Pick<Node<never, never>, "acceptPeer"> & { readonly api: NodeApi<unknown> } | null = null;
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
-  /** While the node heals, accepts the connections of its former peers until the node runs. */
+  /**
+   * Accepts the connections of former peers while the node heals, if its settings list no other
+   * member. It is closed once the node has its identity.
+   */
   oldPeers: EmptyNodePeerListener | undefined;
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;

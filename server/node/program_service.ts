@@ -31,7 +31,8 @@ const VERSION_POLL_MS = 10;
 const SNAPSHOT_DRY_RUN_PAUSE_FACTOR = 100;
 
 /**
- * No dry runs of snapshots are made for a state larger than this, since a dry run blocks the node.
+ * No dry runs of snapshots are made while the last saved or restored state is larger than this,
+ * since a dry run blocks the node.
  */
 const SNAPSHOT_DRY_RUN_BYTES_MAX = 1_048_576;
 

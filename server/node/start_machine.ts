@@ -47,7 +47,8 @@ export interface MachineNode<Result> {
 
   /**
    * Checks that the local state machine may be read as a stale state: it may be old, but is no
-   * older than it was before the node restarted.
+   * older than it was when the node last stopped cleanly. After a crash, it may lack about the last
+   * second of the previous run.
    *
    * @throws {ApiError} if the node has not caught up since its start, or lost its state to corruption
    */

@@ -4,7 +4,7 @@ import { isSocketOperation, OPERATION_NAMES } from "@raftkv/core/api";
 import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";
 import type { Schema } from "./json_schema.ts";
 
-/** The operations available over a WebSocket. A message's `op` equals the route's `operationId`. */
+/** The operations for which the page shows a WebSocket `op`. It equals the `operationId`. */
 const SOCKET_OPERATIONS: ReadonlySet<string> = new Set([
   ...OPERATION_NAMES.filter(isSocketOperation),
   "watch",
