@@ -18,7 +18,10 @@ export interface RunOptions {
    * slice.
    */
   readonly hasBegun?: boolean;
-  /** The steps end when `call.signal` aborts. Work that needs no pause never accesses the signal. */
+  /**
+   * The steps end when `call.signal` aborts. The signal is accessed only where the work may pause,
+   * so not during the first step unless `hasBegun` is set.
+   */
   readonly call?: { readonly signal: AbortSignal };
   /** Called before each pause, during which other work may change the store. */
   readonly onPause?: () => void;

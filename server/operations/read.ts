@@ -200,8 +200,8 @@ export function rangeViewCall(request: ListRequest): ReadCall<RangeInImmutableVi
 type ListRangeRequest = RangeRequest & { readonly descending: boolean; readonly keysOnly: boolean };
 
 /**
- * A parsed list request. `requested` is undefined if the client names no revision, which means the
- * current one.
+ * A parsed list request. `requested` is undefined if neither the request nor its cursor has a
+ * revision, which means the current one.
  */
 interface ParsedListRequest {
   readonly requested: number | undefined;

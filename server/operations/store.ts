@@ -26,7 +26,8 @@ export const compact = storeOperation("compact", {
 
 /**
  * Raises the store's revision to at least a given one, so that it can continue above the revisions
- * of another store. Repeating the request changes nothing.
+ * of another store. If the revision rises, all history is compacted. Repeating the request changes
+ * nothing.
  */
 export const raiseRevision = storeOperation("raiseRevision", {
   fields: {

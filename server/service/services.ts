@@ -79,8 +79,8 @@ export interface CallOptions extends TimeLimit {
   readonly caller?: Caller;
   /**
    * The pipelined connection of a client that sends many calls at a time, such as a WebSocket. Its
-   * writes keep their order in the write queue, and its reads keep theirs while they are paced. A
-   * read does not wait for an earlier write.
+   * writes keep their order in the write queue, except that lease renewals may overtake others. Its
+   * reads keep their order while they are paced. A read does not wait for an earlier write.
    */
   readonly client?: PipelinedConnection | undefined;
   /**
@@ -204,8 +204,8 @@ export interface StoreService extends ServingNode {
   readonly clusterVersion: number;
 
   /**
-   * Proposes a command to the leader and calls back with its result or failure, at the latest when
-   * the time limit is over. A follower may get the result before it has applied the command itself.
+   * Proposes a command to the leader and calls back with its result, or with a failure such as a
+   * timeout. A follower may get the result before it has applied the command itself.
    * The `outcome` of the error says whether the command may have been applied.
    */
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;

@@ -35,8 +35,8 @@ export interface ServiceResponse {
    */
   readonly json: ChunkedText;
   /**
-   * The same JSON in short parts, for streaming. Present if it is large and can be read from an
-   * immutable view of the store.
+   * The same JSON in short parts, for streaming from an immutable view of the store. Only a large
+   * page of a range has it.
    */
   readonly parts?: Iterable<string>;
   /** For the read of one key: the size of the value that `json` keeps in memory until it is written. */
@@ -128,9 +128,7 @@ export interface CallContext<Service = StoreService> {
 /** The caller of a call, and the callbacks for its end. */
 export interface PendingCall<Result> extends Callbacks<Result> {
   readonly caller: Caller;
-  /**
-   * The client's pipelined connection, if it has one. The writes of such a connection keep their order.
-   */
+  /** The client's pipelined connection, if it has one. See {@linkcode CallOptions.client}. */
   readonly client?: PipelinedConnection | undefined;
 }
 

@@ -144,7 +144,10 @@ export class NodeReports implements ReportService {
   }
 }
 
-/** Returns why the node itself cannot serve requests, regardless of the cluster; null if it can. */
+/**
+ * Returns why the node itself cannot serve requests, regardless of the cluster, or else null. It
+ * does not check whether the node has caught up since its start.
+ */
 function whyUnavailable(
   { isRemoved, isStopping, isStateLost }: ServingNodeWithReportFacts,
 ): string | null {

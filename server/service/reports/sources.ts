@@ -25,7 +25,7 @@ export interface ServingNodeWithReportFacts extends ServingNode {
   /** Whether the node is stopping because it is no longer a member of the cluster. */
   readonly isRemoved: boolean;
   readonly isStateLost: boolean;
-  /** The memory use and quota of the state machine; absent if it has no quota. */
+  /** The memory use and quota of the key-value store; absent for any other state machine. */
   readonly memory?: MemoryJson;
   /** The approximate size of a snapshot of its state. */
   readonly stateBytes: number;

@@ -75,8 +75,9 @@ export class ClusterVersionTracker {
 
   /**
    * Waits until the node has applied a cluster version, and calls back with the remaining timeout.
-   * A new cluster commits its version when its last member has connected. The wait takes at most
-   * half of the timeout, so that the error reaches the client before its own timer fires.
+   * A new cluster commits its version when its last member has connected. The wait fails in the
+   * first cycle after half of the timeout, so that the error reaches the client before its own
+   * timer fires.
    */
   await(version: number, { timeoutMs }: TimeLimit, callbacks: Callbacks<TimeLimit>): void {
     if (this.#waiting.size >= WAITING_WRITES_MAX) {

@@ -25,8 +25,8 @@ export interface RangeWatch extends WatchScope, Pick<EventQuery, "previous"> {
    */
   next: number;
   /**
-   * Whether the watch has ever been up to date. If so, a compaction leaves it a view of the
-   * revisions that it still has to read.
+   * Whether the watch has ever been up to date. If so, a compaction may leave it a view of the
+   * revisions that it still has to read. `EventHistory` limits the number and age of such views.
    */
   isCurrent: boolean;
 }
