@@ -9,7 +9,7 @@ import type { Host } from "../host/host.ts";
 /** A frame that was parsed. */
 export interface ParsedClientFrame {
   readonly input: IncrementalJsonParser;
-  /** The average size of a message in this frame, which is what each of them is counted as. */
+  /** The average length of this frame's messages in characters. Each counts as that many bytes. */
   readonly messageBytes: number;
   readonly isLarge: boolean;
 }

@@ -20,8 +20,8 @@ export interface WebSocketLimits {
    */
   readonly unreadBytesMax: number;
   /**
-   * How long a client with a large backlog of unread messages may read nothing before it is
-   * disconnected, in milliseconds.
+   * How long a large backlog of unread messages may go without falling below its lowest size so
+   * far, in milliseconds. After that, the client is disconnected.
    */
   readonly unreadMsMax: number;
 }

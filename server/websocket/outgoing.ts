@@ -13,11 +13,11 @@ export interface OutgoingMessagesOptions {
   readonly limits: WebSocketLimits;
   /** Called when the client reads more slowly than messages are sent to it. */
   readonly onCongested: () => void;
-  /** Called when the client has read most of its backlog. */
+  /** Called when a congested client's backlog has fallen to `CONGESTED_BYTES` or less. */
   readonly onDrained: () => void;
   /**
-   * Called when the client has stopped reading, or its backlog exceeds the limit. The connection
-   * must end.
+   * Called when the client's backlog exceeds `unreadBytesMax`, or has not fallen below its lowest
+   * size for `unreadMsMax`. The connection must end.
    */
   readonly onOverrun: () => void;
 }

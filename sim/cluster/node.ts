@@ -47,8 +47,8 @@ export class SimulatedNode<Result> implements ObservableNode {
   /** The queue of this node's snapshots that are being saved or wait to be saved. */
   readonly saves: SaveQueue;
   /**
-   * Simulates a busy CPU: the milliseconds that an input waits before the node handles it. If this
-   * is above 0, the node also applies only one entry in each cycle of its event loop.
+   * Simulates a busy CPU: an input waits up to this many milliseconds before the node handles it.
+   * If this is above 0, the node also applies only one entry in each cycle of its event loop.
    */
   turnMs: number = 0;
   /** The version and quota that the node reports from its next start on; null for no reports. */
@@ -183,7 +183,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.replica.capture() ?? null;
   }
 
-  /** The number of client requests to which the node has not responded yet. */
+  /** The number of requests that the replica has not ended, including those that peers forward. */
   get pendingCount(): number {
     return this.#running?.replica.pendingCount ?? 0;
   }

@@ -27,8 +27,8 @@ export interface BaseClusterOptions<Result> {
   /** The limits of flow control. Default: `DEFAULT_FLOW_CONTROL` of the core. */
   readonly windows?: FlowControlOptions;
   /**
-   * How many bytes of log a node must apply, at least, before it takes the next snapshot. Default:
-   * 1 MiB.
+   * The bytes of applied log after which a snapshot is due. It may begin earlier or later; see
+   * `SnapshotPolicy`. Default: 1 MiB.
    */
   readonly snapshotLogBytesMin?: number;
   /** The initial limit on the time of a disk sync, in milliseconds. Default: 1. */
@@ -37,7 +37,7 @@ export interface BaseClusterOptions<Result> {
   readonly snapshotChunkBytes?: number;
   /**
    * Whether the nodes' states may differ, because a test uses a faulty state machine on purpose.
-   * Invariant I13 (equal logs give equal states) is then not checked.
+   * Their states (I13) and revisions (I26) are then not compared.
    */
   readonly statesMayDiffer?: boolean;
 }

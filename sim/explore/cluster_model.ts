@@ -190,7 +190,8 @@ export class ClusterModel {
   }
 
   /**
-   * Returns the change that one event makes, or null if it makes none.
+   * Returns the change that one event makes, or null if it makes none or exceeds the bound on
+   * terms. Without `keepsUp`, it also returns null if a lagging disk makes no difference.
    *
    * @throws {RuleBroken} if the event violates an invariant
    */

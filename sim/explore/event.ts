@@ -24,7 +24,7 @@ export interface Event {
    * read begins. For a crash, it is 1 if the batch in flight survives. It is below 2^25.
    */
   readonly argument: number;
-  /** Whether the node's disk instantly finishes the writes that this event causes. */
+  /** Whether the node's disk finishes all its writes, even earlier ones, right after this event. */
   readonly keepsUp: boolean;
 }
 

@@ -126,7 +126,7 @@ export class ModelNode {
   /**
    * Gives the node an input.
    *
-   * @param keepsUp Whether the disk at once finishes the writes that the input causes.
+   * @param keepsUp Whether the disk then finishes all its writes, even earlier ones.
    */
   take(input: Input, keepsUp: boolean): void {
     this.#apply(input);

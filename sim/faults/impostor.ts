@@ -69,7 +69,7 @@ export interface ImpostorAttempt {
   readonly onAccepted: (work: () => void) => void;
 }
 
-/** The cluster id of all simulated nodes. */
+/** The cluster id of the nodes of a simulated `Cluster`. */
 export const CLUSTER_ID = "sim";
 
 /**

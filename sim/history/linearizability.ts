@@ -78,14 +78,14 @@ export interface SearchLimits {
   /**
    * The largest number of situations to cache before the search gives up. A situation is a set of
    * operations that are already ordered, with the model's state after them. Each takes about 100
-   * bytes.
+   * bytes, plus the fingerprint of the state.
    */
   readonly situationsMax: number;
 }
 
 /**
  * The default limits of the search for a linearization. They suffice unless many operations
- * overlap, and take a few dozen MiB at most.
+ * overlap, and take a few dozen MiB if the fingerprints of the states are short.
  */
 export const DEFAULT_LIMITS: SearchLimits = { situationsMax: 300_000 };
 

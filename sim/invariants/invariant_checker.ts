@@ -100,8 +100,8 @@ export class InvariantChecker implements NodeObserver {
    * @param nodes Returns all nodes, whether or not they are members.
    * @param timing The nodes' timeouts. Default: those of production.
    * @param windows The nodes' limits of flow control. Default: those of production.
-   * @param statesMayDiffer Whether some state machines are wrong on purpose, so that I13 is not
-   * checked. If it is a function, it is called again at each event.
+   * @param statesMayDiffer Whether some state machines are wrong on purpose, so that I13 and I26
+   * are not checked. If it is a function, it is called again at each event.
    * @param start If the cluster was restored from a snapshot, the last entry that the snapshot
    * covers.
    */
