@@ -26,7 +26,10 @@ export interface SimulatedNodeOptions<Result> {
   readonly timing: RaftTiming;
   /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** How many bytes of log the node must apply, at least, before it takes the next snapshot. */
+  /**
+   * The bytes of applied log after which a snapshot is due. It may begin earlier or later; see
+   * `SnapshotPolicy`.
+   */
   readonly snapshotLogBytesMin: number;
   /** Creates an empty state machine. The node calls it at each start. */
   readonly createMachine: () => StateMachine<Result>;

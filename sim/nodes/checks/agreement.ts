@@ -60,7 +60,7 @@ function describeVotersAndRevision({ run }: Machine): string {
   return `voters ${all}; ${state}; revision ${service.status().revision}`;
 }
 
-/** Returns the entries of all keys that the simulated clients write only once. */
+/** Returns the entries under `WRITE_ONCE_PREFIX`, whose keys the clients write only once. */
 export function listWriteOnceEntries(job: ProcedureRun): Promise<readonly Entry[]> {
   // A client of Deno KV stores the key `a/b` as `deno/data/'a'/'b'`, so it has another prefix.
   const prefixes = [WRITE_ONCE_PREFIX, storeKeyOf(WRITE_ONCE_PREFIX.split("/").slice(0, -1))];

@@ -31,7 +31,8 @@ export const BACKUP_FLAGS = {
 };
 
 /**
- * The time in which a node writes as many backups as it keeps, and so replaces all earlier ones.
+ * The time in which a node writes as many backups as it keeps, and so deletes the earlier ones that
+ * it has no reason to protect.
  */
 export const BACKUP_ROTATION_MS = 11_000;
 
@@ -95,7 +96,8 @@ export class BackupRetentionChecker {
   }
 
   /**
-   * Returns the names of a store's intact backups whose revision exceeds `above`, the latest last.
+   * Returns the names of a store's intact backups whose revision exceeds `above`, in the order in
+   * which they were written.
    */
   goodOf(store: string, { above = 0 } = {}): readonly string[] {
     return this.good.filter((name) => this.#stores.get(name) === store && revisionOf(name) > above);

@@ -44,7 +44,10 @@ export interface VirtualUserOptions
   readonly transport?: "HTTP" | "WebSocket" | "direct";
 }
 
-/** The IP addresses of the machines on which the simulated client programs run. */
+/**
+ * The IP addresses of the workloads' clients and the fleet's services. The fault `late-clients`
+ * strikes only these, and some other client programs have addresses of their own.
+ */
 export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.0.3"];
 
 /**

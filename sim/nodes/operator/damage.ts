@@ -112,7 +112,7 @@ function canFindPeersWithoutLog(machine: Machine): boolean {
 
 /**
  * Starts a member with a corrupt data directory, and waits for its repair. The operator replaces it
- * if it exits with code 5, 7 or 8.
+ * if it exits with an error after which the service manager does not restart it.
  */
 async function startAndAwaitRepairOrReplace(job: ProcedureRun, machine: Machine): Promise<void> {
   machine.start();

@@ -22,7 +22,10 @@ import { Process } from "../world/process.ts";
  * member.
  */
 export interface Procedure extends OptionalRunFeature {
-  /** The sum of the procedure's fixed pauses, which do not count against its time limit. */
+  /**
+   * The sum of the procedure's fixed pauses, which do not count against its time limit. It has an
+   * effect only in `AFTER_FAULTS_PROCEDURES` of `../run.ts`.
+   */
   readonly pausesMs?: number;
   /** Runs the procedure. It ends early if the state of the cluster does not allow it. */
   run(job: ProcedureRun): Promise<void>;
