@@ -6,22 +6,28 @@ import type { NodeIdentity } from "./identity.ts";
 export interface CorruptLocation {
   /** Name of the file; the path of the directory if the error names no single file. */
   readonly file: string;
-  /** Offset of the first corrupt byte; null if the corruption has no single location. */
+  /**
+   * Offset at which the check failed, such as the start of a record with a wrong checksum; null if
+   * the corruption has no single location.
+   */
   readonly offsetBytes: number | null;
   /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
 }
 
 /**
- * A file of the data directory no longer holds data that was durably written to it. The store has
- * not changed the directory.
+ * A file of the data directory no longer holds data that was durably written to it. If `openStore`
+ * throws this error, it has not changed the directory.
  */
 export class CorruptLogError extends Error {
   /** `CorruptLogError`, or `LostLogError` for that subclass. */
   override readonly name: string = "CorruptLogError";
   /** Name of the file; the path of the directory if the error names no single file. */
   readonly file: string;
-  /** Offset of the first corrupt byte; null if the corruption has no single location. */
+  /**
+   * Offset at which the check failed, such as the start of a record with a wrong checksum; null if
+   * the corruption has no single location.
+   */
   readonly offsetBytes: number | null;
   /** What is wrong with the data, such as "Checksum does not match". */
   readonly reason: string;
@@ -92,7 +98,7 @@ export class UnsupportedFormatError extends Error {
   override readonly name = "UnsupportedFormatError";
   /** Name of the file. */
   readonly file: string;
-  /** The format version in the file's header. */
+  /** The format version of the file, or of the state that it holds. */
   readonly version: number;
 
   /**

@@ -73,8 +73,8 @@ export interface ObservableNode {
    */
   readonly replica?: { readonly hasState: boolean } | null;
   /**
-   * The hash of the node's state machine; null while the node is down or if the machine has no
-   * hash.
+   * The hash of the node's state machine; null if the machine has no hash. It may also be null
+   * while the node is down.
    */
   readonly stateHash: string | null;
 }

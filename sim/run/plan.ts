@@ -30,7 +30,10 @@ export interface Plan {
   readonly timing: RaftTiming;
   /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** How many bytes of log a node must apply, at least, before it takes the next snapshot. */
+  /**
+   * The usual distance between two snapshots of a small state, in bytes of applied log. A node
+   * takes each one up to a quarter earlier, at random.
+   */
   readonly snapshotLogBytesMin: number;
   /** The largest snapshot chunk that a node sends in one message, in bytes. */
   readonly snapshotChunkBytes: number;

@@ -73,7 +73,10 @@ export interface SeedReport {
   readonly digest: string;
   /** The coverage marks (noteworthy situations) that the run reached, and how often. */
   readonly marks: ReadonlyMap<string, number>;
-  /** The number of client requests that got a response. */
+  /**
+   * The number of client requests that got a response. In `sim/nodes`, a successful step of a
+   * workload counts as one, however many requests it makes.
+   */
   readonly answered: number;
   /** The first violation of an invariant, or null if the run passed. */
   readonly violation: Violation | null;
@@ -259,7 +262,7 @@ class Run<Result> {
   }
 
   /**
-   * Waits until the nodes in `core` have one leader, each serve a new write and read, and have
+   * Waits until the members in `core` have one leader, each serve a new write and read, and have
    * equal logs.
    */
   async #converge(core: ReadonlySet<NodeId>): Promise<void> {

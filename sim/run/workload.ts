@@ -63,7 +63,7 @@ export interface Workload {
 
 /** Makes the state machines and the clients of a run. */
 export interface WorkloadKind<Result> {
-  /** The name of the workload, for messages. */
+  /** The name of the workload. */
   readonly name: string;
   /**
    * The coverage marks that a batch of seeds must reach with this workload, beside `WORLD_MARKS`.

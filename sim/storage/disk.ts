@@ -82,7 +82,7 @@ export class SimulatedDisk {
   lastApplied: LogPosition | null = null;
   /**
    * The newest value of `lastApplied` that storage has reported as durable. At a start, the node
-   * may find a newer value that was written but not yet synced.
+   * may find a newer value that was written but not yet synced. `ModelStorage` does not set it.
    */
   durableApplied: LogPosition | null = null;
 

@@ -81,7 +81,7 @@ export class FileStorage implements NodeStorage {
   /** The batch and the snapshot that are being written. Each may or may not survive a crash. */
   #writing: PersistBatch | null = null;
   #installing: SnapshotMeta | null = null;
-  /** Whether a fault has flipped bits in the node's files since its last start. */
+  /** Whether `flipBit` has corrupted the node's files since its last start. */
   #hasFlippedBits = false;
   /**
    * The tails of two queues, each of which runs one call at a time. The first orders the calls that

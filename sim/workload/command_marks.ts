@@ -24,8 +24,8 @@ const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
 };
 
 /**
- * For each reason to refuse a command, the runs in which it can occur: any run, only a run with
- * large requests (`heavy`), or none.
+ * For each reason to refuse a command, the runs in which it can occur: runs with requests of any
+ * size, only runs with large requests (`heavy`), or none.
  */
 const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   session_expired: "any",
@@ -54,7 +54,8 @@ const LONGEST_KEY_MARK = "the longest key was stored";
 const LARGEST_VALUE_MARK = "the largest value was stored";
 
 /**
- * The coverage marks that any run can reach: each kind of command and operation, and most refusals.
+ * The coverage marks that need no large requests: each kind of command and operation, and most
+ * refusals.
  */
 export const COMMAND_COVERAGE_MARKS: readonly string[] = [
   ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => appliedMarkName(kind)),
@@ -65,10 +66,7 @@ export const COMMAND_COVERAGE_MARKS: readonly string[] = [
   ...reachableRefusalMarks("any"),
 ];
 
-/**
- * The coverage marks that only runs with large requests reach, because they concern the size
- * limits.
- */
+/** The coverage marks for the size limits. Most of them need a run with large requests. */
 export const SIZE_LIMIT_COVERAGE_MARKS: readonly string[] = [
   LONGEST_KEY_MARK,
   LARGEST_VALUE_MARK,

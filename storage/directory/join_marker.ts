@@ -14,7 +14,7 @@ import { readFirstBytes, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
  * members at `urls`. Creates the directory if it does not exist.
  *
  * @param urls At least one; none has a line feed in it.
- * @throws {DirectoryUnusableError} if the directory cannot be made or written
+ * @throws {DirectoryUnusableError} if the directory cannot be made
  */
 export async function writeJoining(
   path: string,

@@ -28,7 +28,8 @@ const SLOW_HANDLER_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
 /**
  * The number of writes in a step of the queue workload. It is `many` while the run must still
- * enqueue more messages and the queue's backlog is below `BULK_ENQUEUE_BACKLOG_MAX`, and `few` otherwise.
+ * enqueue more messages and the queue's backlog is below `BULK_ENQUEUE_BACKLOG_MAX`, and `few`
+ * otherwise.
  */
 const WRITES_PER_STEP = { few: 2, many: 300 };
 const BULK_ENQUEUE_BACKLOG_MAX = 5_000;

@@ -19,7 +19,7 @@ import { TRANSACTIONS_WORKLOAD } from "./transactions.ts";
 import { UPDATES_WORKLOAD } from "./updates.ts";
 import { WATCHES_WORKLOAD } from "./watches.ts";
 
-/** All workloads, by the names that the flag `--only` takes. */
+/** The workloads that the simulator and the endurance tests share, by name. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "numbers": UNIQUE_NUMBERS_WORKLOAD,
   "small-values": SMALL_VALUES_WORKLOAD,
