@@ -14,8 +14,8 @@ import { Icon } from "../ui/icon.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 
 /**
- * Shows the store's memory, disk use, key count, revision, version and last backup on the serving
- * node.
+ * Shows the store's memory, disk use, key count, revision and version on the serving node, and the
+ * last backup of any connected member.
  */
 export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }): JSX.Element {
   const { revision, compactRevision, permissions } = useSession().node;

@@ -12,7 +12,8 @@ import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { KeyTable } from "./key_table.tsx";
 
 /**
- * Limits the load of refreshing folder sizes: the node scans about this many keys per second at most.
+ * Limits the load of refreshing folder sizes: the pause between two scans is the number of keys
+ * divided by this, rounded down to whole polls.
  */
 const SCANNED_KEYS_PER_POLL_MAX = 20_000;
 
@@ -92,8 +93,8 @@ export function LargestList(): JSX.Element {
 }
 
 /**
- * Lists the search results. A search reads every key, so it is repeated only after a write from this
- * dashboard.
+ * Lists the search results. A search reads every key, so it is repeated only after a `commit` from
+ * this dashboard.
  */
 export function SearchList(): JSX.Element {
   const { route, lastCommit } = useSession();

@@ -137,7 +137,10 @@ export function linkStateOf(
   return links.find((link) => link.from === from && link.to === to)?.kind ?? "open";
 }
 
-/** Returns the ids of the nodes whose disks hold an entry with this label, such as `x=2`. */
+/**
+ * Returns the ids of the nodes whose disks hold an entry with this label, such as `x=2`. It sees
+ * only the last entries of each log, which the frame keeps.
+ */
 export function nodeIdsWithEntryOnDisk({ nodes }: Pick<Frame, "nodes">, label: string): string[] {
   return nodes.filter(({ entries, durableIndex }) =>
     entries.some((entry) => entry.label === label && entry.index <= durableIndex)

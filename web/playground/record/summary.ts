@@ -52,8 +52,8 @@ function isAcknowledgedWrite({ kind, outcome }: ClientRequest): boolean {
 }
 
 /**
- * Describes a safety failure in a frame: two leaders in one term, or a leader that lacks an
- * acknowledged write. Returns null if there is neither.
+ * Describes a safety failure in the latest term of a frame: two leaders, or a leader that lacks an
+ * acknowledged write. Returns null if it finds neither.
  */
 export function safetyFailureTextOf(frame: Frame): string | null {
   const leader = leaderOf(frame);

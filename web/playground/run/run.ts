@@ -34,7 +34,8 @@ export interface Recording {
 }
 
 /**
- * Maximum number of frames in a run. It bounds memory use, and the time to replay the run for a move.
+ * The highest frame index in a `Run`. It bounds memory use, and the time to replay the run for a
+ * move.
  */
 export const FRAMES_MAX = 30_000;
 
