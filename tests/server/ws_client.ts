@@ -26,7 +26,10 @@ export interface Client extends AsyncDisposable {
   readonly send: (message: unknown) => void;
   /** The next message; null after the last. */
   readonly next: () => Promise<Message>;
-  /** Sends a request and gives the next message, which must be its answer. */
+  /**
+   * Sends a request and returns the next message, which must be its response. It skips `leader`
+   * messages, which a node sends at any time when its leader or member list changes.
+   */
   readonly ask: (message: Record<string, unknown>) => Promise<Message>;
 }
 
@@ -78,7 +81,8 @@ export function open(url: string, protocols: string | string[] = "raftkv.v1"): C
     ask: async (message) => {
       const request = { id: ++id, ...message };
       send(request);
-      const answer = await next();
+      let answer = await next();
+      while (answer?.type === "leader") answer = await next();
       assertEquals(answer?.id, request.id, JSON.stringify(answer));
       return answer;
     },
