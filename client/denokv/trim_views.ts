@@ -23,7 +23,11 @@ export function trimViews(value: unknown): unknown {
   return root[0];
 }
 
-/** Returns all objects that the serializer would reach in a value, including the value itself. */
+/**
+ * Returns the objects that the serializer would reach in a value, including the value itself. The
+ * buffer behind a typed array or `DataView` is included only if the value also refers to it
+ * directly.
+ */
 export function reachableObjectsOf(value: unknown): ReadonlySet<object> {
   const parts = new Set<object>();
   const add = (part: unknown) => typeof part === "object" && part !== null && parts.add(part);

@@ -123,7 +123,10 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   return runTasksIfChanged;
 }
 
-/** Starts the periodic rounds of peer discovery and of the check for removal. */
+/**
+ * Starts the periodic rounds of peer discovery and of the check for removal, unless the node has no
+ * port. Returns the check in either case.
+ */
 function startDiscoveryAndRemovalCheck(
   options: MembershipTaskOptions,
   connections: PeerSelector,

@@ -12,7 +12,7 @@ import { ByteWriter } from "../../codec/byte_writer.ts";
 export interface Caller {
   /**
    * The hash of the sender's token, the credential of its certificate, or a built-in credential
-   * from {@linkcode VOUCHED}. Empty if it has none.
+   * from {@linkcode VOUCHED}. Empty if it has none, or if the node ignores its token.
    */
   readonly credential: string;
   /** The sender's IP address; empty if unknown. */
