@@ -59,8 +59,9 @@ export interface KvListOptions extends KvReadOptions {
 /** An async iterator over the items of a list, with a cursor from which another list can continue. */
 export interface KvCursorIterator<Item> extends AsyncIterableIterator<Item> {
   /**
-   * The position after the last item; empty at the end. Throws before the first item, unless the list
-   * was given a cursor.
+   * The position after the last item that was returned; empty once the iterator has found the end
+   * of the range. Reaching `limit` does not count as that. Throws before the first item, unless the
+   * list was given a cursor.
    */
   readonly cursor: string;
   /** Returns the next item. */
@@ -125,15 +126,15 @@ export interface KvListenOptions {
   /** The greatest number of handlers that run at a time; 100 if not given. */
   concurrency?: number;
   /**
-   * Milliseconds after which the messages of a dead or hung listener return to the queue; 10,000 if
-   * not given.
+   * Milliseconds for which this listener may be dead, blocked or cut off before another listener
+   * may take its messages; 10,000 if not given. It does not limit the time of a handler.
    */
   leaseMs?: number;
   /** Stops the listener from taking more messages. Running handlers may finish. */
   signal?: AbortSignal;
   /**
-   * Called with what a handler throws, or with the reason why its result was discarded. If not
-   * given, errors are logged to the console.
+   * Called with errors that do not stop the listener, such as what a handler throws, or the reason
+   * why its result was discarded. If not given, errors are logged to the console.
    */
   onError?: (error: unknown) => void;
 }
@@ -143,9 +144,10 @@ export interface KvDelivery {
   /** The number of this attempt, from 1. */
   readonly attempt: number;
   /**
-   * Aborted with a `ClaimLostError` when another listener may get the message, and with an
-   * `AbortError` when the database is closed. If the handler has read this property, and returns
-   * only after the abort, the delivery does not count as a success.
+   * Aborted with a `ClaimLostError` when the listener may have lost its claim on the message, so
+   * that another may get it. Aborted with an `AbortError` when the database is closed or
+   * `listenQueue` fails. If the handler has read this property, and returns only after the abort,
+   * the delivery does not count as a success.
    */
   readonly signal: AbortSignal;
 }
@@ -166,7 +168,10 @@ export interface KvQueueStats {
 
 /** A message whose last attempt has failed. Deleting its key removes it. */
 export interface KvFailedMessage<T> extends KvEntry<T> {
-  /** The number of delivery attempts that were made. */
+  /**
+   * The number of attempts that counted as failed. The handler may have run more often, since a
+   * delivery that a close or an outage interrupts need not count.
+   */
   attempts: number;
   /** The error of the last attempt, as text. */
   error: string;
@@ -190,7 +195,10 @@ export interface AtomicOperation {
   set(key: KvKey, value: unknown, options?: KvSetOptions): this;
   /** Deletes a key. */
   delete(key: KvKey): this;
-  /** Extension: deletes the keys below a prefix. The commit rejects if there are more than 4,096. */
+  /**
+   * Extension: deletes the keys below a prefix. The commit rejects if its prefixes together have
+   * more than 4,096 keys, or more than 512 KiB of keys as stored.
+   */
   deletePrefix(prefix: KvKey): this;
   /**
    * Adds a message to the queue. Each message counts towards the limit of mutations, and a write
@@ -202,8 +210,9 @@ export interface AtomicOperation {
 }
 
 /**
- * A database, assignable to `Deno.Kv`. An invalid request rejects with a `TypeError`. A request
- * that the cluster cannot or may not serve rejects with a `KvError`.
+ * A database, assignable to `Deno.Kv`. Most invalid requests fail with a `TypeError`, which some
+ * methods throw synchronously. A request that the cluster cannot or may not serve rejects with a
+ * `KvError`.
  */
 export interface DenoKv extends Disposable, AsyncDisposable {
   /**
@@ -319,11 +328,12 @@ export interface DenoKv extends Disposable, AsyncDisposable {
 
   /**
    * Calls `handler` with messages of the queue. Each message goes to one listener, but several may
-   * get it while the store is full. It is delivered again if the handler throws or its process
-   * dies, as long as it has attempts left. Once the listener has started, it continues through
-   * outages.
+   * get it while the store is full. It is delivered again if the handler throws, or if its listener
+   * dies or loses its claim (see `leaseMs`), as long as it has attempts left. Once the listener has
+   * started, it continues through outages.
    *
    * Resolves when the database is closed, or after `signal` when the running handlers have ended.
+   * Rejects if the listener cannot start or continue, as when it lacks a permission.
    *
    * @example
    * ```ts
@@ -339,8 +349,9 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   ): Promise<void>;
   /**
    * This overload also accepts a handler whose second parameter has a default value, which then
-   * applies. A second parameter without a default value gets the {@linkcode KvDelivery}, even an
-   * optional one.
+   * applies. A handler gets the {@linkcode KvDelivery} only if its `length` is at least 2, so
+   * neither of its first two parameters may have a default value. One that is merely optional
+   * counts towards the `length`.
    *
    * @example
    * ```ts
@@ -415,8 +426,8 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   keys(selector: KvListSelector, options?: KvListOptions): KvCursorIterator<KvKeyEntry>;
 
   /**
-   * Extension: deletes the keys below a prefix. More than 4,096 keys take several writes. The
-   * empty prefix also empties the queue.
+   * Extension: deletes the keys below a prefix. More than 4,096 keys, or more than 512 KiB of keys
+   * as stored, take several writes. The empty prefix also empties the queue.
    *
    * @example
    * ```ts

@@ -62,9 +62,11 @@ export function encodeCursor({ shared }: KeyRange, key: string): string {
 }
 
 /**
- * Returns the part of a range that remains to be listed after a cursor.
+ * Returns the part of a range that remains to be listed after a cursor. If the cursor lies past the
+ * range in the direction of the list, the result's `start` is greater than its `end`.
  *
- * @throws {TypeError} if the cursor is malformed or lies outside this range
+ * @throws {TypeError} if the cursor is malformed, or the result would begin before the range in the
+ *   direction of the list
  */
 export function rangeAfterCursor(
   { start, end, shared }: KeyRange,

@@ -95,8 +95,8 @@ function tryReadRegularTokenFile(file: string): string | null {
 }
 
 /**
- * Returns the database's name if the argument of `Deno.openKv` is a URL at one of the cluster's
- * endpoints; else undefined.
+ * Returns the database's name if the argument of `Deno.openKv` is one of `RAFTKV_ENDPOINTS`, either
+ * alone (for `default`) or followed by `/deno/NAME`; else undefined.
  */
 function clusterDatabaseNameOf(path: string): string | undefined {
   const url = path.replace(/\/$/, "");

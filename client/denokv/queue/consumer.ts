@@ -83,10 +83,14 @@ export class Consumer {
    * Whether handlers are running for unclaimed messages, because the store is full and refuses claims.
    */
   #lacksClaim = false;
-  /** The number of consecutive claims that failed because another consumer took the messages first. */
+  /**
+   * The number of consecutive claims that failed because another consumer took the messages first,
+   * up to `CONFLICT_BACKOFF_STEPS_MAX`.
+   */
   #conflicts = 0;
   /**
-   * The number of messages in the last claim, and how many messages of that size fit into one write.
+   * The number of entries that were last picked for a claim, and about how many of that size fit
+   * into one claim. The limit of the next read is derived from them.
    */
   #last = { count: 0, countMax: CLAIM_MESSAGES_MAX };
 

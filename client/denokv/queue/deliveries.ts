@@ -35,8 +35,8 @@ export interface DeliveryRunnerContext {
 }
 
 /**
- * The result of one delivery. `excused` means that it did not succeed for a reason unrelated to the
- * message, such as a close or an outage, and so uses up no attempt.
+ * The result of one delivery. `excused` means that it did not succeed while the consumer was closed
+ * or cut off from the store. The message may not be the cause, so it uses up no attempt.
  */
 type DeliveryResult =
   | { readonly kind: "handled" | "excused" }
@@ -46,7 +46,10 @@ const ERROR_LENGTH_MAX = 1_000;
 
 /** Runs the handlers of one consumer, and writes their results to the store. */
 export class DeliveryRunner {
-  /** The number of results and other changes that are still being written to the store. */
+  /**
+   * The number of results and other changes that are still being written to the store. Renewals and
+   * the change of `abandonClaim` are not counted.
+   */
   unwritten = 0;
   readonly #context: DeliveryRunnerContext;
   readonly #outbox: Outbox;

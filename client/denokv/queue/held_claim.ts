@@ -54,7 +54,10 @@ export class HeldClaim {
   /** The time until which no reaper can end the lease. */
   #safeUntilMs = 0;
   #cancelExpiry = () => {};
-  /** The number of renewal intervals that have passed since the last successful renewal was sent. */
+  /**
+   * The number of renewal intervals since the last successful write of the lease was sent. Each
+   * call of `renew` adds one, so a pause of the process counts only once, however long it is.
+   */
   #unconfirmedIntervals: number;
   #isRenewing = false;
   /** The error of the last renewal, if it failed. */

@@ -11,7 +11,7 @@
 // ```
 //
 // A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
-// make keys unique, and keep one client's messages in order.
+// make keys unique, and keep the order of one database handle's messages with the same time.
 
 import {
   type Check,
@@ -62,8 +62,8 @@ export const WAKE_CONSUMERS_KEY: string = encodeKey([QUEUE_ROOT_KEY_PART, WAKE_C
 export const QUEUE_RANGE: Bounds = rangeUnderPrefix(encodeKey([QUEUE_ROOT_KEY_PART]));
 
 /**
- * Whether a range contains the whole queue, whose keys a list or count must then hide. A range
- * inside the queue shows them.
+ * Whether a range extends beyond the queue at both ends, so that a list or count must hide the
+ * queue's keys. Any other range shows those that it contains.
  */
 export function spansQueue({ start, end }: Bounds): boolean {
   return start < QUEUE_RANGE.start && end > QUEUE_RANGE.end;

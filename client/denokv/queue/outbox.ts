@@ -21,7 +21,8 @@ export interface QueueChange {
 
 /**
  * The outcome of a change. `dropped` means that its check failed. `unknown` means that the check
- * failed on a retry, after an earlier write that may have applied the change.
+ * failed on a retry, after an earlier write that may have applied the change. `DeliveryRunner` also
+ * uses `unknown` if `send` rejects.
  */
 export type ChangeOutcome = "applied" | "dropped" | "unknown";
 

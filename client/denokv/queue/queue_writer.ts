@@ -19,8 +19,8 @@ const BACKOFF_MS_MAX = 3_600_000;
 const FAILED_MESSAGE_RETENTION_MS = 7 * DAY_MS;
 
 /**
- * Builds the mutations that add queue messages, under unique keys that keep one client's messages
- * in order.
+ * Builds the mutations that add queue messages, under unique keys that sort by time. One writer's
+ * messages with the same time keep their order. Each database handle has its own writer.
  */
 export class QueueWriter {
   readonly #dateMs: () => number;

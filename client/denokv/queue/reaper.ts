@@ -44,7 +44,8 @@ const CLAIM_LOST_ERROR_TEXT =
   "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
 /**
- * Finds the claims of dead consumers and releases their messages. It polls the leases while any exist.
+ * Finds the claims of dead consumers and releases their messages. After `onLeases`, it polls the
+ * leases until none is left.
  */
 export class Reaper {
   readonly #context: ReaperContext;

@@ -29,8 +29,8 @@ export interface FailedMessageCounts {
    */
   readonly gone: number;
   /**
-   * The number of messages that were not retried because no listener could decode them. They stay
-   * failed.
+   * The number of messages that could not be retried, because a listener could not decode them, or
+   * their key or value has another form. They stay failed.
    */
   readonly unreadable: number;
 }
@@ -44,8 +44,8 @@ export interface RetryOrDiscardOptions {
 }
 
 /**
- * The number of messages per request. A request may have 128 operations: each retry takes three,
- * and writing the signal key takes two.
+ * The greatest number of messages per write. A request may have 128 operations: each retry takes
+ * three, and writing the signal key takes two.
  */
 const MESSAGES_PER_BATCH_MAX = 42;
 const BATCH_LIMITS: BatchLimits<TxnJson> = {

@@ -29,7 +29,10 @@ export interface QueueMessage {
   readonly timeMs: number | null;
   /** The number of failed delivery attempts. */
   readonly attempts: number;
-  /** The stored error of the last attempt; null unless the message has failed for good. */
+  /**
+   * The stored error of the last attempt if the message has failed for good, or the reason why a
+   * listener could not decode it; else null.
+   */
   readonly error: string | null;
   /**
    * The message's value in the notation of Deno KV, as one line that is safe to show. A long value
@@ -86,9 +89,9 @@ export async function readFailedMessageEntry(
 }
 
 /**
- * Returns the stored object of a failed message if it can be retried; else null. A message that a
- * listener could not decode is not retryable: the listener stored its raw bytes instead, and no
- * handler must get those as a value.
+ * Returns the stored object of a failed message if it can be retried; else null. It cannot if its
+ * key or value has another form, or if a listener could not decode it. That listener may have
+ * stored its raw bytes instead, and no handler must get those as a value.
  */
 export function retryableObjectOf(entry: KeyValueJson): StoredObjectProperties | null {
   const object = parseStoredObject(encodedValueOfEntry(entry));

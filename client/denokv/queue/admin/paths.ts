@@ -36,8 +36,9 @@ export function parseTimeMsFromKey(key: string): number | null {
 }
 
 /**
- * Returns the key under which a retried message becomes ready at `dateMs`; null for an invalid id.
- * The key keeps the serial and versionstamp that make it unique.
+ * Returns the key under which a retried message becomes ready at `dateMs`; null unless the id
+ * consists of a time, serial and revision. The key keeps the serial and versionstamp that make it
+ * unique.
  */
 export function readyKeyOf(database: string, { id, dateMs }: ReadyKeyParts): string | null {
   const parts = keyPartsOfMessageId(id);
