@@ -94,18 +94,22 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     await page.click("Lessons");
     await page.click(BASICS_LESSON.title);
     await page.shows("#step", /^The circle is a node/);
-    // All in one task, so that the timer that updates the address bar cannot fire in between.
-    const afterStart = await page.evaluate<string>(`(async () => {
-      document.querySelector("#guide .primary").click();
-      await null;
-      const text = document.querySelector("#step").textContent;
-      [...document.querySelectorAll("button")].find((each) => each.textContent === "Lessons").click();
-      await null;
-      document.querySelector("dialog a").click();
-      return text;
-    })()`);
-    assertStringIncludes(afterStart, BASICS_LESSON.steps[0]!.text);
-    await page.shows("#step", /^The circle is a node/);
+    // First with motion, while the first step has only just begun to play, and then without.
+    for (let round = 0; round < 2; round++) {
+      await page.click("Motion");
+      // All in one task, so that the timer that updates the address bar cannot fire in between.
+      const afterStart = await page.evaluate<string>(`(async () => {
+        document.querySelector("#guide .primary").click();
+        await null;
+        const text = document.querySelector("#step").textContent;
+        [...document.querySelectorAll("button")].find((each) => each.textContent === "Lessons").click();
+        await null;
+        document.querySelector("dialog a").click();
+        return text;
+      })()`);
+      assertStringIncludes(afterStart, BASICS_LESSON.steps[0]!.text);
+      await page.shows("#step", /^The circle is a node/);
+    }
   },
 
   "a lesson step plays with animation, and the lesson can be completed by keyboard alone": async (

@@ -83,13 +83,12 @@ function shouldLeaveKeyToBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardE
 export function useReplayUrlSync(session: PlaygroundSession): void {
   const { isPlaying, index, recording } = session.player;
   useLayoutEffect(() => {
-    if (index === 0 && !location.hash.includes("at=")) return;
     const { hash } = location;
     const sync = () => {
       if (location.hash === hash) history.replaceState(null, "", linkTo(session));
     };
     // Browsers limit the rate of changes to the history.
-    const timer = setTimeout(sync, 200);
+    const timer = index > 0 || hash.includes("at=") ? setTimeout(sync, 200) : undefined;
     // A link to the outdated URL, such as the start of this lesson, would otherwise do nothing.
     const syncBeforeLink = ({ target }: Event) => (target as Element).closest("a") && sync();
     addEventListener("click", syncBeforeLink, true);
