@@ -34,7 +34,8 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
   },
 ).optional().meta({
   description: "Makes it safe to repeat the write: a repetition with the same key returns the " +
-    "first response. `<session>/<sequence>`, or any name of 1 to 255 visible ASCII characters.",
+    "first response. `<session>/<sequence>`, or a name of 1 to 255 visible ASCII characters " +
+    "that does not begin with a slash, or with a number and a slash.",
 });
 
 /**
