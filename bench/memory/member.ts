@@ -1,6 +1,7 @@
 // The processes whose memory the benchmark measures: nodes of `raftkv serve`, and copies of the example app.
 
 import type { ConnectedClient } from "@raftkv/client";
+import { variableOf } from "@raftkv/server";
 import { V8_FLAGS } from "../../cli/program.ts";
 import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { electionTimeout } from "../../tests/support/harness/processes/cluster.ts";
@@ -62,7 +63,7 @@ export class AppMember extends Member {
     super(place, settings, { token: TOKEN });
     this.appUrl = `http://127.0.0.1:${port}`;
     const variables = Object.entries(valuesOf(settings, this.backupDir))
-      .map(([name, value]) => [`RAFTKV_${name.toUpperCase().replaceAll("-", "_")}`, value]);
+      .map(([name, value]) => [variableOf(name), value]);
     this.#env = {
       ...Object.fromEntries(variables),
       PORT: `${port}`,
