@@ -16,8 +16,8 @@ import {
 } from "./credential_files.ts";
 
 /**
- * Which connections a node with a certificate serves, apart from health probes. `optional`: with or
- * without TLS, for use while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a
+ * The connections that a node with a certificate serves, apart from health probes. `optional`: with
+ * or without TLS, for use while a cluster migrates. `required`: only TLS. `mutual`: only TLS with a
  * client certificate.
  */
 export type TlsMode = "optional" | "required" | "mutual";

@@ -70,9 +70,9 @@ export interface OpenOptions<Token extends TokenSource = string> {
   /** The path of the CA certificates with which the node verifies peers and clients. */
   readonly tlsCa?: string;
   /**
-   * Which connections a node with a certificate serves, apart from health probes. `required` (the
-   * default): only TLS. `mutual`: only TLS with a client certificate. `optional`: also connections
-   * without TLS.
+   * The connections that a node with a certificate serves, apart from health probes. `required`
+   * (the default): only TLS. `mutual`: only TLS with a client certificate. `optional`: also
+   * connections without TLS.
    */
   readonly tlsMode?: TlsMode;
   /** Origins of web pages that may use the node, such as `https://app.example.com`; `*` for all. */

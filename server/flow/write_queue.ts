@@ -63,8 +63,8 @@ interface WriteQueueEntry {
   readonly flow: ConnectionWriteFlow<WriteQueueEntry>;
   readonly owner: string;
   /**
-   * What the write counts toward the limit of its class. For a costly write, that is its estimated
-   * cost plus `LOG_ENTRY_FIXED_COST`, up to the whole limit. For any other it is 1.
+   * The amount that the write counts toward the limit of its class. For a costly write, that is its
+   * estimated cost plus `LOG_ENTRY_FIXED_COST`, up to the whole limit. For any other it is 1.
    */
   readonly cost: number;
   readonly sizeBytes: number;

@@ -52,8 +52,8 @@ export class TlsStream implements ByteStream {
   #readBytes = 0;
   #socket: TLSSocket | null = null;
   /**
-   * What is needed to restart the handshake; null once the server has sent its first bytes, the
-   * hello has exceeded `HELLO_BYTES_MAX`, or the stream is closed.
+   * The state from which this stream can restart the handshake; null once the server has sent its
+   * first bytes, the hello has exceeded `HELLO_BYTES_MAX`, or the stream is closed.
    */
   #restartable: RestartableHandshake | null = null;
   /**

@@ -42,7 +42,7 @@ export interface StartContext extends NodeResources {
   readonly signal: AbortSignal;
 }
 
-/** What a node finds in its data directory, which decides its `StartMode`. */
+/** The contents of a node's data directory that decide its `StartMode`. */
 export interface DirectoryState {
   /** The cluster and node whose log is in the directory; null if it has no log. */
   readonly owner: NodeIdentity | null;

@@ -18,8 +18,8 @@ export interface Violation {
 }
 
 /**
- * What a run gives its workload: the cluster, a random generator, the coverage marks, and whether
- * to send large requests or fill the quota.
+ * The options that a run gives its workload: the cluster, a random generator, the coverage marks,
+ * and whether to send large requests or fill the quota.
  */
 export interface WorkloadOptions<Result> {
   /** The simulated cluster to which the workload's clients send their requests. */

@@ -125,7 +125,8 @@ export async function resultOrFailure<T>(request: Promise<T>): Promise<T | Failu
 }
 
 /**
- * What a procedure does to a member that it reserves: restart it, destroy its data, or remove it.
+ * The purpose for which a procedure reserves a member: to restart it, destroy its data, or remove
+ * it.
  */
 export type ReservationPurpose = "restart" | "lose" | "remove";
 
