@@ -31,6 +31,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v10/92b887b7",
   "v10/0a7fc4dc",
   "v10/7152ec6f",
+  "v10/5a10da47",
 ];
 
 /**

@@ -35,6 +35,9 @@ export const NINTH_RELEASE = "0a7fc4dc";
 /** The release that added the order of embedded writes, and the warnings of an embedded node. */
 export const TENTH_RELEASE = "7152ec6f";
 
+/** The release that added embedded members in a Worker. */
+export const ELEVENTH_RELEASE = "5a10da47";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -47,6 +50,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [EIGHTH_RELEASE, 10],
   [NINTH_RELEASE, 10],
   [TENTH_RELEASE, 10],
+  [ELEVENTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */
