@@ -25,8 +25,8 @@ export {
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { memberNamed } from "./raft/membership/member_name.ts";
-export { memberReplacementChange } from "./replica/healing.ts";
-export { isLearnerQuotaTooSmall } from "./replica/learner_quota.ts";
+export { memberReplacementChange } from "./replica/members/healing.ts";
+export { isLearnerQuotaTooSmall } from "./replica/members/learner_quota.ts";
 export { freeIfTransient } from "./codec/free_bytes.ts";
 export { allocateTransientBytes, copyIfTransient } from "./codec/transient_bytes.ts";
 export { decodeIfSetQuotas, encodeCallerAndCommand } from "./kv/commands/command_codec.ts";
@@ -78,7 +78,7 @@ export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
 export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_range.ts";
-export { FORWARDING_QUEUE_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
+export { FORWARDING_QUEUE_REQUESTS_MAX } from "./replica/requests/forwarding_queue.ts";
 export {
   type EntrySource,
   iterateRecoveredEntries,

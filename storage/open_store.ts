@@ -18,7 +18,7 @@
 //    (recovery/rewrite_tail.ts).
 //
 // Corrupt entries stay in the log as gaps. The running node fetches them from any member by index
-// and term, which identify an entry in the whole cluster (core/replica/repairs.ts). A node without
+// and term, which identify an entry in the whole cluster (core/replica/snapshots/corruption_repairer.ts). A node without
 // a usable snapshot keeps its log and its vote, and fetches a snapshot. It stays a voter, since a
 // change of members might lack a majority.
 //

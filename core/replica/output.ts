@@ -3,7 +3,7 @@
 
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope, Message } from "../raft/message.ts";
-import type { Reply, RequestFailure, RequestId, StorageTask } from "./messages.ts";
+import type { Reply, RequestFailure, RequestId, StorageTask } from "./inputs_and_outputs.ts";
 
 /** Collects the messages, replies and tasks that a replica has produced since the last `take`. */
 export class ReplicaOutput<Result> {

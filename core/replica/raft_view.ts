@@ -6,7 +6,7 @@ import type { Inspection } from "../raft/inspection.ts";
 import type { Role } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { StepDownReason } from "../raft/state.ts";
-import type { Corruption } from "./messages.ts";
+import type { Corruption } from "./inputs_and_outputs.ts";
 
 /** Read access to a Raft node. */
 export class RaftView {

@@ -5,7 +5,7 @@ import { unreachable } from "../assert.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
 import type { NodeStatus, ReplicaMessage } from "../raft/message.ts";
-import type { ReplicaComponents } from "./parts.ts";
+import type { ReplicaComponents } from "./components.ts";
 
 /** A received message, with the time and the node's state at its arrival. */
 interface ReceivedMessage {

@@ -14,7 +14,7 @@
 // 3. calls/service_call.ts checks the caller's permissions.
 // 4. requests/proposer.ts encodes the command. A costly one waits for admission (../flow/mod.ts).
 // 5. ../node/replica_loop.ts gives it to the replica, which appends it to the log or forwards it to
-//    the leader (core/replica/forwarding_queue.ts).
+//    the leader (core/replica/requests/forwarding_queue.ts).
 // 6. Once a quorum has the entry on disk, the state machine applies it (core/kv/). The replica's
 //    reply ends the request in requests/replica_requests.ts.
 

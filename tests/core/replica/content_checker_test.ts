@@ -9,7 +9,7 @@ import {
   type Term,
 } from "@raftkv/core/raft";
 import type { Reply } from "@raftkv/core/replica";
-import { ContentChecker } from "../../../core/replica/content_checker.ts";
+import { ContentChecker } from "../../../core/replica/checks/content_checker.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 
 /** A little more than the shortest pause between two rounds. */

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { ForwardingQueue } from "../../../core/replica/forwarding_queue.ts";
-import type { ClientOrigin } from "../../../core/replica/origin.ts";
+import { ForwardingQueue } from "../../../core/replica/requests/forwarding_queue.ts";
+import type { ClientOrigin } from "../../../core/replica/requests/origin.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 
 const MIB = new Uint8Array(1024 * 1024);

@@ -1,10 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { DEFAULT_TIMING, type NodeId, type ReportRequest } from "@raftkv/core/raft";
 import { pcg32 } from "../../../core/random.ts";
-import { quorumTimeOf } from "../../../core/replica/member_clocks.ts";
-import { MemberQuotas } from "../../../core/replica/member_quotas.ts";
-import { MemberReports } from "../../../core/replica/member_reports.ts";
-import { MemberVersions } from "../../../core/replica/member_versions.ts";
+import { quorumTimeOf } from "../../../core/replica/members/member_clocks.ts";
+import { MemberQuotas } from "../../../core/replica/members/member_quotas.ts";
+import { MemberReports } from "../../../core/replica/members/member_reports.ts";
+import { MemberVersions } from "../../../core/replica/members/member_versions.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 import { members } from "../../support/harness/raft_messages.ts";
 

@@ -1,6 +1,6 @@
 import { assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
-import { UnansweredRequestTracker } from "../../../core/replica/open_requests.ts";
+import { UnansweredRequestTracker } from "../../../core/replica/requests/unanswered_request_tracker.ts";
 
 const READ = { kind: "read", requestId: 1, deadlineMs: 0 } as const;
 const REPLY = { kind: "failed", requestId: 1, reason: "timeout" } as const;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { Term } from "@raftkv/core/raft";
-import { MaintenanceCommandProposer } from "../../../core/replica/periodic_commands.ts";
+import { MaintenanceCommandProposer } from "../../../core/replica/requests/maintenance_command_proposer.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 
 const HEARTBEAT_MS = 100;

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, NodeId, ReadProof } from "@raftkv/core/raft";
 import { pcg32 } from "@raftkv/core";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
-import { ReadIndexRequests } from "../../../core/replica/read_index_requests.ts";
+import { ReadIndexRequests } from "../../../core/replica/requests/read_index_requests.ts";
 import { append, heartbeat, heartbeatAnswer } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 

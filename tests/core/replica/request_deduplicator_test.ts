@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RequestDeduplicator } from "../../../core/replica/request_deduplicator.ts";
+import { RequestDeduplicator } from "../../../core/replica/requests/request_deduplicator.ts";
 
 // [P-3]
 Deno.test("isFirst is true exactly once per sender and request id, in any arrival order", () => {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { LogIndex } from "@raftkv/core/raft";
-import { SnapshotPolicy } from "../../../core/replica/snapshot_policy.ts";
+import { SnapshotPolicy } from "../../../core/replica/snapshots/snapshot_policy.ts";
 import { entries, snapshot } from "../../support/harness/raft_messages.ts";
 
 /** Draws what puts each snapshot off for as long as it may be. */

@@ -45,7 +45,7 @@ export const CONDUCT: readonly Mutant[] = [
   {
     row: "I39",
     bug: "a read that waits for its index is given up long after its deadline",
-    file: "core/replica/read_index_requests.ts",
+    file: "core/replica/requests/read_index_requests.ts",
     anchor: "      if (deadlineMs > nowMs) continue;",
     replacement: "      if (deadlineMs + 20_000 > nowMs) continue;",
     killer: { harness: "sim", seeds: 100, rules: ["I39"] },

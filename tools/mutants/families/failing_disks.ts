@@ -63,7 +63,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 5",
     bug: "on a full disk the next snapshot waits for log that nobody may write",
-    file: "core/replica/snapshot_policy.ts",
+    file: "core/replica/snapshots/snapshot_policy.ts",
     anchor: "isNeeded || this.#freesSpace(monotonicMs)",
     replacement: "isNeeded",
     killer: {
@@ -230,7 +230,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 122",
     bug: "the learner of an interrupted healing blocks the next one",
-    file: "core/replica/healing.ts",
+    file: "core/replica/members/healing.ts",
     anchor: "former.filter((id) => learners.includes(id))",
     replacement: "former.filter((id) => learners.includes(id) && voters.includes(id))",
     killer: {

@@ -140,7 +140,7 @@ export const HARDWARE: readonly Mutant[] = [
   {
     row: "own 334",
     bug: "one wrong clock decides the deadlines of keys",
-    file: "core/replica/member_clocks.ts",
+    file: "core/replica/members/member_clocks.ts",
     anchor: "quorumValue(configuration, timeOf);",
     // A node's own report is the first.
     replacement: "timeOf([...reports.keys()][0]!);",

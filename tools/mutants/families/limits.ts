@@ -58,7 +58,7 @@ export const LIMITS: readonly Mutant[] = [
   {
     row: "own 45",
     bug: "a leader enforces no quota",
-    file: "core/replica/proposals.ts",
+    file: "core/replica/requests/proposals.ts",
     anchor: 'origin.kind === "own" ? 0 : this.#memory.admit(payload)',
     replacement: "0",
     killer: { harness: "sim", seeds: 200, plan: ["tight"], rules: ["I54"] },
@@ -66,7 +66,7 @@ export const LIMITS: readonly Mutant[] = [
   {
     row: "own 46",
     bug: "a leader enforces its own quota, although a member has a smaller one",
-    file: "core/replica/memory_gate.ts",
+    file: "core/replica/requests/memory_quota_gate.ts",
     anchor: "this.#machine.quotaBytes ?? Infinity",
     replacement: "Infinity",
     killer: { harness: "sim", seeds: 1_000, plan: ["tight", "3 nodes"], rules: ["I54"] },

@@ -81,7 +81,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
   {
     row: "own 177",
     bug: "a node without a record takes the state of its start for its own",
-    file: "core/replica/catch_up.ts",
+    file: "core/replica/startup/startup_catch_up_tracker.ts",
     anchor: "lastApplied?.index ?? Infinity",
     replacement: "lastApplied?.index ?? 0",
     killer: { harness: "sim", seeds: 100, rules: ["I57"] },
@@ -89,7 +89,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
   {
     row: "own 178",
     bug: "a node has its state once the recorded entry is committed, before it is applied",
-    file: "core/replica/catch_up.ts",
+    file: "core/replica/startup/startup_catch_up_tracker.ts",
     anchor: "index >= this.#recordedIndex) this.#finish();",
     replacement: "this.#isReplaying) this.#finish();",
     killer: { harness: "sim", seeds: 100, rules: ["I57"] },

@@ -198,7 +198,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 271",
     bug: "a node that heals at another member's URL replaces that member",
-    file: "core/replica/healing.ts",
+    file: "core/replica/members/healing.ts",
     anchor: "return movesToSwapUrls(members, [namesake.url, holder.url]);",
     replacement: "return [];",
     killer: {

@@ -50,7 +50,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 203",
     bug: "a restarted node answers from an empty store",
-    file: "core/replica/catch_up.ts",
+    file: "core/replica/startup/startup_catch_up_tracker.ts",
     anchor: "#hasState = false;",
     replacement: "#hasState = true;",
     also: [{
@@ -90,7 +90,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 207",
     bug: "a learner with too little memory becomes a voter",
-    file: "core/replica/learner_quota.ts",
+    file: "core/replica/members/learner_quota.ts",
     anchor: "if (!configuration.learners.includes(id)) return false;",
     replacement: "return false;",
     killer: nodeSeeds(["I54"], {
@@ -114,7 +114,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 209",
     bug: "a follower never proposes a write again that a change of leader has dropped",
-    file: "core/replica/forwarding_queue.ts",
+    file: "core/replica/requests/forwarding_queue.ts",
     anchor: "of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));",
     replacement: "of this.#forwarded.onTermApplied(term)) void request;",
     killer: nodeSeeds(["I58"], { only: ["crash"], plan: ["5 nodes", "latest version"] }),
@@ -221,7 +221,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 218",
     bug: "a version of a machine begins once the leader has it",
-    file: "core/replica/member_versions.ts",
+    file: "core/replica/members/member_versions.ts",
     anchor: "Math.min(this.#own.machine?.versionMax ?? 0, ...versions)",
     replacement: "Math.max(...versions)",
     killer: machineSeeds(["I61", "I66"], {

@@ -2,10 +2,10 @@
 
 import type { Killer, Mutant } from "../mutant.ts";
 
-const FORWARDED = "core/replica/forwarded_requests.ts";
-const QUEUE = "core/replica/forwarding_queue.ts";
-const PROPOSALS = "core/replica/proposals.ts";
-const IDS = "core/replica/proposal_ids.ts";
+const FORWARDED = "core/replica/requests/forwarded_requests.ts";
+const QUEUE = "core/replica/requests/forwarding_queue.ts";
+const PROPOSALS = "core/replica/requests/proposals.ts";
+const IDS = "core/replica/requests/proposal_ids.ts";
 const TEST = "core/replica/leader_change_test.ts";
 
 /** A write took effect twice, or although its client was told otherwise. */

@@ -34,7 +34,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L3",
     bug: "a late answer to an earlier question serves the reads of the present one",
-    file: "core/replica/read_index_requests.ts",
+    file: "core/replica/requests/read_index_requests.ts",
     anchor: "this.#queries.findIndex((query) => query.requestId === requestId)",
     replacement: "this.#queries.length - 1",
     killer: { harness: "sim", seeds: 200, rules: ["I24", "I23", "who asks for a quorum gets one"] },
@@ -99,7 +99,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L8",
     bug: "a read is answered before the state machine has reached its index",
-    file: "core/replica/read_index_requests.ts",
+    file: "core/replica/requests/read_index_requests.ts",
     anchor: "      if (granted.index > index) continue;",
     replacement: "",
     killer: { harness: "sim", seeds: 50, rules: ["I24", "I25", "I23", "I57"] },
@@ -107,7 +107,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "own 6",
     bug: "a command at which an installed snapshot ends counts as under way for ever",
-    file: "core/replica/pending_entries.ts",
+    file: "core/replica/requests/pending_entries.ts",
     anchor: "at > index ? []",
     replacement: "at >= index ? []",
     killer: {
@@ -119,7 +119,7 @@ export const READS: readonly Mutant[] = [
   {
     row: "L10",
     bug: "a command that a network repeats is proposed twice",
-    file: "core/replica/forwarding_queue.ts",
+    file: "core/replica/requests/forwarding_queue.ts",
     anchor: "    if (!this.#received.isFirst(`${from}/${sender}`, requestId)) return;",
     replacement: "",
     killer: { harness: "sim", seeds: 100, rules: ["I22"] },

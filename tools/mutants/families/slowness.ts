@@ -15,7 +15,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 351",
     bug: "a leader takes commands during a stall, whose timestamps end leases",
-    file: "core/replica/proposals.ts",
+    file: "core/replica/requests/proposals.ts",
     anchor: "    if (node.isStalled) return this.#queue.postpone();\n",
     replacement: "",
     killer: {
@@ -89,7 +89,7 @@ export const SLOWNESS: readonly Mutant[] = [
   {
     row: "own 357",
     bug: "a late read index is dropped",
-    file: "core/replica/read_index_requests.ts",
+    file: "core/replica/requests/read_index_requests.ts",
     anchor: "if (isDeposed) this",
     replacement: "if (isDeposed || host.nowMs - this.#lastSentMs >= host.readTimeoutMs) this",
     killer: livenessSeeds(["I87"], { only: ["slow-links"] }),

@@ -7,7 +7,7 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 69",
     bug: "deadlines pass by the leader's clock alone",
-    file: "core/replica/member_clocks.ts",
+    file: "core/replica/members/member_clocks.ts",
     anchor: "quorumValue(configuration, timeOf);",
     // A node's own report is the first.
     replacement:
@@ -34,7 +34,7 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 71",
     bug: "a node reports the clock that it read at its start",
-    file: "core/replica/member_reports.ts",
+    file: "core/replica/members/member_reports.ts",
     anchor: "Math.floor(systemMsOf(now))",
     replacement: "now.wallMs",
     killer: { harness: "sim", seeds: 3_000, plan: ["wrong_clock", "1 node"], rules: ["I52"] },
@@ -87,7 +87,7 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 77",
     bug: "a version begins while a member has not reported",
-    file: "core/replica/member_versions.ts",
+    file: "core/replica/members/member_versions.ts",
     anchor: "?.stateVersion ?? 0",
     replacement: "?.stateVersion ?? Infinity",
     killer: { harness: "sim", seeds: 100, plan: ["upgrade"], rules: ["I53"] },
