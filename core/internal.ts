@@ -20,6 +20,7 @@ export {
   APPLIED_VERSION,
   appliedVersionOf,
   LATEST_VERSION,
+  OLDEST_RUNNING_VERSION,
   oldestPeerProtocolFor,
   VERSIONS,
 } from "./versions.ts";
@@ -55,6 +56,7 @@ export {
   decodeMachineEntry,
   encodeMachineEntry,
   isCustomMachineEntry,
+  type MachineEntry,
   type SetVersionEntry,
 } from "./machine/entry.ts";
 export { MachineVersionError, validateDeclaredVersions } from "./machine/machine_versions.ts";
@@ -68,12 +70,7 @@ export {
   type MachineSnapshot,
   type MachineSnapshotHeader,
 } from "./machine/snapshot.ts";
-export {
-  type OldReaderRestrictions,
-  readState,
-  UnsavableValueError,
-  writeState,
-} from "./machine/tagged_json.ts";
+export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
 export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";

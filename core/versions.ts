@@ -5,17 +5,10 @@
 // handshake is the only place to refuse that release. So each state version comes with a new
 // version of the peer protocol.
 //
-// A cluster that is held below a version keeps the older behaviour:
-// - Below 3, `expireIn` acts like `ttl`, and expiry follows the leader's clock. The leader's own quota
-//   applies, and cached responses are not evicted to fit it.
-// - Below 5, a write fails with `leadership_lost` if a new leader's entries came from the disk of a
-//   restarted node. A membership change with an expected index can be refused once after a node has
-//   loaded a snapshot.
-// - Below 6, a node deletes only the backups that it has written since its start.
-// - Below 7, a custom state machine whose state is not JSON keeps its whole log. Below 8, so does
-//   one whose state is more than 1,800 levels deep, and etcd's quiet watches get progress
-//   responses.
-// - Below 9, nodes compare backups by their positions and times alone.
+// A cluster runs at `OLDEST_RUNNING_VERSION` or later. The earlier versions remain for stored data:
+// an entry keeps the meaning of the version at its index, and a snapshot is written in the format of
+// its own version. An empty state begins at version 1, like the oldest logs. So only an entry raises
+// the version, and loading or restoring a state never does.
 
 import { invariant } from "./assert.ts";
 
@@ -82,6 +75,12 @@ export const VERSIONS: Readonly<Record<VersionName, StateAndPeerVersion>> = {
   contentHashes: { state: 10, peer: 11 },
 };
 
+/**
+ * The oldest version at which a cluster accepts commands. Nodes link only from its peer protocol on,
+ * so a leader raises an older state to it without asking the members.
+ */
+export const OLDEST_RUNNING_VERSION: StateAndPeerVersion = VERSIONS.contentHashes;
+
 /** The newest version that this release reads. */
 export const LATEST_VERSION: StateAndPeerVersion = Object.values(VERSIONS).at(-1)!;
 
@@ -104,8 +103,10 @@ export const APPLIED_VERSION: unique symbol = Symbol("applied version");
 
 /**
  * Returns the state version that a state machine has applied. A node may write the formats of that
- * version. A state machine without a `set_version` command stays at version 1.
+ * version. A state machine without a `set_version` command stays at the oldest running version.
  */
 export function appliedVersionOf(machine: object): number {
-  return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;
+  return APPLIED_VERSION in machine
+    ? machine[APPLIED_VERSION] as number
+    : OLDEST_RUNNING_VERSION.state;
 }

@@ -14,7 +14,7 @@ import type { SimulationObservers } from "./observe/observer.ts";
  * What a node reports to its peers: the newest state version that it agrees to, and its memory
  * quota.
  */
-export type NodeReport = Omit<Reporting, "isUnderstoodBy">;
+export type NodeReport = Reporting;
 
 /** The settings, the environment and the callbacks of a simulated node. */
 export interface SimulatedNodeOptions<Result> {
@@ -33,10 +33,6 @@ export interface SimulatedNodeOptions<Result> {
   readonly snapshotLogBytesMin: number;
   /** Creates an empty state machine. The node calls it at each start. */
   readonly createMachine: () => StateMachine<Result>;
-  /** Whether a peer understands a {@linkcode NodeReport}. Default: no peer does. */
-  readonly hasReports?: (peer: NodeId) => boolean;
-  /** Whether a node, this one or a peer, understands proposal ids. Default: no node does. */
-  readonly readsProposalIds?: (id: NodeId) => boolean;
   /** The random generator that the node draws from. */
   readonly random: Random;
   /** The event queue of the simulation, which keeps virtual time. */

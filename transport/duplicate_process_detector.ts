@@ -33,12 +33,9 @@ export class DuplicateProcessDetector {
    * Returns the reason to refuse an authenticated process, or null. A new process never takes over
    * an open link, since a copy would acknowledge entries that the original lacks. This node closes
    * the link instead, and gives the process at its other end time to dial again.
-   *
-   * @param run The id of the process; null if its release sends none. Such a process is not
-   *   checked, and its link is not protected.
    */
-  rejectionReason(run: string | null): Refusal | null {
-    if (run === null || run === this.#current || this.#former.includes(run)) return null;
+  rejectionReason(run: string): Refusal | null {
+    if (run === this.#current || this.#former.includes(run)) return null;
     if (run === this.#barred) return "runs_twice";
     if (this.#current !== null && this.#link.isUp) {
       const { timers, limits } = this.#context;
@@ -56,8 +53,7 @@ export class DuplicateProcessDetector {
    * Records the process with which a link is opening. If that is an earlier process, the later one
    * is barred.
    */
-  admit(run: string | null): void {
-    if (run === null) return;
+  admit(run: string): void {
     if (run === this.#current) this.#barred = this.#waiting?.run ?? this.#barred;
     else if (this.#former.includes(run)) {
       this.#barred = this.#current;

@@ -1,9 +1,6 @@
 // The frames of the handshake. All have the same size and layout in every protocol version, so that
-// the parser reads only fixed offsets. Unused fields are zero. From version 4 on, a member list may
+// the parser reads only fixed offsets. Unused fields are zero. A member list may
 // follow a `confirm` frame, or the `refuse` that responds to it. PROTOCOL.md describes the layout.
-
-/** The first protocol version whose handshake exchanges member lists. */
-export const FIRST_VERSION_WITH_MEMBER_LISTS = 4;
 
 /** Size of every handshake frame in bytes, without an appended member list. */
 export const HANDSHAKE_FRAME_BYTES = 283;
@@ -138,10 +135,9 @@ export function encodeProcessId(run: string): Uint8Array<ArrayBuffer> {
   return field;
 }
 
-/** Returns the id of the dialer's process from a hello; null if the dialer's release sends none. */
-export function parseProcessId({ proof }: HandshakeFrame): string | null {
-  const hex = proof.subarray(0, INCARNATION_BYTES).toHex();
-  return isValidDataDirectoryId(hex) ? hex : null;
+/** Returns the id of the dialer's process from a hello. */
+export function parseProcessId({ proof }: HandshakeFrame): string {
+  return proof.subarray(0, INCARNATION_BYTES).toHex();
 }
 
 /** Encodes a frame. Its ids must be encodable. */
@@ -209,9 +205,9 @@ export function beginsDiscovery(bytes: Uint8Array): boolean {
 }
 
 function mayCarryMemberList(bytes: Uint8Array): boolean {
-  const [code = 0, , versionMax = 0] = bytes.subarray(KIND_OFFSET);
+  const [code = 0] = bytes.subarray(KIND_OFFSET);
   const kind = HANDSHAKE_KINDS[code - 1];
-  return versionMax >= FIRST_VERSION_WITH_MEMBER_LISTS && (kind === "confirm" || kind === "refuse");
+  return kind === "confirm" || kind === "refuse";
 }
 
 function parseIdField(bytes: Uint8Array, at: number): string | null {

@@ -89,7 +89,7 @@ export class HandshakeServer {
   #startHandshake(peer: PendingHandshake): Handshake {
     const { closingSockets, self } = this.#context;
     const { socket, serial } = peer;
-    let run: string | null = null;
+    let run = "";
     const authorize: AuthorizePeer = (from, incarnation, claim) => {
       run = claim.run;
       return this.#handlers.authorize({ from, incarnation, serial, ...claim });

@@ -78,9 +78,6 @@ export interface Mesh extends Transport {
   /** Returns the state of every connection, in the order in which the peers were given. */
   links(): readonly LinkReport[];
 
-  /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  versionOf(peer: NodeId): number;
-
   /** Closes the links whose protocol version is older than `versionMin` now allows. */
   closeOutdated(): void;
 }
@@ -206,10 +203,6 @@ export class SocketMesh implements Mesh {
 
   links(): readonly LinkReport[] {
     return [...this.#links.values()].map((link) => link.report);
-  }
-
-  versionOf(peer: NodeId): number {
-    return this.#links.get(peer)?.version ?? 0;
   }
 
   closeOutdated(): void {

@@ -24,4 +24,3 @@ export {
   type WebSocketLike,
 } from "./peer_socket.ts";
 export { systemTimers, type Timers } from "./timers.ts";
-export { VERSION_ETCD, VERSION_EXTENDED, VERSION_REPORTS } from "./handshake.ts";

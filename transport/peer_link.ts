@@ -105,11 +105,6 @@ export class PeerLink {
     this.#backoff = new Backoff(context.limits, context.random);
   }
 
-  /** The protocol version of the open link; 0 if it is not open. */
-  get version(): number {
-    return this.isUp ? this.#version : 0;
-  }
-
   /** Whether messages can be sent. */
   get isUp(): boolean {
     return this.#phase === "open";

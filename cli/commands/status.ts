@@ -8,7 +8,6 @@ import {
   isBackupOverdue,
   type NodeStatusJson,
 } from "@raftkv/core/api";
-import { nameOf } from "@raftkv/core/raft";
 import { describeClockSkew } from "@raftkv/server/log/internal";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
@@ -68,7 +67,6 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...backupLines(response, style),
     ...pendingUpgradeLines(response),
     ...stateMachineVersionLines(response),
-    ...healedMemberDowngradeLines(response),
   ].join("\n");
 }
 
@@ -94,12 +92,6 @@ function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
   );
 }
 
-/**
- * Every release that reports a cluster version supports this version, so a cluster stays below it
- * only if its upgrade is held back.
- */
-const ALWAYS_SUPPORTED_CLUSTER_VERSION = 3;
-
 /** Names the members that an upgrade of the cluster version waits for. */
 function pendingUpgradeLines(
   { clusterVersion, leaderId, nodes }: ClusterStatusAnswer,
@@ -107,9 +99,6 @@ function pendingUpgradeLines(
   // Without a leader, a restarted node has not applied its log.
   if (clusterVersion === undefined || leaderId === null) return [];
   const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
-  if (Math.max(newest, clusterVersion) < ALWAYS_SUPPORTED_CLUSTER_VERSION) {
-    return [`cluster version ${clusterVersion}; --cluster-version-max postpones later ones`];
-  }
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
   if (newest <= clusterVersion || awaited.length === 0) return [];
   return [`cluster version ${clusterVersion}; version ${newest} waits for ${awaited.join(", ")}`];
@@ -126,22 +115,6 @@ function stateMachineVersionLines(
   return newest <= machineVersion || awaited.length === 0
     ? [line]
     : [`${line}; version ${newest} waits for ${awaited.join(", ")}`];
-}
-
-/**
- * Warns about members that have healed, as long as the cluster version still allows a downgrade to
- * a release without `--heal`. Such a release does not match the member's name in `--id` to its new
- * id.
- */
-function healedMemberDowngradeLines(
-  { clusterVersion, leaderId, nodes }: ClusterStatusAnswer,
-): readonly string[] {
-  if (clusterVersion === undefined || leaderId === null) return [];
-  if (clusterVersion >= ALWAYS_SUPPORTED_CLUSTER_VERSION) return [];
-  return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
-    `${id} rejoined under a new id: before you downgrade it to a release without --heal, ` +
-    `remove --id and RAFTKV_ID`
-  );
 }
 
 function nodeRowCells(node: NodeStatusJson): readonly string[] {

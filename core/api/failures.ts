@@ -138,7 +138,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   auth_full: nonRetryableRow(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
   members_outdated: retryableRow(
     409,
-    "All members must be upgraded and connected before the cluster first uses roles, tokens, auditing, Deno KV or the writes of etcd's API.",
+    "The request needs a version that takes effect only once all members are upgraded and connected.",
   ),
   forbidden_origin: nonRetryableRow(
     403,

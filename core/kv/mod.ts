@@ -25,12 +25,7 @@ export {
   type TxnCommand,
 } from "./commands/command.ts";
 export { authChangeIn, decodeCommand, encodeCommand } from "./commands/command_codec.ts";
-export {
-  growthBytesOf,
-  isLeaderCommand,
-  permissionsOf,
-  requiredStateVersion,
-} from "./commands/command_traits.ts";
+export { growthBytesOf, isLeaderCommand, permissionsOf } from "./commands/command_traits.ts";
 export { versionSetBy } from "./commands/version_set_by.ts";
 export {
   duplicateKey,
@@ -201,10 +196,6 @@ export {
   /** @deprecated Renamed to {@linkcode TxnCommand}. */
   type TxnCommand as CommitCommand,
 } from "./commands/command.ts";
-export {
-  /** @deprecated Renamed to {@linkcode requiredStateVersion}. */
-  requiredStateVersion as versionOf,
-} from "./commands/command_traits.ts";
 export {
   /** @deprecated Renamed to {@linkcode NestedTxn}. */
   type NestedTxn as NestedCommit,

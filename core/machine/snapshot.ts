@@ -6,8 +6,8 @@
 // format 1   revision u64, hash u32, state
 // ```
 //
-// Read as the revision of format 1, the magic bytes of format 2 exceed the largest safe integer. A
-// release that knows only format 1 therefore rejects format 2.
+// Format 1 is only read. As its revision, the magic bytes of format 2 would exceed the largest safe
+// integer, so the two cannot be confused.
 
 import { concatBytes } from "../bytes.ts";
 import { ByteReader } from "../codec/byte_reader.ts";
@@ -75,23 +75,12 @@ export function isMachineSnapshot(bytes: Uint8Array): boolean {
   return MAGIC.every((byte, at) => bytes[at] === byte);
 }
 
-/**
- * Encodes a snapshot as a list of byte slices. Format 1 keeps only the revision, the hash and the
- * state.
- */
-export function encodeMachineSnapshot(
-  { head, state, isDefault }: MachineSnapshot,
-  format: 1 | 2,
-): Uint8Array[] {
+/** Encodes a snapshot in format 2, as a list of byte slices. */
+export function encodeMachineSnapshot({ head, state, isDefault }: MachineSnapshot): Uint8Array[] {
   const writer = new ByteWriter();
-  if (format === 1) {
-    writer.u64(head.revision);
-    writer.u32(head.hash);
-  } else {
-    writer.raw(MAGIC);
-    writeHead(writer, head);
-    writer.flag(isDefault === true);
-  }
+  writer.raw(MAGIC);
+  writeHead(writer, head);
+  writer.flag(isDefault === true);
   const slices = [writer.finish()];
   for (let at = 0; at < state.length; at += STATE_SLICE_BYTES) {
     slices.push(state.subarray(at, at + STATE_SLICE_BYTES));

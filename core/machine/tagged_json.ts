@@ -35,25 +35,14 @@ export class UnsavableValueError extends Error {
   }
 }
 
-/** Restrictions on the serialized state, so that older releases can still read it. */
-export interface OldReaderRestrictions {
-  /** Whether readers may use plain `JSON.parse`. The writer then refuses a state that needs a tag. */
-  readonly isJsonOnly: boolean;
-  /**
-   * Whether readers may recurse. The writer then refuses a state that is nested deeply enough to
-   * overflow their stack.
-   */
-  readonly isRecursive?: boolean;
-}
-
 /**
  * Serializes a state as tagged JSON.
  *
  * @throws {UnsavableValueError} if the state would not be equal after {@linkcode readState}
  * @throws {RangeError} if the state is too large for one string
  */
-export function writeState(state: unknown, limits: OldReaderRestrictions): string {
-  return isPlainJson(state) ? JSON.stringify(state) : new StateWriter(limits).write(state);
+export function writeState(state: unknown): string {
+  return isPlainJson(state) ? JSON.stringify(state) : new StateWriter().write(state);
 }
 
 /**
@@ -68,12 +57,6 @@ export function readState(text: string): unknown {
     throw error instanceof SyntaxError ? new DecodeError(error.message, 0) : error;
   }
 }
-
-/**
- * The nesting depth that the recursive reader of cluster version 7 can handle on Deno's default
- * stack, even in nested Maps.
- */
-const OLD_READER_DEPTH_MAX = 1_800;
 
 /** Maximum number of path segments in an error message. The middle of a longer path is left out. */
 const SHOWN_PATH_SEGMENTS_MAX = 20;
@@ -92,16 +75,9 @@ type TextOrNullIfPlain = string | null;
  * subtree is left to one call of `JSON.stringify`.
  */
 class StateWriter {
-  readonly #isJsonOnly: boolean;
-  readonly #depthMax: number;
   readonly #numbers = new VisitedObjectNumbering();
   /** The container of the value that is being visited; null at the root. */
   #current: ContainerBeingWritten | null = null;
-
-  constructor({ isJsonOnly, isRecursive }: OldReaderRestrictions) {
-    this.#isJsonOnly = isJsonOnly;
-    this.#depthMax = isRecursive ? OLD_READER_DEPTH_MAX : Infinity;
-  }
 
   write(state: unknown): string {
     let text = this.#visit(state);
@@ -126,9 +102,8 @@ class StateWriter {
     }
     const item = items[at];
     if (item !== undefined || at in items) return this.#visit(item);
-    if (this.#isJsonOnly) throwUnsavable(container.parent, "sparse");
     container.holes++;
-    return this.#tag("hole", null);
+    return taggedText("hole", null);
   }
 
   /**
@@ -139,29 +114,28 @@ class StateWriter {
     if (typeof value === "string" || typeof value === "boolean" || value === null) return null;
     if (typeof value === "object") return this.#visitObject(value);
     if (typeof value === "number") {
-      if (Object.is(value, -0)) return this.#tag("number", '"-0"', "-0");
-      return Number.isFinite(value) ? null : this.#tag("number", `"${value}"`, `${value}`);
+      if (Object.is(value, -0)) return taggedText("number", '"-0"');
+      return Number.isFinite(value) ? null : taggedText("number", `"${value}"`);
     }
-    if (typeof value === "bigint") return this.#tag("bigint", `"${value}"`);
-    if (value === undefined) return this.#tag("undefined", null, "undefined");
+    if (typeof value === "bigint") return taggedText("bigint", `"${value}"`);
+    if (value === undefined) return taggedText("undefined", null);
     return throwUnsavable(this.#current, `a ${typeof value}`);
   }
 
   #visitObject(value: object): TextOrNullIfPlain {
     const number = this.#numbers.numberIfSeen(value);
-    if (number !== null) return this.#tag("same", `${number}`, "an object that it holds twice");
+    if (number !== null) return taggedText("same", `${number}`);
     if (hasSymbolKey(value)) throwUnsavable(this.#current, "an object with a symbol as a key");
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Array.prototype) return this.#open(value, null);
     if (prototype === null) return this.#open(value, "dictionary");
     if (prototype !== Object.prototype) return this.#visitInstance(value, prototype);
-    const looksTagged = !this.#isJsonOnly && "$" in value;
-    return this.#open(value, looksTagged ? "object" : null);
+    return this.#open(value, "$" in value ? "object" : null);
   }
 
   #visitInstance(value: object, prototype: object): TextOrNullIfPlain {
     if (prototype === Uint8Array.prototype) {
-      return this.#tag("Uint8Array", `"${(value as Uint8Array).toBase64()}"`);
+      return taggedText("Uint8Array", `"${(value as Uint8Array).toBase64()}"`);
     }
     const name = prototype.constructor?.name || "a class without a name";
     const isKnown = [Map, Set, Date].some((known) => prototype === known.prototype);
@@ -170,31 +144,26 @@ class StateWriter {
     if (value instanceof Set) return this.#open([...value], "Set");
     if (value instanceof Map) return this.#open(flattenMapEntries(value), "Map");
     const timeMs = (value as Date).getTime();
-    return this.#tag("Date", this.#visit(timeMs) ?? `${timeMs}`);
+    return taggedText("Date", this.#visit(timeMs) ?? `${timeMs}`);
   }
 
   #open(items: object, tag: ContainerBeingWritten["tag"]): null {
-    const container = new ContainerBeingWritten(items, tag, this.#current);
-    if (container.depth > this.#depthMax) {
-      throwUnsavable(this.#current, `nested more than ${this.#depthMax} levels deep`);
-    }
-    this.#current = container;
+    this.#current = new ContainerBeingWritten(items, tag, this.#current);
     return null;
   }
 
   #close(container: ContainerBeingWritten): TextOrNullIfPlain {
     const { items, tag, length, holes } = container;
-    if (tag !== null) return this.#tag(tag, container.finish());
+    if (tag !== null) return taggedText(tag, container.finish());
     if (Array.isArray(items) && propertyCountOf(items) > length - holes) {
       throwUnsavable(this.#current, "an array with properties");
     }
     return container.isPlain ? null : container.finish();
   }
+}
 
-  #tag(tag: string, content: string | null, what?: string): string {
-    if (this.#isJsonOnly) throwUnsavable(this.#current, what ?? `a ${tag}`);
-    return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
-  }
+function taggedText(tag: string, content: string | null): string {
+  return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
 }
 
 /** An object, array, Map or Set whose items the writer is visiting, and its text so far. */

@@ -15,7 +15,6 @@ import { UnansweredRequestTracker } from "./requests/unanswered_request_tracker.
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
 import { MaintenanceCommandProposer } from "./requests/maintenance_command_proposer.ts";
-import { ProposalIdAssignerAndStripper } from "./requests/proposal_ids.ts";
 import { Proposals } from "./requests/proposals.ts";
 import { type ReadIndexRecipient, ReadIndexRequests } from "./requests/read_index_requests.ts";
 import { RemovalDetector } from "./members/removal_detector.ts";
@@ -28,7 +27,6 @@ import { ClusterStatusCollector } from "./requests/cluster_status_collector.ts";
 export class ReplicaComponents<Result> {
   readonly node: RaftNode<ReadIndexRecipient>;
   readonly open: UnansweredRequestTracker = new UnansweredRequestTracker();
-  readonly ids: ProposalIdAssignerAndStripper;
   readonly proposals: Proposals<Result>;
   readonly reads: ReadIndexRequests;
   readonly catchUp: StartupCatchUpTracker;
@@ -64,8 +62,7 @@ export class ReplicaComponents<Result> {
     this.node = node;
     this.heartbeatMs = heartbeatMs;
     this.responseTimeoutMs = 5 * heartbeatMs;
-    const ids = this.ids = new ProposalIdAssignerAndStripper(options);
-    const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output, ids };
+    const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output };
     this.proposals = new Proposals(machine, { ...run, reporting });
     this.admin = new AdminRequests(run);
     this.removal = new RemovalDetector(options.id);

@@ -105,7 +105,10 @@ export interface LeaderTime {
   readonly timeMs: number;
   /** Whether the leader's disk is nearly full, so that the state should shrink. */
   readonly isShortOfRoom?: boolean;
-  /** The newest version of the state that all members agree to; 0 if a member's report is missing. */
+  /**
+   * The version to which the leader may raise the state: the newest that all members have reported,
+   * and at least the oldest one at which a cluster runs.
+   */
   readonly stateVersion?: number;
   /**
    * The newest version of a custom state machine that all members declare; 0 if a member's report

@@ -9,7 +9,6 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { missedEventsIfResumable } from "@raftkv/core/internal";
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { MultiWatchSession, type WatchNotice } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import {
@@ -66,13 +65,12 @@ export function watchMethods(
     timer: null,
   };
   const poll = () => {
-    const agingRevision =
-      hasUnaskedProgress || store.machine.version < STATE_VERSIONS.resumableWatches
-        ? events.history.agingRevision({
-          idleMs: monitor.idleMs,
-          quotaBytes: service.memory.quotaBytes,
-        })
-        : 0;
+    const agingRevision = hasUnaskedProgress
+      ? events.history.agingRevision({
+        idleMs: monitor.idleMs,
+        quotaBytes: service.memory.quotaBytes,
+      })
+      : 0;
     const nowMs = clock.nowMs();
     for (const stream of node.streams) stream.onPoll(agingRevision, nowMs);
     node.timer = clock.setTimer(PROGRESS_CHECK_INTERVAL_MS, poll);

@@ -110,15 +110,11 @@ export class AtomicWrites {
     command: AtomicWriteCommand,
     checksMutations: boolean,
   ): Promise<void> {
-    const { service, machine, outdatedFailure, isUpgrading } = this.#node;
-    const { host: { clock }, guard, events } = service;
-    // The wait for the members, below, ends after half of the timeout at most, so that the error
-    // reaches the client before its own timer fires.
-    const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_TIMEOUT_MS);
+    const { service, machine } = this.#node;
+    const { guard, events } = service;
     if (checksMutations) await events.reached(this.#revision, { waitMsMax: ATTEMPT_TIMEOUT_MS });
     const faultOf = () => checksMutations ? machine.faultOf(command) : null;
-    const needsConfirmingRead = !machine.isExtended || isUpgrading() ||
-      service.status().leaderId === null ||
+    const needsConfirmingRead = service.status().leaderId === null ||
       faultOf() !== null ||
       (guard.isEnforced && guard.check(call.caller, permissionsOf(command)) !== null);
     if (!needsConfirmingRead) return;
@@ -131,13 +127,6 @@ export class AtomicWrites {
         },
       );
     if (fault !== null) throw new ApiError(fault.reason, fault.message);
-    // The last member of a new cluster may be about to connect.
-    const isEarly = () => outdatedFailure() !== null || isUpgrading();
-    while (isEarly() && !this.#isDraining && clock.nowMs() < endMs) {
-      await sleep(clock, RETRY_PAUSE_MS);
-    }
-    const failure = outdatedFailure();
-    if (failure !== null) throw failure;
   }
 
   /** Proposes a small write at once. A large one queues behind other large ones. */

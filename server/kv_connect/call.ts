@@ -1,6 +1,5 @@
 // The node and the request, as the operations of KV Connect see them.
 
-import type { ApiError } from "@raftkv/core/api";
 import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/kv";
 import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import type { StoreService } from "../service/services.ts";
@@ -11,13 +10,6 @@ import type { Semaphore } from "../flow/mod.ts";
 export interface DatabaseServingNode {
   readonly service: StoreService;
   readonly machine: KvStateMachine;
-  /**
-   * Returns the `members_outdated` failure if some member has not confirmed that it can read Deno
-   * KV's writes, and else null.
-   */
-  readonly outdatedFailure: () => ApiError | null;
-  /** Whether the cluster is about to upgrade to the version that stores `expireIn` as a deadline. */
-  readonly isUpgrading: () => boolean;
   /** Limits how many large reads run at the same time, for Deno KV and etcd's API together. */
   readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;

@@ -2,10 +2,11 @@
 //
 // Two version numbers matter. The cluster version says which formats of RaftKV all members read, as
 // in the store. The version of the machine says which behaviour of `apply` they all have. A leader
-// raises both with one command, once every member has reported them.
+// raises both with one command, once every member has reported them. Only the rise to the oldest
+// running cluster version waits for no report.
 //
 // A mistake in the program's functions can lose the state. The entry has its usual effect even then, since
-// members of all releases must agree on it. But from then on only the log holds the state, so the instance
+// all members must agree on it. But from then on only the log holds the state, so the instance
 // neither writes nor accepts a snapshot.
 
 import { invariant } from "@raftkv/core";
@@ -19,15 +20,14 @@ import {
   formatStateHash,
   generateStoreId,
   INITIAL_MACHINE_HEAD,
+  type MachineEntry,
   type MachineSnapshot,
   type MachineSnapshotHeader,
   MachineVersionError,
-  type OldReaderRestrictions,
   readState,
   type SetVersionEntry,
   UnsavableValueError,
   validateDeclaredVersions,
-  VERSIONS,
   writeState,
 } from "@raftkv/core/internal";
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
@@ -48,22 +48,11 @@ import { copySnapshotBytes, describeStateLosingReturn, maybeSilencePromise } fro
 /** A `ProgramMachine` with any types of state, command, result and query. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
 
-/**
- * The first cluster version in which a custom state machine's entries and snapshots carry a
- * version.
- */
-const VERSIONED_MACHINES_SINCE_VERSION = VERSIONS.machineVersions.state;
-
 /** The instance of a program's state machine on one node. */
 export class ProgramMachine<State, Command, Result, Query, Answer>
   implements StateMachine<MachineResult<Result>> {
   /** The versions that the program declares. */
   readonly versions: readonly number[];
-  /**
-   * If true, snapshots stay in a format that older releases of RaftKV can read, until the cluster
-   * version excludes those releases.
-   */
-  isReadByOlderReleases = false;
   /** Returns whether the node is the only member of its cluster. */
   isSoleMember: () => boolean = () => false;
   readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
@@ -136,20 +125,16 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   maintenance({ stateVersion = 0, machineVersion = 0, random }: LeaderTime): Uint8Array | null {
-    if (
-      stateVersion < VERSIONED_MACHINES_SINCE_VERSION || machineVersion === 0 ||
-      random === undefined
-    ) {
-      return null;
-    }
-    const { clusterVersion, version, storeId } = this.#head;
-    if (stateVersion <= clusterVersion && machineVersion <= version && storeId !== null) {
-      return null;
-    }
+    const head = this.#head;
+    const version = Math.max(head.version, machineVersion);
+    const isDue = stateVersion > head.clusterVersion || version > head.version ||
+      head.storeId === null;
+    // A program that lacks the current version must wait until all members report a later one.
+    if (!isDue || !this.versions.includes(version) || random === undefined) return null;
     return encodeMachineEntry({
       kind: "set_version",
       clusterVersion: stateVersion,
-      version: machineVersion,
+      version,
       storeId: generateStoreId(random),
     });
   }
@@ -163,8 +148,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     let { version } = this.#head;
     for (const entry of entries) {
       if (entry.kind !== "command") continue;
-      version = Math.max(version, decodeMachineEntry(entry.payload).version);
-      this.#requireDeclared(version);
+      version = this.#versionAfter(decodeMachineEntry(entry.payload), version);
     }
   }
 
@@ -172,14 +156,13 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   apply({ kind, index, timeMs, payload }: Entry): MachineResult<Result> {
     invariant(kind === "command", "only commands are applied");
     const entry = decodeMachineEntry(payload);
-    const version = Math.max(this.version, entry.version);
-    this.#requireDeclared(version);
+    const version = this.#versionAfter(entry, this.version);
     const result = entry.kind === "set_version"
       ? this.#setVersion(entry)
       : entry.version < version
       ? SUPERSEDED_VERSION_REFUSAL
       : this.#execute(entry.json, { index, timeMs, version });
-    const hashed = resultBytesForStateHash(result, { isForOlderReleases: this.#isUnversioned });
+    const hashed = resultBytesForStateHash(result, this.#head.clusterVersion);
     const hash = addToHash(addToHash(this.#head.hash, payload), hashed);
     this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
     return copyResultForCaller(result, this.isSoleMember);
@@ -190,7 +173,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   encodeResult(result: MachineResult<Result>): Uint8Array {
-    return encodeResult(result, { isForOlderReleases: this.#isUnversioned });
+    return encodeResult(result);
   }
 
   decodeResult(bytes: Uint8Array): MachineResult<Result> {
@@ -202,18 +185,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * place. The iteration throws a `DecodeError` if the state is lost or cannot be saved.
    */
   snapshot(): Iterable<Uint8Array> {
-    const limits = {
-      isJsonOnly: this.isReadByOlderReleases && this.#isUnversioned,
-      isRecursive: this.isReadByOlderReleases &&
-        this.#head.clusterVersion <= VERSIONED_MACHINES_SINCE_VERSION,
-    };
     try {
-      return encodeMachineSnapshot(this.#save(limits), limits.isJsonOnly ? 1 : 2);
+      return encodeMachineSnapshot(this.#save());
     } catch (error) {
-      const mayBeOfLimit = error instanceof UnsavableValueError && limits.isRecursive;
-      const reason = mayBeOfLimit
-        ? this.whyUnsavable() ?? explainOlderReleaseLimit(error, limits)
-        : this.#noteFailure(error);
+      const reason = this.#noteFailure(error);
       return {
         [Symbol.iterator]: () => {
           throw new DecodeError(reason, 0);
@@ -223,16 +198,15 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   /**
-   * Encodes the current state for a backup. The format is not limited by what older members can
-   * read.
+   * Encodes the current state for a backup. Unlike `snapshot`, it also tries to restore it.
    *
    * @throws {DecodeError} if the state cannot be saved or restored
    */
   backup(): readonly Uint8Array[] {
     try {
-      const snapshot = this.#save(NO_OLD_READER_RESTRICTIONS);
+      const snapshot = this.#save();
       this.#restore(snapshot);
-      return encodeMachineSnapshot(snapshot, 2);
+      return encodeMachineSnapshot(snapshot);
     } catch (error) {
       throw new DecodeError(this.#noteFailure(error), 0);
     }
@@ -245,7 +219,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   whyUnsavable(): string | null {
     try {
       // The program's own `snapshot` function may not be prepared for the initial state.
-      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_OLD_READER_RESTRICTIONS);
+      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save();
       return this.saveFailure;
     } catch (error) {
       return this.#noteFailure(error);
@@ -274,7 +248,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /**
    * Returns a checker for a snapshot that is to replace the log. It rejects every snapshot once
-   * this node has lost its state, because a peer of an older release saves a snapshot even then.
+   * this node has lost its state, because a peer may still have one that an old release saved then.
    */
   verifier(): StateRestorer {
     const reader = this.backupVerifier();
@@ -299,15 +273,18 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     });
   }
 
-  /**
-   * Whether the cluster version still admits releases that do not support versioned state machines.
-   */
-  get #isUnversioned(): boolean {
-    return this.#head.clusterVersion < VERSIONED_MACHINES_SINCE_VERSION;
-  }
-
   get #hasDefaultSnapshot(): boolean {
     return this.#definition.snapshot === undefined && this.#definition.restore === undefined;
+  }
+
+  /**
+   * Returns the version of the machine after an entry. An entry that raises only the cluster version
+   * does not depend on the program, so it needs no declared version.
+   */
+  #versionAfter(entry: MachineEntry, before: number): number {
+    const version = Math.max(before, entry.version);
+    if (entry.kind === "command" || version > before) this.#requireDeclared(version);
+    return version;
   }
 
   #requireDeclared(version: number): void {
@@ -359,12 +336,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return this.#lastFailure = this.#loss ?? explainSaveFailure(error);
   }
 
-  #save(limits: OldReaderRestrictions): MachineSnapshot {
+  #save(): MachineSnapshot {
     if (this.#loss !== null) throw new TypeError(this.#loss);
     const isDefault = this.#hasDefaultSnapshot;
-    const state = isDefault
-      ? encoder.encode(writeState(this.#state, limits))
-      : this.#customSnapshotBytes();
+    const state = isDefault ? encoder.encode(writeState(this.#state)) : this.#customSnapshotBytes();
     this.#savedBytes = state.length;
     this.#lastFailure = null;
     return { head: this.#head, state, isDefault };
@@ -437,11 +412,9 @@ const SUPERSEDED_VERSION_REFUSAL: MachineResult<never> = {
 
 const SNAPSHOT_AND_RESTORE_ADVICE = "Define both snapshot and restore";
 
-const NO_OLD_READER_RESTRICTIONS: OldReaderRestrictions = { isJsonOnly: false };
-
 /**
- * The refusal for an `apply` that returned null or undefined. Older releases include the message in
- * the state hash, so it repeats the exact words of the V8 error that they get.
+ * The refusal for an `apply` that returned null or undefined. Before cluster version 7, the message
+ * is part of the state hash, so it repeats the exact words of the V8 error that old releases got.
  */
 function refusalOfNullishReturn(returned: null | undefined): MachineResult<never> {
   const message =
@@ -467,19 +440,6 @@ function explainSaveFailure(error: unknown): string {
   }
   return `${error.message}, which a snapshot would not restore exactly: Keep plain data in the state, or ` +
     "define snapshot and restore";
-}
-
-/** Says why a state cannot be saved while members may run an older release. */
-function explainOlderReleaseLimit(
-  { message }: UnsavableValueError,
-  { isJsonOnly }: OldReaderRestrictions,
-): string {
-  const form = isJsonOnly ? "JSON" : "limited in depth";
-  const version = isJsonOnly
-    ? VERSIONED_MACHINES_SINCE_VERSION
-    : VERSIONED_MACHINES_SINCE_VERSION + 1;
-  return `${message}, and snapshots are ${form} until every member has connected with a release ` +
-    `of RaftKV that agrees to cluster version ${version}`;
 }
 
 /** Adds bytes to a 32-bit FNV-1a hash. It detects accidental differences, not forgeries. */

@@ -1,17 +1,10 @@
 // Encodes and copies the results of a custom state machine: for the caller, for the node that
 // forwarded the command to the leader, and for the hash that nodes compare.
 
-import { LIMITS } from "@raftkv/core";
 import { DecodeError } from "@raftkv/core/codec";
-import { readState, writeState } from "@raftkv/core/internal";
+import { readState, VERSIONS, writeState } from "@raftkv/core/internal";
 import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
-
-/** Describes the nodes that will read or hash an encoded result. */
-interface ResultCompatibilityOptions {
-  /** Whether some of them may run a release that does not support versioned state machines. */
-  readonly isForOlderReleases: boolean;
-}
 
 /** A result as it is sent in tagged JSON, which preserves values such as `Map`, `Set` and `Date`. */
 interface TaggedResult<Result> {
@@ -19,8 +12,8 @@ interface TaggedResult<Result> {
 }
 
 /**
- * A result as it is sent in plain JSON. `exactText` holds its tagged form too; older releases
- * ignore it.
+ * A result as it is sent in plain JSON. A leader of the last release adds the tagged form as
+ * `exactText` while the cluster version is below 7.
  */
 type PlainResult = MachineResult<unknown> & { readonly exactText?: string };
 
@@ -46,17 +39,8 @@ export function copyResultForCaller<Result>(
 }
 
 /** Encodes a result, for the leader to send to the node that forwarded the command. */
-export function encodeResult(
-  result: MachineResult<unknown>,
-  readers: ResultCompatibilityOptions,
-): Uint8Array {
-  const exactText = taggedJsonIfNeeded(result);
-  if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
-  if (exactText?.includes('{"$":')) {
-    const bothForms = encoder.encode(JSON.stringify({ ...result, exactText }));
-    if (bothForms.length <= LIMITS.payloadBytesMax) return bothForms;
-  }
-  return encoder.encode(JSON.stringify(result));
+export function encodeResult(result: MachineResult<unknown>): Uint8Array {
+  return encoder.encode(taggedJsonIfNeeded(result) ?? JSON.stringify(result));
 }
 
 /** @throws {DecodeError} if the bytes hold no result */
@@ -68,14 +52,14 @@ export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
 
 /**
  * Returns the bytes of a result that go into the state hash. The message of a refusal is left out,
- * since a program may reword it, except for compatibility with older releases, which include it.
+ * since a program may reword it, except in entries from before cluster version 7.
  */
 export function resultBytesForStateHash(
   result: MachineResult<unknown>,
-  readers: ResultCompatibilityOptions,
+  clusterVersion: number,
 ): Uint8Array {
   if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
-  const message = readers.isForOlderReleases ? result.message : undefined;
+  const message = clusterVersion < VERSIONS.machineVersions.state ? result.message : undefined;
   return encoder.encode(JSON.stringify({ kind: result.kind, message }));
 }
 
@@ -86,7 +70,7 @@ export function resultBytesForStateHash(
 function taggedJsonIfNeeded(result: MachineResult<unknown>): string | null {
   if (result.kind !== "applied" || !mayNeedTaggedJson(result.result)) return null;
   try {
-    return writeState({ exact: result.result }, { isJsonOnly: false, isRecursive: true });
+    return writeState({ exact: result.result });
   } catch {
     return null;
   }

@@ -2,7 +2,6 @@
 
 import { ApiError, invariant } from "@raftkv/core";
 import type { TypeOf } from "@raftkv/core/api";
-import { VERSIONS } from "@raftkv/core/internal";
 import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
@@ -123,10 +122,6 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
 /** Administers a node of the key-value store. */
 export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
   override async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
-    const { state: version } = VERSIONS.contentHashes;
-    if (this.service.clusterVersion < version) {
-      throw new ApiError("members_outdated", `A comparison needs cluster version ${version}.`);
-    }
     const reply = await this.service.requests.replyTo(
       limit,
       (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),

@@ -1,9 +1,8 @@
 // The background tasks of a node that concern access tokens.
 
 import { iterateRecoveredEntries } from "@raftkv/core/internal";
-import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
+import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
-import type { ClusterVersionTracker } from "../service/requests/cluster_version.ts";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
@@ -20,7 +19,6 @@ type AuthStartupTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "stor
  */
 export class AuthStartupTasks {
   readonly #service: AuthStartupTaskDependencies;
-  readonly #version: ClusterVersionTracker;
   readonly #options: AuthStartupTaskOptions;
   /**
    * The index of the last auth change in the log that the node found at its start; 0 if there is
@@ -37,11 +35,9 @@ export class AuthStartupTasks {
 
   constructor(
     service: AuthStartupTaskDependencies,
-    version: ClusterVersionTracker,
     options: AuthStartupTaskOptions,
   ) {
     this.#service = service;
-    this.#version = version;
     this.#options = options;
     const { guard } = service;
     const { appliedIndex } = service.status();
@@ -66,7 +62,6 @@ export class AuthStartupTasks {
     const mustEnable = this.#mustEnable;
     if (this.#isWaiting || isStopping || !(mustEnable || this.#isWarningPending)) return;
     if (nowMs < this.#dueMs || this.#service.status().leaderId === null) return;
-    if (mustEnable && this.#version.outdatedMembers().length > 0) return;
     this.#isWaiting = true;
     this.#dueMs = nowMs + this.#options.config.timing.heartbeatMs;
     // Only the latest state says whether authentication is enabled.
@@ -88,18 +83,6 @@ export class AuthStartupTasks {
       this.#options.onEvent({ kind: "unprotected", lacks: "tokens" });
     }
     this.#isWarningPending = false;
-    if (!this.#mustEnable || !this.#version.isUpgrading()) return this.#enable();
-    // Enabling takes the first revision of a new cluster. Before the cluster version is raised,
-    // that revision would get no timestamp, and nobody could tell that the store was empty before
-    // it. So wait for the upgrade, unless it takes too long.
-    const enable = () => this.#enable();
-    this.#version.await(STATE_VERSIONS.deadlines, REQUEST_TIME_LIMIT, {
-      resolve: enable,
-      reject: enable,
-    });
-  }
-
-  #enable(): void {
     if (!this.#mustEnable) return this.#onEnd();
     // The command also makes members without a root token require tokens.
     this.#service.proposeThen(

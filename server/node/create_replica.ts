@@ -1,7 +1,6 @@
 // Creates the replica of a node from its settings and its stored state.
 
 import type { Instant, Random, Storage } from "@raftkv/core";
-import { VERSIONS } from "@raftkv/core/internal";
 import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Replica, type StateMachine } from "@raftkv/core/replica";
@@ -28,16 +27,12 @@ export interface ReplicaDependencies<Result> {
    * the replica runs.
    */
   readonly reported: () => ReportSources;
-  /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
 /** Creates a replica from the state that `parts.store` has recovered. */
 export function createReplica<Result>(parts: ReplicaDependencies<Result>): Replica<Result> {
-  const { config, incarnation, machine, store, reported, protocolVersionWith } = parts;
+  const { config, incarnation, machine, store, reported } = parts;
   const isOfProgram = machine instanceof ProgramMachine;
-  const isUnderstoodBy = (peer: NodeId) =>
-    protocolVersionWith(peer) >= VERSIONS.machineVersions.peer;
   return new Replica({
     id: parts.nodeId,
     ...incarnation === undefined ? {} : { incarnation },
@@ -52,18 +47,14 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
     recovered: store.recovered,
     lastApplied: store.lastApplied ?? null,
     snapshotLogBytesMin: config.snapshotLogBytesMin,
-    readsProposalIds: (peer) => protocolVersionWith(peer) >= VERSIONS.proposalIds.peer,
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
       get quotaBytes() {
         return reported().quota?.bytes ?? config.quotaBytes ?? 0;
       },
-      isUnderstoodBy: (peer) => protocolVersionWith(peer) >= VERSIONS.deadlines.peer,
-      backupsFor: (version) =>
-        version < STATE_VERSIONS.etcd ? null : reported().backups?.state ?? null,
-      hostFor: (version) =>
-        version < STATE_VERSIONS.etcd ? null : JSON.stringify(hostStatusOf(reported())),
-      ...isOfProgram ? { machine: { versionMax: machine.versionMax, isUnderstoodBy } } : {},
+      backups: () => reported().backups?.state ?? null,
+      host: () => JSON.stringify(hostStatusOf(reported())),
+      machineVersionMax: isOfProgram ? machine.versionMax : undefined,
     },
   });
 }

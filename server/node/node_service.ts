@@ -2,7 +2,7 @@
 // and its replies end them.
 
 import { ApiError, invariant, type Storage } from "@raftkv/core";
-import { appliedVersionOf, oldestPeerProtocolFor, VERSIONS } from "@raftkv/core/internal";
+import { appliedVersionOf, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import type {
   Input,
@@ -58,8 +58,6 @@ export interface NodeServiceOptions<Result> extends NodeResources {
   readonly origins: Origins;
   readonly monitor: Monitor;
   readonly nodeGauges: () => NodeGauges;
-  /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
 /** The operations that every node serves, whatever its state machine. Subclasses add the rest. */
@@ -92,11 +90,6 @@ export abstract class NodeService<Result> implements ServingNodeWithReportFacts 
     options: CallOptions,
     callbacks: Callbacks<unknown>,
   ): void;
-
-  /** The oldest version of the peer protocol whose nodes can read the state. */
-  get peerVersionMin(): number {
-    return oldestPeerProtocolFor(this.clusterVersion);
-  }
 
   get clusterVersion(): number {
     return appliedVersionOf(this.#options.machine);

@@ -4,7 +4,7 @@
 import { ApiError } from "@raftkv/core";
 import type { HostJson } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
-import { encodeMachineEntry, VERSIONS } from "@raftkv/core/internal";
+import { encodeMachineEntry } from "@raftkv/core/internal";
 import { type StateRestorer, verifiedSlices } from "@raftkv/core/replica";
 import { LostLogError } from "@raftkv/storage";
 import { sleep } from "../host/clock.ts";
@@ -116,10 +116,8 @@ export class ProgramService extends MachineService<AnyMachineResult> {
    */
   #outdatedMembers(): readonly string[] {
     const { machine: { version }, replica } = this.#options;
-    return this.members().map(({ id }) => id).filter((id) => {
-      const { machineVersionMax = 0, stateVersion = 0 } = replica.reports.get(id) ?? {};
-      return machineVersionMax <= version || stateVersion < VERSIONS.machineVersions.state;
-    });
+    return this.members().map(({ id }) => id)
+      .filter((id) => (replica.reports.get(id)?.machineVersionMax ?? 0) <= version);
   }
 
   /** @throws {ApiError} if the node has no version to propose under by `endMs` */

@@ -108,7 +108,6 @@ export async function startMachineOnHost<Result>(
 function prepareReplicatedMachine(
   machine: AnyProgramMachine,
 ): ReplicatedMachine<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
-  machine.isReadByOlderReleases = true;
   return {
     machine,
     isForeign: (command) => command.payload.length > 0 && !isCustomMachineEntry(command),

@@ -34,8 +34,8 @@ import { ReportedQuota } from "./reported_quota.ts";
 export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
   const service = new ReplicatedStore(options);
-  const { version, renewals, writeQueue, events } = service;
-  const authTasks = new AuthStartupTasks(service, version, options);
+  const { renewals, writeQueue, events } = service;
+  const authTasks = new AuthStartupTasks(service, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
   const admin = new StoreAdmin(service, options);
@@ -75,7 +75,6 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       { review: () => quota.review() },
       { drain: () => atomicWrites.drain() },
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
-      { onCycle: () => version.onCycle(), stop: () => version.stop() },
       { drain: drainWrites, stop: () => renewals.stopHolding() },
       { onCycle: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onCycle: () => events.onCycle(), stop: () => events.stop() },
@@ -96,8 +95,6 @@ function createProtocolHandlers(
   const node = {
     service,
     machine,
-    outdatedFailure: service.version.outdatedFailure,
-    isUpgrading: service.version.isUpgrading,
     largeReads: new Semaphore(CONCURRENT_LARGE_READS_MAX),
     onInternalError,
   };

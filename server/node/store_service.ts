@@ -16,7 +16,6 @@ import type { AddSessionProposalWaiter } from "../service/requests/proposal_list
 import { Proposer } from "../service/requests/proposer.ts";
 import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
-import { ClusterVersionTracker } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
@@ -33,7 +32,6 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   readonly events: RevisionFeed;
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
-  readonly version: ClusterVersionTracker;
   readonly writeQueue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
   readonly #options: ReplicatedStoreOptions;
@@ -45,7 +43,6 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     const { host, config, machine, replica, monitor, onInternalError: onError } = options;
     const { requests } = this;
     this.#options = options;
-    this.version = new ClusterVersionTracker(options);
     this.events = new RevisionFeed(machine, host, {
       largeReads: new Semaphore(LARGE_WATCH_MESSAGE_BUILDS_MAX),
     });
@@ -78,7 +75,6 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       machine,
       monitor,
       guard: this.guard,
-      version: this.version,
       queue: this.writeQueue,
       renewals: this.renewals,
       requests,

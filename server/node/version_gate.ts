@@ -4,9 +4,10 @@ import type { Storage } from "@raftkv/core";
 import {
   appliedVersionOf,
   clusterVersionSetBy,
+  OLDEST_RUNNING_VERSION,
   oldestPeerProtocolFor,
 } from "@raftkv/core/internal";
-import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
+import { KvStateMachine, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
 import { ProgramMachine } from "../machine/program_machine.ts";
@@ -40,17 +41,23 @@ export class ClusterVersionGate {
       ? clusterVersionSetBy
       : null;
     this.#onRaised = onRaised;
-    this.#version = store.stateVersion ?? STATE_VERSIONS.first;
+    // New entries have proposal ids even before the state has risen, so the files need this mark now.
+    this.#version = Math.max(
+      OLDEST_RUNNING_VERSION.state,
+      store.stateVersion ?? 0,
+      appliedVersionOf(machine),
+    );
+    store.raiseStateVersion?.(this.#version);
   }
 
   /** The oldest version of the peer protocol whose nodes can read the log. */
   get peerVersionMin(): number {
-    return this.#version >= STATE_VERSIONS.deadlines ? oldestPeerProtocolFor(this.#version) : 0;
+    return oldestPeerProtocolFor(this.#version);
   }
 
   /** Looks for a higher version in the output of a cycle, before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
-    if (this.#versionSetBy === null || this.#version >= STATE_VERSIONS.latest) return;
+    if (this.#versionSetBy === null) return;
     // A snapshot brings its version without an entry.
     this.#raise(appliedVersionOf(this.#machine));
     if (persist !== null) this.#read(persist.entries);

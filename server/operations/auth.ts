@@ -80,7 +80,6 @@ export const configureAuth = storeOperation("configureAuth", {
       description: "Whether nodes record who changes what.",
     }),
   },
-  failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
     ...authChangeCall({ kind: "settings", enabled, audit }, request),
     confirmMs: callOptionsOf(request).timeoutMs,
@@ -135,7 +134,7 @@ export const putRole = storeOperation("putRole", {
       description: "Rights to operate the cluster.",
     }),
   },
-  failures: ["members_outdated", "auth_full"],
+  failures: ["auth_full"],
   call: ({ name, read = [], write = [], rights = [], ...request }) =>
     authChangeCall(
       { kind: "put_role", role: { name: requireMutableRole(name), read, write, rights } },
@@ -146,7 +145,7 @@ export const putRole = storeOperation("putRole", {
 /** Deletes a role. */
 export const deleteRole = storeOperation("deleteRole", {
   fields: { name: roleNameSchema, timeout },
-  failures: ["role_not_found", "members_outdated"],
+  failures: ["role_not_found"],
   call: (request) =>
     authChangeCall({ kind: "delete_role", name: requireMutableRole(request.name) }, request),
 });
@@ -176,7 +175,6 @@ const NEW_TOKEN_FIELDS = {
 };
 
 const NEW_TOKEN_FAILURES = [
-  "members_outdated",
   "role_not_found",
   "token_exists",
   "auth_full",
@@ -215,7 +213,7 @@ export const bindCertificate = storeOperation("bindCertificate", {
 /** Revokes a token. */
 export const revokeToken = storeOperation("revokeToken", {
   fields: { name: tokenNameSchema, timeout },
-  failures: ["token_not_found", "members_outdated"],
+  failures: ["token_not_found"],
   call: (request) => authChangeCall({ kind: "revoke_token", name: request.name }, request),
 });
 

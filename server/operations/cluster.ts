@@ -28,7 +28,6 @@ export const status = clusterOperation("status", {
 /** Makes all members compare the contents of their state machines now. */
 export const comparison = clusterOperation("comparison", {
   fields: { timeout },
-  failures: ["members_outdated"],
   call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }, { admin }) => ({
     kind: "node",
     needs: { kind: "right", right: "snapshots" },

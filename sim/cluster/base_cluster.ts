@@ -124,11 +124,6 @@ export class BaseCluster<Result> {
       network: this.network,
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
-      hasReports: (peer) => this.node(peer).report !== null,
-      // If `reportOf` gives the nodes no version reports, all of them understand proposal ids.
-      // Otherwise, a node whose `report` was set to null simulates an older release, which does not
-      // understand them.
-      readsProposalIds: (peer) => report === null || this.node(peer).report !== null,
       onReply: (reply) => {
         this.witnesses.onReplied(node, reply);
         this.requests.onReply(reply);

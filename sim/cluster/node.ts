@@ -190,7 +190,7 @@ export class SimulatedNode<Result> implements ObservableNode {
 
   /** Starts the node from the state on its disk. Calls `onUp` once the node is running. */
   start(onUp: () => void = () => {}): void {
-    const { random, hasReports: isUnderstoodBy = () => false, readsProposalIds } = this.#options;
+    const { random } = this.#options;
     this.#process.beginNewLife();
     this.clock.restart(random() * 1_000);
     const machine = this.#options.createMachine();
@@ -209,8 +209,7 @@ export class SimulatedNode<Result> implements ObservableNode {
         now: this.clock.now(),
         machine,
         snapshotLogBytesMin: this.#options.snapshotLogBytesMin,
-        ...this.report === null ? {} : { reporting: { ...this.report, isUnderstoodBy } },
-        ...readsProposalIds?.(this.id) === true ? { readsProposalIds } : {},
+        ...this.report === null ? {} : { reporting: this.report },
       });
       this.#running = { replica, machine };
       this.#wakeMs = Infinity;

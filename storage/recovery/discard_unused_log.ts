@@ -56,8 +56,8 @@ function holdsOnlyBootstrapEntries(
   { nodeId }: NodeIdentity,
 ): boolean {
   const { votedFor } = hardState;
-  // In the log of a custom state machine, which has no state version, the same bytes could be a
-  // client's command.
+  // Leaders write such commands only to segments that are marked with a state version. In any other,
+  // the same bytes could be a client's command.
   const isLeaderMaintenance = (entry: Entry) =>
     stateVersion > 1 && (holdsLeaderMaintenanceCommand(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>

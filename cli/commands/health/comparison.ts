@@ -1,7 +1,6 @@
 // `raftkv health --compare`: has the members compare their contents.
 
 import { type Client, KvError } from "@raftkv/client";
-import { VERSIONS } from "@raftkv/core/internal";
 import type { Invocation } from "../../command.ts";
 import { openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
 import { CommandFailure } from "../../failures.ts";
@@ -15,23 +14,18 @@ type ClusterStatus = Awaited<ReturnType<Client["status"]>>;
 export async function compareContents(
   invocation: Invocation,
 ): Promise<ClusterStatus | CommandFailure> {
-  const failure = (reason: string, code: string) =>
-    new CommandFailure(`Cannot compare the contents: ${reason}`, { code });
   await using client = openCommandClient(invocation);
   try {
-    // These two requests use the short timeout, so that a missing majority or an old cluster
-    // version is reported soon. Only the comparison needs the long one.
+    // This request uses the short timeout, so that a missing majority is reported soon. Only the
+    // comparison needs the long one.
     await client.members();
-    const { clusterVersion = 0 } = await client.status();
-    const { state: needed } = VERSIONS.contentHashes;
-    if (clusterVersion < needed) {
-      return failure(`Upgrade all members to cluster version ${needed}`, "members_outdated");
-    }
     const timeoutMs = timeoutMsOf(invocation, { isBulk: true });
     return await client.status({ compare: true, timeoutMs });
   } catch (error) {
-    if (error instanceof KvError) return failure(error.message, error.code);
-    throw error;
+    if (!(error instanceof KvError)) throw error;
+    return new CommandFailure(`Cannot compare the contents: ${error.message}`, {
+      code: error.code,
+    });
   }
 }
 

@@ -9,7 +9,6 @@ import {
   isMachineSnapshot,
   MACHINE_MAGIC_LENGTH_BYTES,
   type MachineSnapshot,
-  VERSIONS,
 } from "@raftkv/core/internal";
 import type { StateRestorer } from "@raftkv/core/replica";
 
@@ -45,23 +44,15 @@ export class OpaqueMachineState {
     return this.#snapshot.head.storeId;
   }
 
-  /**
-   * Raises the revision and clears the store id, so that this state starts a new store. It also
-   * raises the cluster version if necessary, so that no release that cannot read the backup's
-   * format can join.
-   */
+  /** Raises the revision and clears the store id, so that this state starts a new store. */
   bumpRevision(by: number): void {
-    const clusterVersion = Math.max(this.version, VERSIONS.machineVersions.state);
     const { head } = this.#snapshot;
     const revision = head.revision + by;
-    this.#snapshot = {
-      ...this.#snapshot,
-      head: { ...head, clusterVersion, revision, storeId: null },
-    };
+    this.#snapshot = { ...this.#snapshot, head: { ...head, revision, storeId: null } };
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return encodeMachineSnapshot(this.#snapshot, 2);
+    return encodeMachineSnapshot(this.#snapshot);
   }
 
   verifier(): StateRestorer {

@@ -174,7 +174,7 @@ export function dueCompactionRevision(
   const oldMs = clock.at(time) - policy.ageMsMax;
   // etcd clients watch from the revision that they last read, so the events of the current revision
   // are kept even in an idle store.
-  const idleMax = state.version < STATE_VERSIONS.etcd ? revision : revision - 1;
+  const idleMax = revision - 1;
   const byAge = Math.min(marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0, idleMax);
   const usage = memoryUsageOf(state);
   const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, time.quotaBytes ?? Infinity));

@@ -3,7 +3,6 @@
 import type { LeaderTime, QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaderCommand } from "../commands/command.ts";
 import type { KvState } from "../state.ts";
-import { STATE_VERSIONS } from "../state_version.ts";
 import { generateStoreId } from "../store_id.ts";
 import { dueCompactionRevision, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
@@ -24,15 +23,11 @@ export function dueMaintenanceCommand(
   },
 ): LeaderCommand | null {
   const { stateVersion: version = 0, quorumTime = null } = time;
-  // Releases before version 3 do not know `set_version`.
-  if (version > state.version && version >= STATE_VERSIONS.deadlines) {
-    return { kind: "set_version", version };
-  }
-  const lacksId = state.version >= STATE_VERSIONS.storeId && state.storeId === null;
-  if (lacksId && time.random !== undefined) {
+  if (version > state.version) return { kind: "set_version", version };
+  if (state.storeId === null && time.random !== undefined) {
     return { kind: "set_store_id", id: generateStoreId(time.random) };
   }
-  if (state.version >= STATE_VERSIONS.deadlines && time.quotas !== undefined) {
+  if (time.quotas !== undefined) {
     const quotas = changedQuotas(state.quotas, time.quotas);
     if (quotas !== null) return { kind: "set_quotas", quotas };
   }
@@ -53,15 +48,13 @@ export function dueMaintenanceCommand(
  * its date, and that is unset or disagrees with the quorum's clocks.
  */
 function isSetTimeCommandDue(
-  { version, leases, clock, auth }: KvState,
+  { leases, clock, auth }: KvState,
   quorumTime: QuorumTime,
   now: LeaderTime,
 ): boolean {
-  if (version < STATE_VERSIONS.deadlines) return false;
   if (leases.firstPassed(quorumTime).length > 0) return true;
   // Revisions have the leader's timestamps as their dates, unless a quorum sets another date.
-  const isLeaderWrong = version >= STATE_VERSIONS.etcd &&
-    Math.abs(now.timeMs - quorumTime.timeMs) > LEADER_SKEW_MS_MAX;
+  const isLeaderWrong = Math.abs(now.timeMs - quorumTime.timeMs) > LEADER_SKEW_MS_MAX;
   const needsDate = isLeaderWrong || clock.isSet || auth.isUsed || leases.nextDeadlineMs < Infinity;
   return needsDate && !clock.agreesWith(quorumTime.timeMs, now);
 }

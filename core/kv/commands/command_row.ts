@@ -23,11 +23,6 @@ export interface CommandDefinition<C extends Command> {
   readonly sender: C extends LeaderCommand ? "leader" : "client";
   /** Whether the command may carry a request key (a session reference or an idempotency key). */
   readonly takesRequestKey: C extends unknown ? "once" extends keyof C ? true : false : never;
-  /**
-   * Returns the first version of the state that supports all parts of a command, such as its
-   * operations and comparisons. Null instead of a function for kinds without such parts.
-   */
-  readonly partsVersion: ((command: C) => number) | null;
   write(writer: ByteWriter, command: C): void;
   /** Decodes the command's fields. Throws a `DecodeError` if they are malformed, or exceed a limit. */
   read(reader: ByteReader, requestKey: Idempotent): C;

@@ -1,13 +1,11 @@
 // The table of commands: one row for each kind. `command_row.ts` explains the columns.
 //
-// An older release skips a command that it does not know, and its state would then differ. So a
-// node proposes a command only once the cluster has the version that its row names. To add a
-// command:
+// To add a command:
 //
-// 1. Declare its type in `command.ts`, as a `LeaderCommand` if no client may send it. Export it
-//    from core/kv/mod.ts, and list it in tests/compat/promised/unreleased/names.txt.
+// 1. Declare its type in `command.ts`, as a `LeaderCommand` if no client may send it.
 // 2. Add its row, with the next tag. If the last version in core/versions.ts is released, add a new
-//    one, and name that in docs/upgrading.md and transport/PROTOCOL.md.
+//    one, and name that in docs/upgrading.md and transport/PROTOCOL.md. The last release would skip
+//    the command, and its state would then differ. So propose it only once the state has that version.
 // 3. Run `deno task check types`. The compiler asks for its effect, permissions and description in
 //    sim/history/, and for a client that sends it in sim/workload/. That changes the run of every
 //    seed.
@@ -16,9 +14,8 @@
 //    command with the model under faults.
 //
 // Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevision`.
-// For a new operation within a transaction, add its kind to `operation.ts` and its version to
-// `part_versions.ts`. Then follow `increment` through the codecs, `apply/`, `authorize.ts` and the
-// model.
+// For a new operation within a transaction, add its kind to `operation.ts`, and follow `increment`
+// through the codecs, `apply/`, `authorize.ts` and the model. It needs a new version, too.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
@@ -59,12 +56,6 @@ import { readAtomicWrite, writeAtomicWrite } from "./atomic_write.ts";
 import type { Command, LeaseGrantCommand } from "./command.ts";
 import type { CommandDefinitions } from "./command_row.ts";
 import { readValidTxn, writeTxn } from "./operation_codec.ts";
-import {
-  versionRequiredByAtomicWrite,
-  versionRequiredByAuthChange,
-  versionRequiredByEtcdTxn,
-  versionRequiredByTxn,
-} from "./part_versions.ts";
 import { validateEtcdTxn } from "./validate_txn.ts";
 import { atomicWriteCost, AUTH_BYTES_COST_FACTOR, txnCost } from "./write_cost.ts";
 
@@ -75,7 +66,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   commit: {
     tag: 1,
     firstVersion: "first",
-    partsVersion: versionRequiredByTxn,
     sender: "client",
     takesRequestKey: true,
     write: writeTxn,
@@ -92,7 +82,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   open_session: {
     tag: 2,
     firstVersion: "first",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: false,
     write: () => {},
@@ -106,7 +95,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   compact: {
     tag: 3,
     firstVersion: "first",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: true,
     write: (writer, { revision }) => writer.varint(revision),
@@ -120,7 +108,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   maintain: {
     tag: 4,
     firstVersion: "first",
-    partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { compactRevision }) => writer.varint(compactRevision),
@@ -134,7 +121,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   lease_grant: {
     tag: 5,
     firstVersion: "first",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: true,
     write: writeLeaseGrant,
@@ -152,7 +138,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   lease_keep_alive: {
     tag: 6,
     firstVersion: "first",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: true,
     write: (writer, { lease }) => writer.varint(lease),
@@ -170,7 +155,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   lease_revoke: {
     tag: 7,
     firstVersion: "first",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: true,
     write: (writer, { lease }) => writer.varint(lease),
@@ -184,7 +168,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   auth: {
     tag: 8,
     firstVersion: "extended",
-    partsVersion: ({ change }) => versionRequiredByAuthChange(change),
     sender: "client",
     takesRequestKey: false,
     write: (writer, { change }) => writeAuthChange(writer, change),
@@ -198,7 +181,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   atomic_write: {
     tag: 9,
     firstVersion: "extended",
-    partsVersion: versionRequiredByAtomicWrite,
     sender: "client",
     takesRequestKey: true,
     write: writeAtomicWrite,
@@ -221,7 +203,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
     // This command is what raises the state to later versions, so it cannot require one. A node
     // refuses peers of older releases before it writes or sends it.
     firstVersion: "first",
-    partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { version }) => writer.u8(version),
@@ -243,7 +224,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   set_time: {
     tag: 11,
     firstVersion: "deadlines",
-    partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { timeMs, revision }) => {
@@ -260,7 +240,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   set_quotas: {
     tag: 12,
     firstVersion: "deadlines",
-    partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { quotas }) => writeQuotas(writer, quotas),
@@ -274,7 +253,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   etcd_txn: {
     tag: 13,
     firstVersion: "etcd",
-    partsVersion: versionRequiredByEtcdTxn,
     sender: "client",
     takesRequestKey: false,
     write: writeEtcdTxn,
@@ -293,7 +271,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   etcd_lease_grant: {
     tag: 14,
     firstVersion: "etcd",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: false,
     write: (writer, command) => {
@@ -315,7 +292,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   etcd_compact: {
     tag: 15,
     firstVersion: "etcd",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: false,
     write: (writer, { revision }) => writer.varint(revision),
@@ -329,7 +305,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   raise_revision: {
     tag: 16,
     firstVersion: "etcd",
-    partsVersion: null,
     sender: "client",
     takesRequestKey: false,
     write: (writer, { revision }) => writer.varint(revision),
@@ -351,7 +326,6 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
   set_store_id: {
     tag: 17,
     firstVersion: "storeId",
-    partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { id }) => writeStoreId(writer, id),

@@ -23,19 +23,10 @@ export function commandDefinitionByTag(tag: number): CommandDefinition<Command> 
   return DEFINITIONS_BY_TAG[tag];
 }
 
-/** Returns the version of the state that a command needs before a node may propose it. */
-export function requiredStateVersion(command: Command): number {
-  const { firstVersion, partsVersion } = commandDefinitionOf(command);
-  return prerequisiteVersionOf(
-    Math.max(STATE_VERSIONS[firstVersion], partsVersion?.(command) ?? 0),
-  );
-}
-
 /**
  * Returns the version that the state must have reached before a command introduced in `version` is
  * allowed. That is `version` itself, except for version 2, to which no `set_version` raises the
- * state. Its first command does that, once the node has seen that its links to all members allow
- * it.
+ * state. Its first command does that.
  */
 export function prerequisiteVersionOf(version: number): number {
   return version === STATE_VERSIONS.extended ? STATE_VERSIONS.first : version;

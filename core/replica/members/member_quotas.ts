@@ -47,7 +47,7 @@ export class MemberQuotas {
 
   /**
    * Whether a learner's quota allows its promotion: it has reported a quota that the leader knows
-   * to be large enough, or it is not asked for reports, as with a release that has no quotas.
+   * to be large enough.
    */
   hasMemory(
     learner: NodeId,
@@ -55,8 +55,8 @@ export class MemberQuotas {
     { isCurrent }: EarlierTermsAppliedFlag,
   ): boolean {
     if (this.#machine.isFullAt === undefined) return true;
-    if (!this.#reports.latest.has(learner)) return !this.#reports.isPolled(learner);
-    return isCurrent && !this.#lacksMemory(learner, configuration);
+    return isCurrent && this.#reports.latest.has(learner) &&
+      !this.#lacksMemory(learner, configuration);
   }
 
   #lacksMemory(id: NodeId, configuration: Configuration): boolean {

@@ -38,10 +38,7 @@ export class MemberReports {
   readonly #reporting: Reporting;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
-  /**
-   * The connected peers that support reports, each with the request that awaits its response, or
-   * null.
-   */
+  /** The connected peers, each with the request that awaits its response, or null. */
   readonly #peers = new Map<NodeId, SentReportRequest | null>();
   readonly #latest = new Map<NodeId, ReceivedReport>();
   #lastRequestId: number;
@@ -69,17 +66,9 @@ export class MemberReports {
     return this.#latest;
   }
 
-  /**
-   * Whether this node requests reports from `peer`: it is connected, and its release supports them.
-   */
-  isPolled(peer: NodeId): boolean {
-    return this.#peers.has(peer);
-  }
-
-  /** Starts requesting reports from a peer that has connected, if its release supports them. */
+  /** Starts requesting reports from a peer that has connected. */
   onPeerUp(peer: NodeId): void {
     this.onPeerDown(peer);
-    if (!this.#reporting.isUnderstoodBy(peer)) return;
     this.#peers.set(peer, null);
     this.#askedMs = this.#dueMs = -Infinity;
   }
@@ -123,8 +112,8 @@ export class MemberReports {
     const { revision } = this.#machine;
     const next = { requestId: ++this.#lastRequestId, sentMs: monotonicMs, revision };
     const own = toReceivedReport(this.#ownReport(now), next, now);
-    const { machine } = this.#reporting;
-    this.#latest.set(this.#id, machine ? { ...own, machineVersionMax: machine.versionMax } : own);
+    const { machineVersionMax } = this.#reporting;
+    this.#latest.set(this.#id, machineVersionMax ? { ...own, machineVersionMax } : own);
     for (const [peer, unanswered] of this.#peers) {
       // A repeated request keeps its id, so that a slow response to the first one counts.
       const sent = unanswered ?? next;
@@ -133,21 +122,14 @@ export class MemberReports {
     }
   }
 
-  /**
-   * Sends this node's report, plus the machine, backup and host reports if the peer's release can
-   * read them.
-   */
+  /** Sends this node's report, followed by those on its state machine, backups and host. */
   #respond(peer: NodeId, requestId: number, now: Instant): void {
     this.#output.send(peer, { type: "report_response", requestId, ...this.#ownReport(now) });
-    const { machine } = this.#reporting;
-    if (machine?.isUnderstoodBy(peer)) {
-      this.#output.send(peer, { type: "machine_report", versionMax: machine.versionMax });
-    }
-    const known = this.#latest.get(peer);
-    if (known === undefined) return;
-    const backups = this.#reporting.backupsFor?.(known.stateVersion);
+    const { machineVersionMax: versionMax } = this.#reporting;
+    if (versionMax) this.#output.send(peer, { type: "machine_report", versionMax });
+    const backups = this.#reporting.backups?.();
     if (backups) this.#output.send(peer, { type: "backup_report", ...backups });
-    const host = this.#reporting.hostFor?.(known.stateVersion);
+    const host = this.#reporting.host?.();
     if (host) this.#output.send(peer, { type: "host_report", host });
   }
 

@@ -26,6 +26,6 @@ export class MemberVersions {
    */
   machineVersion({ members }: Configuration): number {
     const versions = members.map(({ id }) => this.#reports.latest.get(id)?.machineVersionMax ?? 0);
-    return Math.min(this.#own.machine?.versionMax ?? 0, ...versions);
+    return Math.min(this.#own.machineVersionMax ?? 0, ...versions);
   }
 }

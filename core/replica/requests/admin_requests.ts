@@ -16,9 +16,8 @@ import type { RaftNode } from "../../raft/node.ts";
 import type { ForwardedRequest } from "./forwarded_requests.ts";
 import { type ForwardingOptions, ForwardingQueue } from "./forwarding_queue.ts";
 import type { RequestId } from "../inputs_and_outputs.ts";
-import type { Origin, RequestWithOrigin } from "./origin.ts";
+import { type Origin, proposalIdOf, type RequestWithOrigin } from "./origin.ts";
 import type { ReplicaOutput } from "../output.ts";
-import type { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 
 /** The event that completes a request which the leader has started. */
 type CompletionCondition =
@@ -48,13 +47,11 @@ const FORWARDED_REQUEST_TIMEOUT_MS = 60_000;
 export class AdminRequests {
   readonly #output: ReplicaOutput<unknown>;
   readonly #queue: ForwardingQueue<AdminRequest>;
-  readonly #ids: ProposalIdAssignerAndStripper;
   #started: StartedRequest[] = [];
   #appliedTerm = 0;
 
   constructor(options: ForwardingOptions<unknown>) {
     this.#output = options.output;
-    this.#ids = options.ids;
     this.#queue = new ForwardingQueue({
       ...options,
       sizeOf: () => 0,
@@ -90,7 +87,7 @@ export class AdminRequests {
     const start = ({ origin, body }: RequestWithOrigin<AdminRequest>): "hold" | void => {
       // A leader refuses changes until it has committed an entry of its term.
       if (body.kind === "change_membership" && this.#appliedTerm < node.term) return "hold";
-      const started = startRequest(node, body, this.#ids.idOf(origin));
+      const started = startRequest(node, body, proposalIdOf(origin));
       if ("completion" in started) this.#started.push({ origin, body, ...started });
       else this.#end(origin, started.result);
     };
@@ -226,7 +223,7 @@ export class AdminRequests {
 function startRequest(
   node: RaftNode<unknown>,
   request: AdminRequest,
-  id: ProposalId | undefined,
+  id: ProposalId,
 ): Pick<StartedRequest, "completion"> | { readonly result: AdminResult } {
   switch (request.kind) {
     case "change_membership": {

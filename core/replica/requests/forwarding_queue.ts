@@ -25,9 +25,8 @@
 // - A request travels one hop. A node never forwards what a peer has sent it.
 // - New requests wait while those of an earlier term are undecided, so that writes keep their
 //   order.
-// - The id is stored beside the payload, and changes no state, hash or limit. Any copy of an entry
-//   may drop it, as the copies sent to older releases do (proposal_ids.ts). It takes about 11
-//   bytes, or 2 for a write that was not forwarded.
+// - The id is stored beside the payload, and changes no state, hash or limit. Entries from before
+//   cluster version 5 have none. It takes about 11 bytes, or 2 for a write that was not forwarded.
 //
 // This file has the queue of the requests that wait for a leader or were sent to one. Commands
 // (proposals.ts) and administrative requests (admin_requests.ts) each have such a queue.
@@ -46,7 +45,6 @@ import { type ForwardedRequest, ForwardedRequests } from "./forwarded_requests.t
 import { NotLeaderBackoff } from "./not_leader_backoff.ts";
 import type { Origin, PeerOrigin, RequestWithOrigin } from "./origin.ts";
 import type { ReplicaOutput } from "../output.ts";
-import type { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 import { RequestDeduplicator } from "./request_deduplicator.ts";
 
 /** Options shared by `Proposals` and `AdminRequests`, which both forward requests to the leader. */
@@ -59,11 +57,10 @@ export interface ForwardingOptions<Result> {
   readonly sender: number;
   /** The term that storage recovered. An earlier run of this node may have led in it. */
   readonly termAtStart: Term;
-  readonly ids: ProposalIdAssignerAndStripper;
 }
 
 /** The options in which the queue of commands and the queue of administrative requests differ. */
-interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
+interface QueueOptions<Body> extends ForwardingOptions<unknown> {
   readonly sizeOf: (body: Body) => number;
   readonly toMessage: (
     header: { readonly sender: number; readonly requestId: number; readonly term: Term },

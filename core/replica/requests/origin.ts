@@ -1,5 +1,6 @@
 // The senders of the requests that a leader executes.
 
+import type { ProposalId } from "../../raft/entry.ts";
 import type { NodeId, Term } from "../../raft/ids.ts";
 import type { RequestId } from "../inputs_and_outputs.ts";
 
@@ -39,4 +40,16 @@ interface MaintenanceCommandOrigin {
 export interface RequestWithOrigin<Body> {
   readonly origin: Origin;
   readonly body: Body;
+}
+
+/**
+ * The proposal id of every request that was not forwarded. The leader recognizes those entries by
+ * their index and term.
+ */
+const LOCAL_PROPOSAL_ID: ProposalId = { sender: 0, requestId: 0 };
+
+/** Returns the id for the log entry of a request. */
+export function proposalIdOf(origin: Origin): ProposalId {
+  if (origin.kind !== "peer") return LOCAL_PROPOSAL_ID;
+  return { sender: origin.sender, requestId: origin.requestId };
 }

@@ -9,14 +9,14 @@ import type { Entry } from "../../raft/entry.ts";
 import type { LogIndex, LogPosition, NodeId, Term } from "../../raft/ids.ts";
 import type { ForwardRequest, ForwardResponse, WriteTimes } from "../../raft/message.ts";
 import type { RaftNode } from "../../raft/node.ts";
+import { appliedVersionOf, OLDEST_RUNNING_VERSION } from "../../versions.ts";
 import { ResultsAwaitingTimings } from "./results_awaiting_timings.ts";
 import type { ForwardedRequest } from "./forwarded_requests.ts";
 import { type ForwardingOptions, ForwardingQueue } from "./forwarding_queue.ts";
 import type { Input, WriteTrace } from "../inputs_and_outputs.ts";
-import type { Origin, RequestWithOrigin } from "./origin.ts";
+import { type Origin, proposalIdOf, type RequestWithOrigin } from "./origin.ts";
 import type { ReplicaOutput } from "../output.ts";
 import { PendingEntries } from "./pending_entries.ts";
-import type { ProposalIdAssignerAndStripper } from "./proposal_ids.ts";
 import type { StateMachine } from "../state_machine.ts";
 import { WriteTimings } from "./write_timings.ts";
 import { MemoryQuotaGate } from "./memory_quota_gate.ts";
@@ -43,9 +43,7 @@ export class Proposals<Result> {
     AppliedCommand<Result> & { readonly origin: Origin }
   >();
   readonly #sender: number;
-  readonly #ids: ProposalIdAssignerAndStripper;
   readonly #memory: MemoryQuotaGate;
-  readonly #reporting: Reporting | undefined;
   #nowMs = 0;
   #isOwnPending = false;
   /** Whether the leader refuses commands that need disk space. */
@@ -56,8 +54,6 @@ export class Proposals<Result> {
     options: ForwardingOptions<Result> & { readonly reporting?: Reporting | undefined },
   ) {
     this.#sender = options.sender;
-    this.#ids = options.ids;
-    this.#reporting = options.reporting;
     this.#memory = new MemoryQuotaGate(machine, options.reporting);
     this.#machine = machine;
     this.#output = options.output;
@@ -82,7 +78,10 @@ export class Proposals<Result> {
     return this.#memory.quotaBytes;
   }
 
-  /** Whether commands are held back by the memory quota until further entries are applied. */
+  /**
+   * Whether commands are held back, by the cluster version or the memory quota, until further
+   * entries are applied.
+   */
   get isHolding(): boolean {
     return this.#queue.isHolding;
   }
@@ -164,6 +163,9 @@ export class Proposals<Result> {
     nowMs: number,
   ): "hold" | void {
     const { origin, body: payload } = request;
+    // The entry that raises the version comes first, so that no new command has an old meaning.
+    const isOutdated = appliedVersionOf(this.#machine) < OLDEST_RUNNING_VERSION.state;
+    if (isOutdated && origin.kind !== "own") return "hold";
     const { copies } = this.#machine;
     const hash = copies?.hashOf(payload) ?? null;
     const pending = hash === null ? undefined : this.#appended.find(hash);
@@ -172,15 +174,11 @@ export class Proposals<Result> {
     }
     const admission = origin.kind === "own" ? 0 : this.#memory.admit(payload);
     if (admission === "wait") return "hold";
-    if (admission === "refuse") {
-      // A release without reports cannot decode the reason.
-      const isOld = origin.kind === "peer" && this.#reporting?.isUnderstoodBy(origin.from) !== true;
-      return this.#queue.fail(origin, isOld ? "storage_full" : "quota_exceeded");
-    }
+    if (admission === "refuse") return this.#queue.fail(origin, "quota_exceeded");
     if (this.#isShortOfRoom && origin.kind !== "own" && this.#machine.frees?.(payload) !== true) {
       return this.#queue.fail(origin, "storage_full");
     }
-    const proposed = node.propose(payload, this.#ids.idOf(origin));
+    const proposed = node.propose(payload, proposalIdOf(origin));
     if (proposed.kind === "refused") {
       invariant(
         proposed.reason === "overloaded",

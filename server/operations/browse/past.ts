@@ -2,7 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
-import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
+import type { Key, KeyChange, KvView } from "@raftkv/core/kv";
 import {
   finishTextIfOneStep,
   joinWithCommas,
@@ -88,7 +88,7 @@ export const revisionAt = storeOperation("revisionAt", {
       }
       const view = reader.view();
       const revision = timeMs >= nowMs ? view.revision : view.times.revisionAt(timeMs) ??
-        throwTimeNotInHistory(view, { timeMs, version: service.clusterVersion });
+        throwTimeNotInHistory(view, timeMs);
       return { json: JSON.stringify({ revision, timeMs }) };
     });
   },
@@ -102,11 +102,9 @@ const FUTURE_TIME_TOLERANCE_MS = 5_000;
 
 function throwTimeNotInHistory(
   { compactRevision, times: { earliestMs } }: KvView,
-  { timeMs, version }: { readonly timeMs: number; readonly version: number },
+  timeMs: number,
 ): never {
-  const reason = version < STATE_VERSIONS.etcd
-    ? `Revisions have times only from cluster version ${STATE_VERSIONS.etcd} on`
-    : earliestMs === Infinity
+  const reason = earliestMs === Infinity
     ? "No revision in the history has a timestamp yet"
     : `The history begins at ${formatIsoTime(earliestMs)}, after ${formatIsoTime(timeMs)}`;
   throw new CompactedFailure(compactRevision, `${reason}.`);

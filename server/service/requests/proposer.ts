@@ -1,20 +1,12 @@
-// Hands a command to the replica. If the cluster's version is too old for the command, it first
-// waits for a newer one. The command is then encoded with its caller, and waits in the write queue
-// if it is costly or many others are in progress.
+// Hands a command to the replica. The command is encoded with its caller, and waits in the write
+// queue if it is costly or many others are in progress.
 
 import { invariant } from "@raftkv/core";
-import { appliedVersionOf, encodeCallerAndCommand, writeCostOf } from "@raftkv/core/internal";
-import {
-  ANONYMOUS,
-  type Command,
-  type CommandResult,
-  type KvStateMachine,
-  requiredStateVersion,
-} from "@raftkv/core/kv";
+import { encodeCallerAndCommand, writeCostOf } from "@raftkv/core/internal";
+import { ANONYMOUS, type Command, type CommandResult, type KvStateMachine } from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
-import type { ClusterVersionTracker } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { timingSpansOfWrite } from "../response_info.ts";
@@ -29,7 +21,6 @@ export interface ProposerOptions {
   readonly machine: KvStateMachine;
   readonly monitor: Monitor;
   readonly guard: Guard;
-  readonly version: ClusterVersionTracker;
   readonly queue: WriteQueue;
   readonly renewals: LeaseRenewalBatcher;
   readonly requests: ReplicaRequests<CommandResult>;
@@ -40,10 +31,7 @@ interface Proposal {
   readonly command: Command;
   readonly options: CallOptions;
   readonly callbacks: Callbacks<CommandResult>;
-  /**
-   * Whether the log entry includes the caller. That is allowed only if all members can read such
-   * entries.
-   */
+  /** Whether the log entry includes the caller, which a store without tokens or an audit never reads. */
   readonly namesCaller: boolean;
 }
 
@@ -65,18 +53,8 @@ export class Proposer {
 
   /** Proposes a command now or later, and calls back with its result. */
   propose(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
-    const { machine, guard, version, requests } = this.#options;
-    const required = requiredStateVersion(command);
-    if (required > appliedVersionOf(machine) && !requests.isStopping) {
-      return version.await(required, options, {
-        resolve: (limit) => this.propose(command, { ...options, ...limit }, callbacks),
-        reject: callbacks.reject,
-      });
-    }
-    const isAuth = command.kind === "auth";
-    const failure = isAuth || command.kind === "atomic_write" ? version.outdatedFailure() : null;
-    if (failure !== null) return callbacks.reject(failure);
-    this.#send({ command, options, callbacks, namesCaller: isAuth || guard.auth.isUsed });
+    const namesCaller = command.kind === "auth" || this.#options.guard.auth.isUsed;
+    this.#send({ command, options, callbacks, namesCaller });
   }
 
   #send(proposal: Proposal): void {
