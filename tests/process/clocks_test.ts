@@ -1,12 +1,6 @@
-// Real nodes with a wrong clock, and with a cluster version that is postponed.
+// Real nodes with a wrong clock.
 
-import {
-  assertAlmostEquals,
-  assertEquals,
-  assertMatch,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assertAlmostEquals, assertEquals, assertMatch } from "@std/assert";
 import { describeStatus } from "../../cli/commands/status.ts";
 import { styleOf } from "../../cli/terminal/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
@@ -20,8 +14,6 @@ const WRONG_CLOCK = ["--preload", new URL("./wrong_clock.ts", import.meta.url).h
 
 const statusText = async (node: ServedNode) =>
   describeStatus(await node.client.status(), styleOf(new FakeSink(), { env: () => undefined }));
-const upgraded = (node: ServedNode) =>
-  node.report("deadlines", (report) => report.event === "cluster_version" && report.version >= 3);
 
 Deno.test(
   "[system] a leader whose clock runs two hours ahead expires no key early, and the other nodes report the skew",
@@ -32,7 +24,6 @@ Deno.test(
       runtimeFlagsOf: () => nodes++ === 0 ? WRONG_CLOCK : [],
     });
     const [fast, other] = cluster.nodes as [ServedNode, ServedNode];
-    await upgraded(other);
     await until("n1 to lead", async () => {
       if (await cluster.leader() === fast) return true;
       await other.client.moveLeader(fast.id);
@@ -61,38 +52,5 @@ Deno.test(
     assertAlmostEquals(Date.parse(`${expires}`), Date.now() + 3_600_000, 600_000);
     fast.signal("SIGUSR2");
     await other.report("the correction", ({ event }) => event === "clocks_agree");
-  },
-);
-
-Deno.test(
-  "[system] one member's --cluster-version-max blocks a version upgrade; once upgraded, a quorum can use the new feature",
-  slow,
-  async () => {
-    await using cluster = await Cluster.start(["--cluster-version-max", "2"]);
-    const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
-    await until(
-      "the status to say so",
-      async () => (await statusText(first)).includes("postpones"),
-    );
-    for (const node of [first, second]) {
-      await node.stop();
-      node.start(["--cluster-version-max", "3"]);
-      await cluster.settled();
-    }
-    await until(
-      "the status to name n3",
-      async () => (await statusText(first)).includes("3 waits for n3"),
-    );
-    await last.stop();
-    await cluster.settled();
-    assertStringIncludes(await statusText(first), "cluster version 1;");
-    using database = await openRemote(first.url);
-    await assertRejects(() => database.set(["a"], 1), Error, "n3");
-
-    last.start(["--cluster-version-max", "3"]);
-    await upgraded(first);
-    await last.stop();
-    await cluster.settled();
-    assertEquals((await database.set(["a"], 1)).ok, true);
   },
 );

@@ -63,10 +63,10 @@ Deno.test("nodes of different clusters exchange member lists in the handshake, w
   );
 });
 
-Deno.test("no member list is exchanged with a peer of protocol version 3", async () => {
-  const old = { versions: { min: 2, max: 3 } };
+Deno.test("a peer below protocol 11 is refused, and sent no member list", async () => {
+  const old = { versions: { min: 2, max: 10 } };
   for (const given of [{ a: old }, { b: old }]) {
-    assertEquals(await converse(given), { end: "done", shown: [], rostersSent: 0 });
+    assertEquals(await converse(given), { end: "protocol_unsupported", shown: [], rostersSent: 0 });
   }
 });
 

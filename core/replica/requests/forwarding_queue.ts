@@ -18,7 +18,7 @@
 // 4. No response comes, and the request may have been applied unnoticed, in a snapshot or in an
 //    entry without an id. Or its deadline passes. The client is told that the outcome is unknown.
 //
-// Invariants (rules P-1 to P-5 and P-9 to P-12 in ../../raft/RULES.md):
+// Invariants (rules P-1 to P-5 and P-9 to P-11 in ../../raft/RULES.md):
 //
 // - A leader accepts each id once, and only in the term that the request names. So a follower may
 //   send its requests again when a link returns within the term.

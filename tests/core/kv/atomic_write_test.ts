@@ -159,16 +159,16 @@ Deno.test("an atomic write is refused if it deletes over 4,096 keys or sums an o
   ]);
 });
 
-Deno.test("a snapshot keeps Deno KV's long keys and cached results, and only Deno KV writes mark it as extended", () => {
+Deno.test("a snapshot keeps Deno KV's long keys and cached results, and only Deno KV writes raise version 1 to 2", () => {
   const { machine, log } = new Store();
   log.commit(machine, put("a", "1"));
-  assertEquals(restored(snapshotBytes(machine)).isExtended, false);
+  assertEquals(restored(snapshotBytes(machine)).version, 1);
   const long = "k".repeat(14_000);
   const command = { ...write(sum(long, 1)), once: { session: log.open(machine), sequence: 1 } };
   log.apply(machine, write(set(long, 1)));
   log.apply(machine, command);
   const copy = restored(snapshotBytes(machine));
-  assertEquals([copy.isExtended, snapshotBytes(copy)], [true, snapshotBytes(machine)]);
+  assertEquals([copy.version, snapshotBytes(copy)], [2, snapshotBytes(machine)]);
   assertObjectMatch({ ...log.apply(copy, command) }, { revision: 4, replayed: true });
 });
 

@@ -1,65 +1,60 @@
 // The table of commands, and the versions that keep a command from the releases that would skip it.
 
 import { assertEquals } from "@std/assert";
-import {
-  certificateCredential,
-  type Command,
-  encodeCommand,
-  KvStateMachine,
-  requiredStateVersion,
-  STATE_VERSIONS,
-} from "@raftkv/core/kv";
+import { type Command, encodeCommand, KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import type { AuthChange } from "../../../core/kv/auth/auth_change.ts";
+import type { KeyMutation } from "../../../core/kv/commands/atomic_write.ts";
 import { COMMAND_DEFINITIONS } from "../../../core/kv/commands/command_table.ts";
-import { FIRST_VERSIONS_OF_COMMAND_PARTS } from "../../../core/kv/commands/part_versions.ts";
+import type { CompareTarget, Operation } from "../../../core/kv/commands/operation.ts";
+import type { EtcdCompare, EtcdOperation } from "../../../core/kv/etcd/txn.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
-import { clusterVersionOf, RELEASES } from "../../compat/release.ts";
 
-/** The kinds of each released version. These lists never change: a new kind needs a new version. */
-const RELEASED: readonly Readonly<Record<string, string>>[] = [
-  {
-    command: "commit open_session compact maintain lease_grant lease_keep_alive lease_revoke " +
-      "set_version",
-    operation: "put delete delete_range get range increment commit",
-    compare: "value version create mod lease count",
-  },
-  {
-    command: "auth atomic_write",
-    mutation: "set set_versionstamped delete delete_prefix sum min max",
-    auth: "settings put_role delete_role create_token revoke_token",
-  },
-  { command: "set_time set_quotas" },
-  {
-    command: "etcd_txn etcd_lease_grant etcd_compact raise_revision",
-    etcdOperation: "put delete_range range commit",
-    etcdCompare: "value version create mod lease",
-  },
-  {},
-  { command: "set_store_id" },
-  {},
-  {},
-  {},
-  {},
+/** The commands of each released version. These lists never change: a new kind needs a new version. */
+const RELEASED: readonly string[] = [
+  "commit open_session compact maintain lease_grant lease_keep_alive lease_revoke set_version",
+  "auth atomic_write",
+  "set_time set_quotas",
+  "etcd_txn etcd_lease_grant etcd_compact raise_revision",
+  "",
+  "set_store_id",
+  "",
+  "",
+  "",
+  "",
 ];
 
-Deno.test("the command and operation kinds of each released state version never change", () => {
-  assertEquals(
-    RELEASED.length,
-    clusterVersionOf(RELEASES.at(-1)!),
-    "Add the versions of the new release to RELEASED",
-  );
+Deno.test("the command kinds of each released state version never change", () => {
   const rows = Object.entries(COMMAND_DEFINITIONS);
-  const command = Object.fromEntries(
-    rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
-  );
   for (const [at, released] of RELEASED.entries()) {
-    for (
-      const [table, versions] of Object.entries({ command, ...FIRST_VERSIONS_OF_COMMAND_PARTS })
-    ) {
-      const kinds = Object.keys(versions).filter((kind) => versions[kind] === at + 1);
-      assertEquals(kinds.join(" "), released[table] ?? "", `${table} of version ${at + 1}`);
-    }
+    const kinds = rows.filter(([, row]) => STATE_VERSIONS[row.firstVersion] === at + 1);
+    assertEquals(kinds.map(([kind]) => kind).join(" "), released, `version ${at + 1}`);
   }
 });
+
+/**
+ * Compiles only if every `Kind` is `Released`. The last release skips a whole command that has a part
+ * of another kind, so a node may propose that only at a later version.
+ */
+type AllReleased<Kind extends Released, Released> = Kind;
+
+type _Parts = [
+  AllReleased<
+    Operation["kind"] | EtcdOperation["kind"],
+    "put" | "delete" | "delete_range" | "get" | "range" | "increment" | "commit"
+  >,
+  AllReleased<
+    CompareTarget | EtcdCompare["target"],
+    "value" | "version" | "create" | "mod" | "lease" | "count"
+  >,
+  AllReleased<
+    KeyMutation["kind"],
+    "set" | "set_versionstamped" | "delete" | "delete_prefix" | "sum" | "min" | "max"
+  >,
+  AllReleased<
+    AuthChange["kind"],
+    "settings" | "put_role" | "delete_role" | "create_token" | "revoke_token"
+  >,
+];
 
 // @ts-expect-error The next version would change it, and a node would refuse its own old entries.
 "latest" satisfies typeof COMMAND_DEFINITIONS.commit.firstVersion;
@@ -67,22 +62,6 @@ Deno.test("the command and operation kinds of each released state version never 
 Deno.test("each kind of command has a tag of its own", () => {
   const tags = Object.values(COMMAND_DEFINITIONS).map(({ tag }) => tag);
   assertEquals(tags, tags.map((_, at) => at + 1));
-});
-
-Deno.test("requiredStateVersion is that of a command's newest part, however deeply it is nested", () => {
-  const token = { name: "t", hash: certificateCredential("t")!, roles: [], expiresMs: 0 };
-  assertEquals(requiredStateVersion({ kind: "auth", change: { kind: "create_token", token } }), 4);
-
-  const inner = { kind: "commit", operations: [{ kind: "get", key: "k" }] } as const;
-  const nested = { kind: "commit", operations: [], otherwise: [inner] } as unknown as Command;
-  assertEquals(requiredStateVersion(nested), 1);
-  const operations: Record<string, number> = FIRST_VERSIONS_OF_COMMAND_PARTS["operation"]!;
-  operations["get"] = 5;
-  try {
-    assertEquals(requiredStateVersion(nested), 5);
-  } finally {
-    operations["get"] = 1;
-  }
 });
 
 Deno.test("the state machine refuses a command until the state version that introduced it", () => {
@@ -98,7 +77,7 @@ Deno.test("the state machine refuses a command until the state version that intr
       machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version }) });
       return machine.apply({ ...entryOf(2, 1), payload: encodeCommand(command) }).kind;
     };
-    const version = requiredStateVersion(command);
+    const version = STATE_VERSIONS[COMMAND_DEFINITIONS[command.kind].firstVersion];
     assertEquals([kindAt(version - 1) === "refused", kindAt(version) === "refused"], [true, false]);
   }
 });

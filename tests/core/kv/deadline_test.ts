@@ -52,9 +52,9 @@ class Store {
   }
 }
 
-Deno.test("the leader proposes set_version only once all members support it, and the version never drops", () => {
+Deno.test("the leader proposes set_version for a later version only, and the version never drops", () => {
   const store = new Store({ stateVersion: 0 });
-  assertEquals([store.maintain(NOON_MS, 2), store.machine.version], [[], 1]);
+  assertEquals([store.maintain(NOON_MS, 1), store.machine.version], [[], 1]);
   assertEquals(store.send({ kind: "set_time", timeMs: NOON_MS, revision: 1 }), "malformed");
   assertEquals(store.maintain(NOON_MS, 3), ["set_version"]);
   store.send({ kind: "set_version", version: 2 });

@@ -32,8 +32,8 @@ Deno.test("a leader compacts exactly the revisions older than ageMsMax", () => {
   assertEquals(machine.pastSize, 10);
   log.timeMs += 60 * MINUTE_MS;
   settle(machine, log);
-  assertEquals(machine.compactRevision, 31);
-  assertEquals(machine.pastSize, 0);
+  assertEquals(machine.compactRevision, 30, "etcd's watches need the last revision");
+  assertEquals(machine.pastSize, 1);
 });
 
 Deno.test("a leader compacts revisions beyond revisionsMax in batches of about a tenth", () => {

@@ -8,21 +8,17 @@ import { Log, restored, snapshotBytes } from "./apply.ts";
 /** Applies all commands that a leader finds due. */
 function maintain(
   machine: KvStateMachine,
-  { log, seed, stateVersion = STATE_VERSIONS.latest }: {
-    log: Log;
-    seed: number;
-    stateVersion?: number;
-  },
+  { log, seed }: { log: Log; seed: number },
 ): void {
+  const stateVersion = STATE_VERSIONS.latest;
   const time = { term: 1, timeMs: log.timeMs, stateVersion, random: pcg32(seed) };
   for (let due = machine.maintenance(time); due !== null; due = machine.maintenance(time)) {
     machine.apply(log.entry(due));
   }
 }
 
-Deno.test("the leader assigns a store id once all members support it, without using a revision", () => {
+Deno.test("the leader assigns a store id without using a revision", () => {
   const [machine, log] = [new KvStateMachine(), new Log()];
-  maintain(machine, { log, seed: 1, stateVersion: STATE_VERSIONS.storeId - 1 });
   assertEquals(restored(snapshotBytes(machine)).storeId, null);
   maintain(machine, { log, seed: 1 });
   assertMatch(machine.storeId ?? "", /^[\da-f]{16}$/);
@@ -43,10 +39,10 @@ Deno.test("a store id cannot be overwritten, and is cleared by a restore or a re
 
 Deno.test("from version 9 on, a restored store skips lease ids that may have been granted after its backup", () => {
   const { resumableWatches, logHistory } = STATE_VERSIONS;
-  for (const [stateVersion, expected] of [[resumableWatches, 1], [logHistory, 1_001]] as const) {
+  for (const [version, expected] of [[resumableWatches, 1], [logHistory, 1_001]] as const) {
     const log = new Log();
     const machine = new KvStateMachine();
-    maintain(machine, { log, seed: 1, stateVersion });
+    log.apply(machine, { kind: "set_version", version });
     machine.bumpRevision(1_000);
     const result = log.apply(restored(snapshotBytes(machine)), {
       kind: "lease_grant",
@@ -54,5 +50,18 @@ Deno.test("from version 9 on, a restored store skips lease ids that may have bee
       ttlMs: 60_000,
     });
     assertEquals(result.kind === "lease_granted" && result.lease, expected);
+  }
+});
+
+// Members that different releases restore or recover must get the same bytes, and the entries after
+// a snapshot must keep their meaning.
+Deno.test("loading or restoring a state keeps its version", () => {
+  for (let version = 1; version <= STATE_VERSIONS.latest; version++) {
+    const machine = new KvStateMachine();
+    if (version > 1) new Log().apply(machine, { kind: "set_version", version });
+    const loaded = restored(snapshotBytes(machine));
+    assertEquals(loaded.version, version);
+    loaded.bumpRevision(1_000);
+    assertEquals(restored(snapshotBytes(loaded)).version, version);
   }
 });

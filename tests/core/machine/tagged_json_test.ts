@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { readState, UnsavableValueError, writeState } from "@raftkv/core/internal";
 
 function copyOf<State>(state: State): State {
-  return readState(writeState(state, { isJsonOnly: false })) as State;
+  return readState(writeState(state)) as State;
 }
 
 Deno.test("any state of the supported types round-trips through writeState and readState", () => {
@@ -47,10 +47,10 @@ Deno.test("shared references, cycles and Map order survive a round-trip", () => 
 Deno.test("writeState emits plain JSON where that is lossless, and a fixed tagged form otherwise", () => {
   const plain = { a: [1, "two", null, true], b: {} };
   const text = JSON.stringify(plain);
-  assertEquals(writeState(plain, { isJsonOnly: false }), text);
+  assertEquals(writeState(plain), text);
   const set = new Set([1n]);
   assertEquals(
-    writeState([new Map([[new Date(5), set]]), set], { isJsonOnly: false }),
+    writeState([new Map([[new Date(5), set]]), set]),
     '[{"$":"Map","v":[[{"$":"Date","v":5},{"$":"Set","v":[{"$":"bigint","v":"1"}]}]]},' +
       '{"$":"same","v":3}]',
   );
@@ -78,21 +78,9 @@ const UNSAVABLE: readonly (readonly [unknown, string])[] = [
 Deno.test("writeState throws UnsavableValueError with the path of a value that cannot round-trip", () => {
   for (const [state, message] of UNSAVABLE) {
     assertThrows(
-      () => writeState(state, { isJsonOnly: false }),
+      () => writeState(state),
       UnsavableValueError,
       message,
-    );
-  }
-});
-
-Deno.test("with isJsonOnly, writeState rejects values that plain JSON cannot preserve", () => {
-  const shared = { $: 1 };
-  assertEquals(writeState([shared], { isJsonOnly: true }), '[{"$":1}]');
-  for (const value of [[shared, shared], new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
-    assertThrows(
-      () => writeState({ value }, { isJsonOnly: true }),
-      UnsavableValueError,
-      ".value",
     );
   }
 });
@@ -115,7 +103,7 @@ Deno.test("a cycle of 10,000 links through Maps, Sets and arrays round-trips", (
 Deno.test("repeated writeState calls on a large state detect shared objects and getters, and add no properties", () => {
   const state = Array.from({ length: 10_100 }, (_, id) => id % 2 ? { id } : Object.freeze({ id }));
   const last = state.at(-1)!;
-  assertEquals(writeState(state, { isJsonOnly: true }), JSON.stringify(state));
+  assertEquals(writeState(state), JSON.stringify(state));
   assertEquals(Reflect.ownKeys(last), ["id"]);
   for (const at of [0, 10_098, 10_099]) {
     const copy = copyOf([...state, state[at]]);

@@ -37,7 +37,7 @@ Deno.test("a membership change succeeds only when its final configuration is com
     kind: "membership_changed",
     requestId,
     index: harness.lastIndex,
-    configuration: configurationOf(members(2).members),
+    configuration: { ...configurationOf(members(2).members), index: harness.lastIndex },
   });
 });
 
@@ -62,7 +62,7 @@ function forwarded(harness: ReplicaHarness): ForwardAdminRequest {
 const changed = (index: number) => ({
   kind: "membership_changed" as const,
   index: index as LogIndex,
-  configuration: members(2),
+  configuration: { ...members(2), index: index as LogIndex },
 });
 
 // [M-11]
@@ -271,6 +271,6 @@ Deno.test("a snapshot carries the configuration at its index, not a later one (M
   harness.receive("n2", { ...request, entries: [...request.entries, later] });
   const [task] = harness.tasks.filter((each) => each.kind === "save_snapshot");
   assertEquals(task?.point.last.index as number, 2);
-  assertEquals(task?.point.configuration, members(3));
+  assertEquals(task?.point.configuration, { ...members(3), index: 0 as LogIndex });
   assertEquals(harness.replica.configuration, members(5));
 });

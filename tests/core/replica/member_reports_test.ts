@@ -12,8 +12,6 @@ const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const configuration = members(3);
 
 const BACKUPS = { intervalMs: 9, last: null, failure: null };
-const backupsFor = (stateVersion: number) => stateVersion < 4 ? null : BACKUPS;
-const hostFor = (stateVersion: number) => stateVersion < 4 ? null : "{}";
 
 /** The reports of the leader n1, whose clock shows 50,000 at the start. */
 class Harness {
@@ -33,9 +31,9 @@ class Harness {
   readonly #asked = new Map<NodeId, number>();
   nowMs = 0;
 
-  constructor(isUnderstoodBy = (_: NodeId) => true) {
+  constructor() {
     const own = { id: n1, machine: this.machine, timing: DEFAULT_TIMING, random: pcg32(1) };
-    const reporting = { stateVersion: 3, isUnderstoodBy, backupsFor, hostFor };
+    const reporting = { stateVersion: 11, backups: () => BACKUPS, host: () => "{}" };
     this.reports = new MemberReports({ ...own, reporting }, this.#output);
     this.versions = new MemberVersions(this.reports, reporting);
     this.quotas = new MemberQuotas(this.reports, this.machine);
@@ -69,7 +67,7 @@ class Harness {
 
   answer(
     from: NodeId,
-    { timeMs = 0, stateVersion = 3, quotaBytes = 0, requestId = this.#asked.get(from)! } = {},
+    { timeMs = 0, stateVersion = 11, quotaBytes = 0, requestId = this.#asked.get(from)! } = {},
   ) {
     const report = { requestId, timeMs, stateVersion, quotaBytes };
     this.reports.onMessage(from, { type: "report_response", ...report }, this.now);
@@ -83,27 +81,17 @@ Deno.test("the supported state version is the minimum that all members reported 
   harness.askAt(0);
   harness.answer(n2);
   assertEquals(version(), 0);
-  harness.answer(n3, { stateVersion: 2 });
-  assertEquals(version(), 2);
+  harness.answer(n3, { stateVersion: 10 });
+  assertEquals(version(), 10);
   harness.askAt(1_000);
   harness.answer(n3);
-  assertEquals(version(), 3);
+  assertEquals(version(), 11);
   harness.reports.onPeerDown(n3);
   assertEquals(version(), 0);
 });
 
-Deno.test("backup and host reports go only to peers whose reported state version supports them", () => {
-  const harness = new Harness();
-  assertEquals(harness.askedBy(n2), ["report_response"]);
-  harness.askAt(0);
-  harness.answer(n2, { stateVersion: 3 });
-  harness.answer(n3, { stateVersion: 4 });
-  assertEquals(harness.askedBy(n2), ["report_response"]);
-  assertEquals(harness.askedBy(n3), ["report_response", "backup_report", "host_report"]);
-});
-
-Deno.test("the leader sends no report request to a peer of an older release", () => {
-  assertEquals(new Harness((peer) => peer === n2).askAt(0), [n2]);
+Deno.test("a node's report is followed by its backup and host reports", () => {
+  assertEquals(new Harness().askedBy(n2), ["report_response", "backup_report", "host_report"]);
 });
 
 Deno.test("quorumTimeOf returns a time that a quorum's clocks have reached, with the revision from before the request", () => {
@@ -166,12 +154,11 @@ Deno.test("a learner's memory quota counts, and the learner may be promoted, onl
   }
 });
 
-Deno.test("a voter's memory quota counts even if too small, and a learner too old to send reports may be promoted", () => {
-  const harness = new Harness((peer) => peer === n2);
+Deno.test("a voter's memory quota counts even if too small", () => {
+  const harness = new Harness();
   harness.askAt(0);
   harness.answer(n2, { quotaBytes: 40 });
   const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
   assertEquals(harness.quotas.list(joining, { isCurrent: true })?.[1]?.bytes, 40);
   assertEquals(harness.quotas.list(joining, { isCurrent: false }), undefined);
-  assertEquals(harness.quotas.hasMemory(n3, joining, { isCurrent: true }), true);
 });

@@ -5,10 +5,10 @@ import type { Admission, MemoryLimit } from "@raftkv/core/replica";
 import { line } from "../../support/core/journal_machine.ts";
 import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
-/** A leader of three. Each byte of a command takes one of its 10, and only n2 knows reports. */
+/** A leader of three. Each byte of a command takes one of its 10. */
 function leaderWith(store: { usedBytes: number }): ReplicaHarness {
   const harness = new ReplicaHarness({
-    reporting: { stateVersion: 3, quotaBytes: 10, isUnderstoodBy: (peer) => peer === "n2" },
+    reporting: { stateVersion: 10, quotaBytes: 10 },
   });
   const admit = ({ length }: Uint8Array, { quotaBytes, pendingBytes }: MemoryLimit): Admission => {
     if (length === 0 || store.usedBytes + pendingBytes < quotaBytes) return length;
@@ -36,7 +36,7 @@ Deno.test("a new leader returns quota_exceeded only after it has applied the ent
   assertEquals(harness.acknowledge().drain().end(request), "quota_exceeded");
 });
 
-Deno.test("a follower of an older release gets storage_full instead of quota_exceeded", () => {
+Deno.test("a forwarded command beyond the memory quota gets quota_exceeded", () => {
   const harness = leaderWith({ usedBytes: 10 }).acknowledge();
   const request = {
     sender: 1,
@@ -45,9 +45,9 @@ Deno.test("a follower of an older release gets storage_full instead of quota_exc
     isTraced: false,
     payload: line("grow"),
   };
-  for (const peer of ["n2", "n3"]) harness.receive(peer, { type: "forward_request", ...request });
+  harness.receive("n2", { type: "forward_request", ...request });
   assertEquals(
     harness.take("forward_response").map(({ end }) => end.kind === "failed" && end.reason),
-    ["quota_exceeded", "storage_full"],
+    ["quota_exceeded"],
   );
 });

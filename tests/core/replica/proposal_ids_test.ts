@@ -1,17 +1,14 @@
 import { assertEquals } from "@std/assert";
-import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
-import { APPLIED_VERSION } from "../../../core/versions.ts";
+import type { Entry } from "@raftkv/core/raft";
 import { line } from "../../support/core/journal_machine.ts";
-import { ReplicaHarness, type ReplicaHarnessOptions } from "../../support/core/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const FORWARDED = { sender: 77, requestId: 1 };
 const IDS = [FORWARDED, { sender: 0, requestId: 0 }];
-const NONE = [undefined, undefined];
 
-/** A leader that has appended a forwarded write and one of its own client. Only n2 reads ids. */
-function leading(options: ReplicaHarnessOptions, version?: number): ReplicaHarness {
-  const harness = new ReplicaHarness({ readsProposalIds: (peer) => peer === "n2", ...options });
-  if (version !== undefined) Object.assign(harness.machine, { [APPLIED_VERSION]: version });
+/** A leader that has appended a forwarded write and one of its own client. */
+function leading(): ReplicaHarness {
+  const harness = new ReplicaHarness();
   const { term } = harness.lead().replica;
   const payload = line("a");
   harness.receive("n2", { type: "forward_request", ...FORWARDED, term, isTraced: false, payload });
@@ -27,28 +24,12 @@ function sentTo({ sent }: ReplicaHarness, peer: string): readonly Entry[] {
   );
 }
 
-// [P-12]
-Deno.test("appends and repair responses include proposal ids only for peers that support them", () => {
-  const harness = leading({}, 5);
-  assertEquals([idsOf(sentTo(harness, "n2")), idsOf(sentTo(harness, "n3"))], [IDS, NONE]);
+// [P-10]
+Deno.test("the disk, appends and repair responses get the proposal id of each entry", () => {
+  const harness = leading();
+  assertEquals([idsOf(harness.written), idsOf(sentTo(harness, "n3"))], [IDS, IDS]);
   const positions = harness.replica.inspect(2).entries.map(({ index, term }) => ({ index, term }));
   harness.sent = [];
-  for (const peer of ["n2", "n3"]) {
-    harness.receive(peer, { type: "entries_request", positions, snapshot: null });
-  }
-  assertEquals([idsOf(sentTo(harness, "n2")), idsOf(sentTo(harness, "n3"))], [IDS, NONE]);
-});
-
-// [P-12]
-Deno.test("proposal ids are written to disk from cluster version 5 on, and never with a custom state machine", () => {
-  const written = [undefined, 4, 5].map((version) => idsOf(leading({}, version).written));
-  assertEquals(written, [NONE, NONE, IDS]);
-});
-
-// [P-12]
-Deno.test("a restarted node whose log has proposal ids keeps writing them before it reapplies the cluster version", () => {
-  const position = { index: 1 as LogIndex, term: 3 as Term };
-  const entry: Entry = { ...position, kind: "command", timeMs: 0, payload: line("x") };
-  const stored = [{ ...entry, proposal: FORWARDED }];
-  assertEquals(idsOf(leading({ term: 3, stored }, 1).written), IDS);
+  harness.receive("n3", { type: "entries_request", positions, snapshot: null });
+  assertEquals(idsOf(sentTo(harness, "n3")), IDS);
 });

@@ -75,22 +75,6 @@ Deno.test("a bound common name authenticates only with an unexpired certificate 
   );
 });
 
-Deno.test("binding a certificate fails with members_outdated while --cluster-version-max allows a downgrade", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ "cluster-version-max": "3" });
-  const { auth } = site.connect(node);
-  await auth.createToken("a", { roles: [] });
-  const body = JSON.stringify({ name: "b", roles: [] });
-  const response = await fetch(`${node.url}/v1/certificates?timeout=10ms`, {
-    method: "POST",
-    body,
-  });
-  assertEquals([(await response.json()).error.code, (await auth.tokens()).length], [
-    "members_outdated",
-    1,
-  ]);
-});
-
 Deno.test("raftkv token bind grants roles to a client certificate, and a restored backup keeps the binding", async () => {
   await using site = new InProcessCluster();
   const env: Record<string, string> = {

@@ -91,7 +91,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     "election-timeout-ms-max": ["5001", "5002", "5003"],
     "lease-drift-ms": ["1", "2", "3"],
     "snapshot-log-bytes-min": ["1", "2", "3"],
-    "cluster-version-max": ["2", "3", "2"],
+    "cluster-version-max": ["10", "10", "10"],
     "backup-dir": ["a", "b", "c"],
     "backup-interval-ms": ["1001", "1002", "1003"],
     "backup-keep": ["1", "2", "3"],
@@ -141,13 +141,24 @@ Deno.test("for every setting, flags override environment variables, which overri
     assertEquals(shown, alone, name);
     assertEquals(
       new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
-      ["heal", "etcd-open-member-list", "etcd-unasked-progress"].includes(name)
+      ["heal", "etcd-open-member-list", "etcd-unasked-progress", "cluster-version-max"].includes(
+          name,
+        )
         ? 2
-        : name === "secret" || name === "cluster-version-max"
+        : name === "secret"
         ? 3
         : 4,
     );
   }
+});
+
+Deno.test("--cluster-version-max below 10 is refused with the remedy, from a flag or a variable", () => {
+  for (
+    const given of [
+      { flags: { "cluster-version-max": "9" } },
+      { env: { RAFTKV_CLUSTER_VERSION_MAX: "2" } },
+    ]
+  ) assertThrows(() => load(given), ConfigError, "take a backup and remove the setting");
 });
 
 Deno.test("--backup-dir is rejected if it is inside the data directory", () => {

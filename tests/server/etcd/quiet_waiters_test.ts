@@ -40,23 +40,21 @@ async function progressTo(stream: ClientCall<"watch">, revision: number) {
   }
 }
 
-for (const setting of [UNASKED, { "cluster-version-max": 7 }]) {
-  Deno.test(`with ${Object.keys(setting)}, an idle watch gets progress notifications with a revision it can resume from`, async () => {
-    await using store = await startStore({ ...setting, "history-revisions-max": 100 });
-    const quiet = await store.watch({ key: "quiet" });
-    const asking = await store.watch({ key: "quiet", progressNotify: true });
-    const withFuture = await store.watch({ key: "quiet" }, { key: "late", startRevision: 9_000 });
-    const last = await store.write(300);
-    const told = await Promise.all(
-      [quiet, asking, withFuture].map((each) => progressTo(each, last - 25)),
-    );
-    // A response to the whole stream would set the watch of a later revision back.
-    assertEquals(told.map(({ watchId }) => watchId), [-1, 0, 0]);
-    const resumed = await store.watch({ key: "quiet", startRevision: told[0]!.revision + 1 });
-    await store.write(1, { key: "quiet" });
-    assertEquals((await resumed.next())!.events.length, 1);
-  });
-}
+Deno.test("with --etcd-unasked-progress, an idle watch gets progress notifications with a revision it can resume from", async () => {
+  await using store = await startStore({ ...UNASKED, "history-revisions-max": 100 });
+  const quiet = await store.watch({ key: "quiet" });
+  const asking = await store.watch({ key: "quiet", progressNotify: true });
+  const withFuture = await store.watch({ key: "quiet" }, { key: "late", startRevision: 9_000 });
+  const last = await store.write(300);
+  const told = await Promise.all(
+    [quiet, asking, withFuture].map((each) => progressTo(each, last - 25)),
+  );
+  // A response to the whole stream would set the watch of a later revision back.
+  assertEquals(told.map(({ watchId }) => watchId), [-1, 0, 0]);
+  const resumed = await store.watch({ key: "quiet", startRevision: told[0]!.revision + 1 });
+  await store.write(1, { key: "quiet" });
+  assertEquals((await resumed.next())!.events.length, 1);
+});
 
 Deno.test("by default an idle watch gets no progress notifications, and can resume after an automatic compaction", async () => {
   await using store = await startStore({ "history-revisions-max": 100 });

@@ -174,10 +174,3 @@ Deno.test("an election Observe stream reports each leader and each proclaimed va
   assertEquals([await observed(), await observed(), await observed()], ["b", "c", "d"]);
   await assertRejects(() => grpc.call("proclaim", { leader }), Error, "election: not leader");
 });
-
-Deno.test("an etcd write fails while the cluster version is too low, and the error names the member holding it back", async () => {
-  await using store = await startStore({ "cluster-version-max": 3 });
-  const put = store.grpc.call("put", { key: "k" }, { "grpc-timeout": "200m" });
-  await assertRejects(() => put, Error, "Not so: n1");
-  assertEquals(await store.count("k", ""), 0);
-});

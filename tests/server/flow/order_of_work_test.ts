@@ -14,7 +14,6 @@ import { Guard } from "../../../server/auth/guard.ts";
 import { WriteQueue } from "../../../server/flow/mod.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { Monitor } from "../../../server/monitor/monitor.ts";
-import type { ClusterVersionTracker } from "../../../server/service/requests/cluster_version.ts";
 import { Proposer } from "../../../server/service/requests/proposer.ts";
 import {
   type LeaseLifetime,
@@ -61,7 +60,6 @@ class Subject {
       machine,
       guard,
       monitor: new Monitor(host),
-      version: {} as ClusterVersionTracker,
       queue: this.queue,
       renewals: new LeaseRenewalBatcher({
         clock,

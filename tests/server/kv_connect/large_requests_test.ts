@@ -134,7 +134,7 @@ Deno.test("a getMany that yields partway still returns all entries from one revi
 });
 
 /** The writes of a node whose proposals end when the test says so. */
-function heldWrites(changes: Partial<DatabaseServingNode> = {}) {
+function heldWrites() {
   const proposals: (() => void)[] = [];
   const service = new FakeService();
   service.proposeThen = (_command, _options, { resolve }) =>
@@ -142,11 +142,8 @@ function heldWrites(changes: Partial<DatabaseServingNode> = {}) {
   const node: DatabaseServingNode = {
     service,
     machine: new KvStateMachine(),
-    outdatedFailure: () => null,
-    isUpgrading: () => false,
     largeReads: new Semaphore(1),
     onInternalError: reportError,
-    ...changes,
   };
   const writes = new AtomicWrites(node);
   const write = (sizeBytes: number, timeoutMs = 60_000) => {
@@ -173,13 +170,4 @@ Deno.test("large atomic writes wait while 4 MiB are in flight, and small writes 
   for (const commit of proposals.splice(0)) commit();
   (await until("the last write", () => proposals[0]))();
   await Promise.all(written);
-});
-
-Deno.test("an atomic write waits for a pending cluster version upgrade and then succeeds", async () => {
-  let questions = 0;
-  const { proposals, write } = heldWrites({ isUpgrading: () => ++questions < 3 });
-  const written = write(1);
-  (await until("the proposal", () => proposals[0]))();
-  await written;
-  assert(questions > 1);
 });

@@ -51,7 +51,6 @@ export interface ReplicaHarnessOptions {
   readonly lastApplied?: LogPosition | null;
   readonly snapshotLogBytesMin?: number;
   readonly reporting?: Reporting;
-  readonly readsProposalIds?: (peer: NodeId) => boolean;
   readonly seed?: number;
   readonly timing?: Partial<RaftTiming>;
 }
@@ -80,7 +79,11 @@ export class ReplicaHarness {
   constructor(options: ReplicaHarnessOptions = {}) {
     this.replica = new Replica<number>({
       id: "n1" as NodeId,
-      initialConfiguration: options.configuration ?? members(options.size ?? 3),
+      // A leader would append a configuration that lacks its index again.
+      initialConfiguration: {
+        index: POSITION_ZERO.index,
+        ...options.configuration ?? members(options.size ?? 3),
+      },
       recovered: {
         hardState: { term: (options.term ?? 0) as Term, votedFor: null },
         snapshot: null,
@@ -94,7 +97,6 @@ export class ReplicaHarness {
       machine: this.machine,
       ...options.lastApplied !== undefined && { lastApplied: options.lastApplied },
       ...options.reporting && { reporting: options.reporting },
-      ...options.readsProposalIds && { readsProposalIds: options.readsProposalIds },
       snapshotLogBytesMin: options.snapshotLogBytesMin ?? 1 << 30,
     });
   }

@@ -79,9 +79,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
-    file: "server/node/create_replica.ts",
-    anchor: "protocolVersionWith(peer) >= VERSIONS.proposalIds.peer",
-    replacement: "protocolVersionWith(peer) < 0",
+    file: "core/replica/requests/proposals.ts",
+    anchor: "node.propose(payload, proposalIdOf(origin))",
+    replacement: "node.propose(payload)",
     killer: nodeSeeds(["I58"], {
       only: ["crash", "move-leader"],
       plan: ["3 nodes", "latest version"],

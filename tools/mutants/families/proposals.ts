@@ -5,8 +5,8 @@ import type { Killer, Mutant } from "../mutant.ts";
 const FORWARDED = "core/replica/requests/forwarded_requests.ts";
 const QUEUE = "core/replica/requests/forwarding_queue.ts";
 const PROPOSALS = "core/replica/requests/proposals.ts";
-const IDS = "core/replica/requests/proposal_ids.ts";
 const TEST = "core/replica/leader_change_test.ts";
+const RISE_TEST = "core/replica/version_rise_test.ts";
 
 /** A write took effect twice, or although its client was told otherwise. */
 const TWICE = ["I22", "I21"];
@@ -132,34 +132,18 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
   },
   {
     row: "P-12",
-    bug: "the disk gets ids before every member reads them",
-    file: IDS,
-    anchor: "batch === null || this.#mayStore",
-    replacement: "batch === null || true",
-    killer: {
-      harness: "test",
-      file: "core/replica/proposal_ids_test.ts",
-      name: "proposal ids are written to disk from cluster version 5",
-    },
+    bug: "a client's command is appended before the rise to the oldest running version",
+    file: PROPOSALS,
+    anchor: 'if (isOutdated && origin.kind !== "own")',
+    replacement: "if (false)",
+    killer: { harness: "test", file: RISE_TEST, name: "a leader holds its own clients'" },
   },
   {
     row: "P-12",
-    bug: "a running node sends its peers no ids",
-    file: "server/node/create_replica.ts",
-    anchor: "protocolVersionWith(peer) >= VERSIONS.proposalIds.peer",
-    replacement: "false",
-    killer: { harness: "test", file: "server/node/leader_change_test.ts", name: "never reached" },
-  },
-  {
-    row: "P-12",
-    bug: "an older release gets ids from a link",
-    file: IDS,
-    anchor: "this.#isReadBy?.(to) === true",
-    replacement: "true",
-    killer: {
-      harness: "test",
-      file: "core/replica/proposal_ids_test.ts",
-      name: "appends and repair responses include proposal ids only for peers",
-    },
+    bug: "the rise to the oldest running version waits for the members' reports",
+    file: "core/replica/replica.ts",
+    anchor: "      OLDEST_RUNNING_VERSION.state,\n",
+    replacement: "",
+    killer: { harness: "test", file: RISE_TEST, name: "waits for no report" },
   },
 ];

@@ -90,7 +90,11 @@ export const TIME: readonly Mutant[] = [
     file: "core/replica/members/member_versions.ts",
     anchor: "?.stateVersion ?? 0",
     replacement: "?.stateVersion ?? Infinity",
-    killer: { harness: "sim", seeds: 100, plan: ["upgrade"], rules: ["I53"] },
+    killer: {
+      harness: "test",
+      file: "core/replica/version_rise_test.ts",
+      name: "and that to a later version for all",
+    },
   },
   {
     row: "own 310",

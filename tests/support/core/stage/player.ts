@@ -94,7 +94,6 @@ export class Player {
     const recovered = this.disk.recover();
     if (recovered.snapshot !== null) this.#restore(machine, recovered.snapshot.last.index);
     const replica = new Replica<number>({
-      readsProposalIds: () => true,
       id,
       initialConfiguration: configuration,
       recovered,
