@@ -46,15 +46,9 @@ Deno.test("the README links to the top folder of each package", () => {
   }
 });
 
-Deno.test("only the page on upgrading links to earlier builds", () => {
-  const linking = ["README.md", ...PAGES]
-    .filter((path) => linkedFrom(path).includes("docs/earlier-builds.md"));
-  assertEquals(linking, ["docs/upgrading.md"]);
-});
-
-Deno.test("only SECURITY.md and docs/earlier-builds.md mention commit hashes", () => {
+Deno.test("only the pages on upgrades and vulnerabilities mention commit hashes", () => {
   const naming = ["README.md", ...PAGES].filter((path) => /`[\da-f]{7,8}`/.test(read(path)));
-  assertEquals(naming, ["SECURITY.md", "docs/earlier-builds.md"]);
+  assertEquals(naming, ["docs/upgrading.md", "CHANGELOG.md", "SECURITY.md"]);
 });
 
 Deno.test("the site has the help of every command", async () => {

@@ -82,11 +82,10 @@ export const GROUPS: readonly Group[] = [
   },
 ];
 
-/** All documents of the site. The sidebar leaves out the index and the page on earlier builds. */
+/** All documents of the site. The sidebar leaves out the index. */
 export const PAGES: readonly string[] = [
   ...GROUPS.flatMap(({ pages }) => pages),
   "docs/README.md",
-  "docs/earlier-builds.md",
 ];
 
 /** The heading of a document. */
