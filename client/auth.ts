@@ -12,6 +12,8 @@ import type {
 import { type Call, callOf } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
 import type { RequestOptions } from "./request_options.ts";
+import { checkOptionNames } from "./option_names.ts";
+import { CERTIFICATE_OPTIONS, REQUEST_OPTIONS, TOKEN_OPTIONS } from "./write_options.ts";
 
 /** The roles and lifetime of a new access token, for {@linkcode Auth.createToken}. */
 export interface TokenOptions extends RequestOptions {
@@ -147,6 +149,7 @@ export interface Auth {
 /** Implements {@linkcode Auth} by sending its requests through `requester`. */
 export function createAuthMethods(requester: Requester): Auth {
   const change = async (call: Call<unknown>, options: RequestOptions = {}) => {
+    checkOptionNames(options, REQUEST_OPTIONS);
     await requester.admin(call, options);
   };
   return {
@@ -156,10 +159,17 @@ export function createAuthMethods(requester: Requester): Auth {
     putRole: (name, role, options) => change(callOf("putRole", { ...role, name }), options),
     deleteRole: (name, options) => change(callOf("deleteRole", { name }), options),
     tokens: async (options = {}) => (await requester.read(callOf("tokens", {}), options)).tokens,
-    createToken: (name, { roles, ttl, ...options }) =>
-      requester.admin(callOf("createToken", { name, roles, ttl }), options),
-    bindCertificate: (name, { roles, ttl, commonName, ...options }) =>
-      requester.admin(callOf("bindCertificate", { name, roles, ttl, commonName }), options),
+    createToken: async (name, options) => {
+      checkOptionNames(options, TOKEN_OPTIONS);
+      const { roles, ttl } = options;
+      return await requester.admin(callOf("createToken", { name, roles, ttl }), options);
+    },
+    bindCertificate: async (name, options) => {
+      checkOptionNames(options, CERTIFICATE_OPTIONS);
+      const { roles, ttl, commonName } = options;
+      const call = callOf("bindCertificate", { name, roles, ttl, commonName });
+      return await requester.admin(call, options);
+    },
     revokeToken: (name, options) => change(callOf("revokeToken", { name }), options),
     lastChange: (key, options = {}) => requester.read(callOf("lastChange", { key }), options),
   };

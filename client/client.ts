@@ -20,7 +20,7 @@ import {
   type Send,
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
-import { callOf, pickOperationFields } from "./wire/operation.ts";
+import { type Call, callOf, pickOperationFields } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/claim.ts";
@@ -28,6 +28,8 @@ import type { RegisterOptions, Registration } from "./lease/registration.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
 import type { RequestOptions } from "./request_options.ts";
+import { checkOptionNames } from "./option_names.ts";
+import { REQUEST_OPTIONS } from "./write_options.ts";
 
 /** The options of a client method: the operation's request fields, plus {@linkcode RequestOptions}. */
 export type OptionsOf<Name extends OperationName> =
@@ -453,6 +455,10 @@ export function statelessMethods(requester: Requester): StatelessMethods {
     <Name extends OperationName>(op: Name, prefer?: "any") =>
     async (options: RequestOptions = {}) =>
       await requester.read(callOf(op, pickOperationFields(op, options), prefer), options);
+  const admin = async <T>(call: Call<T>, options: RequestOptions = {}) => {
+    checkOptionNames(options, REQUEST_OPTIONS);
+    return await requester.admin(call, options);
+  };
   const send: Send = (op, fields) =>
     requester[specOf(op).method === "GET" ? "read" : "write"](callOf(op, fields), {});
   return {
@@ -489,12 +495,12 @@ export function statelessMethods(requester: Requester): StatelessMethods {
         options,
       ),
     auditLog: (options = {}) => requester.stream({ op: "auditLog", fields: {} }, options),
-    takeSnapshot: (options = {}) => requester.admin(callOf("takeSnapshot", {}, "any"), options),
-    raiseRevision: (revision, options = {}) =>
-      requester.idempotentWrite(callOf("raiseRevision", { revision }), options),
-    changeMembers: (change, options = {}) =>
-      requester.admin(callOf("changeMembers", { ...change }), options),
-    moveLeader: (member, options = {}) =>
-      requester.admin(callOf("moveLeader", { member }), options),
+    takeSnapshot: (options) => admin(callOf("takeSnapshot", {}, "any"), options),
+    raiseRevision: async (revision, options = {}) => {
+      checkOptionNames(options, REQUEST_OPTIONS);
+      return await requester.idempotentWrite(callOf("raiseRevision", { revision }), options);
+    },
+    changeMembers: (change, options) => admin(callOf("changeMembers", { ...change }), options),
+    moveLeader: (member, options) => admin(callOf("moveLeader", { member }), options),
   };
 }

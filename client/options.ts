@@ -100,14 +100,6 @@ export interface WriteCondition {
    * parts keep their form: bytes stay bytes, and long numbers keep all their digits.
    */
   readonly ifUnchanged?: Seen | null;
-  /**
-   * Writes only if the key's last change was at this revision; null if the key must not exist.
-   * Undefined is no condition.
-   *
-   * @deprecated Use {@linkcode WriteCondition.ifUnchanged}: `found?.modRevision` is undefined for a
-   *   key that does not exist, and the write is then unconditional.
-   */
-  readonly ifRevision?: number | null;
 }
 
 /** The options of {@linkcode Kv.put}: the key's lifetime, a condition, and the request's limits. */
@@ -130,18 +122,12 @@ export interface ListOptions extends ReadOptions, Selection {
    * Choose a size if the link may turn very slow during a list.
    */
   readonly pageSize?: number;
-  /**
-   * The same as `pageSize`.
-   *
-   * @deprecated Use `pageSize`, or `maxItems` to limit the number of entries.
-   */
-  readonly limit?: number;
   /** Whether to list in descending order of the keys. */
   readonly reverse?: boolean;
 }
 
 /** The keys that {@linkcode Kv.listPage} reads, and which page of them. */
-export interface ListPageOptions extends Omit<ListOptions, "maxItems" | "limit"> {
+export interface ListPageOptions extends Omit<ListOptions, "maxItems"> {
   /** The greatest number of entries in the page, from 1 to 1,000; the same as `pageSize`. */
   readonly limit?: number;
   /** The `cursor` of the previous page, to read the page after it. */
@@ -164,20 +150,10 @@ export interface LeaseOptions extends RequestOptions {
 
 /** Converts a write condition into the request's `ifMatch` or `ifNoneMatch` field. */
 export function conditionFields(condition: WriteCondition): OperationFields {
-  const revision = requiredRevision(condition);
-  if (revision === undefined) return {};
+  if (!("ifUnchanged" in condition)) return {};
+  const revision = revisionOf(condition.ifUnchanged as Seen | null);
   // As in a transaction, a missing key has revision 0.
   return revision === null || revision === 0 ? { ifNoneMatch: "*" } : { ifMatch: revision };
-}
-
-/**
- * Returns the required revision of a key; null if it must not exist, undefined for no condition.
- */
-function requiredRevision(condition: WriteCondition): number | null | undefined {
-  const { ifRevision, ifUnchanged } = condition;
-  if (!("ifUnchanged" in condition)) return ifRevision;
-  if (ifRevision === undefined) return revisionOf(ifUnchanged as Seen | null);
-  throw new TypeError("Cannot write: Use either ifUnchanged or ifRevision, not both");
 }
 
 /** Picks the request fields `consistency` and `revision` out of a read's options. */

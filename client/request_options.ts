@@ -16,13 +16,16 @@ export interface RequestOptions {
   readonly requestId?: string;
 }
 
+/** The key of an internal option. It is a symbol, so that `checkOptionNames` does not see it. */
+export const STORE_LOST: unique symbol = Symbol("storeLost");
+
 /** The internal options of a request that refers to one of this client's leases. */
 export interface LeaseRequestOptions extends RequestOptions {
   /**
    * Aborts the request like `signal`, when an empty store has replaced the one that granted the
    * lease. In the new store, the same lease id may belong to another client.
    */
-  readonly storeLost?: AbortSignal | undefined;
+  readonly [STORE_LOST]?: AbortSignal | undefined;
   /** The lease's time to live in milliseconds, if the request is part of a renewal. */
   readonly renewsTtlMs?: number;
 }

@@ -11,6 +11,8 @@ import type { PutOptions } from "./options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import type { StoredEntry } from "./txn/txn_operation.ts";
 import type { Storable } from "./txn/value.ts";
+import { checkOptionNames } from "./option_names.ts";
+import { UPDATE_OPTIONS } from "./write_options.ts";
 
 export interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
@@ -75,6 +77,7 @@ export class Updater {
 
   /** Implements {@linkcode Kv.update}. */
   async update<T>(key: string, change: UpdateCallback<T>, options: PutOptions): Promise<PutAnswer> {
+    checkOptionNames(options, UPDATE_OPTIONS);
     const { timers, closed, waitReason, prefix = "" } = this.#context;
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
@@ -96,18 +99,18 @@ export class Updater {
     { key, change, options }: { key: string; change: UpdateCallback<T>; options: PutOptions },
   ): Promise<PutAnswer> {
     const { store, random } = this.#context;
-    const { ifRevision: _, ...others } = { ...options, timeoutMs: scope.timeoutMs };
+    const limited = { ...options, timeoutMs: scope.timeoutMs };
     const keepsExpiry = options.ttl === undefined && options.lease === undefined;
     let slowestMs = 0;
     for (let conflicts = 1;; conflicts++) {
       const startMs = scope.elapsedMs;
-      const found = await store.get(key, others);
+      const found = await store.get(key, limited);
       const readMs = scope.elapsedMs - startMs;
       const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
       const value = await change(found);
       const sentMs = scope.elapsedMs;
       try {
-        return await store.put<T>(key, value, { ...others, ...expiry, ifUnchanged: found });
+        return await store.put<T>(key, value, { ...limited, ...expiry, ifUnchanged: found });
       } catch (error) {
         const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
         slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);

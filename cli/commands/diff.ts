@@ -107,7 +107,7 @@ async function* diffByListingBoth(
   client: Client,
   { prefix, revisions }: PrefixAndRevisions,
 ): AsyncGenerator<Difference> {
-  const lists = revisions.map((revision) => client.list({ prefix, revision, limit: PAGE_KEYS }));
+  const lists = revisions.map((revision) => client.list({ prefix, revision, pageSize: PAGE_KEYS }));
   for await (const { entries: [before, after] } of mergeByKey(lists)) {
     if (before?.modRevision !== after?.modRevision) yield [before, after];
   }

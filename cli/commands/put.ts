@@ -111,7 +111,9 @@ async function parsePutOptions(
   return {
     ...ttl === undefined ? {} : { ttl },
     ...lease === undefined ? {} : { lease: await convertEtcdctlLeaseId(lease) },
-    ...revision === undefined ? {} : { ifRevision: revision === 0 ? null : revision },
+    ...revision === undefined
+      ? {}
+      : { ifUnchanged: revision === 0 ? null : { modRevision: revision } },
   };
 }
 

@@ -11,6 +11,8 @@ import {
   skipReasonOfLeaseError,
 } from "./plan_rollback.ts";
 import { type BulkOptions, forEachConcurrently, type Send, withCombinedOutcome } from "./send.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { BULK_OPTIONS } from "../write_options.ts";
 
 /** The result of a rollback. */
 export interface RollbackResult {
@@ -44,12 +46,13 @@ const CONCURRENT_TXNS_MAX = 4;
  * Writes the changes of a plan as new revisions. If it fails, some of the changes may have been
  * written.
  */
-export function applyRollback(
+export async function applyRollback(
   send: Send,
   plan: RollbackPlan,
   options: BulkOptions = {},
 ): Promise<RollbackResult> {
-  return withCombinedOutcome(send, (send) => applyPlanInBatches(send, plan, options));
+  checkOptionNames(options, BULK_OPTIONS);
+  return await withCombinedOutcome(send, (send) => applyPlanInBatches(send, plan, options));
 }
 
 async function applyPlanInBatches(

@@ -10,6 +10,8 @@ import {
   type Send,
   withCombinedOutcome,
 } from "./send.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { BULK_OPTIONS } from "../write_options.ts";
 
 /** The result of the deletion of a prefix. */
 export interface PrefixDeleted {
@@ -32,12 +34,13 @@ export interface PrefixDeleted {
  *
  * @throws {TypeError} if the prefix is empty
  */
-export function deletePrefix(
+export async function deletePrefix(
   send: Send,
   prefix: string,
   options: BulkOptions = {},
 ): Promise<PrefixDeleted> {
-  return withCombinedOutcome(send, (send) => deleteInBatches(send, prefix, options));
+  checkOptionNames(options, BULK_OPTIONS);
+  return await withCombinedOutcome(send, (send) => deleteInBatches(send, prefix, options));
 }
 
 async function deleteInBatches(

@@ -9,6 +9,7 @@ import {
   type PutOptions,
   type ReadOptions,
   type RemoveOptions,
+  type WriteCondition,
 } from "../options.ts";
 import {
   SchemaError,
@@ -32,7 +33,7 @@ export interface EntryStore {
   update(
     key: string,
     change: (found: Entry | null) => Promise<Json>,
-    options?: PutOptions,
+    options?: Omit<PutOptions, keyof WriteCondition>,
   ): Promise<PutAnswer>;
   /** Deletes a key. */
   delete(key: string, options?: RemoveOptions): Promise<DeleteAnswer>;
@@ -137,7 +138,7 @@ export class Collection<Input, Output> {
   async update(
     name: string,
     change: (value: Output | null) => Input | Promise<Input>,
-    options: PutOptions = {},
+    options: Omit<PutOptions, keyof WriteCondition> = {},
   ): Promise<PutAnswer> {
     return await this.#kv.update(this.#prefix.add(name), async (found) => {
       const before = found === null ? null : (await this.#typed(found)).value;

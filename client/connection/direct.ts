@@ -22,6 +22,7 @@ import {
   silenceFailure,
 } from "./attempt.ts";
 
+export { checkOptionNames, type OptionNames } from "../option_names.ts";
 export { systemTimers } from "../time/timers.ts";
 
 /**

@@ -168,8 +168,6 @@ export class KvConnectClient implements AsyncDisposable {
        * message's claim must. The caller sends one such write at a time.
        */
       readonly skipsQueue?: boolean | undefined;
-      /** @deprecated It is ignored. */
-      readonly decoded?: unknown;
     } = {},
   ): Promise<Uint8Array> {
     const callOf = (message: Uint8Array): Call<Uint8Array> => ({

@@ -3,6 +3,8 @@
 import type { RequestOptions } from "../request_options.ts";
 import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { RELEASE_OPTIONS } from "../write_options.ts";
 
 /** The client's internal state behind a {@linkcode Claim}, with the functions that release it. */
 export interface ClaimHold {
@@ -90,11 +92,11 @@ export class Claim implements AsyncDisposable {
    * await lock.release();
    * ```
    */
-  async release(
-    { confirm = false, ...options }: RequestOptions & { readonly confirm?: boolean } = {},
-  ): Promise<void> {
+  async release(options: RequestOptions & { readonly confirm?: boolean } = {}): Promise<void> {
+    checkOptionNames(options, RELEASE_OPTIONS);
+    const { confirm = false, ...request } = options;
     try {
-      await this.#hold.release(options);
+      await this.#hold.release(request);
     } catch (error) {
       if (confirm || !(error instanceof ClaimLostError)) throw error;
     }

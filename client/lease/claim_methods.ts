@@ -8,6 +8,8 @@ import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
 import { leaderChangesOf, leaderFromEntry } from "./observe.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { ELECT_OPTIONS, LOCK_OPTIONS } from "../write_options.ts";
 
 /** The methods that {@linkcode claimMethods} creates. */
 export type ClaimMethods = Pick<
@@ -34,24 +36,29 @@ export function claimMethods({ claims, watching }: ClaimContext, namePrefix: str
     `${kind}${encodeURIComponent(namePrefix + name)}/`;
   return {
     async lock(name, options = {}) {
+      checkOptionNames(options, LOCK_OPTIONS);
       const request = { what: `lock ${name}`, value: null, options };
       return new Claim(await claim(claims, queueOf(LOCKS_PREFIX, name), request));
     },
 
     async tryLock(name, options = {}) {
+      checkOptionNames(options, LOCK_OPTIONS);
       const request = { what: `lock ${name}`, value: null, options };
       const hold = await tryClaim(claims, queueOf(LOCKS_PREFIX, name), request);
       return hold === null ? null : new Claim(hold);
     },
 
     async withLock(name, work, options = {}) {
+      checkOptionNames(options, LOCK_OPTIONS);
       const request = { what: `lock ${name}`, value: null, options, isBusy: true };
       const hold = await claim(claims, queueOf(LOCKS_PREFIX, name), request);
       return await hold.releaseAfter(() => work(new Claim(hold)));
     },
 
-    async elect(name, { value = null, ...options } = {}) {
-      const request = { what: `leadership of ${name}`, value: value as Value, options };
+    async elect(name, options = {}) {
+      checkOptionNames(options, ELECT_OPTIONS);
+      const { value = null, ...limits } = options;
+      const request = { what: `leadership of ${name}`, value: value as Value, options: limits };
       return new Claim(await claim(claims, queueOf(ELECTIONS_PREFIX, name), request));
     },
 

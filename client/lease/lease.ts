@@ -3,6 +3,8 @@
 import { KeepAlive, type KeepAliveContext, type LeaseTerm } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";
 import type { RequestOptions } from "../request_options.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { REQUEST_OPTIONS } from "../write_options.ts";
 
 /** The functions of the client that renew and revoke a lease. */
 export interface LeaseContext extends KeepAliveContext {
@@ -59,6 +61,7 @@ export class Lease implements AsyncDisposable {
    * ```
    */
   async revoke(options: RequestOptions = {}): Promise<void> {
+    checkOptionNames(options, REQUEST_OPTIONS);
     this.#keepAlive.end(new DOMException("The lease was revoked", "AbortError"));
     try {
       await this.#context.revoke(options);

@@ -12,6 +12,8 @@ import { consistencyAndRevisionOf, type LeaseOptions, type ReadOptions } from ".
 import type { RequestOptions } from "../request_options.ts";
 import type { Requester } from "../request/requester.ts";
 import type { Timers } from "../time/timers.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { LEASE_OPTIONS, REQUEST_OPTIONS } from "../write_options.ts";
 
 export interface LeasesContext {
   readonly requester: Requester;
@@ -39,6 +41,7 @@ export class Leases {
   }
 
   async grant(options: LeaseOptions): Promise<Lease> {
+    checkOptionNames(options, LEASE_OPTIONS);
     return await this.#leaseOf(await this.grantUnrenewed(options), options);
   }
 
@@ -51,6 +54,7 @@ export class Leases {
   }
 
   async adopt(id: string, options: RequestOptions): Promise<Lease> {
+    checkOptionNames(options, REQUEST_OPTIONS);
     const sentMs = this.#context.timers.nowMs();
     await this.#change("leaseKeepAlive", id, options);
     const { storeLost } = this.#context.discovery;

@@ -14,6 +14,8 @@ import type { Leases } from "./leases.ts";
 import { CLEANUP_REVOKE_TIMEOUT_MS } from "./mutex.ts";
 import type { LeasesToRevokeOnClose } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { REGISTER_OPTIONS, REGISTRATION_SET_OPTIONS } from "../write_options.ts";
 
 /** The time to live of a registered key, and the limits of the wait for its first write. */
 export interface RegisterOptions {
@@ -38,7 +40,11 @@ export interface RegistrationContext extends LifecycleContext {
   readonly places: LeasesToRevokeOnClose;
 }
 
-type RegistrationRequest = RegisterOptions & { readonly key: string; readonly value: unknown };
+interface RegistrationRequest {
+  readonly key: string;
+  readonly value: unknown;
+  readonly options: RegisterOptions;
+}
 
 const TTL_SECONDS_DEFAULT = 10;
 /** The shortest timeout of one lease renewal, including its retries. */
@@ -100,6 +106,7 @@ export class Registration implements AsyncDisposable {
     context: RegistrationContext,
     wanted: RegistrationRequest,
   ): Promise<Registration> {
+    checkOptionNames(wanted.options, REGISTER_OPTIONS);
     checkKey(wanted.key);
     const registration = new Registration(context, wanted);
     await Promise.race([registration.#values.newest.settled.promise, registration.#keeping]);
@@ -111,10 +118,10 @@ export class Registration implements AsyncDisposable {
     this.key = wanted.key;
     this.#context = context;
     this.#values = new RegisteredValues(wanted.value);
-    this.#ttl = wanted.ttl ?? TTL_SECONDS_DEFAULT;
+    this.#ttl = wanted.options.ttl ?? TTL_SECONDS_DEFAULT;
     const what = `registration of ${JSON.stringify(this.key)}`;
     this.#lifecycle = new MirrorOrRegistrationLifecycle(context, {
-      ...wanted,
+      ...wanted.options,
       what,
       outcome: "unknown",
     });
@@ -141,6 +148,7 @@ export class Registration implements AsyncDisposable {
     value: Storable<T>,
     options: Pick<RequestOptions, "signal" | "timeoutMs"> = {},
   ): Promise<void> {
+    checkOptionNames(options, REGISTRATION_SET_OPTIONS);
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const signals = [this.#scope.signal, options.signal];
     for (const signal of signals) signal?.throwIfAborted();

@@ -21,6 +21,8 @@ import { Mirror } from "../watch/mirror.ts";
 import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { INCREMENT_OPTIONS, SELECTION_OPTIONS } from "../write_options.ts";
 
 /** The parts of a client that its namespace views share. */
 export interface ViewContext extends ClaimContext {
@@ -52,8 +54,8 @@ export function createNamespaceView(context: ViewContext, name: string): Namespa
       iterateRangeEntries({ listPage: requests.listPage, timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
     mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
-    register: (key, value, options) =>
-      Registration.open({ ...watching, kv: requests, leases, places }, { ...options, key, value }),
+    register: (key, value, options = {}) =>
+      Registration.open({ ...watching, kv: requests, leases, places }, { key, value, options }),
     collection: (prefix, schema, { onInvalid } = {}) =>
       new Collection(view, prefix, { schema, onInvalid, watching }),
   };
@@ -98,6 +100,7 @@ function createNamespacedKvMethods(
     delete: async (key, options) =>
       prefix.removeFrom(await kv.delete(translation.fullKey(key), options).catch(rethrow)),
     async increment(key, options = {}) {
+      checkOptionNames(options, INCREMENT_OPTIONS);
       const fields = { key: translation.fullKey(key), ...incrementFields(options) };
       const response = await requester.write(callOf("increment", fields), options).catch(rethrow);
       return incrementResultOf(prefix.removeFrom(response));
@@ -112,6 +115,7 @@ function createNamespacedKvMethods(
       return await kv.count({ ...options, ...range }).catch(rethrow);
     },
     async deleteRange(selection, options) {
+      checkOptionNames(selection, SELECTION_OPTIONS);
       const range = translation.fullNamedRange(selectionFields(selection), "invalid_argument");
       return await kv.deleteRange(range, options).catch(rethrow);
     },

@@ -2,6 +2,8 @@
 
 import { type Selection, selectionFields } from "./selection.ts";
 import { type Storable, valueFields } from "./value.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { SELECTION_OPTIONS } from "../write_options.ts";
 
 /** A comparison operator. */
 export type Relation = "=" | "!=" | "<" | ">";
@@ -76,6 +78,7 @@ export function when(key: string): Comparable {
 
 /** Starts a condition on every key of a selection. */
 export function whenEvery(selection: Selection): Comparable {
+  checkOptionNames(selection, SELECTION_OPTIONS);
   return createConditionBuilder(selectionFields(selection));
 }
 
@@ -84,6 +87,7 @@ export function whenEvery(selection: Selection): Comparable {
  * 10)`.
  */
 export function whenCount(selection: Selection): Countable {
+  checkOptionNames(selection, SELECTION_OPTIONS);
   const keys = selectionFields(selection);
   return { is: (result, value) => compareFromJson({ ...keys, target: "count", result, value }) };
 }

@@ -3,6 +3,8 @@
 import type { Compare } from "./compare.ts";
 import type { RequestOptions } from "../request_options.ts";
 import type { TxnOperation } from "./txn_operation.ts";
+import { checkOptionNames } from "../option_names.ts";
+import { REQUEST_OPTIONS } from "../write_options.ts";
 
 /** The operations of a transaction's `then` or `else` branch, in order. */
 export type Operations = readonly TxnOperation<unknown>[];
@@ -151,6 +153,7 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    * ```
    */
   async commit(options: RequestOptions = {}): Promise<TxnResult<Then, Else>> {
+    checkOptionNames(options, REQUEST_OPTIONS);
     const response = await this.#send({
       compare: this.#compares.map(({ json }) => json),
       success: this.#then.map(({ json }) => json),

@@ -4,6 +4,13 @@ import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { type Selection, selectionFields } from "./selection.ts";
 import type { Kept } from "../wire/raw_json.ts";
 import { type Storable, valueFields } from "./value.ts";
+import { checkOptionNames } from "../option_names.ts";
+import {
+  SELECTION_OPTIONS,
+  TXN_INCREMENT_OPTIONS,
+  TXN_PUT_OPTIONS,
+  TXN_REMOVE_OPTIONS,
+} from "../write_options.ts";
 
 /** The new state of a key after a write. */
 export interface Written {
@@ -78,6 +85,7 @@ export function put<T = Json, Stored = T>(
   value: Storable<Stored>,
   options: Lifetime & { readonly prevKv?: boolean } = {},
 ): TxnOperation<PutResult<T>> {
+  checkOptionNames(options, TXN_PUT_OPTIONS);
   const { prevKv } = options;
   return createTxnOperation("put", {
     key,
@@ -98,17 +106,20 @@ export function get<T = Json>(key: string): TxnOperation<StoredEntry<T> | null> 
 /** Creates a transaction operation that deletes a key. */
 export function remove<T = Json>(
   key: string,
-  { prevKv }: { readonly prevKv?: boolean } = {},
+  options: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
-  return createTxnOperation("delete", { key, prevKv });
+  checkOptionNames(options, TXN_REMOVE_OPTIONS);
+  return createTxnOperation("delete", { key, prevKv: options.prevKv });
 }
 
 /** Creates a transaction operation that deletes all keys of a selection. */
 export function removeAll<T = Json>(
   selection: Selection,
-  { prevKv }: { readonly prevKv?: boolean } = {},
+  options: { readonly prevKv?: boolean } = {},
 ): TxnOperation<DeleteResult<T>> {
-  return createTxnOperation("delete", { ...selectionFields(selection), prevKv });
+  checkOptionNames(selection, SELECTION_OPTIONS);
+  checkOptionNames(options, TXN_REMOVE_OPTIONS);
+  return createTxnOperation("delete", { ...selectionFields(selection), prevKv: options.prevKv });
 }
 
 /** Creates a transaction operation that reads the keys of a selection. */
@@ -142,6 +153,7 @@ export function increment(
   key: string,
   bounds: IncrementBounds = {},
 ): TxnOperation<IncrementResult> {
+  checkOptionNames(bounds, TXN_INCREMENT_OPTIONS);
   return {
     json: { increment: { key, ...incrementFields(bounds) } },
     read: incrementResultOf,

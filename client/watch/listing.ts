@@ -13,7 +13,7 @@ export async function* iterateRangeEntries<T>(
   { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageSizingContext },
   options: ListOptions,
 ): AsyncGenerator<StoredEntry<T>, void, undefined> {
-  const { maxItems = Infinity, limit, pageSize = limit } = options;
+  const { maxItems = Infinity, pageSize } = options;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
   const growingPage = adaptivePageReader(listPage, timing);
   let left = maxItems;

@@ -1,6 +1,7 @@
 // Opens a node of a custom state machine in this process.
 
 import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct/internal";
 import { ApiError } from "@raftkv/core/api";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 
@@ -51,9 +52,9 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    *
    * @throws {CommandRefused} if `apply` threw or returned nothing; the state has not changed,
    *   unless `apply` changed it in place first
-   * @throws {TypeError} if JSON would turn a part of the command, such as a `Set`, into `{}` (the
-   *   command is then not proposed); or if `apply` returned a result that is not JSON, and may have
-   *   changed the state in place
+   * @throws {TypeError} if an option is unknown, or JSON would turn a part of the command, such as
+   *   a `Set`, into `{}` (the command is then not proposed); or if `apply` returned a result that is
+   *   not JSON, and may have changed the state in place
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
    */
@@ -75,6 +76,7 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
 }
 
 const TIMEOUT_MS_DEFAULT = 5_000;
+const PROPOSE_OPTIONS: OptionNames<MachineCallOptions> = { timeoutMs: true, signal: true };
 
 /**
  * Starts a node of a custom state machine. `timeoutMs` applies to calls that give no limit of their
@@ -101,6 +103,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
       return machine.version;
     },
     propose: async (command, call = {}) => {
+      checkOptionNames(call, PROPOSE_OPTIONS);
       const proposed = () => running.propose(defined.encode(command), limitOf(call));
       const outcome = await run(call, proposed);
       if (outcome.kind === "applied") return outcome.result;

@@ -134,8 +134,6 @@ Deno.test("an undefined or malformed condition, prefix or lease is a TypeError, 
     await assertRejects(() => kv.delete("a", { ifUnchanged }), TypeError);
     assertThrows(() => when("a").isUnchanged(ifUnchanged), TypeError);
   }
-  const two = { ifUnchanged: null, ifRevision: 1 };
-  await assertRejects(() => kv.put("a", 1, two), TypeError);
   const unset = [undefined, null, ""] as unknown as string[];
   for (const prefix of unset) assertThrows(() => under(prefix), TypeError);
   assertEquals(under("a/"), { prefix: "a/" });

@@ -15,6 +15,6 @@ export async function contentsOf(
   options: ContentsOptions,
 ): Promise<ReadonlyMap<string, KeyValueJson>> {
   const found = new Map<string, KeyValueJson>();
-  for await (const item of client.list({ ...options, limit: 1_000 })) found.set(item.key, item);
+  for await (const item of client.list({ ...options, pageSize: 1_000 })) found.set(item.key, item);
   return found;
 }

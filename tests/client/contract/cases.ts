@@ -75,21 +75,21 @@ export const CASES: readonly Case[] = [
       assertEquals(bytesOf(found), bytes);
       await fails(
         "precondition_failed",
-        () => kv.put(`${prefix}bytes`, bytes, { ifRevision: null }),
+        () => kv.put(`${prefix}bytes`, bytes, { ifUnchanged: null }),
       );
     },
   },
   {
-    name: "a put or delete whose ifRevision does not match fails and changes nothing",
+    name: "a put or delete whose ifUnchanged does not match fails and changes nothing",
     async run({ kv, prefix }) {
       const key = `${prefix}conditional`;
-      const first = await kv.put(key, 1, { ifRevision: null });
-      await fails("precondition_failed", () => kv.put(key, 2, { ifRevision: null }));
-      const second = await kv.put(key, 2, { ifRevision: first.modRevision });
-      await fails("precondition_failed", () => kv.delete(key, { ifRevision: first.modRevision }));
+      const first = await kv.put(key, 1, { ifUnchanged: null });
+      await fails("precondition_failed", () => kv.put(key, 2, { ifUnchanged: null }));
+      const second = await kv.put(key, 2, { ifUnchanged: first });
+      await fails("precondition_failed", () => kv.delete(key, { ifUnchanged: first }));
       const found = await kv.get(key);
       assertEquals([found?.value, found?.modRevision], [2, second.modRevision]);
-      await kv.delete(key, { ifRevision: second.modRevision });
+      await kv.delete(key, { ifUnchanged: second });
     },
   },
   {
@@ -98,12 +98,12 @@ export const CASES: readonly Case[] = [
       const keys = ["a", "b", "c", "d", "e"].map((name) => `${prefix}${name}`);
       for (const key of keys) await kv.put(key, key);
       const seen: string[] = [];
-      for await (const { key } of kv.list({ prefix, limit: 2 })) {
+      for await (const { key } of kv.list({ prefix, pageSize: 2 })) {
         seen.push(key);
         if (seen.length === 1) await kv.delete(`${prefix}e`);
       }
       assertEquals(seen, keys, "the deletion came after the list began");
-      const reversed = await all(kv.list({ prefix, limit: 2, reverse: true }));
+      const reversed = await all(kv.list({ prefix, pageSize: 2, reverse: true }));
       assertEquals(reversed.map(({ key }) => key), keys.slice(0, 4).reverse());
       assertEquals(await kv.count({ prefix }), 4);
       const between = { start: `${prefix}b`, end: `${prefix}d` };

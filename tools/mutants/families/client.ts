@@ -152,6 +152,18 @@ export const CLIENT: readonly Mutant[] = [
     },
   },
   {
+    row: "C7",
+    bug: "a write ignores an option that it does not know",
+    file: "client/option_names.ts",
+    anchor: "if (known[name] === true) continue;",
+    replacement: "if (known[name] !== null) continue;",
+    killer: {
+      harness: "test",
+      file: "client/write_options_test.ts",
+      name: "every write of a client and a namespace refuses an unknown option",
+    },
+  },
+  {
     row: "own 265",
     bug: "health takes an election for two leaders",
     file: "cli/commands/health/survey.ts",

@@ -1,0 +1,28 @@
+// Refuses options that a write does not know. Neither `deno run` nor Node checks types, and a write
+// that ignored a misspelled `ifUnchanged` or `ttl` would be unconditional, or would never expire.
+
+import { closestString } from "@raftkv/core/closest-string/internal";
+
+/** The names of all options of a type. A literal of this type can neither lack one nor add one. */
+export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
+
+/**
+ * Checks the names of a write's options. An unknown name fails even if its value is undefined, so
+ * that the mistake shows at the first call.
+ *
+ * @throws {TypeError} with the first unknown name
+ */
+export function checkOptionNames(
+  options: object | undefined,
+  known: Readonly<Record<string, true>>,
+): void {
+  for (const name in options) {
+    if (known[name] === true) continue;
+    const names = Object.keys(known);
+    const closest = closestString(name, names);
+    const advice = closest === undefined
+      ? `the options are ${names.join(", ")}`
+      : `did you mean "${closest}"?`;
+    throw new TypeError(`Cannot write: Unknown option ${JSON.stringify(name)}; ${advice}`);
+  }
+}
