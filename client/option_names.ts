@@ -1,8 +1,6 @@
 // Refuses options that a write does not know. Neither `deno run` nor Node checks types, and a write
 // that ignored a misspelled `ifUnchanged` or `ttl` would be unconditional, or would never expire.
 
-import { closestString } from "@raftkv/core/closest-string/internal";
-
 /** The names of all options of a type. A literal of this type can neither lack one nor add one. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 
@@ -18,11 +16,9 @@ export function checkOptionNames(
 ): void {
   for (const name in options) {
     if (known[name] === true) continue;
-    const names = Object.keys(known);
-    const closest = closestString(name, names);
-    const advice = closest === undefined
-      ? `the options are ${names.join(", ")}`
-      : `did you mean "${closest}"?`;
-    throw new TypeError(`Cannot write: Unknown option ${JSON.stringify(name)}; ${advice}`);
+    const names = Object.keys(known).join(", ");
+    throw new TypeError(
+      `Cannot write: Unknown option ${JSON.stringify(name)}; the options are ${names}`,
+    );
   }
 }

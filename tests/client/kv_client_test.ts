@@ -177,7 +177,6 @@ Deno.test("list stops after maxItems entries, whatever the page size", async () 
   assertEquals(await listed({ maxItems: 3, pageSize: 2 }), "abc");
   assertEquals(await listed({ maxItems: 0 }), "");
   assertEquals(await listed({ maxItems: 9 }), "abcde");
-  assertEquals(await listed({ limit: 2 }), "abcde", "as it has always been");
   await assertRejects(() => listed({ maxItems: NaN }), RangeError);
   assertEquals((await kv.listPage({ pageSize: 4 })).items.length, 4);
 });

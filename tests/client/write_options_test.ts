@@ -181,9 +181,9 @@ Deno.test("the writes and conditions of a transaction refuse an unknown option",
   for (const part of parts) assertThrows(part, TypeError, UNKNOWN_MESSAGE, String(part));
 });
 
-Deno.test("the error names the closest option, or else all of them, whatever the option's value", () => {
+Deno.test("the error lists the known options, whatever the unknown option's value", () => {
   const putWith = (options: object) => () => put("a", 1, options);
-  assertThrows(putWith({ tll: 60 }), TypeError, 'Unknown option "tll"; did you mean "ttl"?');
+  assertThrows(putWith({ tll: 60 }), TypeError, 'Unknown option "tll"');
   assertThrows(
     putWith({ ifUnchanged: undefined }),
     TypeError,

@@ -61,6 +61,7 @@ const SERVER_ORDER: readonly string[] = [
 const CLIENT_ORDER: readonly string[] = [
   "brand.ts",
   "kv_error.ts",
+  "option_names.ts",
   "request_options.ts",
   "time",
   "wire",
