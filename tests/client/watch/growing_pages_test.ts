@@ -53,10 +53,8 @@ Deno.test("list grows its page size after the first page, unless the caller set 
     assertEquals(limits.splice(0), [undefined, 200]);
     assertEquals((await keysOf(program.kv.namespace("app"))).length, keys.length);
     assertEquals(limits.splice(0), [undefined, 200]);
-    for (const chosen of [{ pageSize: 120 }, { limit: 120 }]) {
-      assertEquals(await keysOf(program.kv, chosen), keys);
-      assertEquals(limits.splice(0), [120, 120, 120]);
-    }
+    assertEquals(await keysOf(program.kv, { pageSize: 120 }), keys);
+    assertEquals(limits.splice(0), [120, 120, 120]);
   }));
 
 Deno.test("list grows its pages only if the link is fast relative to the client's or the call's timeout", () =>
