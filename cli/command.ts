@@ -37,11 +37,6 @@ export interface LeafCommand extends CommandDescription {
   readonly usage?: string;
   /** The minimum and maximum number of arguments; it takes none by default. */
   readonly arity?: readonly [number, number];
-  /**
-   * Whether the command accepts and ignores one argument, which scripts for earlier releases may
-   * pass.
-   */
-  readonly ignoresArgument?: true;
   /** The command's flags apart from the global ones, or a function that loads them. */
   readonly flags?: readonly Flag[] | (() => Promise<readonly Flag[]>);
   readonly examples?: readonly Example[];

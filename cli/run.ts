@@ -110,9 +110,6 @@ async function dispatch(
     if (code === null) throw error;
     return await code;
   }
-  if (command.ignoresArgument && parsed.positionals.length > 0) {
-    await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
-  }
   const warning = ignoredHttpAddrFlagWarning(rest) ?? await unquotedTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, loadCommands };

@@ -276,8 +276,8 @@ function predictHistoryEffect(
 }
 
 /**
- * A `catch` handler that turns a permanent refusal into null, as when an earlier release lacks the
- * route or the token lacks the permission. It rethrows other errors.
+ * A `catch` handler that turns a permanent refusal into null, as when the token lacks the
+ * permission. It rethrows other errors.
  */
 export function catchPermanentRefusalAsNull(error: unknown): null {
   if (error instanceof KvError && !error.retryable && error.code !== "timeout") return null;

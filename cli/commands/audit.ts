@@ -23,20 +23,17 @@ export const auditCommand: Command = {
     defineCommand({
       name: "enable",
       summary: "Start recording changes",
-      ignoresArgument: true,
       examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
       run: (invocation) => setAudit(invocation, true),
     }),
     defineCommand({
       name: "disable",
       summary: "Stop recording changes",
-      ignoresArgument: true,
       run: (invocation) => setAudit(invocation, false),
     }),
     defineCommand({
       name: "log",
       summary: "Print the audit log",
-      ignoresArgument: true,
       flags: [{
         name: "since",
         value: "WHEN",

@@ -85,9 +85,8 @@ async function* differences(
   const { cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
   if (cursor === null) return yield* diffByListingBoth(client, comparison);
   const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
-    // Nodes of early releases lack the route, and a long history may outlast one request.
-    const code = error instanceof KvError ? error.code : null;
-    if (code === "route_not_found" || code === "timeout") return null;
+    // A long history may outlast one request.
+    if (error instanceof KvError && error.code === "timeout") return null;
     throw error;
   });
   if (found === null || found.count > found.changes.length) {

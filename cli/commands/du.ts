@@ -97,7 +97,7 @@ async function noteIfQuotaIsTight(
   memory: MemoryJson | undefined,
 ): Promise<void> {
   if (memory === undefined || memory.level === "ok") return;
-  const { level, usedBytes, quotaBytes, leaseBytes = 0 } = memory;
+  const { level, usedBytes, quotaBytes, leaseBytes } = memory;
   await output.note(
     `the store is ${level === "full" ? "full" : "nearly full"}, at ${sizeText(usedBytes)} of ` +
       `${sizeText(quotaBytes)}: raftkv del --prefix FOLDER frees a folder's memory, ` +

@@ -11,7 +11,7 @@ import { compareContents, describeComparison, hasDifference } from "./health/com
 import { findSplitBrains, type SplitBrain } from "./health/splits.ts";
 import { respondingNodeViews, survey, withoutSilentNonMembers } from "./health/survey.ts";
 import { buildHealthReport, type NodeHealth } from "./health/report.ts";
-import { storeIdentityOf, type WriteRefusal } from "./health/views.ts";
+import type { WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = defineCommand({
@@ -116,8 +116,8 @@ function differentClustersFailure({ sides }: SplitBrain): CommandFailure {
   const other = sides[1]![0]!;
   return new CommandFailure(
     "The nodes belong to different clusters: " +
-      `${one.endpoint} to ${describeStore(storeIdentityOf(one), storeIdentityOf(other))}, ` +
-      `${other.endpoint} to ${describeStore(storeIdentityOf(other), storeIdentityOf(one))}`,
+      `${one.endpoint} to ${describeStore(one.health, other.health)}, ` +
+      `${other.endpoint} to ${describeStore(other.health, one.health)}`,
     { code: "different_clusters" },
   );
 }

@@ -61,7 +61,6 @@ export const leaseCommand: Command = {
     defineCommand({
       name: "list",
       summary: "List all leases, with their times and keys",
-      ignoresArgument: true,
       flags: [{ name: "long", summary: "print times and keys even if the output is piped" }],
       details: [
         "If the output is piped, only the ids are printed, unless --long or --json is given.",

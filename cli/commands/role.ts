@@ -64,7 +64,6 @@ export const roleCommand: Command = {
     defineCommand({
       name: "list",
       summary: "List the roles and their permissions",
-      ignoresArgument: true,
       job: "print",
       run: list,
     }),

@@ -1,6 +1,5 @@
 // `raftkv search`: finds text in keys and values.
 
-import { type Client, KvError } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -52,13 +51,14 @@ async function search(
   const details = !flags.has("keys-only");
   await using client = openCommandClient(invocation, { isLong: true });
   const { prefixes, options } = await planScan(invocation, { client, argument });
-  const wanted = { ...options, contains, values: !flags.has("skip-values"), details };
+  const values = !flags.has("skip-values");
+  const wanted = { ...options, contains, values, details, wholeKey: true };
   const line = output.isJson ? printableJson : formatMatchLine;
   let count = 0;
   for (const prefix of prefixes) {
     for (let position = {}; count < countMax;) {
       const limit = Math.min(PAGE_KEYS, countMax - count);
-      const page = await searchPage(client, { ...wanted, ...position, prefix, limit });
+      const page = await client.search({ ...wanted, ...position, prefix, limit });
       if (page.items.length > 0) await output.write(page.items.map(line).join("\n"));
       count += page.items.length;
       if (page.next === null) break;
@@ -71,19 +71,6 @@ async function search(
     );
   }
   return EXIT.ok;
-}
-
-/**
- * Requests one page of matches with `wholeKey`, so that the text may also match the full name of a
- * key. It retries without that option if a node of an earlier release rejects it.
- */
-async function searchPage(client: Client, options: Parameters<Client["search"]>[0]) {
-  try {
-    return await client.search({ ...options, wholeKey: true });
-  } catch (error) {
-    if (!(error instanceof KvError && error.code === "invalid_argument")) throw error;
-    return await client.search(options);
-  }
 }
 
 function formatMatchLine(

@@ -131,7 +131,6 @@ export const snapshotCommand: Command = {
     defineCommand({
       name: "take",
       summary: "Make each node write a snapshot to its own disk",
-      ignoresArgument: true,
       details: [
         "Each node also deletes the log before its previous snapshot.",
       ],

@@ -73,7 +73,6 @@ export const tokenCommand: Command = {
     defineCommand({
       name: "list",
       summary: "List the tokens",
-      ignoresArgument: true,
       examples: [{ line: "raftkv token list", meaning: "Show the names and roles of all tokens" }],
       job: "print",
       run: list,

@@ -121,8 +121,7 @@ function asNodeWithoutClientCounts(
   }];
 }
 
-const NO_CLIENT_COUNTS_MESSAGE =
-  "It does not count clients: it runs an older release, or its own state machine";
+const NO_CLIENT_COUNTS_MESSAGE = "It does not count clients: it runs its own state machine";
 
 /**
  * Returns the error to report if no node gave counts. It prefers one that is not retryable, because

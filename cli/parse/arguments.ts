@@ -149,7 +149,7 @@ export function checkArity(found: CommandWithParent, positionals: readonly strin
   if (positionals.length < min || (parent && positionals.slice(0, min).includes(""))) {
     throw tooFew();
   }
-  const extra = positionals[command.ignoresArgument ? 1 : max];
+  const extra = positionals[max];
   if (extra === undefined) return command;
   const advice = positionals.slice(1).some(isLikeEndOfTimePhrase) || isLikeEndOfTimePhrase(extra)
     ? QUOTE_TIME_ADVICE

@@ -1,7 +1,6 @@
 // The output of a command: text for people or JSON for programs, never both.
 
 import { KvError, RawValue } from "@raftkv/client";
-import { FAILURES } from "@raftkv/core/api";
 import { printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import {
   CommandFailure,
@@ -218,11 +217,6 @@ function failureReportOfKvError({ code, message, retryable, outcome }: KvError):
   }
   if (code === "tls_required") {
     return { ...report, exitCode: EXIT.failed, hint: "specify the CA certificate with --cacert" };
-  }
-  // A more specific message means that the cause is not an old release, so omit the hint to
-  // upgrade.
-  if (code === "route_not_found" && !message.includes(FAILURES.route_not_found.meaning)) {
-    return { ...report, exitCode: EXIT.failed, hint: "" };
   }
   const isRefused = code === "timeout" && mentionsConnectionRefused(message);
   return {

@@ -26,7 +26,6 @@ export const REMEDIES_BY_ERROR_CODE: Readonly<Partial<Record<KvErrorCode, string
   precondition_failed: "raftkv get --json shows the key and its modRevision",
   range_too_large: "use smaller ranges; raftkv del --prefix deletes any number of keys",
   role_not_found: "raftkv role list shows the roles",
-  route_not_found: "the node may run an earlier release: upgrade it",
   token_exists: "choose another name, or run raftkv token revoke first",
   token_not_found: "raftkv token list shows the tokens",
   too_many_operations: "split it into several transactions",

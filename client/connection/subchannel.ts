@@ -41,8 +41,6 @@ export class SocketConnection {
   readonly socket: SocketMultiplexer;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
-  /** Whether the node said in its `hello` that it accepts Deno KV reads and writes on this socket. */
-  servesDenoKv = false;
   readonly #endpoint: string;
   readonly #context: SocketConnectionContext;
   readonly #webSocket: ClientSocket;
@@ -225,7 +223,6 @@ export class SocketConnection {
     const { type, membersIndex } = message;
     if (type !== "hello" && type !== "leader") return;
     if (type === "hello" || this.#from.leaderId !== null) this.#hadLeaderMs = this.#heardMs;
-    if (type === "hello") this.servesDenoKv = message.denoKv === true;
     this.#from = {
       nodeId: stringFieldOf(message, "nodeId") ?? this.#from.nodeId,
       clusterId: stringFieldOf(message, "clusterId") ?? this.#from.clusterId ?? null,

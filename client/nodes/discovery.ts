@@ -301,25 +301,22 @@ export class Discovery {
     if (!isNew && timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
     if (isNew) this.#membersIndex.named = index;
-    // The earliest releases list their members only in the status.
-    void this.#learn(endpoint, this.#membersIndex.named < 0 ? "status" : "members");
+    void this.#learn(endpoint);
   }
 
-  async #learn(endpoint: string, probe: "status" | "members"): Promise<void> {
+  async #learn(endpoint: string): Promise<void> {
     const { endpoints, mayReach } = this.#context;
     const reachable = (members: readonly KnownMember[]) =>
       members.filter(({ url }) => mayReach(url));
     // A request that is already in flight may return the list from before the latest change.
     const earlier = this.#probes.underWay(endpoint, "members");
     if (earlier !== undefined) await earlier;
-    const result = await this.#probes.ask(endpoint, probe);
+    const result = await this.#probes.ask(endpoint, "members");
     if (result?.kind !== "success" || isOtherStore(endpoints.stores.current, result.from)) return;
     const { body } = result;
     if (hasShape(body, OPERATIONS.members.response)) {
       this.#membersIndex.learned = body.index;
       endpoints.learnMembers(reachable(body.members), body.leaderId);
-    } else if (hasShape(body, OPERATIONS.status.response)) {
-      endpoints.learnMembers(reachable(body.nodes), body.leaderId);
     }
     // Probe the proxies too. A client that goes straight to the leader would not notice that they
     // lead elsewhere now.

@@ -8,7 +8,6 @@ import type { Timers } from "../time/timers.ts";
 const PROBE_REQUESTS = {
   health: { operation: { op: "health", fields: {} } },
   ping: { operation: { op: "health", fields: {} }, mayPing: true },
-  status: { operation: { op: "status", fields: {} } },
   members: { operation: { op: "members", fields: { consistency: "stale" } } },
   quorum: { operation: { op: "members", fields: {} } },
 } as const satisfies Record<string, ProbeRequest>;

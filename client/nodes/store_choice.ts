@@ -69,7 +69,8 @@ export class StoreSelector {
   }
 
   /**
-   * Whether the node at a URL reported no store id, although its release is new enough to report one.
+   * Whether the node at a URL has reported no store id. A response without the index of the members
+   * does not count, since it came from a proxy, or from a node that has not started.
    */
   lacksStoreId(url: string): boolean {
     const { storeId = null, membersIndex = null } = this.#table.find(url)?.source ?? {};

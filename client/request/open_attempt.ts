@@ -73,7 +73,8 @@ export function checkResultStoreAndShape<T>(
     readonly hasSession: boolean;
   },
 ): CheckedResult<T> {
-  // A node of an earlier release does not refuse a request for another store.
+  // A node refuses a request for another store only if the request names one, and a proxy may
+  // drop that header.
   if (isOtherStore(store, result.from ?? {})) {
     cancelResultBody(result);
     const outcome = result.kind === "success" ? "unknown" : writeOutcomeOf(result.failure);

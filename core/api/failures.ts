@@ -261,8 +261,8 @@ export interface FailureBody {
 
 /** The error of a failed request, with one of the codes in {@linkcode FAILURES}. */
 export class ApiError extends Error {
-  /** Always `KvFailure`, the name by which earlier releases knew this class. */
-  override readonly name = "KvFailure";
+  /** The name of this class. */
+  override readonly name = "ApiError";
   /** The error code, which is stable so that programs can match on it. */
   readonly code: FailureCode;
   /** Whether the same request, sent again later, may succeed. */

@@ -61,19 +61,16 @@ export function describeOnset({ ageMs, isExact }: Onset, time: string): string {
 interface NodeHostStatus {
   readonly nodeId: string;
   readonly host: HostJson | undefined;
-  readonly shortOfRoom: boolean;
   /** Since when the disk has been full or nearly full. Known only for the responding node. */
   readonly shortOfRoomSince: Onset | undefined;
 }
 
 function nodeHostStatusesOf(
-  { nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer,
+  { nodes, nodeId, since }: ClusterStatusAnswer,
 ): NodeHostStatus[] {
-  // An earlier release reports no `host`, only a top-level `shortOfRoom` for the responding node.
   return nodes.map(({ id, host }) => ({
     nodeId: id,
     host,
-    shortOfRoom: host?.shortOfRoom ?? (id === nodeId && shortOfRoom),
     shortOfRoomSince: id === nodeId ? since?.shortOfRoom : undefined,
   }));
 }
@@ -299,7 +296,7 @@ function mebibytesOf(bytes: number): number {
 
 function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
-  const leaseMebibytes = mebibytesOf(memory.leaseBytes ?? 0);
+  const leaseMebibytes = mebibytesOf(memory.leaseBytes);
   const leases = leaseMebibytes === 0
     ? ""
     : `revoke leases (they take ${leaseMebibytes} MiB, and raftkv lease list shows them), `;
@@ -334,7 +331,7 @@ function describeMembersLimitingQuota(nodes: ClusterStatusAnswer["nodes"], bytes
 }
 
 function processMemoryFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] {
-  if (host?.process === undefined) return [];
+  if (host === undefined) return [];
   const { residentBytes, residentBytesMax, heapBytes, heapBytesMax } = host.process;
   const warning = (used: number, limit: number, what: "memory" | "heap"): Finding => ({
     kind: "memory",
@@ -354,10 +351,10 @@ function processMemoryFindings({ host, nodeId }: NodeHostStatus): readonly Findi
 }
 
 function diskSpaceFindings(
-  { host, nodeId, shortOfRoom, shortOfRoomSince: since }: NodeHostStatus,
+  { host, nodeId, shortOfRoomSince: since }: NodeHostStatus,
 ): readonly Finding[] {
   const remedy = "Extend its file system, delete keys, or delete files outside its data directory.";
-  if (shortOfRoom) {
+  if (host?.shortOfRoom) {
     const problem = `The disk of ${nodeId} is full.`;
     return [{ kind: "disk", level: "critical", problem, remedy, nodeId, ...since && { since } }];
   }

@@ -286,7 +286,7 @@ export interface NodeStatusJson extends TypeOf<"NodeStatus"> {
   /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
   readonly waitsFor?: "connection" | "log" | "quota";
   /**
-   * The state of the node's machine; absent until it is reported, and in earlier releases.
+   * The state of the node's machine; absent until it is reported.
    * @see {@linkcode HostJson}
    */
   readonly host?: TypeOf<"Host">;
@@ -327,8 +327,8 @@ export interface HostJson extends TypeOf<"Host"> {
     /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
     readonly freeBytes?: number;
   };
-  /** The memory use and limits of the node's process; earlier releases omit it. */
-  readonly process?: {
+  /** The memory use and limits of the node's process. */
+  readonly process: {
     /** The resident set size (RSS) of the node's process. */
     readonly residentBytes: number;
     /** The amount of memory that the process may use. */
@@ -353,8 +353,8 @@ export interface HostJson extends TypeOf<"Host"> {
   }[];
   /** The quota that fits the node's memory. Present only if the store's size forced a larger one. */
   readonly fittingQuotaBytes?: number;
-  /** The limits on the history that this node applies as leader; earlier releases omit it. */
-  readonly retention?: {
+  /** The limits on the history that this node applies as leader. */
+  readonly retention: {
     /** The age in milliseconds at which old revisions are compacted. */
     readonly ageMsMax: number;
     /** The number of revisions to keep in the history. Older ones are compacted. */
@@ -387,7 +387,7 @@ export interface HostJson extends TypeOf<"Host"> {
 export interface ClusterStatusAnswer extends ResponseOf<"status"> {
   /** The id of the cluster, which is the same on all its nodes. */
   readonly clusterId: string;
-  /** An id that even identically configured stores do not share; from cluster version 6 on. */
+  /** An id that even identically configured stores do not share; absent until it is set. */
   readonly storeId?: string;
   /** The id of the responding node. */
   readonly nodeId: string;
@@ -405,7 +405,7 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
   /** The version of the custom state machine, if the cluster replicates one. */
   readonly machineVersion?: number;
   /**
-   * The memory use and quota of the responding node's store; earlier releases omit it.
+   * The memory use and quota of this node's store; absent for a custom state machine.
    * @see {@linkcode MemoryJson}
    */
   readonly memory?: TypeOf<"Memory">;
@@ -444,7 +444,7 @@ export interface HealthAnswer extends ResponseOf<"health"> {
   readonly status: "ok" | "unavailable";
   /** The id of the responding node; may be empty while `reason` is `joining`. */
   readonly nodeId: string;
-  /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
+  /** The id of the node's cluster; absent while the node is joining. */
   readonly clusterId?: string;
   /** The id of the node's store; absent until the node knows it. */
   readonly storeId?: string;

@@ -12,8 +12,8 @@ export interface MemoryJson extends TypeOf<"Memory"> {
   readonly usedBytes: number;
   /** The part of `usedBytes` that is history, which compaction can free. */
   readonly historyBytes: number;
-  /** The part of `usedBytes` that leases use; earlier releases omit it. */
-  readonly leaseBytes?: number;
+  /** The part of `usedBytes` that leases use. */
+  readonly leaseBytes: number;
   /** The quota in effect: the smallest of any member, ignoring learners that need a larger one. */
   readonly quotaBytes: number;
   /** `high` once usage without history reaches 80% of the quota; `full` if growth is refused. */
@@ -22,7 +22,7 @@ export interface MemoryJson extends TypeOf<"Memory"> {
 
 /** Formats a store's memory use for an operator, with advice if the store is full or nearly full. */
 export function describeMemory(
-  { usedBytes, quotaBytes, level }: Omit<MemoryJson, "historyBytes">,
+  { usedBytes, quotaBytes, level }: Pick<MemoryJson, "usedBytes" | "quotaBytes" | "level">,
 ): string {
   const [used, quota] = [usedBytes, quotaBytes].map((bytes) =>
     Number((bytes / 2 ** 20).toFixed(1))

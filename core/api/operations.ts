@@ -46,7 +46,7 @@
 // To add a field to a response, such as that of `status`:
 //
 // 1. Add it to its row or shape in `operations/`, with a doc comment. Make it optional with `?`,
-//    because the client also checks the responses of nodes of earlier releases.
+//    because the client also checks the responses of nodes of the last release.
 // 2. Fill it in on the node: in server/operations/, or for `status` and `health` in
 //    server/service/reports/.
 // 3. Run `deno task build reference`, and then `deno task test:only tests/core/api_types_test.ts`.

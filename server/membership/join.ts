@@ -264,18 +264,11 @@ async function askToReplaceLostMember(
   request: JoiningProcessOptions & { readonly url: string; readonly name?: string },
 ): Promise<JoinResult | string> {
   const { url, name, run } = request;
-  const heal = name === undefined ? { url } : { url, name };
+  const heal = name === undefined ? { url, run } : { url, name, run };
   // Allow extra time: the member resolves this node's host name, and checks that its URL leads to
   // this process.
   const asking = { ...request, timeoutMs: REQUEST_TIMEOUT_MS + DNS_LOOKUP_MS_MAX };
-  let result = await sendMembersRequest(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
-  // An earlier release does not know the field `run`.
-  if (result.kind === "refused" && result.error.code === "invalid_body") {
-    result = await sendMembersRequest(memberUrl, { ...asking, body: { heal } });
-  }
-  if (result.kind === "refused" && result.error.code === "invalid_body") {
-    return `That member's release may be too old for --heal: ${result.error.message}`;
-  }
+  const result = await sendMembersRequest(memberUrl, { ...asking, body: { heal } });
   if (result.kind === "refused" && result.error.code === "voters_unreachable") {
     return result.error.message;
   }

@@ -50,6 +50,8 @@ export interface MembershipTaskOptions
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
+  /** Whether the operator set `url` with `--advertise`. */
+  readonly isAdvertised: boolean;
   /** Whether other nodes can connect to this one. */
   readonly hasPort: boolean;
   /** The members in the node's settings, which may be out of date. */

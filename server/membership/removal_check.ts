@@ -31,8 +31,6 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   readonly incarnation: string | undefined;
   /** The URL under which others reach the node. */
   readonly url: string;
-  /** Whether the operator set `url` with `--advertise`. */
-  readonly isAdvertised: boolean;
   /** URLs of nodes to ask besides the members in the log. */
   readonly urls: readonly string[];
   /** The pause between two rounds of requests, in milliseconds. */
@@ -194,7 +192,6 @@ export class RemovalCheck {
     this.#reported.delete(memberUrl);
     if (verdict.reason !== "member" || !this.#isSearchingForLeader) return;
     onMembers(list.members);
-    this.#updateUrl(memberUrl, list).catch(ignoreRejection);
   }
 
   #reportOtherStore(memberUrl: string): void {
@@ -203,18 +200,6 @@ export class RemovalCheck {
     if (peer === undefined || this.#reported.has(memberUrl)) return;
     this.#reported.add(memberUrl);
     onEvent({ kind: "peer_down", peer: peer.id, reason: PEER_URL_HAS_OTHER_STORE_MESSAGE });
-  }
-
-  /**
-   * Asks the cluster to record this node's URL if `--advertise` has changed it, so that the members
-   * dial it there. Members of the first release need this request; later releases also accept a
-   * connection from the node.
-   */
-  async #updateUrl(memberUrl: string, { members }: QuorumConfirmedMemberList): Promise<void> {
-    const { replica: { id }, url, isAdvertised } = this.#options;
-    if (!isAdvertised || members.some((member) => member.id === id && member.url === url)) return;
-    const body = { move: [{ id, url }] };
-    await sendMembersRequest(memberUrl, { ...this.#options, timeoutMs: REQUEST_TIMEOUT_MS, body });
   }
 }
 

@@ -87,7 +87,7 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
       onTimeout: () => guard.onAnswer(member, null),
     };
     while (guard.membersToAsk.length > 0) {
-      // Every release serves a stale read, even without a leader.
+      // A member serves a stale read, even without a leader.
       const result = await sendMembersRequest(url, {
         ...node,
         ...UNLIMITED_DNS_WAIT_OPTION,

@@ -10,7 +10,7 @@ import { refuseCall } from "../listener/grpc.ts";
 import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
-import type { EmptyNodePeerListener } from "../membership/old_peers.ts";
+import type { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./node_service.ts";
 import type { Node } from "./running_node.ts";

@@ -24,7 +24,7 @@ import {
   configuredUrlOf,
 } from "../membership/listed_cluster.ts";
 import { STARTING_NODE_HEADERS } from "../membership/members_client.ts";
-import { EmptyNodePeerListener } from "../membership/old_peers.ts";
+import { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
 import {
   JOIN_INSTEAD_OF_BOOTSTRAP_ADVICE,
   throwIfDecidedToStop,

@@ -4,35 +4,23 @@
 // ```text
 // version u8 = 2, descending flag, revision varint, start, end flag, [end], last key
 // ```
-//
-// Nodes still read version 1, which has a prefix and no revision:
-//
-// ```text
-// version u8 = 1, prefix length u16 big-endian, the last key (which begins with the prefix)
-// ```
 
 import { ApiError } from "@raftkv/core/api";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
-import {
-  type Key,
-  type KeyRange,
-  parseKey,
-  prefixEnd,
-  STORED_KEY_BYTES_MAX,
-} from "@raftkv/core/kv";
+import { type Key, type KeyRange, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 
 /** A decoded page cursor: the list's range, order and revision, and the last key returned. */
 export interface PagePosition extends KeyRange {
   /** Whether the list is in descending order. */
   readonly descending: boolean;
-  /** The revision of the list; undefined for the present one. */
-  readonly revision: number | undefined;
+  /** The revision of the list. */
+  readonly revision: number;
   /** The last key of the page. */
   readonly last: Key;
 }
 
 /** Encodes a position as text for URLs. */
-export function encodePageCursor(position: PagePosition & { readonly revision: number }): string {
+export function encodePageCursor(position: PagePosition): string {
   const { descending, revision, start, end, last } = position;
   const writer = new ByteWriter();
   writer.u8(CURSOR_FORMAT_VERSION);
@@ -74,12 +62,7 @@ function parsePageCursorOrNull(text: string): PagePosition | null {
     const bytes = Uint8Array.fromBase64(text, { alphabet: "base64url" });
     if (toBase64Url(bytes) !== text) return null;
     const reader = new ByteReader(bytes);
-    const version = reader.u8();
-    return version === CURSOR_FORMAT_VERSION
-      ? readPosition(reader)
-      : version === 1
-      ? readVersion1Position(bytes)
-      : null;
+    return reader.u8() === CURSOR_FORMAT_VERSION ? readPosition(reader) : null;
   } catch (error) {
     if (error instanceof DecodeError || error instanceof SyntaxError) return null;
     throw error;
@@ -94,15 +77,6 @@ function readPosition(reader: ByteReader): PagePosition {
   const last = readKey(reader);
   reader.end();
   return { descending, revision, start, end, last };
-}
-
-function readVersion1Position(bytes: Uint8Array): PagePosition | null {
-  const [, high = 0, low = 0] = bytes;
-  const last = parseKey(bytes.subarray(3));
-  const prefixBytes = high << 8 | low;
-  if (last === null || prefixBytes > last.length) return null;
-  const start = last.slice(0, prefixBytes) as Key;
-  return { descending: false, revision: undefined, start, end: prefixEnd(start), last };
 }
 
 function toBase64Url(bytes: Uint8Array): string {

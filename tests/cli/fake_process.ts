@@ -1,7 +1,7 @@
 // Node processes that do what a test tells them.
 
+import type { NodeReport } from "@raftkv/server/log/internal";
 import type { ExitStatus, NodeProcess, SpawnNode } from "../../cli/commands/cluster/child.ts";
-import type { NodeReport } from "../../cli/commands/cluster/node_report.ts";
 
 /** A process whose test speaks for it. */
 export class FakeProcess implements NodeProcess {

@@ -16,7 +16,6 @@ const DOCUMENTING = [
 
 /** The names that earlier releases gave these errors. */
 const PROMISED_NAMES: Readonly<Record<string, string>> = {
-  ApiError: "KvFailure",
   ClaimLostError: "KvError",
 };
 

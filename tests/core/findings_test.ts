@@ -12,11 +12,18 @@ const HOST = {
   shortOfRoom: false,
   lacks: [],
   syncMs: 100,
+  retention: { ageMsMax: DAY_MS, revisionsMax: 1_000, bytesMax: MIB },
   process: { residentBytes: 900, residentBytesMax: 1_000, heapBytes: 80, heapBytesMax: 100 },
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
   disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
 };
-const MEMORY = { usedBytes: 9 * MIB, historyBytes: 0, quotaBytes: 10 * MIB, level: "ok" } as const;
+const MEMORY = {
+  usedBytes: 9 * MIB,
+  historyBytes: 0,
+  leaseBytes: 0,
+  quotaBytes: 10 * MIB,
+  level: "ok",
+} as const;
 
 /** Every figure is at the limit of its check. */
 const SOUND: ClusterStatusAnswer = {
@@ -29,6 +36,7 @@ const SOUND: ClusterStatusAnswer = {
 };
 
 const withPeer = (peer: object) => ({ nodes: [N1, { ...N1, id: "n2", ...peer }] });
+const FULL_N1 = { ...N1, host: { ...HOST, shortOfRoom: true } };
 const withHost = (host: object) => withPeer({ host: { ...HOST, ...host } });
 const withBackup = (ageMs: number, failures: { nodeId: string; reason: string }[] = []) => ({
   backups: { intervalMs: DAY_MS, last: { nodeId: "n1", ageMs, revision: 1 }, failures },
@@ -70,7 +78,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],
   [{ memory: { ...MEMORY, level: "full" } }, /^quota critical The store is full/],
   [withHost({ disk: { ...HOST.disk, freeBytes: 149 * MIB } }), /^disk warning .* 149 MiB free/],
-  [{ shortOfRoom: true }, /^disk critical The disk of n1.* outside its data/],
+  [{ nodes: [FULL_N1] }, /^disk critical The disk of n1.* outside its data/],
   [withHost({ shortOfRoom: true }), /^disk critical The disk of n2/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
   [withHost({ isReachable: true }), /^backup warning No member writes.* the option backupDir/],
@@ -130,7 +138,10 @@ Deno.test("the remedy for another store's backups names each member's backup dir
 });
 
 Deno.test("critical findings come first", () => {
-  const findings = findingsOf({ ...SOUND, ...withPeer({ reachable: false }), shortOfRoom: true });
+  const findings = findingsOf({
+    ...SOUND,
+    nodes: [FULL_N1, { ...N1, id: "n2", reachable: false }],
+  });
   assertEquals(findings.map(({ kind }) => kind), ["disk", "member"]);
 });
 

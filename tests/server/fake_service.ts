@@ -54,7 +54,13 @@ export class FakeService implements Services, StoreService, AdminService {
   isStateLost = false;
   readonly clusterVersion = 1;
   readonly stateBytes = 0;
-  readonly memory = { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" } as const;
+  readonly memory = {
+    usedBytes: 0,
+    historyBytes: 0,
+    leaseBytes: 0,
+    quotaBytes: 2 ** 30,
+    level: "ok",
+  } as const;
   readonly replica = {
     isShortOfRoom: false,
     contents: { isCompared: false, agreement: null, difference: null },

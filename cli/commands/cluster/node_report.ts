@@ -1,13 +1,6 @@
-// Reads the JSON log lines of a node. The tests of earlier releases import this module by its path.
+// Reads the JSON log lines of a node.
 
 import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log/internal";
-
-export {
-  describeReport,
-  eventToReport,
-  LEVEL_BY_EVENT,
-  type NodeReport,
-} from "@raftkv/server/log/internal";
 
 /** Parses a JSON log line; returns null for any other text. */
 export function parseReport(line: string): NodeReport | null {

@@ -1,8 +1,9 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
+import type { NodeReport } from "@raftkv/server/log/internal";
 import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
-import { type NodeReport, parseReport } from "./node_report.ts";
+import { parseReport } from "./node_report.ts";
 import type { PlannedNode } from "./plan.ts";
 
 /** An event of a local cluster. */

@@ -3,7 +3,7 @@
 
 import type { Finding } from "@raftkv/core/api/findings";
 import { groupByStore } from "@raftkv/core/identity/internal";
-import { type HealthAndStatus, storeIdentityOf } from "./views.ts";
+import type { HealthAndStatus } from "./views.ts";
 
 /** The health and status that the node at `endpoint` has reported. */
 export interface NodeView extends HealthAndStatus {
@@ -90,7 +90,8 @@ function ownStatusOf({ status }: NodeView) {
 
 function groupNodesByStore(views: readonly NodeView[]): readonly SplitBrainSide[] {
   // A node that waits to join has no store.
-  return groupByStore(views.filter(({ health }) => health.reason !== "joining"), storeIdentityOf);
+  const joined = views.filter(({ health }) => health.reason !== "joining");
+  return groupByStore(joined, ({ health }) => health);
 }
 
 function hasLeaderWithQuorum({ status, lacksQuorum }: NodeView): boolean {
@@ -99,7 +100,7 @@ function hasLeaderWithQuorum({ status, lacksQuorum }: NodeView): boolean {
 
 function buildStoreSplit(sides: readonly SplitBrainSide[]): SplitBrain {
   const described = sides.map((side) => {
-    const { clusterId, storeId } = storeIdentityOf(side[0]!);
+    const { clusterId, storeId } = side[0]!.health;
     return `${storeId ? `store ${storeId}` : `cluster ${clusterId}`} at ${describeSide(side)}`;
   });
   const toStop = nodesAtOtherStoresMemberUrls(sides).map(({ endpoint }) => endpoint);

@@ -4,7 +4,7 @@
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names/internal";
-import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
+import { isOtherStore } from "@raftkv/core/identity/internal";
 
 /** The health and cluster status that one node has reported. */
 export interface HealthAndStatus {
@@ -15,14 +15,6 @@ export interface HealthAndStatus {
   readonly lacksQuorum?: boolean;
   /** The reason why the node did not send its status. */
   readonly unchecked?: string;
-}
-
-/**
- * Returns the ids of a node's cluster and store. Earlier releases report the store id only in the
- * status.
- */
-export function storeIdentityOf({ health, status }: HealthAndStatus): StoreIdentity {
-  return { clusterId: health.clusterId, storeId: health.storeId ?? status?.storeId };
 }
 
 /** The reason why writes fail, by its error code. */
@@ -120,7 +112,7 @@ function viewsOfSameStore(
 ): readonly HealthAndStatus[] {
   return all.filter((other) =>
     other.health.reason !== "joining" &&
-    !isOtherStore(storeIdentityOf(other), storeIdentityOf(view))
+    !isOtherStore(other.health, view.health)
   );
 }
 

@@ -70,7 +70,7 @@ export class StoreReplacementDetector {
     // A retry of the reload command has the same state, and must work without a reachable node.
     if (state === this.#last) return false;
     const store = await this.#client.health({ signal });
-    // The store of an earlier release has no id.
+    // A new store gets its id only after it has begun to serve, so compare the revisions too.
     const isReplaced = isOtherStore(this.#store, store) || state.revision < this.#last.revision;
     this.#store = { ...this.#store, ...store };
     this.#last = state;

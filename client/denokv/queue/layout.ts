@@ -139,7 +139,7 @@ export interface LeaseTerms {
 
 /**
  * Encodes the value of a lease key: `leaseMs` as a string if `usesAttempt`, and otherwise as a number.
- * Earlier releases read both forms. They always write a number, and do not rewrite it when they close.
+ * Both forms are in stored data, so neither can change its meaning.
  */
 export async function encodeLeaseTerms({ leaseMs, usesAttempt }: LeaseTerms): Promise<KvValue> {
   return await encodeValue(usesAttempt ? `${leaseMs}` : leaseMs);

@@ -60,7 +60,7 @@ export const CLUSTER_OPERATIONS = {
     response: {
       /** The id of the cluster, which is the same on all its nodes. */
       clusterId: "string",
-      /** An id that even identically configured stores do not share; from cluster version 6 on. */
+      /** An id that even identically configured stores do not share; absent until it is set. */
       storeId: "string?",
       /** The id of the responding node. */
       nodeId: "string",
@@ -74,7 +74,7 @@ export const CLUSTER_OPERATIONS = {
       clusterVersion: "integer?",
       /** The version of the custom state machine, if the cluster replicates one. */
       machineVersion: "integer?",
-      /** The memory use and quota of the responding node's store; earlier releases omit it. */
+      /** The memory use and quota of this node's store; absent for a custom state machine. */
       memory: "Memory?",
       /** True if the responding node's disk is full or nearly full; absent otherwise. */
       shortOfRoom: "boolean?",
@@ -165,7 +165,7 @@ export const CLUSTER_OPERATIONS = {
       status: "'ok' | 'unavailable'",
       /** The id of the responding node; may be empty while `reason` is `joining`. */
       nodeId: "string",
-      /** The id of the node's cluster; absent while the node is joining, and in earlier releases. */
+      /** The id of the node's cluster; absent while the node is joining. */
       clusterId: "string?",
       /** The id of the node's store; absent until the node knows it. */
       storeId: "string?",
@@ -317,7 +317,7 @@ export const CLUSTER_SHAPES = {
     quotaBytes: "integer?",
     /** What a learner needs to vote: a `connection` from the leader, the `log` or a larger `quota`. */
     waitsFor: "'connection' | 'log' | 'quota'?",
-    /** The state of the node's machine; absent until it is reported, and in earlier releases. */
+    /** The state of the node's machine; absent until it is reported. */
     host: "Host?",
   },
   Onsets: {
@@ -333,8 +333,8 @@ export const CLUSTER_SHAPES = {
     usedBytes: "integer",
     /** The part of `usedBytes` that is history, which compaction can free. */
     historyBytes: "integer",
-    /** The part of `usedBytes` that leases use; earlier releases omit it. */
-    leaseBytes: "integer?",
+    /** The part of `usedBytes` that leases use. */
+    leaseBytes: "integer",
     /** The quota in effect: the smallest of any member, ignoring learners that need a larger one. */
     quotaBytes: "integer",
     /** `high` once usage without history reaches 80% of the quota; `full` if growth is refused. */
@@ -375,8 +375,8 @@ export const CLUSTER_SHAPES = {
     shortOfRoom: "boolean",
     /** The latest measurement of disk space; absent before the first, or without a data directory. */
     disk: "Disk?",
-    /** The memory use and limits of the node's process; earlier releases omit it. */
-    process: "ProcessMemory?",
+    /** The memory use and limits of the node's process. */
+    process: "ProcessMemory",
     /** The typical duration of a log sync in the last five minutes; absent if there were too few. */
     syncMs: "number?",
     /** How long the node has been waiting for a disk sync; absent below five seconds. */
@@ -387,8 +387,8 @@ export const CLUSTER_SHAPES = {
     stalledFollowers: "StalledFollower[]?",
     /** The quota that fits the node's memory. Present only if the store's size forced a larger one. */
     fittingQuotaBytes: "integer?",
-    /** The limits on the history that this node applies as leader; earlier releases omit it. */
-    retention: "Retention?",
+    /** The limits on the history that this node applies as leader. */
+    retention: "Retention",
     /** Why the node cannot save the state of its custom state machine; absent if it can. */
     unsavedState: "UnsavedState?",
     /** Present while the node knows that the members' stores have different contents. */

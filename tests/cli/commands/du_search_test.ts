@@ -118,15 +118,3 @@ Deno.test("du and search cover only the keys that the token may read", async () 
     assertEquals(await outcomeOf(tenant.sizes({ prefix })), "permission_denied");
   }
 });
-
-Deno.test("search works against an older node that ignores the wholeKey parameter", () =>
-  withNode(async ({ kv, env }) => {
-    await kv.put("users/77", "Ada");
-    const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
-    await using old = Deno.serve(options, ({ url }) => {
-      const { pathname, search } = new URL(url);
-      return fetch(env.RAFTKV_ENDPOINTS + pathname + search.replace("wholeKey", "unknown"));
-    });
-    const { stdout } = await raftkv(["search", "Ada", "--node", `127.0.0.1:${old.addr.port}`]);
-    assertEquals(stdout, "users/77 = Ada\n");
-  }));

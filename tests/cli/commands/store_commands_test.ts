@@ -212,15 +212,13 @@ Deno.test("lease keep-alive stops promptly on Ctrl-C, even before its first resp
     assertEquals(await running, 1);
   }));
 
-Deno.test("a subcommand that ignores an argument runs, and says so on stderr", () =>
+Deno.test("a subcommand without arguments refuses one", () =>
   withNode(async ({ command }) => {
     const audit = ["audit enable", "audit log", "audit disable"];
     for (const line of [...audit, "lease list", "role list", "token list", "snapshot take"]) {
       const { code, stderr } = await command(`${line} x`);
-      assertEquals([code, stderr], [0, `note: ${line} takes no argument; "x" is ignored\n`]);
-      assertEquals((await command(`${line} x y`)).code, 2);
+      assertEquals([code, stderr.includes('Unexpected argument "x"')], [2, true], line);
     }
-    assertEquals(await command("role list x --json"), await command("role list --json"));
   }));
 
 Deno.test("audit log and snapshot save always use the first endpoint", async () => {

@@ -62,18 +62,18 @@ Deno.test(
   },
 );
 
-Deno.test("top sorts clients by request rate, and reports a node too old to count clients", async () => {
+Deno.test("top sorts clients by request rate, and reports a node that does not count clients", async () => {
   await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const error = { code: "route_not_found", message: FAILURES.route_not_found.meaning };
-  await using old = Deno.serve(
+  await using custom = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     () =>
       Response.json({ error: { ...error, retryable: false, outcome: "not_applied" } }, {
         status: 404,
       }),
   );
-  const oldUrl = `http://127.0.0.1:${old.addr.port}`;
+  const customUrl = `http://127.0.0.1:${custom.addr.port}`;
   const top = (endpoints: string) =>
     raftkv(["top", "--endpoints", endpoints, "--timeout", "1m"], {
       env: { RAFTKV_TOKEN: site.root },
@@ -81,17 +81,17 @@ Deno.test("top sorts clients by request rate, and reports a node too old to coun
   const tenant = site.connect(node, { token });
   const { code, stdout } = await until("the tenant to come first", async () => {
     await Promise.all(Array.from({ length: 200 }, () => tenant.get("own/a")));
-    const ran = await top(`${oldUrl},${node.url}`);
+    const ran = await top(`${customUrl},${node.url}`);
     return ran.stdout.split("\n")[2]?.startsWith("tenant") && ran;
   });
   const lines = stdout.trimEnd().split("\n");
   assertEquals([code, lines[0]], [0, "clients of n1"]);
   assertMatch(lines[1]!, /^CLIENT +KIND +REQUESTS\/S +CONNECTIONS +WATCHES$/);
   assertMatch(lines[2]!, /^tenant +token +\d+\.\d +\d+ +0$/);
-  assertStringIncludes(lines.at(-1)!, `not counted: ${oldUrl}: It does not count clients`);
-  const failed = await top(oldUrl);
+  assertStringIncludes(lines.at(-1)!, `not counted: ${customUrl}: It does not count clients`);
+  const failed = await top(customUrl);
   assertEquals([failed.code, failed.stdout], [1, ""]);
-  assertStringIncludes(failed.stderr, "older release");
+  assertStringIncludes(failed.stderr, "its own state machine");
 });
 
 Deno.test("top fails if the token lacks the tokens right", async () => {

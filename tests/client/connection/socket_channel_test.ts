@@ -146,7 +146,7 @@ Deno.test("a short election does not make the client open a new socket", async (
 Deno.test("the client does not redial a member's own URL while that member has no leader", async () => {
   const network = new FakeNetwork(1);
   await using kv = network.connect("WebSocket", { discover: true });
-  network.cluster.fault = ({ path }) => path.includes("status") ? null : failure("no_leader");
+  network.cluster.fault = ({ path }) => path.includes("members") ? null : failure("no_leader");
   void Array.fromAsync(kv.watch({ revision: 1 }));
   await network.time.pass(100);
   network.cutOff(network.routes[0]!);

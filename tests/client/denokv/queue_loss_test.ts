@@ -151,7 +151,7 @@ onBothTransports(
 );
 
 onBothTransports(
-  "a message claimed by an earlier release's listener is redelivered without using up an attempt",
+  "a message claimed under a lease whose value is a number is redelivered without using up an attempt",
   async (transport) => {
     await using store = await transport.openStore(PATIENT);
     await store.atomic()
@@ -161,7 +161,7 @@ onBothTransports(
     await using worker = await listener(transport, store, NEVER);
     await worker.passUntil(() => worker.deliveries.length > 0);
     const [lease] = await Array.fromAsync(store.list({ prefix: ["raftkv:queue", "leases"] }));
-    assertEquals(Number(lease?.value), LEASE_MS, "as an earlier release reads the new lease");
+    assertEquals(Number(lease?.value), LEASE_MS);
   },
 );
 

@@ -2,7 +2,7 @@
 
 /// <reference lib="deno.unstable" />
 
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { KvError, type SocketLike } from "@raftkv/client";
 import { KvU64, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
@@ -53,8 +53,6 @@ async function clientOf(url: string, edit = (frame: string): string | null => fr
   return Object.assign(kv, { overHttp });
 }
 
-const asOlderNode = (frame: string) => frame.replace('"denoKv":true,', "");
-
 Deno.test(
   "random operations over a WebSocket return the same results as Deno's built-in KV",
   heavy,
@@ -81,17 +79,27 @@ Deno.test("queue calls and small values use the WebSocket, and large values fall
   assertEquals(kv.overHttp, ["atomic_write", "snapshot_read", "snapshot_read"]);
 });
 
-Deno.test("a write whose response is lost in a node downgrade is retried over HTTP and applied once", async () => {
+Deno.test("a write whose response is lost with its WebSocket is retried and applied once", async () => {
   await using store = await RaftKV.open(NODE);
-  let isDowngraded = false;
+  let isLost = false;
   await using kv = await clientOf(store.node.url, (frame) => {
-    if (isDowngraded) return asOlderNode(frame);
-    isDowngraded = frame.includes('"result":{"message"');
-    return isDowngraded ? null : frame;
+    if (isLost) return frame;
+    isLost = frame.includes('"result":{"message"');
+    return isLost ? null : frame;
   });
   await kv.atomic().sum(["n"], 1n).commit();
-  assertEquals((await kv.get(["n"])).value, new KvU64(1n));
-  assertEquals([isDowngraded, kv.overHttp], [true, ["atomic_write", "snapshot_read"]]);
+  assertEquals([isLost, (await kv.get(["n"])).value], [true, new KvU64(1n)]);
+});
+
+Deno.test("a node says in its hello that the WebSocket takes Deno KV's calls", async () => {
+  await using store = await RaftKV.open(NODE);
+  const frames: string[] = [];
+  await using kv = await clientOf(store.node.url, (frame) => {
+    frames.push(frame);
+    return frame;
+  });
+  await kv.get(["a"]);
+  assertMatch(frames[0]!, /"type":"hello".*"denoKv":true/);
 });
 
 Deno.test("reads and writes over a WebSocket are subject to the token's permissions", async () => {

@@ -389,6 +389,12 @@ Deno.test("in a replaced store, a registration leaves alone another client's key
 Deno.test("in a replaced store without a store id, a registration leaves alone another's key with its lease id", () =>
   withStore(async (store) => {
     const program = store.program();
+    program.intercept = async (_, send) => {
+      const response = await send();
+      const headers = new Headers(response.headers);
+      headers.delete("raftkv-store");
+      return new Response(response.body, { status: response.status, headers });
+    };
     const registration = await program.kv.register(KEY, "a");
     const { lease } = (await program.kv.get(KEY))!;
     program.process.pause(true);
@@ -401,7 +407,7 @@ Deno.test("in a replaced store without a store id, a registration leaves alone a
     await registration.close();
     const found = await kv.get(KEY);
     assertEquals([found?.value, found?.lease], ["foreign", lease]);
-  }, { versionMax: 4 }));
+  }));
 
 Deno.test("closing a client after the store was replaced revokes only the leases that it got from the new store", () =>
   withStore(async (store) => {

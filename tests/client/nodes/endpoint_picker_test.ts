@@ -89,14 +89,14 @@ Deno.test("discovered members are added once, and configured URLs are kept", () 
   assertEquals(cache.choose(leaderFirst), "http://10.0.0.2:1");
 });
 
-Deno.test("nodes of an earlier release, which name no cluster, are used like others", () => {
+Deno.test("a node whose response names no cluster is used like the others", () => {
   const cache = new EndpointPicker([A], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   cache.learnMembers([{ id: "n2", url: B }, { id: "n3", url: C }], "n2");
-  assert(cache.onResponse(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }), "upgraded first");
+  assert(cache.onResponse(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }));
   assertEquals(cache.choose(leaderFirst), B);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n2", clusterId: "c1" });
-  assert(cache.onResponse(C, { nodeId: "n3", leaderId: "n2" }), "not upgraded yet");
+  assert(cache.onResponse(C, { nodeId: "n3", leaderId: "n2" }));
   assert(!cache.onResponse(C, { nodeId: "n3", leaderId: "n2", clusterId: "c2" }));
   assertEquals([cache.stores.split, cache.choose(leaderFirst)], [null, B]);
 });

@@ -118,7 +118,7 @@ Deno.test("without discovery only the given URLs are used", () =>
     await time.run(kv.put("x", 1));
     await time.settle();
     assertEquals(kv.endpoints, [N1]);
-    assertEquals(cluster.arrivals.some(({ path }) => path === "/cluster/status"), false);
+    assertEquals(cluster.arrivals.some(({ path }) => path === "/cluster/members"), false);
   }));
 
 Deno.test("requests go to the leader once it is known, and follow it", () =>
@@ -264,7 +264,7 @@ Deno.test("a request with an already aborted signal is not sent", () =>
 
 Deno.test("close rejects pending requests and all later ones", () =>
   during({ discover: true }, async ({ cluster, time, kv }) => {
-    cluster.fault = ({ path }) => path === "/cluster/status" ? "hang" : null;
+    cluster.fault = ({ path }) => path === "/cluster/members" ? "hang" : null;
     await time.run(kv.get("x"));
     cluster.fault = () => "hang";
     const reading = kv.get("x");

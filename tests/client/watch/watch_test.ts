@@ -171,17 +171,6 @@ function idleNodes(time: VirtualTime, linesOf: (hostname: string) => readonly st
 
 const DELETED = '{"type":"events","revision":6,"events":[{"type":"delete","key":"a"}]}';
 
-Deno.test("a watch moves off a node that sends only bookmarks without a leaderId", async () => {
-  const time = new VirtualTime();
-  const bookmarks = Array.from({ length: 9 }, () => '{"type":"bookmark","revision":5}');
-  const { kv, asked } = idleNodes(time, (node) => node === "n3.test" ? [DELETED] : bookmarks);
-  const events = kv.watch({ revision: 6 });
-  assertEquals((await time.run(events.next())).value?.type, "delete");
-  assertEquals([asked, time.nowMs() < 60_000], [["n1.test", "n2.test", "n3.test"], true]);
-  await events.return();
-  await time.run(kv.close());
-});
-
 Deno.test("an idle watch stays on a node whose bookmarks name a leader until the node closes the stream", async () => {
   const time = new VirtualTime();
   const bookmark = '{"type":"bookmark","revision":5,"leaderId":"n1"}';

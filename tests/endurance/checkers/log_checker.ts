@@ -1,6 +1,7 @@
 // The checker of the lines that nodes log.
 
-import { LEVEL_BY_EVENT, parseReport } from "../../../cli/commands/cluster/node_report.ts";
+import { LEVEL_BY_EVENT } from "@raftkv/server/log/internal";
+import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
 
 /** Whether a log line fails the test. No fault touches a disk, so even repaired damage is a bug. */
 export function isAlarming(line: string): boolean {

@@ -90,6 +90,24 @@ Deno.test(
 );
 
 Deno.test(
+  "a member that was given another URL while it was down rejoins at the URL that it advertises",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n1");
+    const body = JSON.stringify({ move: [{ id: "n1", url: newUrl(site, "n1") }] });
+    await until("the move", async () => {
+      const response = await fetch(`${site.url("n2")}/cluster/members`, { method: "POST", body });
+      await response.body?.cancel();
+      return (await membersAt(site.url("n2"))).members[0]?.url === newUrl(site, "n1");
+    });
+    await site.startAt("n1", moveTo(site.url("n1")));
+    await settled(site, { moved: [] });
+  },
+);
+
+Deno.test(
   "a new advertised URL that contradicts --cluster is accepted for a node with data, refused if empty",
   heavy,
   async () => {

@@ -43,7 +43,6 @@ function startCheck() {
     service: { storeId: null },
     incarnation: undefined,
     url: MEMBERS[0]!.url,
-    isAdvertised: false,
     urls: [],
     pauseMs: PAUSE_MS,
     signal: new AbortController().signal,

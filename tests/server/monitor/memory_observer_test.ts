@@ -5,6 +5,7 @@ const memory = (level: "ok" | "high" | "full", usedBytes: number) => ({
   level,
   usedBytes,
   historyBytes: 0,
+  leaseBytes: 0,
   quotaBytes: 100,
 });
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { LogLevel } from "@raftkv/server";
+import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log/internal";
 import { NodeEventPrinter } from "../../../cli/commands/cluster/node_log.ts";
-import { LEVEL_BY_EVENT, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
 import type { Invocation } from "../../../cli/command.ts";
 import { rowsOf } from "../../docs/tables.ts";
 import { PAGE } from "./deployed.ts";

@@ -6,7 +6,7 @@ import { findingsOf } from "@raftkv/core/api/findings";
 import { defineStateMachine } from "@raftkv/embed";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import { startMachineOnHost, startNodeOn, systemHost } from "@raftkv/server/internal";
-import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
+import { describeReport, eventToReport } from "@raftkv/server/log/internal";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthStartupTasks } from "../../../server/node/auth_tasks.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";

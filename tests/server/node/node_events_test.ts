@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { describeReport, eventToReport } from "../../../cli/commands/cluster/node_report.ts";
+import { describeReport, eventToReport } from "@raftkv/server/log/internal";
 import { positionOf } from "../../../storage/testing/fixtures.ts";
 import {
   explainPeerConnectFailure,

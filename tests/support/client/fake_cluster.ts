@@ -148,6 +148,7 @@ export class FakeCluster {
     if (path === "/v1/kv") return this.#list(arrival.query);
     if (path === "/sessions") return this.#openSession();
     if (path === "/cluster/status") return this.#status(arrival.node);
+    if (path === "/cluster/members" && method === "GET") return this.#members();
     if (path === "/cluster/leader") {
       const leader = this.nodes.find((node) => node.id === this.leader);
       return leader === undefined
@@ -211,6 +212,12 @@ export class FakeCluster {
     const session = `s${this.#sessionsOpened}`;
     this.sessions.set(session, new Map());
     return Response.json({ revision: this.#revision, session });
+  }
+
+  #members(): Response {
+    const members = this.nodes.map(({ id, url }) => ({ id, url, role: "voter" }));
+    const configuration = { index: 1, joint: false, committed: true, members };
+    return Response.json({ clusterId: "c1", leaderId: this.leader, ...configuration });
   }
 
   #status(asked: FakeNode): Response {

@@ -2,11 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { ALL_PARTS } from "../../../web/playground/parts.ts";
-import {
-  linkTo,
-  type PlaygroundSession,
-  simulateLinkedRun,
-} from "../../../web/playground/play/link.ts";
+import { type PlaygroundSession, simulateLinkedRun } from "../../../web/playground/play/link.ts";
 import { progressOf, visiblePartsOf } from "../../../web/playground/play/progress.ts";
 import type { NodeView } from "../../../web/playground/record/frame.ts";
 import { BASICS_LESSON } from "../../../web/playground/scenarios/basics.ts";
@@ -99,20 +95,6 @@ Deno.test("the sandbox, a bug demo and a lesson with user actions show all diagr
   for (const link of ["", "#bug=early-ack&fixed", "#lesson=basics&do=0+0+kill+n1"]) {
     assertEquals(visiblePartsOf(await simulateLinkedRun(link)), ALL_PARTS);
   }
-});
-
-Deno.test("old #lesson=copies links open the first lesson, or replay to the event that they name", async () => {
-  assertEquals((await simulateLinkedRun("#lesson=copies")).story, BASICS_LESSON);
-  const { story, player } = await simulateLinkedRun("#lesson=copies&at=17");
-  assertEquals(player.index, 17);
-  // These actions make the run that such a link names.
-  assertEquals(
-    story.steps.flatMap(({ script }) => script.filter((line) => typeof line === "string")),
-    ["write n1", "kill n1", "kill n3", "write n2", "restart n1", "restart n3"],
-  );
-  const session = await simulateLinkedRun("#lesson=copies&do=17+0+kill+n3");
-  assertEquals(session.player.frame.cause, "n3 is killed. Only its disk remains.");
-  assertEquals((await simulateLinkedRun(linkTo(session))).player.frame, session.player.frame);
 });
 
 Deno.test("the split-brain lesson acknowledges x=2 only in its last step, as a new entry after x=3", async () => {

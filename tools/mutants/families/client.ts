@@ -71,8 +71,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "C5",
     bug: "a watch stays for good at a node that is cut off from the others",
     file: "client/watch/watcher.ts",
-    anchor: "leaderId === null || quietBookmarks > BOOKMARKS_WITHOUT_LEADER_ID_MAX",
-    replacement: "quietBookmarks < 0",
+    anchor: "if (leaderId === null) {",
+    replacement: 'if (leaderId === "") {',
     killer: {
       harness: "test",
       file: "client/connection/socket_test.ts",

@@ -10,7 +10,7 @@ import { useSession } from "../session.ts";
 export function StoreMemoryQuotaNote(): JSX.Element | null {
   const memory = useSession().node.history?.memory;
   if (memory === undefined) return null;
-  const { usedBytes, quotaBytes, historyBytes, leaseBytes = 0, level } = memory;
+  const { usedBytes, quotaBytes, historyBytes, leaseBytes, level } = memory;
   return (
     <p class={level === "ok" ? "quiet" : "notice"}>
       {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}{" "}

@@ -6,7 +6,7 @@ import { FRAMES_MAX, type Recording, Run, type UserMove } from "../run/run.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { BUGS, bugScenarioOf } from "../scenarios/bugs.ts";
 import { clusterWithLeaderAndOneWrite } from "../scenarios/conditions.ts";
-import { FIRST_LESSON_NAME, LESSONS } from "../scenarios/lessons.ts";
+import { LESSONS } from "../scenarios/lessons.ts";
 import { nodeStopScenario } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
 
@@ -51,7 +51,6 @@ export async function simulateLinkedRun(fragment: string): Promise<PlaygroundSes
     if (!known.includes(name)) throw new RangeError(`The field "${name}" has no meaning here`);
   }
   const at = parseIntegerField(fields, "at");
-  translateLegacyLessonName(fields);
   const { story, recording } = kind === "seed"
     ? await openSeed(fields)
     : openScenario(kind, fields);
@@ -76,17 +75,6 @@ export function linkTo({ fields, player }: PlaygroundSession): string {
     "digest",
     player.frame.digest,
   ]])}`;
-}
-
-/**
- * Translates `lesson=copies`, the name of the first lesson in earlier releases. Alone, it opens the
- * first lesson. With an event, an action or a digest, it opens the lesson `log`, which is the same
- * run.
- */
-function translateLegacyLessonName(fields: URLSearchParams): void {
-  if (fields.get("lesson") !== "copies") return;
-  const namesEvent = ["at", "do", "digest"].some((name) => fields.has(name));
-  fields.set("lesson", namesEvent ? "log" : FIRST_LESSON_NAME);
 }
 
 function openScenario(kind: PlaygroundSession["kind"], fields: URLSearchParams): OpenedRun {

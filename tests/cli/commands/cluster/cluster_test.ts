@@ -3,12 +3,9 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { NODE_SETTINGS, PortTakenError, variableOf } from "@raftkv/server";
+import { describeReport, type NodeReport } from "@raftkv/server/log/internal";
 import { NODE_CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
-import {
-  describeReport,
-  type NodeReport,
-  parseReport,
-} from "../../../../cli/commands/cluster/node_report.ts";
+import { parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 import { UsageError } from "../../../../cli/failures.ts";
 import { FakeCluster } from "../../../support/client/fake_cluster.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import type { NodeReport } from "@raftkv/server/log/internal";
 import { FirstLeaderWaiter } from "../../../../cli/commands/cluster/first_leader.ts";
-import type { NodeReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 
 Deno.test("the timeout error for the first leader election lists each node's unresolved problem", async () => {

@@ -24,14 +24,14 @@ const urlOf = (id: string) => `http://${id}.test`;
 function clientOf(nodeId: string, node: Node): Client {
   const { storeId = "real", leaderId = "n2", members = ["n1", "n2", "n3"], misses = [] } = node;
   let { term = 2 } = node;
-  const names = { nodeId, clusterId: "c", leaderId };
+  const names = { nodeId, clusterId: "c", leaderId, ...storeId && { storeId } };
   const nodes = members.map((id) => ({ id, url: urlOf(id), reachable: !misses.includes(id) }));
   const nodesAt = (revision?: number) =>
     nodes.map((each) => ({ ...each, ...revision && { revision } }));
   let shown = nodesAt(node.revisions?.[0]);
   const client: Pick<Client, "health" | "status" | "members"> = {
     health: () => Promise.resolve({ ...names, status: "ok", role: "follower" }),
-    status: () => Promise.resolve({ ...names, ...storeId && { storeId }, term, nodes: shown }),
+    status: () => Promise.resolve({ ...names, term, nodes: shown }),
     members: () => {
       shown = nodesAt(node.revisions?.[1]);
       if (node.read === "next term") term++;

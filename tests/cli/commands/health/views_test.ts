@@ -16,6 +16,8 @@ const HOST: Omit<HostJson, "shortOfRoom"> = {
   faults: [],
   isReachable: false,
   lacks: [],
+  process: { residentBytes: 1, residentBytesMax: 100, heapBytes: 1, heapBytesMax: 100 },
+  retention: { ageMsMax: 1, revisionsMax: 1, bytesMax: 1 },
 };
 
 interface Seen {

@@ -2,7 +2,8 @@
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
-import { type NodeReport, parseReport } from "../../../../cli/commands/cluster/node_report.ts";
+import type { NodeReport } from "@raftkv/server/log/internal";
+import { parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../../../cli/exit_code.ts";
 import { nodeCommandLine } from "../../../../cli/program.ts";
 import { NodeProcess } from "./node_process.ts";
