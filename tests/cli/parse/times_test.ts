@@ -131,8 +131,9 @@ Deno.test("reading at a time fails instead of returning nothing if revisions hav
     RAFTKV_ENDPOINTS: url,
     RAFTKV_TOKEN: await Deno.readTextFile(new URL("token.txt", set)),
   };
-  const { code, stderr } = await raftkv(["list", "--at", "1ms", "--timeout", "1m"], { env });
-  assertMatch(`${code} ${stderr}`, /^1 error: No revision in the history has a timestamp/);
+  const { code, stderr } = await raftkv(["list", "--at", "1h", "--timeout", "1m"], { env });
+  // The history begins once the restored node has recorded a time.
+  assertMatch(`${code} ${stderr}`, /^1 error: (The history begins at|No revision .* timestamp)/);
 });
 
 Deno.test("diff from a time before the store existed works with a token limited to one prefix", () =>

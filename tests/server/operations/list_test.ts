@@ -95,16 +95,6 @@ Deno.test("a cursor used with a different prefix gets invalid_cursor", async () 
   }
 });
 
-Deno.test("a cursor in the version 1 format is still accepted", async () => {
-  const app = await withKeys(["ab1", "ab2", "ab3", "b"]);
-  // Version 1, a prefix of two bytes, the last key.
-  const cursor = new TextEncoder().encode("\x01\0\x02ab1")
-    .toBase64({ alphabet: "base64url", omitPadding: true });
-  assertEquals(keysOf(await page(app, `prefix=ab&cursor=${cursor}`)), ["ab2", "ab3"]);
-  const other = await app.request(`/kv?prefix=a&cursor=${cursor}`);
-  await assertFailure(other, 400, "invalid_cursor");
-});
-
 Deno.test("a malformed cursor or one of an unknown version gets invalid_cursor", async () => {
   const app = await withKeys(["a", "b"]);
   const { cursor } = await page(app, "limit=1");

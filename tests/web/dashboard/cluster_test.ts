@@ -1,7 +1,7 @@
 // What the dashboard concludes from the status of a cluster.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import type { NodeStatusJson } from "@raftkv/core/api";
+import type { HostJson, NodeStatusJson } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { axisTopOf, peakValuePerBar } from "../../../web/dashboard/cluster/bars.ts";
 import {
@@ -15,6 +15,17 @@ import {
   offeredMemberChanges,
 } from "../../../web/dashboard/cluster/member_changes.ts";
 import { parseWriteSteps } from "../../../web/dashboard/cluster/write_steps.ts";
+
+const SOUND_HOST: HostJson = {
+  timeMs: 0,
+  unusable: [],
+  faults: [],
+  isReachable: false,
+  lacks: [],
+  shortOfRoom: false,
+  process: { residentBytes: 1, residentBytesMax: 100, heapBytes: 1, heapBytesMax: 100 },
+  retention: { ageMsMax: 1, revisionsMax: 1, bytesMax: 1 },
+};
 
 /** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
 function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: Cluster): Cluster {
@@ -43,16 +54,10 @@ Deno.test("the health headline counts only voters that follow the leader toward 
 });
 
 Deno.test("health is degraded when a follower stops storing entries, and bad when the leader stops committing", () => {
-  const sound = {
-    timeMs: 0,
-    unusable: [],
-    faults: [],
-    isReachable: false,
-    lacks: [],
-    shortOfRoom: false,
-  };
-  const host = { ...sound, stalledFollowers: [{ id: "n3", stalledMs: 9_000 }] };
-  const degraded = healthOf(polled([{ host }, {}, { host: { ...sound, pendingSyncMs: 9_000 } }]));
+  const host = { ...SOUND_HOST, stalledFollowers: [{ id: "n3", stalledMs: 9_000 }] };
+  const degraded = healthOf(
+    polled([{ host }, {}, { host: { ...SOUND_HOST, pendingSyncMs: 9_000 } }]),
+  );
   assertMatch(degraded.headline, /^Degraded.*no voter to spare/);
   assertEquals(degraded.findings.map(({ problem }) => problem), [
     "The disk of n3 has not finished a sync for 9 s.",
@@ -132,12 +137,18 @@ Deno.test("parseWriteSteps lays out a write's disk syncs in parallel, between th
 
 Deno.test("healthOf lists the same findings as raftkv health, and a critical finding makes the level bad", () => {
   const cluster = polled([{}]);
-  const memory = { usedBytes: 7 * 2 ** 20, historyBytes: 0, quotaBytes: 8 * 2 ** 20 };
+  const memory = {
+    usedBytes: 7 * 2 ** 20,
+    historyBytes: 0,
+    leaseBytes: 0,
+    quotaBytes: 8 * 2 ** 20,
+  };
+  const { nodes } = polled([{ host: { ...SOUND_HOST, shortOfRoom: true } }]).status;
   const cases = [
     [{ memory: { ...memory, level: "ok" } }, "good", /^Healthy/],
     [{ memory: { ...memory, level: "high" } }, "warning", /^Needs attention/],
     [{ memory: { ...memory, level: "full" } }, "bad", /^Full/],
-    [{ shortOfRoom: true }, "bad", /^Needs attention/],
+    [{ nodes }, "bad", /^Needs attention/],
   ] as const;
   for (const [fields, level, headline] of cases) {
     const status = { ...cluster.status, ...fields };
