@@ -11,9 +11,8 @@ import type {
 } from "@raftkv/core/api";
 import { type Call, callOf } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
-import type { RequestOptions } from "./request_options.ts";
-import { checkOptionNames } from "./option_names.ts";
-import { CERTIFICATE_OPTIONS, REQUEST_OPTIONS, TOKEN_OPTIONS } from "./write_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "./request_options.ts";
+import { checkOptionNames, type OptionNames } from "./option_names.ts";
 
 /** The roles and lifetime of a new access token, for {@linkcode Auth.createToken}. */
 export interface TokenOptions extends RequestOptions {
@@ -23,11 +22,28 @@ export interface TokenOptions extends RequestOptions {
   readonly ttl?: number | undefined;
 }
 
+const TOKEN_OPTIONS: OptionNames<TokenOptions> = {
+  roles: true,
+  ttl: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
 /** The options of a token that is bound to client certificates instead of a secret. */
 export interface CertificateOptions extends TokenOptions {
   /** The common name (CN) that a client certificate must have; the name of the token if not given. */
   readonly commonName?: string | undefined;
 }
+
+const CERTIFICATE_OPTIONS: OptionNames<CertificateOptions> = {
+  roles: true,
+  ttl: true,
+  commonName: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /**
  * Manages access tokens, roles and auditing. The client retries a change only if the last attempt

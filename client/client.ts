@@ -27,9 +27,8 @@ import type { Claim, ClaimOptions } from "./lease/claim.ts";
 import type { RegisterOptions, Registration } from "./lease/registration.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
-import type { RequestOptions } from "./request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "./request_options.ts";
 import { checkOptionNames } from "./option_names.ts";
-import { REQUEST_OPTIONS } from "./write_options.ts";
 
 /** The options of a client method: the operation's request fields, plus {@linkcode RequestOptions}. */
 export type OptionsOf<Name extends OperationName> =

@@ -1,8 +1,11 @@
 // Refuses options that a write does not know. Neither `deno run` nor Node checks types, and a write
 // that ignored a misspelled `ifUnchanged` or `ttl` would be unconditional, or would never expire.
 
-/** The names of all options of a type. A literal of this type can neither lack one nor add one. */
-export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
+/**
+ * The names of all options of a type. A literal of this type can neither lack one nor add one. Write
+ * it out beside the type, since the compiler does not look for extra names in a spread.
+ */
+export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true>>;
 
 /**
  * Checks the names of a write's options. An unknown name fails even if its value is undefined, so

@@ -12,7 +12,8 @@ import type { OpenSocket } from "./connection/socket.ts";
 import type { TlsOptions } from "./runtime/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
-import type { Lifetime } from "./txn/txn_operation.ts";
+import type { IncrementBounds, Lifetime } from "./txn/txn_operation.ts";
+import type { OptionNames } from "./option_names.ts";
 
 /**
  * Options of {@linkcode connect}.
@@ -105,8 +106,41 @@ export interface WriteCondition {
 /** The options of {@linkcode Kv.put}: the key's lifetime, a condition, and the request's limits. */
 export interface PutOptions extends RequestOptions, Lifetime, WriteCondition {}
 
+export const PUT_OPTIONS: OptionNames<PutOptions> = {
+  ifUnchanged: true,
+  ttl: true,
+  lease: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
+export const UPDATE_OPTIONS: OptionNames<Omit<PutOptions, keyof WriteCondition>> = {
+  ttl: true,
+  lease: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
 /** The options of {@linkcode Kv.delete}: a condition, and the request's limits. */
 export interface RemoveOptions extends RequestOptions, WriteCondition {}
+
+export const INCREMENT_OPTIONS: OptionNames<IncrementBounds & RequestOptions> = {
+  delta: true,
+  min: true,
+  max: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
+
+export const DELETE_OPTIONS: OptionNames<RemoveOptions> = {
+  ifUnchanged: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /** The greatest number of entries in a page. */
 export const PAGE_SIZE_MAX = 1_000;
@@ -140,6 +174,13 @@ export interface ElectOptions<T = Json> extends ClaimOptions {
   readonly value?: Storable<T>;
 }
 
+export const ELECT_OPTIONS: OptionNames<ElectOptions> = {
+  value: true,
+  ttl: true,
+  signal: true,
+  timeoutMs: true,
+};
+
 /**
  * The options of {@linkcode Kv.lease}: the time to live, and the limits of the request that grants it.
  */
@@ -147,6 +188,13 @@ export interface LeaseOptions extends RequestOptions {
   /** Whole seconds that the lease lives after each renewal. */
   readonly ttl: number;
 }
+
+export const LEASE_OPTIONS: OptionNames<LeaseOptions> = {
+  ttl: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /** Converts a write condition into the request's `ifMatch` or `ifNoneMatch` field. */
 export function conditionFields(condition: WriteCondition): OperationFields {

@@ -1,5 +1,7 @@
 // The options of every request.
 
+import type { OptionNames } from "./option_names.ts";
+
 /** The default timeout of a request in milliseconds, if neither the client nor the call sets one. */
 export const TIMEOUT_MS_DEFAULT: number = 10_000;
 
@@ -15,6 +17,12 @@ export interface RequestOptions {
   /** Names the request in the logs of the nodes and in the audit: up to 128 visible ASCII characters. */
   readonly requestId?: string;
 }
+
+export const REQUEST_OPTIONS: OptionNames<RequestOptions> = {
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /** The key of an internal option. It is a symbol, so that `checkOptionNames` does not see it. */
 export const STORE_LOST: unique symbol = Symbol("storeLost");

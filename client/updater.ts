@@ -7,12 +7,11 @@ import { backoffMs } from "./time/backoff.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Kv } from "./kv.ts";
 import { KvError } from "./kv_error.ts";
-import type { PutOptions } from "./options.ts";
+import { type PutOptions, UPDATE_OPTIONS } from "./options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import type { StoredEntry } from "./txn/txn_operation.ts";
 import type { Storable } from "./txn/value.ts";
 import { checkOptionNames } from "./option_names.ts";
-import { UPDATE_OPTIONS } from "./write_options.ts";
 
 export interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;

@@ -10,9 +10,14 @@ import {
   type SkipReason,
   skipReasonOfLeaseError,
 } from "./plan_rollback.ts";
-import { type BulkOptions, forEachConcurrently, type Send, withCombinedOutcome } from "./send.ts";
+import {
+  BULK_OPTIONS,
+  type BulkOptions,
+  forEachConcurrently,
+  type Send,
+  withCombinedOutcome,
+} from "./send.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { BULK_OPTIONS } from "../write_options.ts";
 
 /** The result of a rollback. */
 export interface RollbackResult {

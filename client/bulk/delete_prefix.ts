@@ -4,6 +4,7 @@ import type { TypeOf } from "@raftkv/core/api";
 import { nullOnErrorCode } from "../kv_error.ts";
 import { under } from "../txn/selection.ts";
 import {
+  BULK_OPTIONS,
   type BulkOptions,
   KEY_BYTES_MAX,
   KEYS_PER_PAGE_MAX,
@@ -11,7 +12,6 @@ import {
   withCombinedOutcome,
 } from "./send.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { BULK_OPTIONS } from "../write_options.ts";
 
 /** The result of the deletion of a prefix. */
 export interface PrefixDeleted {

@@ -2,6 +2,7 @@
 
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
+import type { OptionNames } from "../option_names.ts";
 
 /** The operations that a rollback or the deletion of a prefix sends. */
 export type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
@@ -19,6 +20,8 @@ export interface BulkOptions {
   /** Called from time to time with the number of keys processed so far. */
   readonly onProgress?: (keys: number) => void;
 }
+
+export const BULK_OPTIONS: OptionNames<BulkOptions> = { signal: true, onProgress: true };
 
 /** The longest key or range bound that a request may have, in bytes. */
 export const KEY_BYTES_MAX = 2_048;

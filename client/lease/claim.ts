@@ -3,8 +3,7 @@
 import type { RequestOptions } from "../request_options.ts";
 import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
-import { checkOptionNames } from "../option_names.ts";
-import { RELEASE_OPTIONS } from "../write_options.ts";
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 
 /** The client's internal state behind a {@linkcode Claim}, with the functions that release it. */
 export interface ClaimHold {
@@ -24,6 +23,15 @@ export interface ClaimOptions {
   /** The longest wait in milliseconds; no limit if not given. With 0, only a free lock is taken. */
   readonly timeoutMs?: number;
 }
+
+export const LOCK_OPTIONS: OptionNames<ClaimOptions> = { ttl: true, signal: true, timeoutMs: true };
+
+const RELEASE_OPTIONS: OptionNames<Parameters<Claim["release"]>[0]> = {
+  confirm: true,
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+};
 
 /**
  * A held lock or leadership.

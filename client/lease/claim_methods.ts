@@ -3,13 +3,13 @@
 import type { Client } from "../client.ts";
 import type { Value } from "../txn/value.ts";
 import { type WatcherContext, watchWithReconnects } from "../watch/watcher.ts";
-import { Claim } from "./claim.ts";
+import { Claim, LOCK_OPTIONS } from "./claim.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { claim, earliestCreatedEntry, tryClaim } from "./mutex.ts";
 import { leaderChangesOf, leaderFromEntry } from "./observe.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { ELECT_OPTIONS, LOCK_OPTIONS } from "../write_options.ts";
+import { ELECT_OPTIONS } from "../options.ts";
 
 /** The methods that {@linkcode claimMethods} creates. */
 export type ClaimMethods = Pick<

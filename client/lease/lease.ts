@@ -2,9 +2,8 @@
 
 import { KeepAlive, type KeepAliveContext, type LeaseTerm } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";
-import type { RequestOptions } from "../request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { REQUEST_OPTIONS } from "../write_options.ts";
 
 /** The functions of the client that renew and revoke a lease. */
 export interface LeaseContext extends KeepAliveContext {

@@ -8,12 +8,16 @@ import type { OnRetryWait } from "../request/reporter.ts";
 import type { LeaseTime } from "../kv.ts";
 import { type LeaseTerm, renewIfLocallyExpired, withStoreLostSignal } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
-import { consistencyAndRevisionOf, type LeaseOptions, type ReadOptions } from "../options.ts";
-import type { RequestOptions } from "../request_options.ts";
+import {
+  consistencyAndRevisionOf,
+  LEASE_OPTIONS,
+  type LeaseOptions,
+  type ReadOptions,
+} from "../options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import type { Requester } from "../request/requester.ts";
 import type { Timers } from "../time/timers.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { LEASE_OPTIONS, REQUEST_OPTIONS } from "../write_options.ts";
 
 export interface LeasesContext {
   readonly requester: Requester;

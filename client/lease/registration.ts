@@ -14,8 +14,7 @@ import type { Leases } from "./leases.ts";
 import { CLEANUP_REVOKE_TIMEOUT_MS } from "./mutex.ts";
 import type { LeasesToRevokeOnClose } from "./places.ts";
 import { RegisteredValues } from "./registered_values.ts";
-import { checkOptionNames } from "../option_names.ts";
-import { REGISTER_OPTIONS, REGISTRATION_SET_OPTIONS } from "../write_options.ts";
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 
 /** The time to live of a registered key, and the limits of the wait for its first write. */
 export interface RegisterOptions {
@@ -32,6 +31,17 @@ export interface RegisterOptions {
    */
   readonly signal?: AbortSignal;
 }
+
+const REGISTER_OPTIONS: OptionNames<RegisterOptions> = {
+  ttl: true,
+  signal: true,
+  timeoutMs: true,
+};
+
+const REGISTRATION_SET_OPTIONS: OptionNames<Parameters<Registration["set"]>[1]> = {
+  signal: true,
+  timeoutMs: true,
+};
 
 /** The parts of a client that a registration uses. */
 export interface RegistrationContext extends LifecycleContext {

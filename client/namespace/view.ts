@@ -11,7 +11,7 @@ import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
 import type { Leases } from "../lease/leases.ts";
 import { Registration } from "../lease/registration.ts";
 import type { Requester } from "../request/requester.ts";
-import { selectionFields, under } from "../txn/selection.ts";
+import { SELECTION_OPTIONS, selectionFields, under } from "../txn/selection.ts";
 import { type SendTxn, Txn } from "../txn/txn.ts";
 import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
 import type { Updater } from "../updater.ts";
@@ -22,7 +22,7 @@ import { watch } from "../watch/watcher.ts";
 import { callOf } from "../wire/operation.ts";
 import { NamespaceKeyTranslator } from "./translation.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { INCREMENT_OPTIONS, SELECTION_OPTIONS } from "../write_options.ts";
+import { INCREMENT_OPTIONS } from "../options.ts";
 
 /** The parts of a client that its namespace views share. */
 export interface ViewContext extends ClaimContext {

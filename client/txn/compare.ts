@@ -1,9 +1,8 @@
 // The conditions of a transaction.
 
-import { type Selection, selectionFields } from "./selection.ts";
+import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
 import { type Storable, valueFields } from "./value.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { SELECTION_OPTIONS } from "../write_options.ts";
 
 /** A comparison operator. */
 export type Relation = "=" | "!=" | "<" | ">";

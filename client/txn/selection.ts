@@ -1,5 +1,7 @@
 // Selections of keys.
 
+import type { OptionNames } from "../option_names.ts";
+
 /** The keys with a prefix, or those from `start` up to `end`; all keys if nothing is given. */
 export interface Selection {
   /** The prefix of the keys. It cannot be combined with `start` or `end`. */
@@ -9,6 +11,9 @@ export interface Selection {
   /** The end of the keys, exclusive. */
   readonly end?: string;
 }
+
+/** The keys of a deletion or a condition. Without a misspelled `end`, the range would be open. */
+export const SELECTION_OPTIONS: OptionNames<Selection> = { prefix: true, start: true, end: true };
 
 /** Picks `prefix`, `start` and `end` out of an options object. */
 export function selectionFields({ prefix, start, end }: Selection): Selection {

@@ -1,10 +1,9 @@
 // Transactions: conditions, and the operations to apply if they hold or do not hold.
 
 import type { Compare } from "./compare.ts";
-import type { RequestOptions } from "../request_options.ts";
+import { REQUEST_OPTIONS, type RequestOptions } from "../request_options.ts";
 import type { TxnOperation } from "./txn_operation.ts";
 import { checkOptionNames } from "../option_names.ts";
-import { REQUEST_OPTIONS } from "../write_options.ts";
 
 /** The operations of a transaction's `then` or `else` branch, in order. */
 export type Operations = readonly TxnOperation<unknown>[];

@@ -1,16 +1,10 @@
 // The operations of a transaction, each with the type of its result.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
-import { type Selection, selectionFields } from "./selection.ts";
+import { type Selection, SELECTION_OPTIONS, selectionFields } from "./selection.ts";
 import type { Kept } from "../wire/raw_json.ts";
 import { type Storable, valueFields } from "./value.ts";
-import { checkOptionNames } from "../option_names.ts";
-import {
-  SELECTION_OPTIONS,
-  TXN_INCREMENT_OPTIONS,
-  TXN_PUT_OPTIONS,
-  TXN_REMOVE_OPTIONS,
-} from "../write_options.ts";
+import { checkOptionNames, type OptionNames } from "../option_names.ts";
 
 /** The new state of a key after a write. */
 export interface Written {
@@ -95,6 +89,12 @@ export function put<T = Json, Stored = T>(
   });
 }
 
+const TXN_PUT_OPTIONS: OptionNames<Parameters<typeof put>[2]> = {
+  ttl: true,
+  lease: true,
+  prevKv: true,
+};
+
 /** Creates a transaction operation that reads a key. Its result is null if the key does not exist. */
 export function get<T = Json>(key: string): TxnOperation<StoredEntry<T> | null> {
   return {
@@ -111,6 +111,8 @@ export function remove<T = Json>(
   checkOptionNames(options, TXN_REMOVE_OPTIONS);
   return createTxnOperation("delete", { key, prevKv: options.prevKv });
 }
+
+const TXN_REMOVE_OPTIONS: OptionNames<Parameters<typeof remove>[1]> = { prevKv: true };
 
 /** Creates a transaction operation that deletes all keys of a selection. */
 export function removeAll<T = Json>(
@@ -147,6 +149,12 @@ export interface IncrementBounds {
   /** The greatest allowed result. */
   readonly max?: bigint | number;
 }
+
+const TXN_INCREMENT_OPTIONS: OptionNames<IncrementBounds> = {
+  delta: true,
+  min: true,
+  max: true,
+};
 
 /** Creates a transaction operation that adds to a counter. A key that does not exist counts as 0. */
 export function increment(

@@ -144,7 +144,7 @@ Deno.test("every method of the client is in the table of writes, or listed as an
   assertEquals(
     new Set(methods),
     new Set(listed),
-    "Check the options of a write with a list in client/write_options.ts, and add it to a table here",
+    "Check the options of a write with checkOptionNames, and add it to a table here",
   );
 });
 
