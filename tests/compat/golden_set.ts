@@ -2,13 +2,16 @@
 // nodes. The files are compressed, because the log is preallocated with zeros. `LOCK` and `reserve`
 // are left out: a node creates them anew, and they hold no data.
 
-/** Directory of the sets, with one folder for each version of the state. */
+import type { OpenOptions } from "@raftkv/embed";
+import { until } from "../support/harness/until.ts";
+
+/** Directory of the sets, with one folder for each version of the state, and `machine`. */
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 
 /**
- * The sets. One that has the name of a commit was written by it. Of the others, 6f5ffdb wrote `v1`,
- * 25ac5b1 `v2`, 895fedd `v3`, b4d7fcf `v4`, 9f3dcf28 `v5`, 91275b95 `v6`, 4d8c7c63 `v7`, be5f5d82 `v8`,
- * 6ed4fffe `v9`, and 9d44e881 `v10`.
+ * The sets of the key-value store. One that has the name of a commit was written by it. Of the others,
+ * 6f5ffdb wrote `v1`, 25ac5b1 `v2`, 895fedd `v3`, b4d7fcf `v4`, 9f3dcf28 `v5`, 91275b95 `v6`,
+ * 4d8c7c63 `v7`, be5f5d82 `v8`, 6ed4fffe `v9`, and 9d44e881 `v10`.
  * In `large_replies`, snapshots and backup have frames that 25ac5b1 itself cannot read.
  */
 export const GOLDEN_SETS: readonly string[] = [
@@ -40,6 +43,45 @@ export const GOLDEN_SETS: readonly string[] = [
  */
 export const GOLDEN_PORTS: readonly number[] = [32_000, 32_001, 32_002, 32_003, 32_004];
 
+/** The sets of a program's own state machine, by the commit that wrote them, with their cluster versions. */
+export const MACHINE_SETS: Readonly<Record<string, number>> = {
+  "12989dbe": 1,
+  "13c6f511": 7,
+  "5a10da47": 10,
+};
+
+/** The port whose listener owns those of {@linkcode MACHINE_MEMBERS}. */
+export const MACHINE_PORT = 32_010;
+
+/** The URLs of the members of those sets, which are part of their logs. */
+export const MACHINE_MEMBERS = {
+  n1: "http://127.0.0.1:32011",
+  n2: "http://127.0.0.1:32012",
+  n3: "http://127.0.0.1:32013",
+} as const;
+
+/** The secret of those members, which is also the token of their operator. */
+export const MACHINE_SECRET = "the-secret-of-the-journal";
+
+/** Returns the options of one of those members, whose directory is in `root`. */
+export function machineOptionsOf(id: string, root: string): OpenOptions {
+  const members: Readonly<Record<string, string>> = MACHINE_MEMBERS;
+  const listen = new URL(members[id]!).host;
+  return {
+    id,
+    directory: `${root}/${id}`,
+    listen,
+    members,
+    secret: MACHINE_SECRET,
+    timeoutMs: 60_000,
+  };
+}
+
+/** Listens on the port that owns those of a set. Waits for it, since another checkout may run the same test. */
+export function reservePorts(port: number): Promise<Deno.Listener> {
+  return until("the members' ports to be free", () => Deno.listen({ hostname: "127.0.0.1", port }));
+}
+
 const EMPTY: ReadonlySet<string> = new Set(["LOCK", "reserve"]);
 
 /** Writes the files of a directory, compressed, into another. */
@@ -50,8 +92,18 @@ export async function pack(from: string, to: string): Promise<void> {
   }
 }
 
-/** Writes a file, compressed. */
-export async function packFile(from: string, to: string): Promise<void> {
+/** Writes the backup of a running node, compressed. */
+export async function packBackup(
+  url: string,
+  { headers, to }: { readonly headers: Readonly<Record<string, string>>; readonly to: string },
+): Promise<void> {
+  const response = await fetch(`${url}/v1/snapshot`, { headers });
+  if (!response.ok) throw new Error(`Cannot save a backup: ${await response.text()}`);
+  const compressed = response.body!.pipeThrough(new CompressionStream("gzip"));
+  await Deno.writeFile(to, compressed, { createNew: true });
+}
+
+async function packFile(from: string, to: string): Promise<void> {
   await copy(from, { to, through: new CompressionStream("gzip") });
 }
 
@@ -63,7 +115,7 @@ export async function unpack(from: string, to: string): Promise<void> {
   }
 }
 
-/** Restores a file that {@linkcode packFile} wrote. */
+/** Restores a compressed file. */
 export async function unpackFile(from: string, to: string): Promise<void> {
   await copy(from, { to, through: new DecompressionStream("gzip") });
 }

@@ -5,6 +5,7 @@
 // `deno task record files COMMIT FOLDER` wrote each set, and its files never change. A release that writes
 // another format adds a folder of its own, and its name to `GOLDEN_SETS`.
 
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
@@ -13,33 +14,59 @@ import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../support/harness/until.ts";
 import { assertDatabase } from "./golden_database.ts";
-import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
-import { assertAsNoted, type Noted, readNoted } from "./noted.ts";
-import { RELEASES } from "./release.ts";
-import { slow } from "../support/needs.ts";
+import { assertVersionWithOneDown, untilLatestVersion } from "./golden_versions.ts";
+import {
+  GOLDEN,
+  GOLDEN_PORTS,
+  GOLDEN_SETS,
+  reservePorts,
+  unpack,
+  unpackFile,
+} from "./golden_set.ts";
+import { ask, assertAsNoted, type Noted, readNoted } from "./noted.ts";
+import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";
 
 const MEMBERS = ["n1", "n2", "n4"];
 
+/** The field and the header with the revision of the whole store. */
+const REVISIONS = ["revision", "raftkv-revision"];
+
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
   // Each set takes seconds of several processes.
-  const options = format.endsWith(RELEASES.at(-1)!) ? heavy : slow;
+  const options = format === GOLDEN_SETS.at(-1) ? heavy : slow;
 
   Deno.test(
     options.prefix +
-      `${format}: data directories written by an earlier release start as a cluster with the same data`,
+      `${format}: data directories written by an earlier release serve the same data while one member is down, which returns and ends up equal`,
     options,
     async () => {
-      using _ports = await goldenPorts();
+      using _ports = await reservePorts(GOLDEN_PORTS[0]!);
       await using nodes = new Nodes();
-      for (const member of MEMBERS) {
-        const dataDir = `${nodes.directory}/${member}`;
-        await unpack(fileURLToPath(new URL(member, set)), dataDir);
-        const port = GOLDEN_PORTS[Number(member.slice(1))];
-        nodes.start({ id: member, url: `http://127.0.0.1:${port}`, dataDir, origin: [] });
-      }
-      await assertAllThere(nodes, { set, isNoted: () => true });
+      const majority = [await nodes.startFrom(set, "n2"), await nodes.startFrom(set, "n4")];
+      await assertAllThere(majority, { set, isNoted: () => true });
+      await using client = await clientOf(majority[0]!, set);
+      await client.put("further", 1);
+      await assertVersionWithOneDown(client, parseInt(format.slice("v".length)));
+      await client.delete("further");
+
+      // This member was killed before the last recorded writes.
+      const late = await nodes.startFrom(set, "n1");
+      await assertAllThere([late], { set, isNoted: () => true, passing: REVISIONS });
+      await assertEqualAndServing(nodes.all, set);
+    },
+  );
+
+  Deno.test(
+    `[system] ${format}: data directories written by an earlier release start as a cluster with the same data`,
+    needs(BEFORE_RELEASE),
+    async () => {
+      using _ports = await reservePorts(GOLDEN_PORTS[0]!);
+      await using nodes = new Nodes();
+      for (const member of MEMBERS) await nodes.startFrom(set, member);
+      await assertAllThere(nodes.all, { set, isNoted: () => true });
+      await assertEqualAndServing(nodes.all, set);
     },
   );
 
@@ -69,7 +96,8 @@ for (const format of GOLDEN_SETS) {
       // The members and the cluster are new; the revisions continue, without a history.
       const isNoted = ({ question: { path } }: Noted) =>
         !path.startsWith("/cluster/") && !path.includes("revision=");
-      await assertAllThere(nodes, { set, isNoted, passing: ["revision", "raftkv-revision"] });
+      await assertAllThere(nodes.all, { set, isNoted, passing: REVISIONS });
+      await assertLockHeld(nodes.all, set);
     },
   );
 }
@@ -79,10 +107,19 @@ class Nodes implements AsyncDisposable {
   readonly directory: string = Deno.makeTempDirSync({ prefix: "raftkv_" });
   readonly all: ServedNode[] = [];
 
-  start(options: Omit<ConstructorParameters<typeof ServedNode>[0], "flags">): void {
+  start(options: Omit<ConstructorParameters<typeof ServedNode>[0], "flags">): ServedNode {
     const node = new ServedNode({ ...options, flags: [] });
     this.all.push(node);
     node.start();
+    return node;
+  }
+
+  /** Starts a member of a set from its recorded directory. */
+  async startFrom(set: URL, id: string): Promise<ServedNode> {
+    const dataDir = `${this.directory}/${id}`;
+    await unpack(fileURLToPath(new URL(id, set)), dataDir);
+    const url = `http://127.0.0.1:${GOLDEN_PORTS[Number(id.slice(1))]}`;
+    return this.start({ id, url, dataDir, origin: [] });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -92,9 +129,19 @@ class Nodes implements AsyncDisposable {
   }
 }
 
-/** Asks every node what was asked when the set was written, and lets a lock pass on. */
+/** Returns the root token of a set. The first release had none. */
+async function accessTo(set: URL): Promise<{ readonly token?: string }> {
+  const file = new URL("token.txt", set);
+  return existsSync(file) ? { token: await Deno.readTextFile(file) } : {};
+}
+
+async function clientOf({ url }: ServedNode, set: URL): Promise<Kv> {
+  return connect({ endpoints: [url], discover: false, timeoutMs: 60_000, ...await accessTo(set) });
+}
+
+/** Asks every node what was asked when the set was written. */
 async function assertAllThere(
-  { all }: Nodes,
+  all: readonly ServedNode[],
   { set, isNoted, passing = [] }: {
     readonly set: URL;
     readonly isNoted: (noted: Noted) => boolean;
@@ -103,25 +150,23 @@ async function assertAllThere(
 ): Promise<void> {
   const noted = readNoted(await Deno.readTextFile(new URL("noted.ndjson", set))).filter(isNoted);
   assertGreater(noted.length, 5);
-  const hasTokens = noted.some(({ question }) => question.path === "/v1/tokens");
-  const access = hasTokens ? { token: await Deno.readTextFile(new URL("token.txt", set)) } : {};
+  const access = await accessTo(set);
   for (const { url } of all) {
     await using client = connect({ endpoints: [url], discover: false, ...access });
     await until("a leader", () => client.leader());
     for (const each of noted) await assertAsNoted(url, { ...each, passing });
     if (access.token !== undefined) await assertDatabase(url, access.token);
   }
-  await using client = connect({ endpoints: all.map(({ url }) => url), ...access });
-  await assertLockHeld(client, JSON.parse(await Deno.readTextFile(new URL("lock.ndjson", set))));
 }
 
 /**
  * Checks that the holder of the lock still holds it, and that the next one gets a greater token.
  */
-async function assertLockHeld(
-  client: Kv,
-  held: { readonly key: string; readonly token: number },
-): Promise<void> {
+async function assertLockHeld(all: readonly ServedNode[], set: URL): Promise<void> {
+  await using client = connect({ endpoints: all.map(({ url }) => url), ...await accessTo(set) });
+  const held: { readonly key: string; readonly token: number } = JSON.parse(
+    await Deno.readTextFile(new URL("lock.ndjson", set)),
+  );
   const next = client.lock("invoices");
   // Reports the first error, not the closed client that follows from it.
   next.catch(() => {});
@@ -136,10 +181,14 @@ async function assertLockHeld(
   assertGreater(lock.token, held.token);
 }
 
-/** Waits until the ports are free: another checkout may run this test, too. */
-function goldenPorts(): Promise<Deno.Listener> {
-  return until(
-    "the members' ports to be free",
-    () => Deno.listen({ hostname: "127.0.0.1", port: GOLDEN_PORTS[0]! }),
-  );
+/** Checks that all members reach the latest version, accept writes, and have the same contents. */
+async function assertEqualAndServing(all: readonly ServedNode[], set: URL): Promise<void> {
+  await using client = await clientOf(all[0]!, set);
+  await untilLatestVersion(client);
+  await assertLockHeld(all, set);
+  const { token } = await accessTo(set);
+  const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+  const { json } = await ask(all[0]!.url, { path: "/cluster/comparison?timeout=60s", headers });
+  const { sides = [] }: { sides?: { members: string[] }[] } = JSON.parse(json);
+  assertEquals(sides.map(({ members }) => members.toSorted()), [MEMBERS], json);
 }

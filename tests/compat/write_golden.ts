@@ -13,7 +13,7 @@ import type { openKv } from "@raftkv/denokv";
 import { Program } from "../support/harness/program.ts";
 import { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
+import { GOLDEN_PORTS, pack, packBackup } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
 import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
@@ -240,10 +240,7 @@ async function noteAll(): Promise<void> {
 }
 
 async function packAll(): Promise<void> {
-  const backup = `${directory}/backup`;
-  const response = await fetch(`${SECOND}/v1/snapshot`, { headers: authorization });
-  await Deno.writeFile(backup, new Uint8Array(await response.arrayBuffer()));
-  await packFile(backup, `${folder}/backup.gz`);
+  await packBackup(SECOND, { headers: authorization, to: `${folder}/backup.gz` });
   await Promise.all([second.stop(), fourth.stop()]);
   for (const { dataDir } of [first, second, fourth]) {
     await pack(dataDir, `${folder}/${dataDir.slice(directory.length + 1)}`);

@@ -108,6 +108,10 @@ export const SUBTASKS = {
   },
   record: {
     files: ["Record a release's files: COMMIT FOLDER", "run -A tests/compat/write_golden.ts"],
+    machine: [
+      "Record a release's files of a custom state machine: COMMIT FOLDER",
+      "run -A tests/compat/write_golden_machine.ts",
+    ],
     responses: ["Record a release's responses: COMMIT", "run -A tests/compat/write_answers.ts"],
   },
 } as const satisfies Record<string, Record<string, Subtask>>;
