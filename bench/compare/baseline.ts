@@ -4,7 +4,7 @@ import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { run, runOrThrow } from "../../tools/run.ts";
 
 /** The commit of the last release. */
-export const LAST_RELEASE = "7152ec6f";
+export const LAST_RELEASE = "5a10da47";
 
 /** Whether the Git history has a commit. An archive or a shallow clone may not. */
 export async function hasCommit(commit: string): Promise<boolean> {
@@ -17,6 +17,6 @@ export async function buildCommit(commit: string, directory: string): Promise<st
   const archive = `${directory}/files.tar`;
   await runOrThrow("git", ["-C", CHECKOUT, "archive", "--output", archive, commit]);
   await runOrThrow("tar", ["-xf", archive, "-C", directory]);
-  await runOrThrow(Deno.execPath(), ["task", "-q", "bundle"], { cwd: directory });
+  await runOrThrow(Deno.execPath(), ["task", "-q", "build", "bundle"], { cwd: directory });
   return `${directory}/dist/raftkv.js`;
 }

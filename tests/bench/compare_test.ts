@@ -3,7 +3,7 @@ import { LAST_RELEASE } from "../../bench/compare/baseline.ts";
 import { inTurn, Samples } from "../../bench/compare/samples.ts";
 import { quantile, spreadOf } from "../../bench/compare/statistics.ts";
 import { figure, ratioTo, type Row, standingTo, tableOf } from "../../bench/compare/table.ts";
-import { RELEASES } from "../compat/release.ts";
+import { LAST_RELEASE as RECORDED_RELEASE } from "../compat/release.ts";
 
 const ROW: Row = {
   work: "PUT",
@@ -102,7 +102,7 @@ Deno.test("standingTo reports a tie unless one system wins every round by more t
 });
 
 Deno.test("The default baseline is the last release", () => {
-  assertEquals(LAST_RELEASE, RELEASES.at(-1));
+  assertEquals(LAST_RELEASE, RECORDED_RELEASE);
 });
 
 Deno.test("inTurn orders four rounds so that RaftKV and the baseline run after the same systems equally often", () => {

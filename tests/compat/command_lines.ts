@@ -1,7 +1,5 @@
 // Runs of `raftkv` as in scripts, in this order on a new node.
 
-import { knownTo } from "./release.ts";
-
 /** A run of the program. */
 export interface CommandLine {
   readonly args: readonly string[];
@@ -17,6 +15,10 @@ const TXN = JSON.stringify({
 });
 
 type Asked = readonly [string, Omit<CommandLine, "args">?];
+
+const SETTINGS = { stdin: '{"key":"host","value":"db.example"}\n{"key":"port","value":5432}\n' };
+
+const ONLY_HOST = { stdin: '{"key":"host","value":"db.example"}\n' };
 
 const ASKED: readonly Asked[] = [
   ["put name RaftKV --json"],
@@ -65,10 +67,6 @@ const ASKED: readonly Asked[] = [
   ["serve --id not/an/id"],
   ["wal verify /nowhere/at/all"],
   ["snapshot inspect /nowhere/at/all"],
-];
-
-/** The commands that the second release added. */
-const ASKED_SECOND: readonly Asked[] = [
   ["auth status --json"],
   ["role put shop --readwrite shop/ --read config/ --json"],
   ["role list --json"],
@@ -80,10 +78,6 @@ const ASKED_SECOND: readonly Asked[] = [
   ["token revoke shop-1 --json"],
   ["role del shop --json"],
   ["audit disable --json"],
-];
-
-/** The commands and flags that the third release added. */
-const ASKED_THIRD: readonly Asked[] = [
   ["count i/ --stale --json"],
   ["count --at 6 --json"],
   ["list i/ --keys-only --json"],
@@ -98,10 +92,6 @@ const ASKED_THIRD: readonly Asked[] = [
   ["role put till --read shop/ --json"],
   ["token bind till --role till --common-name till.example --json"],
   ["snapshot take --json"],
-];
-
-/** The commands and flags that the fourth release added. */
-const ASKED_FOURTH: readonly Asked[] = [
   ["put db/main/host postgres.example --json"],
   ["put db/port 5432 --json"],
   ["search postgres --limit 5 --stale --json"],
@@ -110,15 +100,7 @@ const ASKED_FOURTH: readonly Asked[] = [
   ["del db/ --prefix --yes --json"],
   ["queue list --json"],
   ["health --fail-on critical --json"],
-];
-
-/** The flag that the fifth release added. */
-const ASKED_FIFTH: readonly Asked[] = [["health --compare --json"]];
-
-const SETTINGS = { stdin: '{"key":"host","value":"db.example"}\n{"key":"port","value":5432}\n' };
-
-/** The command and the flag that the sixth release added. */
-const ASKED_SIXTH: readonly Asked[] = [
+  ["health --compare --json"],
   ["import - --prefix app/ --json", {
     stdin: '{"key":"port","value":1}\n{"key":"old","value":2}\n',
   }],
@@ -126,12 +108,6 @@ const ASKED_SIXTH: readonly Asked[] = [
   ["sync - app/ --delete --dry-run --show-values --json", SETTINGS],
   ["sync - app/ --delete --yes --format raftkv --json", SETTINGS],
   ["sync - app/ --check --json", SETTINGS],
-];
-
-const ONLY_HOST = { stdin: '{"key":"host","value":"db.example"}\n' };
-
-/** The commands and flags that the seventh release added. */
-const ASKED_SEVENTH: readonly Asked[] = [
   ["sync - app/ --delete --max-delete 0 --yes --json", ONLY_HOST],
   ["sync - app/ --delete --exclude port --check --json", ONLY_HOST],
   ["pull app/ FOLDER --json"],
@@ -144,10 +120,6 @@ const ASKED_SEVENTH: readonly Asked[] = [
   ["register services/b here --timeout 60s -- true"],
   ["count services/ --json"],
   ["top --json"],
-];
-
-/** The flags that the eighth release added. */
-const ASKED_EIGHTH: readonly Asked[] = [
   ["pull app/ FOLDER --dry-run --json"],
   ["pull app/ FOLDER --raw --json"],
   ["register services/c here --check NODE/readyz --ttl 60s --json", { lines: 1 }],
@@ -155,23 +127,8 @@ const ASKED_EIGHTH: readonly Asked[] = [
   ["role list --json"],
 ];
 
-/**
- * Returns all runs that a release knows, in their order. `NODE` stands for the URL of the node, and
- * `FOLDER` for an empty folder.
- */
-export function commandLinesFor(commit: string): readonly CommandLine[] {
-  const added = [
-    ASKED,
-    ASKED_SECOND,
-    ASKED_THIRD,
-    ASKED_FOURTH,
-    ASKED_FIFTH,
-    ASKED_SIXTH,
-    ASKED_SEVENTH,
-    ASKED_EIGHTH,
-  ];
-  return knownTo(commit, added).map(([line, rest = {}]) => ({
-    args: line.split(" ").map((word) => word.replace("\t", " ")),
-    ...rest,
-  }));
-}
+/** All runs, in their order. `NODE` stands for the URL of the node, and `FOLDER` for an empty folder. */
+export const COMMAND_LINES: readonly CommandLine[] = ASKED.map(([line, rest = {}]) => ({
+  args: line.split(" ").map((word) => word.replace("\t", " ")),
+  ...rest,
+}));

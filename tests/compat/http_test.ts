@@ -1,10 +1,10 @@
-// Today's nodes respond to programs as earlier releases did: http.ndjson has each request
+// Today's nodes respond to programs as the last release did: http.ndjson has each request
 // and its response, as recorded by `deno task record responses`.
 
 import { assertGreater } from "@std/assert";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { assertAsNoted, readNoted } from "./noted.ts";
-import { promisedBy, RELEASES } from "./release.ts";
+import { promised } from "./release.ts";
 import { heavy } from "../support/heavy.ts";
 
 /**
@@ -29,17 +29,14 @@ const PASSING = [
   "member_id",
 ];
 
-for (const release of RELEASES) {
-  Deno.test(
-    `every HTTP route responds as in release ${release}, apart from additions`,
-    heavy,
-    async () => {
-      const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
-      const all = readNoted(text);
-      assertGreater(all.length, 80);
-      await using cluster = await Cluster.start([], { size: 1 });
-      const node = await cluster.leader();
-      for (const noted of all) await assertAsNoted(node.url, { ...noted, passing: PASSING });
-    },
-  );
-}
+Deno.test(
+  "every HTTP route responds as in the last release, apart from additions",
+  heavy,
+  async () => {
+    const all = readNoted(await Deno.readTextFile(promised("http.ndjson")));
+    assertGreater(all.length, 80);
+    await using cluster = await Cluster.start([], { size: 1 });
+    const node = await cluster.leader();
+    for (const noted of all) await assertAsNoted(node.url, { ...noted, passing: PASSING });
+  },
+);

@@ -1,100 +1,50 @@
-// A program's own state machine on an earlier release of RaftKV, and beside today's.
+// A program's own state machine on the last release of RaftKV, and beside today's.
 
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
+import { assertEquals, assertRejects } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
 import { until } from "../support/harness/until.ts";
 import { Places } from "../server/machine/releases.ts";
 import { needs } from "../support/needs.ts";
-import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
+import { type JournalCommand, journalOf, lineOf, type Receipt } from "./journal.ts";
+import { installJournal, JournalProcess } from "./journal_process.ts";
+import { historyOf, LAST_RELEASE, LAST_RELEASE_CLUSTER_VERSION, withRelease } from "./release.ts";
 
-/** Opens a node, proposes each line of its input, and prints the results. */
-const PROGRAM = `
-  import { createInterface } from "node:readline";
-  import { defineStateMachine, RaftKV } from "./mod.ts";
-  const machine = defineStateMachine({
-    initial: () => ({ count: 0 }),
-    apply: ({ count }) => ({ state: { count: count + 1 }, result: count + 1 }),
-    query: ({ count }) => count,
-  });
-  await using group = await RaftKV.openMachine(machine, JSON.parse(Deno.args[0]));
-  for await (const line of createInterface({ input: process.stdin })) {
-    console.log(await group.propose(line));
-  }
-`;
+/** Three commands with it make a snapshot due. */
+const PADDING = "x".repeat(400_000);
 
-/** The same machine. Its second version has a state that JSON cannot hold. */
-const counter = defineStateMachine({
-  versions: [1, 2],
-  initial: (): { count: number | bigint } => ({ count: 0 }),
-  apply({ count }, _: string, { version }) {
-    const result = Number(count) + 1;
-    return { state: { count: version === 1 ? result : BigInt(result) }, result };
-  },
-  query: ({ count }) => count,
-});
-
-/** The program in a process of the earlier release. */
-class OldProgram implements AsyncDisposable {
-  readonly #child: Deno.ChildProcess;
-  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
-  readonly #results: AsyncIterator<string>;
-  readonly #stderr: Promise<string>;
-  #closed: Promise<string> | null = null;
-
-  constructor(directory: string, options: OpenOptions) {
-    const args = ["run", "--quiet", "--allow-all", "program.js", JSON.stringify(options)];
-    const pipes = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
-    this.#child = new Deno.Command(Deno.execPath(), { args, cwd: directory, ...pipes }).spawn();
-    this.#input = this.#child.stdin.getWriter();
-    this.#results = this.#child.stdout.pipeThrough(new TextDecoderStream()).values();
-    this.#stderr = new Response(this.#child.stderr).text();
-  }
-
-  async propose(command: string): Promise<number> {
-    await this.#input.write(new TextEncoder().encode(`${command}\n`));
-    const { done, value } = await this.#results.next();
-    if (done) throw new Error(await this.#stderr);
-    return parseInt(value);
-  }
-
-  /** Ends the program, and resolves to what it has written to standard error. */
-  close(): Promise<string> {
-    return this.#closed ??= (async () => {
-      await this.#input.close().catch(() => {});
-      await this.#child.status;
-      await this.#results.return?.();
-      return await this.#stderr;
-    })();
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.close();
-  }
+// Before cluster version 7, the release has other forms of results and snapshots.
+for (const clusterVersion of [2, LAST_RELEASE_CLUSTER_VERSION]) {
+  Deno.test(
+    `[system] a custom state machine held at cluster version ${clusterVersion} survives a rolling upgrade from the last release, and a member's downgrade`,
+    needs(historyOf(LAST_RELEASE)),
+    () => withRelease(LAST_RELEASE, ({ directory }) => upgradeFrom(directory, clusterVersion)),
+  );
 }
 
-/** Three such commands make a snapshot due. */
-const LARGE = "x".repeat(400_000);
-
-Deno.test(
-  "[system] a custom state machine's cluster survives a rolling upgrade, after which the old release cannot start",
-  needs(historyOf(THIRD_RELEASE)),
-  () => withRelease(THIRD_RELEASE, ({ directory }) => upgradeFrom(directory)),
-);
-
-async function upgradeFrom(release: string): Promise<void> {
-  await Deno.writeTextFile(`${release}/program.js`, PROGRAM);
+async function upgradeFrom(release: string, clusterVersion: number): Promise<void> {
+  await installJournal(release);
   await using places = new Places();
-  const settings = { "snapshot-log-bytes-min": 1_048_576 };
-  const optionsOf = (at: number) => ({ ...places.member(at), settings });
-  const startOld = (at: number) => places.use(new OldProgram(release, optionsOf(at)));
+  const optionsOf = (at: number, versionMax: number) => ({
+    ...places.member(at),
+    settings: { "snapshot-log-bytes-min": 1_048_576, "cluster-version-max": versionMax },
+  });
+  const startOld = (at: number, versions = [1]) =>
+    places.use(new JournalProcess(release, { ...optionsOf(at, clusterVersion), versions }));
   const startNew = async (at: number) =>
-    places.use(await RaftKV.openMachine(counter, optionsOf(at)));
-  let count = 0;
-  const write = async (node: { propose(command: string): Promise<number> }, times: number) => {
-    for (let left = times; left > 0; left--) assertEquals(await node.propose(LARGE), ++count);
+    places.use(
+      await RaftKV.openMachine(journalOf([1, 2]), optionsOf(at, LAST_RELEASE_CLUSTER_VERSION)),
+    );
+  const lines: unknown[] = [];
+  const write = async (
+    member: { propose(command: JournalCommand): Promise<Receipt | null> },
+    times: number,
+  ) => {
+    for (let left = times; left > 0; left--) {
+      lines.push(lineOf((await member.propose({ name: `${lines.length}`, padding: PADDING }))!));
+    }
   };
 
-  const old = [0, 1, 2].map(startOld);
+  const old = [0, 1, 2].map((at) => startOld(at));
   for (const program of old) await write(program, 2);
   await until(
     "old snapshots",
@@ -102,25 +52,32 @@ async function upgradeFrom(release: string): Promise<void> {
   );
   const upgraded: Awaited<ReturnType<typeof startNew>>[] = [];
   for (const at of [0, 1]) {
-    assertEquals(await old[at]!.close(), "");
+    await old[at]!.stop();
     upgraded.push(await startNew(at));
     await write(upgraded[at]!, 1);
+    assertEquals(await old[2]!.propose({ name: "refused", refusal: "throw" }), null);
     await write(old[2]!, 1);
   }
 
   // The old member falls so far behind that it gets a snapshot of today's release.
-  await old[2]!.close();
+  await old[2]!.stop();
   await write(upgraded[0]!, 10);
   const last = startOld(2);
   await write(last, 1);
-  assertEquals([await last.close(), upgraded[0]!.version], ["", 1]);
+  await last.stop();
+  assertEquals(upgraded[0]!.version, 1);
 
   upgraded.push(await startNew(2));
   await until("version 2", () => upgraded.every(({ version }) => version === 2));
   await write(upgraded[2]!, 1);
-  for (const group of upgraded) assertEquals(await group.query(), BigInt(count));
+  for (const group of upgraded) assertEquals(await group.query(), lines);
+
+  // The release reads today's files, but only a program with version 2 can use them.
   await upgraded[2]!.close();
-  const { message } = await assertRejects(() => startOld(2).propose("a"), Error);
-  assertMatch(message, /UnsupportedFormatError/);
+  await assertRejects(() => startOld(2).propose({ name: "a" }), Error, "MachineVersionError");
+  const downgraded = startOld(2, [1, 2]);
+  await write(downgraded, 1);
+  await downgraded.stop();
+  assertEquals(await upgraded[0]!.query(), lines);
   assertEquals(places.errors, []);
 }

@@ -72,16 +72,10 @@ export async function assertAsNoted(
   assertEquals(status, noted.status, `${asked}: ${json}`);
   const { headers: notedHeaders, answer } = noted;
   assertHolds({ headers, answer: parseExactly(json) }, {
-    noted: { headers: withCharset(notedHeaders), answer },
+    noted: { headers: notedHeaders, answer },
     passing,
     asked,
   });
-}
-
-/** Corrects the type of a recorded watch: without its charset, clients misread text beyond ASCII. */
-function withCharset(headers: Exact): Exact {
-  if (!isObject(headers) || headers["content-type"] !== "text/event-stream") return headers;
-  return { ...headers, "content-type": "text/event-stream; charset=utf-8" };
 }
 
 /**

@@ -2,7 +2,6 @@
 // that it accepts. Sent in this order to a new store, they always get the same responses.
 
 import type { Question } from "./noted.ts";
-import { knownTo } from "./release.ts";
 
 const BYTES = { "Content-Type": "application/octet-stream" };
 const LINES = { Accept: "application/x-ndjson" };
@@ -21,8 +20,10 @@ type Asked = readonly [
   }?,
 ];
 
+const READ = "consistency=stale&maxStaleness=60s&minRevision=2&timeout=5s&explain=1";
+
 const ASKED: readonly Asked[] = [
-  // The first routes.
+  // The short routes.
   ["PUT /kv/name", { body: '{"value": "RaftKV"}' }],
   ["PUT /kv/name?timeout=5s", { body: '{"value": {"exact": 12345678901234567890}}' }],
   ["PUT /kv/a%2Fb", { body: '{"value": null}', headers: once("put-1") }],
@@ -169,12 +170,6 @@ const ASKED: readonly Asked[] = [
   }],
   ["POST /cluster/members", { body: '{"remove": ["n1"]}' }],
   ["GET /health"],
-];
-
-const READ = "consistency=stale&maxStaleness=60s&minRevision=2&timeout=5s&explain=1";
-
-/** The routes that the second release added. */
-const ASKED_SECOND: readonly Asked[] = [
   ["PUT /v1/kv/shop/a/1", { body: '{"value": "apple"}' }],
   ["PUT /v1/kv/shop/b", { body: '{"value": "pear"}' }],
   [`GET /v1/folder?prefix=shop/&delimiter=/&limit=5&${READ}`],
@@ -202,10 +197,6 @@ const ASKED_SECOND: readonly Asked[] = [
   ["POST /v1/snapshot?timeout=60s"],
   ["GET /livez"],
   ["GET /readyz"],
-];
-
-/** The routes, parameters and fields that the third release added. */
-const ASKED_THIRD: readonly Asked[] = [
   ["PUT /v1/kv/encoded", { body: '{"value": "AP8=", "encoding": "base64"}' }],
   ["PUT /v1/key?key=encoded", { body: '{"value": "AP4=", "encoding": "base64"}' }],
   ["GET /v1/kv/encoded", { headers: { "If-Match": "*" } }],
@@ -234,41 +225,18 @@ const ASKED_THIRD: readonly Asked[] = [
   ["POST /v3/lease/revoke", { body: '{"ID": "99"}' }],
   ["POST /v1/raise-revision?timeout=5s&explain=1", { body: '{"revision": 1000}' }],
   ["GET /v1/kv/encoded?revision=999"],
-];
-
-/** The routes and parameters that the fourth release added. */
-const ASKED_FOURTH: readonly Asked[] = [
   ["GET /v1/folder?prefix=shop/&details=true&collapse=true&sizes=true"],
   ["GET /v1/folder?endBefore=shop/&limit=2"],
   ["GET /v1/search?contains=o&endBefore=shop/b&details=true"],
   [`GET /v1/sizes?prefix=shop/&delimiter=/&collapse=true&limit=5&${READ}`],
   ["GET /v1/sizes?prefix=shop/a/&revision=1000"],
-];
-
-/** The route that the fifth release added. */
-const ASKED_FIFTH: readonly Asked[] = [["GET /cluster/comparison?timeout=60s"]];
-
-/** The parameters that the sixth release added. */
-const ASKED_SIXTH: readonly Asked[] = [
+  ["GET /cluster/comparison?timeout=60s"],
   ["GET /v1/search?prefix=shop/&contains=P/B&wholeKey=true&ignoreCase=true"],
+  ["GET /v1/node/clients"],
 ];
 
-/** The route that the seventh release added. */
-const ASKED_SEVENTH: readonly Asked[] = [["GET /v1/node/clients"]];
-
-/** Returns all requests that a release knows, in their order. */
-export function questionsFor(commit: string): readonly Question[] {
-  const added = [
-    ASKED,
-    ASKED_SECOND,
-    ASKED_THIRD,
-    ASKED_FOURTH,
-    ASKED_FIFTH,
-    ASKED_SIXTH,
-    ASKED_SEVENTH,
-  ];
-  return knownTo(commit, added).map(([line, rest = {}]) => {
-    const [method = "", path = ""] = line.split(" ");
-    return { method, path, ...rest };
-  });
-}
+/** All requests, in their order. */
+export const QUESTIONS: readonly Question[] = ASKED.map(([line, rest = {}]) => {
+  const [method = "", path = ""] = line.split(" ");
+  return { method, path, ...rest };
+});

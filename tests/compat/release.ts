@@ -1,80 +1,19 @@
-// An earlier release from the Git history, which can run beside today's code.
+// The last release, and a commit from the Git history that runs beside today's code.
 
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { runOrThrow } from "../../tools/run.ts";
 import { isInstalled } from "../support/harness/installed.ts";
 import type { Need } from "../support/needs.ts";
 
-/** The first release with whose programs, data and peers every later one is compatible. */
-export const FIRST_RELEASE = "6f5ffdb";
+/** The release whose programs keep working, and from which a rolling upgrade works. */
+export const LAST_RELEASE = "5a10da47";
 
-/** The release that added tokens, the audit and Deno KV. */
-export const SECOND_RELEASE = "25ac5b1";
+/** The newest cluster version that {@linkcode LAST_RELEASE} knows. */
+export const LAST_RELEASE_CLUSTER_VERSION = 10;
 
-/** The release that added deadlines, etcd's API and healing. */
-export const THIRD_RELEASE = "12989dbe";
-
-/** The release that added the ids of proposals and stores, and the versions of a program's machine. */
-export const FOURTH_RELEASE = "13c6f511";
-
-/** The release that added the history of the log, and the comparison of contents. */
-export const FIFTH_RELEASE = "afd0609d";
-
-/** The release that added `raftkv sync`, and the memory of a node's process in its status. */
-export const SIXTH_RELEASE = "b1d75142";
-
-/** The release that added mirrors and registrations, their commands, and `raftkv top`. */
-export const SEVENTH_RELEASE = "7b6b5809";
-
-/** The release that added namespaces, and the checks of `raftkv register`. */
-export const EIGHTH_RELEASE = "92b887b7";
-
-/** The release that added Deno KV calls over the WebSocket, and direct calls to an embedded node. */
-export const NINTH_RELEASE = "0a7fc4dc";
-
-/** The release that added the order of embedded writes, and the warnings of an embedded node. */
-export const TENTH_RELEASE = "7152ec6f";
-
-/** The release that added embedded members in a Worker. */
-export const ELEVENTH_RELEASE = "5a10da47";
-
-/** The newest cluster version that each release knows, oldest release first. */
-const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
-  [FIRST_RELEASE, 2],
-  [SECOND_RELEASE, 2],
-  [THIRD_RELEASE, 4],
-  [FOURTH_RELEASE, 7],
-  [FIFTH_RELEASE, 10],
-  [SIXTH_RELEASE, 10],
-  [SEVENTH_RELEASE, 10],
-  [EIGHTH_RELEASE, 10],
-  [NINTH_RELEASE, 10],
-  [TENTH_RELEASE, 10],
-  [ELEVENTH_RELEASE, 10],
-]);
-
-/** All earlier releases, oldest first. */
-export const RELEASES: readonly string[] = [...CLUSTER_VERSIONS.keys()];
-
-/** Returns all that a release knows, of a list with what each release added. */
-export function knownTo<T>(commit: string, added: readonly (readonly T[])[]): readonly T[] {
-  if (!RELEASES.includes(commit)) throw new RangeError(`Cannot find the release: ${commit}`);
-  return added.slice(0, RELEASES.indexOf(commit) + 1).flat();
-}
-
-/** Returns the newest cluster version that a release knows. */
-export function clusterVersionOf(commit: string): number {
-  return CLUSTER_VERSIONS.get(commit)!;
-}
-
-/** Whether a release is older than another. */
-export function isBefore(commit: string, other: string): boolean {
-  return RELEASES.indexOf(commit) < RELEASES.indexOf(other);
-}
-
-/** Returns a file with what a release exports, accepts or answers. */
-export function promisedBy(commit: string, name: string): URL {
-  return new URL(`promised/${commit}/${name}`, import.meta.url);
+/** Returns a file with what {@linkcode LAST_RELEASE} accepts or answers. */
+export function promised(name: string): URL {
+  return new URL(`promised/${LAST_RELEASE}/${name}`, import.meta.url);
 }
 
 const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));
@@ -115,11 +54,6 @@ export async function importBundled<Module>(main: string, entry: string): Promis
   const cwd = fileURLToPath(new URL("..", main));
   await runOrThrow(Deno.execPath(), ["bundle", "--quiet", "--output", output, entry], { cwd });
   return await import(new URL(`../${output}`, main).href);
-}
-
-/** Makes a new directory a repository that reads this checkout's history and cannot change it. */
-export function shareHistory(directory: string): void {
-  check(git("clone", "--quiet", "--shared", "--no-checkout", ".", directory));
 }
 
 /** Unpacks a release into a folder that is gone when the work is done. */

@@ -1,6 +1,6 @@
-// A cluster of an earlier release that is upgraded node by node while clients of both releases write.
+// A cluster that changes between the last release and today's code, node by node, while clients of both write.
 
-import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
+import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../support/harness/processes/cluster.ts";
@@ -8,39 +8,43 @@ import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import {
-  clusterVersionOf,
-  FIRST_RELEASE,
   historyOf,
   importBundled,
-  RELEASES,
+  LAST_RELEASE,
+  LAST_RELEASE_CLUSTER_VERSION,
   withRelease,
 } from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
-import { BEFORE_RELEASE, needs } from "../support/needs.ts";
+import { needs } from "../support/needs.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 
-for (const release of RELEASES) {
-  const isInGate = release === RELEASES[0] || release === RELEASES.at(-1);
-  Deno.test(
-    `[system] a rolling upgrade from release ${release} loses and duplicates no write`,
-    needs(historyOf(release), ...isInGate ? [] : [BEFORE_RELEASE]),
-    () => withRelease(release, ({ main }) => upgrade(main, release)),
-  );
-}
+/** The lowest cluster version at which the last release can hold a cluster. */
+const HELD_VERSION = 2;
 
-async function upgrade(main: string, release: string): Promise<void> {
-  const then: { connect: typeof connect } = await importBundled(main, "client/mod.ts");
+Deno.test(
+  "[system] a rolling upgrade from the last release loses and duplicates no write",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ main }) => upgrade(main)),
+);
+
+Deno.test(
+  "[system] a rolling upgrade of a cluster that is held at an old version raises it, and loses and duplicates no write",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ main }) => upgradeHeld(main)),
+);
+
+Deno.test(
+  "[system] a rolling downgrade to the last release loses and duplicates no write",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ main }) => downgrade(main)),
+);
+
+async function upgrade(main: string): Promise<void> {
   await using cluster = await Cluster.start(SMALL_LOG, { main });
-  const releases = [connect, then.connect];
-  await using writers = new Writers({ urls: cluster.urls, releases });
-  await writers.more(100);
-  const leader = await cluster.leader();
-  const [first, second] = cluster.nodes.filter((node) => node !== leader);
-  if (first === undefined || second === undefined) {
-    throw new Error("Cannot go on without followers");
-  }
+  await using writers = await startWriters(cluster, main);
+  const [leader, first, second] = await leaderFirst(cluster);
 
   // Each comes back by a snapshot, the first two by one of the other release.
   await beAway(first, { cluster, main: MAIN });
@@ -48,42 +52,114 @@ async function upgrade(main: string, release: string): Promise<void> {
   await beAway(second, { cluster, main });
   await beAway(leader, { cluster, main: MAIN });
   using database = await openRemote(first.url);
-  if (release === FIRST_RELEASE) {
-    // An old member would skip the write, and its state would differ from then on.
-    await assertRejects(() => database.delete(["a"]), Error, `Not so: ${second.id}.`);
-  } else {
-    await database.set(["a"], 1, { expireIn: 3_600_000 });
-    await beAway(second, { cluster, main });
-  }
+  await database.set(["a"], 1, { expireIn: 3_600_000 });
+  await beAway(second, { cluster, main });
   // The old member leads the new ones for a while.
   await until("the old member to lead", () => second.client.moveLeader(second.id));
   await writers.more(100);
-  assertLessOrEqual(await versionAt(first), clusterVersionOf(release));
+  assertLessOrEqual(await versionAt(first), LAST_RELEASE_CLUSTER_VERSION);
   await beAway(second, { cluster, main: MAIN });
-  await until("all members to read Deno KV", () => database.atomic().delete(["a"]).commit());
+  await database.delete(["a"]);
   await until("the latest version", async () => await versionAt(second) === STATE_VERSIONS.latest);
   // The first snapshot and the first entries of that version.
   await beAway(first, { cluster, main: MAIN });
+
+  await assertNoWriteLost(cluster, writers);
+  await second.stop();
+  await database.set(["a"], 1);
+}
+
+async function upgradeHeld(main: string): Promise<void> {
+  // The leader must change only when the test moves it, since the first new one raises the version.
+  await using cluster = await Cluster.startSteady([...SMALL_LOG, ...holding(HELD_VERSION)], {
+    main,
+  });
+  await using writers = await startWriters(cluster, main);
+  const [leader, first, second] = await leaderFirst(cluster);
+  // Version 2 begins with the first command that needs it.
+  using database = await openRemote(first.url);
+  await database.set(["a"], 1);
+  assertEquals(await versionAt(first), HELD_VERSION);
+  const upgraded = { cluster, main: MAIN, flags: holding(STATE_VERSIONS.latest) };
+
+  // A new follower installs a snapshot of the old version, and forwards writes to the old leader.
+  await beAway(first, upgraded);
+  await writers.more(100);
+  assertEquals(await versionAt(first), HELD_VERSION);
+
+  // The old members follow the rise in spite of their setting, also after a restart with it.
+  await first.client.moveLeader(first.id);
+  await writers.more(100);
+  await cluster.settled();
+  for (const node of cluster.nodes) assertEquals(await versionAt(node), 10);
+  await beAway(second, { cluster, main });
+  await second.client.moveLeader(second.id);
   await writers.more(100);
 
+  for (const node of [leader, second]) await beAway(node, upgraded);
+  assertEquals((await database.get(["a"])).value, 1);
+  await database.delete(["a"]);
+  await assertNoWriteLost(cluster, writers);
+  for (const node of cluster.nodes) {
+    await until("the latest version", async () => await versionAt(node) === STATE_VERSIONS.latest);
+  }
+}
+
+async function downgrade(main: string): Promise<void> {
+  await using cluster = await Cluster.start([
+    ...SMALL_LOG,
+    ...holding(LAST_RELEASE_CLUSTER_VERSION),
+  ]);
+  await using writers = await startWriters(cluster, main);
+  const [leader, first, second] = await leaderFirst(cluster);
+  // The release opens today's directories. The first two members also get a snapshot of today's code.
+  for (const node of [first, second, leader]) await beAway(node, { cluster, main });
+  await assertNoWriteLost(cluster, writers);
+}
+
+function holding(version: number): readonly string[] {
+  return ["--cluster-version-max", `${version}`];
+}
+
+/** Starts clients of today and of the release whose program is `main`, and waits for their first writes. */
+async function startWriters({ urls }: Cluster, main: string): Promise<Writers> {
+  const then: { connect: typeof connect } = await importBundled(main, "client/mod.ts");
+  await using stack = new AsyncDisposableStack();
+  const writers = stack.use(new Writers({ urls, releases: [connect, then.connect] }));
+  await writers.more(100);
+  stack.move();
+  return writers;
+}
+
+async function leaderFirst(cluster: Cluster): Promise<[ServedNode, ServedNode, ServedNode]> {
+  const leader = await cluster.leader();
+  const [first, second] = cluster.nodes.filter((node) => node !== leader);
+  return [leader, first!, second!];
+}
+
+/** Stops the writers after some more writes, and compares each node's own state with their record. */
+async function assertNoWriteLost(cluster: Cluster, writers: Writers): Promise<void> {
+  await writers.more(100);
   await writers.stop();
   await cluster.settled();
   assertGreater(writers.book.size, 50);
   for (const node of cluster.nodes) {
     assertEquals(await contentsOf(node, { consistency: "stale" }), writers.book);
   }
-  await second.stop();
-  await database.set(["a"], 1);
 }
 
 async function versionAt({ client }: ServedNode): Promise<number> {
   return (await client.status()).clusterVersion!;
 }
 
-/** Stops a node until only a snapshot can update it, and starts it with `main`. */
+/** Stops a node until only a snapshot can update it, and starts it with `main` and `flags`. */
 async function beAway(
   node: ServedNode,
-  { cluster, main }: { readonly cluster: Cluster; readonly main: string },
+  { cluster, main, flags = [] }: {
+    readonly cluster: Cluster;
+    readonly main: string;
+    readonly flags?: readonly string[];
+  },
 ): Promise<void> {
   const { revision = 1, lastIndex = 0 } = await node.status();
   // The smaller the state, the sooner the next snapshot.
@@ -93,7 +169,7 @@ async function beAway(
   const older = await snapshotAfter(lastIndex, cluster);
   await snapshotAfter(older, cluster);
   node.main = main;
-  node.start();
+  node.start(flags);
   await cluster.settled();
 }
 

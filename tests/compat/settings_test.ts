@@ -1,5 +1,5 @@
-// Every setting that a node of the first release took, by its flag, by its variable and by its field in
-// the configuration file.
+// Settings of the last release, by flag, by variable and by field of the configuration file, with the
+// configuration that they give. `reference_test.ts` checks that no setting is missing.
 
 import { assertEquals, assertObjectMatch } from "@std/assert";
 import { loadNodeConfig } from "@raftkv/server";
@@ -94,7 +94,7 @@ const CASES: Readonly<Record<string, Case>> = {
 const NOTHING = { flags: {}, env: {}, file: null };
 
 for (const [name, { settings, config }] of Object.entries(CASES)) {
-  Deno.test(`the first release's flags, environment variables and config file still configure ${name}`, () => {
+  Deno.test(`the last release's flags, environment variables and config file still configure ${name}`, () => {
     const texts = (place: 0 | 1 | 2) =>
       Object.fromEntries(settings.map((setting) => [setting[place], setting[3]]));
     const secret = settings.includes(SECRET) ? { [SECRET[1]]: SECRET[3] } : {};
@@ -111,7 +111,7 @@ for (const [name, { settings, config }] of Object.entries(CASES)) {
   });
 }
 
-Deno.test("a config file in the first release's format may give numeric settings as JSON numbers", () => {
+Deno.test("a config file in the last release's format may give numeric settings as JSON numbers", () => {
   const file = { path: "node.json", text: '{"heartbeatMs": 50, "connectionsMax": 11}' };
   const { timing, limits } = loadNodeConfig({ ...NOTHING, file });
   assertEquals([timing.heartbeatMs, limits.connectionsMax], [50, 11]);

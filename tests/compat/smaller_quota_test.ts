@@ -6,21 +6,19 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../process/raftkv.ts";
-import { BEFORE_RELEASE, needs } from "../support/needs.ts";
-import { historyOf, RELEASES, withRelease } from "./release.ts";
+import { needs } from "../support/needs.ts";
+import { historyOf, LAST_RELEASE, withRelease } from "./release.ts";
 
 const MIB = 2 ** 20;
 /** Its default quota is 8 MiB. */
 const SMALL = ["--memory-share", `${400 * MIB}`];
 const VALUE = "v".repeat(MIB / 2);
 
-for (const release of RELEASES) {
-  Deno.test(
-    `[system] a store of release ${release} larger than the new default quota accepts writes during the upgrade`,
-    needs(historyOf(release), ...release === RELEASES[0] ? [] : [BEFORE_RELEASE]),
-    () => withRelease(release, ({ main }) => upgrade(main)),
-  );
-}
+Deno.test(
+  "[system] a store of the last release larger than the new default quota accepts writes during the upgrade",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ main }) => upgrade(main)),
+);
 
 async function upgrade(main: string): Promise<void> {
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "1000000"], { main });

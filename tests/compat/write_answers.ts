@@ -1,35 +1,29 @@
-// Notes what a release answers to `questions.ts`, and what its program does of `command_lines.ts`:
-// `deno task record responses COMMIT`. To be run again, with that release, when there is more to ask; never to
-// make a test pass.
+// Records what the last release responds to `questions.ts`, and what its program does with
+// `command_lines.ts`: `deno task record responses`. Run it again when there is more to ask, but never to make a
+// test pass.
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../support/harness/processes/cluster.ts";
-import { commandLinesFor } from "./command_lines.ts";
+import { COMMAND_LINES } from "./command_lines.ts";
 import { note } from "./noted.ts";
 import { noteCommand } from "./noted_commands.ts";
-import { questionsFor } from "./questions.ts";
-import { promisedBy, unpackRelease } from "./release.ts";
+import { QUESTIONS } from "./questions.ts";
+import { LAST_RELEASE, promised, withRelease } from "./release.ts";
 
-const [commit = ""] = Deno.args;
-if (commit === "") {
-  console.error("Usage: deno task record responses COMMIT");
+if (Deno.args.length > 0) {
+  console.error("Usage: deno task record responses");
   Deno.exit(2);
 }
 
-const QUESTIONS = questionsFor(commit);
 /** Routes whose answers are never the same. The golden sets have backups. */
 const UNSTEADY = /^get \/(v1\/snapshot|v1\/node|metrics)/;
-/** Routes that speak no JSON. The clients of the release use them in `old_programs.ts`. */
+/** Routes that speak no JSON. The clients of the release use them in `clients_test.ts`. */
 const BINARY = /^(get \/v1\/ws|post \/deno\/\{database\}\/)/;
 
-const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
-try {
-  const main = unpackRelease(commit, `${directory}/release`);
+await withRelease(LAST_RELEASE, async ({ main }) => {
   await noteAnswers(main);
   await noteCommands(main);
-} finally {
-  await Deno.remove(directory, { recursive: true });
-}
+});
 
 async function noteAnswers(main: string): Promise<void> {
   await using cluster = await Cluster.start([], { size: 1, main });
@@ -37,17 +31,17 @@ async function noteAnswers(main: string): Promise<void> {
   await assertWhole(node.url);
   let lines = "";
   for (const question of QUESTIONS) lines += await note(node.url, question);
-  await Deno.writeTextFile(promisedBy(commit, "http.ndjson"), lines);
+  await Deno.writeTextFile(promised("http.ndjson"), lines);
 }
 
 async function noteCommands(main: string): Promise<void> {
   await using cluster = await Cluster.start([], { size: 1, main });
   const node = await cluster.leader();
   let lines = "";
-  for (const line of commandLinesFor(commit)) {
+  for (const line of COMMAND_LINES) {
     lines += await noteCommand(main, { line, url: node.url });
   }
-  await Deno.writeTextFile(promisedBy(commit, "commands.ndjson"), lines);
+  await Deno.writeTextFile(promised("commands.ndjson"), lines);
 }
 
 /**

@@ -2,12 +2,11 @@
 // release writes, with that release, into a folder of its own in `tests/storage/golden`.
 //
 // Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
-// replacement of a member. One is killed before the end, so that its log is torn off and behind. A
-// release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
+// replacement of a member. One is killed before the end, so that its log is torn off and behind.
+// Tokens and Deno KV are used before and after the last snapshot. With `--large-replies`,
 // that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
 // etcd's API.
 
-import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
 import { Program } from "../support/harness/program.ts";
@@ -18,7 +17,7 @@ import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
 import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
 import { fillThroughEtcd } from "./golden_etcd.ts";
-import { FIRST_RELEASE, importBundled, unpackRelease } from "./release.ts";
+import { importBundled, unpackRelease } from "./release.ts";
 
 const [commit = "", folder = ""] = Deno.args;
 if (folder === "") {
@@ -55,7 +54,7 @@ try {
   fourth.start();
   await third.expelled();
   await lockAndDie("invoices");
-  if (commit !== FIRST_RELEASE) await writeWithTokens();
+  await writeWithTokens();
   await write({ method: "PUT", path: "/v1/kv/last/seen-by-all", body: '{"value":"yes"}' });
   await first.kill();
   await write({ method: "PUT", path: "/v1/kv/last/missed-by-one", body: '{"value":"yes"}' });
@@ -129,9 +128,7 @@ async function writeWithTokens(): Promise<void> {
   await Deno.writeTextFile(`${folder}/token.txt`, token);
   authorization = { Authorization: `Bearer ${token}` };
   await post("/v1/auth", { enabled: true, audit: true });
-  const entry = ["client/denokv/mod.ts", "denokv/mod.ts"]
-    .find((path) => existsSync(new URL(`../${path}`, main)));
-  const then: { openKv: typeof openKv } = await importBundled(main, entry!);
+  const then: { openKv: typeof openKv } = await importBundled(main, "client/denokv/mod.ts");
   await using database = await then.openKv({ endpoints: [SECOND], token });
   await writeAccess("snapshot");
   await fillDatabase(database, "snapshot");

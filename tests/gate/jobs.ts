@@ -11,9 +11,6 @@ export interface Job {
   readonly name: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  readonly cwd?: string;
-  /** The command that repeats it, if its own needs files that are gone after the run. */
-  readonly repeat?: string;
 }
 
 /** The tasks whose jobs run. */

@@ -103,7 +103,7 @@ export class Runner {
     await runScheduled(jobs, { slots, times, run });
   }
 
-  async #runJob({ name, args, repeat, ...options }: Job): Promise<Count> {
+  async #runJob({ name, args, ...options }: Job): Promise<Count> {
     const env = { NO_PROXY: hostsWithoutProxy(), ...options.env };
     const program = new Program(Deno.execPath(), args, { ...options, env });
     const timer = setTimeout(() => program.signal("SIGKILL"), JOB_MS_MAX);
@@ -112,7 +112,7 @@ export class Runner {
     if (!ok) {
       const variables = Object.entries(options.env ?? {}).map((pair) => pair.join("="));
       const output = program.stdout + program.stderr;
-      this.#print(`${output}\nRepeat: ${repeat ?? [...variables, "deno", ...args].join(" ")}`);
+      this.#print(`${output}\nRepeat: ${[...variables, "deno", ...args].join(" ")}`);
       this.#causes.push(`${name} failed:\n${causeOf(output)}`);
     }
     this.#timings.push(...timingsOf(name, program.stdout));

@@ -7,9 +7,8 @@
 // 2. Run `deno task release --prepare 1.2.3`, read the changes, and commit them.
 // 3. Push the commit and the tag `v1.2.3`. .github/workflows/release.yml tests and publishes
 //    everything. If it breaks off, run it again. Do not move the tag once a package is on JSR.
-// 4. Add the commit and its cluster version to tests/compat/release.ts, and run `deno task record`.
-//    Move the names in tests/compat/promised/unreleased/ to the release's folder, and list its
-//    flags there in command_lines.txt. Failing tests then ask for the remaining records.
+// 4. Make it the last release for the tests of compatibility, as tests/methods/compatibility.md says
+//    under "Record a release".
 //
 // The first release needs more:
 //
@@ -133,7 +132,7 @@ async function testWithoutStandIns(): Promise<void> {
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
   await deno(["fmt", "--quiet", "deno.json"], copy);
-  for (const task of ["ok", "test:system", "test:releases"]) {
+  for (const task of ["ok", "test:system"]) {
     if (await deno(["task", task], copy)) continue;
     fail(`Cannot release: deno task ${task} fails with the standard library from JSR`);
   }

@@ -112,7 +112,7 @@ export const SUBTASKS = {
       "Record a release's files of a custom state machine: COMMIT FOLDER",
       "run -A tests/compat/write_golden_machine.ts",
     ],
-    responses: ["Record a release's responses: COMMIT", "run -A tests/compat/write_answers.ts"],
+    responses: ["Record the last release's responses", "run -A tests/compat/write_answers.ts"],
   },
 } as const satisfies Record<string, Record<string, Subtask>>;
 

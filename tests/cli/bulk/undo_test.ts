@@ -6,8 +6,7 @@ import { type Client, connect, put } from "@raftkv/client";
 import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
-import { historyOf, THIRD_RELEASE, withRelease } from "../../compat/release.ts";
-import { needs, slow } from "../../support/needs.ts";
+import { slow } from "../../support/needs.ts";
 import { FakeSurroundings, raftkv, type Ran } from "../fake_surroundings.ts";
 import { type TestNode, withNode } from "../in_process_node.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -266,20 +265,6 @@ Deno.test(
     const deleted = await raftkv(["del", "--prefix", "a/", "--node", other!.url]);
     assertStringIncludes(deleted.stderr, LOST);
   },
-);
-
-Deno.test(
-  "[system] del --prefix warns that an undo may fail if the nodes are too old to report their history limits",
-  needs(historyOf(THIRD_RELEASE)),
-  () =>
-    withRelease(THIRD_RELEASE, async ({ main }) => {
-      await using cluster = await Cluster.start([], { main });
-      const { client, url } = await cluster.leader();
-      await fill(client, 2);
-      const deleted = await raftkv(["del", "--prefix", "a/", "--node", url], { isTerminal: true });
-      assertMatch(deleted.stderr, /does not say .* may fail: raftkv rollback a\//);
-      assertEquals([deleted.code, undoIn(deleted)], [0, undefined]);
-    }),
 );
 
 Deno.test("del --prefix succeeds with a write-only token and prints no undo command", () =>

@@ -8,6 +8,7 @@ import { COMMAND_DEFINITIONS } from "../../../core/kv/commands/command_table.ts"
 import type { CompareTarget, Operation } from "../../../core/kv/commands/operation.ts";
 import type { EtcdCompare, EtcdOperation } from "../../../core/kv/etcd/txn.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
+import { LAST_RELEASE_CLUSTER_VERSION } from "../../compat/release.ts";
 
 /** The commands of each released version. These lists never change: a new kind needs a new version. */
 const RELEASED: readonly string[] = [
@@ -24,6 +25,11 @@ const RELEASED: readonly string[] = [
 ];
 
 Deno.test("the command kinds of each released state version never change", () => {
+  assertEquals(
+    RELEASED.length,
+    LAST_RELEASE_CLUSTER_VERSION,
+    "Add the versions of the new release to RELEASED",
+  );
   const rows = Object.entries(COMMAND_DEFINITIONS);
   for (const [at, released] of RELEASED.entries()) {
     const kinds = rows.filter(([, row]) => STATE_VERSIONS[row.firstVersion] === at + 1);

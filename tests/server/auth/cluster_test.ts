@@ -1,14 +1,9 @@
-// Tokens on several nodes, across restarts and releases.
+// Tokens on several nodes, and across restarts.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { KvError } from "@raftkv/client";
 import { JoinRefusedError } from "@raftkv/server";
-import { FIRST_RELEASE, historyOf, withRelease } from "../../compat/release.ts";
-import { Cluster } from "../../support/harness/processes/cluster.ts";
-import { MAIN, type ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { IDS, InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
-import { needs } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test(
@@ -90,38 +85,4 @@ Deno.test(
     const second = await site.start(joining);
     assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
   },
-);
-
-Deno.test(
-  "[system] auth changes fail until every member is upgraded, and afterwards the old release cannot rejoin",
-  needs(historyOf(FIRST_RELEASE)),
-  () =>
-    withRelease(FIRST_RELEASE, async ({ main: old }) => {
-      await using cluster = await Cluster.start([], { main: old });
-      const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
-      const restart = async (main: string, node = last) => {
-        await node.stop();
-        node.main = main;
-        node.start(main === MAIN ? ["--cluster-version-max", "2"] : []);
-      };
-      for (const node of [first, second]) {
-        await restart(MAIN, node);
-        await cluster.settled();
-      }
-      const { auth } = first.client;
-      await assertRejects(
-        () => auth.putRole("r", {}, { timeoutMs: 4_000 }),
-        KvError,
-        `Not so: ${last.id}.`,
-      );
-      await first.client.put("a", 1, { requestId: "q" });
-      assertEquals((await last.client.get("a"))?.value, 1);
-      await restart(MAIN);
-      await cluster.settled();
-      await auth.putRole("r", {});
-      await cluster.settled();
-      await restart(old);
-      await until("the old release to be refused", () =>
-        JSON.stringify(first.heard).includes("protocol_unsupported"));
-    }),
 );

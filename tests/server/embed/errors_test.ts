@@ -23,7 +23,7 @@ const EXPORTED: Readonly<Record<string, unknown>> = root;
 
 Deno.test("the root module exports every error class that a @throws tag of the public API names", () => {
   const thrown = DOCUMENTING.flatMap((path) => {
-    const text = Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
+    const text = Deno.readTextFileSync(new URL(`../../../${path}`, import.meta.url));
     return Array.from(text.matchAll(/@throws \{(\w+)\}/g), ([, name = ""]) => name);
   });
   assertEquals(thrown.filter((name) => !(name in EXPORTED || name in globalThis)), []);

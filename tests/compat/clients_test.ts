@@ -1,0 +1,73 @@
+// The native client and the Deno KV client of the last release at today's nodes. They run the checks that
+// stand beside them in that release, over a WebSocket and over HTTP.
+
+import { assertGreater } from "@std/assert";
+import { runOrThrow } from "../../tools/run.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
+import { needs } from "../support/needs.ts";
+import { historyOf, LAST_RELEASE, withRelease } from "./release.ts";
+
+const PRELUDE = `
+  const common = { endpoints: Deno.args, timeoutMs: 60_000 };
+  const transports = Object.entries({ socket: common, http: { ...common, webSocket: false } });
+  let checks = 0;
+`;
+
+const NATIVE = `
+  import { connect } from "@raftkv/client";
+  import { CASES } from "./tests/client/contract/cases.ts";
+  import { CLIENT_CASES } from "./tests/client/contract/client_cases.ts";
+  for (const [transport, options] of transports) {
+    await using kv = connect(options);
+    for (const { name, run } of [...CASES, ...CLIENT_CASES]) {
+      await run({ kv, root: kv, prefix: "case/" + checks++ + "/" }).catch((cause) => {
+        throw new Error(transport + ": " + name, { cause });
+      });
+    }
+  }
+`;
+
+const DENO_KV = `
+  import { assertEquals } from "@std/assert";
+  import { openKv } from "@raftkv/denokv";
+  import { compareDatabases } from "./tests/server/kv_connect/differential.ts";
+  for (const [database, options] of transports) {
+    using reference = await Deno.openKv(":memory:");
+    await using subject = await openKv({ ...options, database });
+    checks += (await compareDatabases({ reference, subject }, { seed: 3, steps: 200 })).committed;
+    await subject.set(["watched"], 1n);
+    for await (const [{ value }] of subject.watch([["watched"]])) {
+      if (value === 2n) break;
+      assertEquals(value, 1n);
+      await subject.set(["watched"], 2n);
+    }
+    await subject.enqueue("job");
+    assertEquals(await new Promise((resolve) => subject.listenQueue(resolve)), "job");
+  }
+`;
+
+/** Runs a program with the packages of the release, and returns its number of checks. */
+async function checksOf(program: string, release: string): Promise<number> {
+  await using cluster = await Cluster.startSteady();
+  await Deno.writeTextFile(`${release}/program.ts`, `${PRELUDE}${program}console.log(checks);`);
+  const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", ...cluster.urls];
+  return parseInt(await runOrThrow(Deno.execPath(), args, { cwd: release }));
+}
+
+Deno.test(
+  "[system] the client of the last release passes its contract cases against current nodes",
+  needs(historyOf(LAST_RELEASE)),
+  () =>
+    withRelease(LAST_RELEASE, async ({ directory }) => {
+      assertGreater(await checksOf(NATIVE, directory), 20);
+    }),
+);
+
+Deno.test(
+  "[system] the Deno KV client of the last release behaves like Deno's own against current nodes",
+  needs(historyOf(LAST_RELEASE)),
+  () =>
+    withRelease(LAST_RELEASE, async ({ directory }) => {
+      assertGreater(await checksOf(DENO_KV, directory), 20);
+    }),
+);
