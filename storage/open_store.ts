@@ -39,7 +39,7 @@
 // FORMAT.md describes the files, and lists each case.
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
-import type { LogPosition } from "@raftkv/core/raft";
+import type { DurableState, LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs, systemRandomBytes } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
@@ -49,6 +49,7 @@ import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_reco
 import { INCARNATION_FILE_NAME, MISSING_LOG_REASON } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
 import {
+  durableStateOf,
   executeRecoveryPlan,
   initializeLog,
   type OpenedLogAndSnapshots,
@@ -107,6 +108,8 @@ export interface StoreOptions extends NodeIdentity {
   readonly restorer?: () => StateRestorer;
   /** Called for each snapshot that is skipped because the restorer rejected it. */
   readonly onUnloadable?: (error: Error) => void;
+  /** Called after the snapshot is restored and before any file changes. Throws to refuse the log. */
+  readonly check?: (recovered: DurableState) => void;
 }
 
 /**
@@ -236,6 +239,7 @@ async function recoverDirectory(
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
   const plan = await planRecoveryAndLoadSnapshot(directory, { ...options, names });
+  if (plan !== null) options.check?.(durableStateOf(plan));
   await removeUnfinishedFiles(directory, names);
   // If the log is new, a record of the last applied entry belongs to a discarded log, and is
   // removed. So is a file of that name that is no valid record, since it may be large.

@@ -96,7 +96,7 @@ export async function executeRecoveryPlan(
   });
   const snapshots = new SnapshotStore(directory, plan.snapshots);
   const { stateVersion } = newest.scan.header;
-  return { sealed, active, stateVersion, ...recoveredStateOf(plan, snapshots), snapshots };
+  return { sealed, active, stateVersion, ...recoveredStateOf(plan), snapshots };
 }
 
 /**
@@ -222,14 +222,18 @@ async function writeSealUnlessDiskFull(
 
 function recoveredStateOf(
   plan: RecoveryPlan,
-  snapshots: SnapshotStore,
 ): Pick<OpenedLogAndSnapshots, "terms" | "hardState" | "recovered" | "replacesLog"> {
   const { log, hardState, replacesLog } = plan;
   const terms = new TermIndex(log.base);
   terms.put(log.entries);
-  const snapshot = snapshots.newest;
-  const recovered = replacesLog && snapshot !== null
+  return { terms, hardState, recovered: durableStateOf(plan), replacesLog };
+}
+
+/** Returns the state with which the store opens once the plan is executed. */
+export function durableStateOf(plan: RecoveryPlan): DurableState {
+  const { log, hardState, replacesLog } = plan;
+  const snapshot = plan.snapshots[0]?.meta ?? null;
+  return replacesLog && snapshot !== null
     ? { hardState, snapshot, base: snapshot.last, entries: [] }
     : withLazyEntries({ hardState, snapshot, base: log.base }, log.entries);
-  return { terms, hardState, recovered, replacesLog };
 }
