@@ -35,12 +35,6 @@ export type ListenerLimits = server.ListenerLimits;
 export const loadNodeConfig: typeof server.loadNodeConfig = server.loadNodeConfig;
 
 /** @deprecated Import it from `@raftkv/server`. */
-export type MachineLimit = server.MachineLimit;
-
-/** @deprecated Import it from `@raftkv/server`. */
-export type MachineNode<Result> = server.MachineNode<Result>;
-
-/** @deprecated Import it from `@raftkv/server`. */
 export type Member = server.Member;
 
 /** @deprecated Import it from `@raftkv/server`. */
@@ -78,9 +72,6 @@ export type SecurityConfig = server.SecurityConfig;
 
 /** @deprecated Import it from `@raftkv/server`. */
 export type Setting<T> = server.Setting<T>;
-
-/** @deprecated Use `RaftKV.openMachine`, or import it from `@raftkv/server`. */
-export const startMachine: typeof server.startMachine = server.startMachine;
 
 /** @deprecated Use `RaftKV.open`, or import it from `@raftkv/server`. */
 export const startNode: typeof server.startNode = server.startNode;

@@ -72,6 +72,7 @@ export {
 } from "./machine/snapshot.ts";
 export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
 export { READ_RANGE_OUTPUT_CODEC } from "./kv_connect/messages.ts";
+export { decodeCallerAndCommand } from "./kv/apply/execute.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
 export { createPagedRangeReader, type PagedRangeResult } from "./kv/etcd/paged_range.ts";

@@ -38,7 +38,7 @@ export { messageTypeNamed as protobufTypeOf } from "./etcd/protocol/message_type
 export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
 export { HpackDecoder } from "./listener/http2/hpack.ts";
 export type { ReplicaLoopParts } from "./node/node_options.ts";
-export { startMachineOnHost } from "./node/start_machine.ts";
+export { type MachineNode, startMachine } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,
   startNodeOn,

@@ -36,7 +36,6 @@ export type { NodeEvent } from "./monitor/node_events.ts";
 export type { RunningNode } from "./node/running_node.ts";
 export { StateDivergedError } from "@raftkv/core/replica";
 export type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
-export { type MachineLimit, type MachineNode, startMachine } from "./node/start_machine.ts";
 export { startNode, type StartOptions } from "./node/start_node.ts";
 export { InvariantViolation, StorageFullError } from "@raftkv/core";
 export { UnknownFormatError } from "@raftkv/core/codec";

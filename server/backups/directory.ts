@@ -60,7 +60,7 @@ export interface BackupDirectoryOptions {
  * A verifier that accepts any state, for the backups of other stores, and for a state machine that
  * has no verifier. Only the digest of such a backup is checked.
  */
-export const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
+const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
 
 /** What a node has learned about one backup file. */
 interface BackupFileFacts {

@@ -1,6 +1,8 @@
 // Converts the commands of a program's state machine into JSON.
 
+import { decodeMachineEntry } from "@raftkv/core/internal";
 import { mayHavePrivateFields } from "./private_members.ts";
+import { parseJsonOrThrow } from "./results.ts";
 
 const encoder = new TextEncoder();
 
@@ -35,4 +37,17 @@ function refuseIfSerializedEmpty(name: string, part: unknown): unknown {
   throw new TypeError(
     `Cannot encode a command: JSON would empty the ${type}${place}. Use an array or a plain object`,
   );
+}
+
+/** Whether the machine of a program may have written this payload to the log. */
+export function isEntryOfProgram(payload: Uint8Array): boolean {
+  const entry = decodeMachineEntry(payload);
+  // Old logs hold the command `undefined` as no bytes.
+  if (entry.kind === "set_version" || entry.json.length === 0) return true;
+  try {
+    parseJsonOrThrow(entry.json);
+    return true;
+  } catch {
+    return false;
+  }
 }

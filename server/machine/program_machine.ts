@@ -70,6 +70,12 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     this.#state = definition.initial();
   }
 
+  /** @throws {TypeError} if the machine is an object that a program has implemented itself */
+  static from(machine: object): AnyProgramMachine {
+    if (#definition in machine) return machine as AnyProgramMachine;
+    throw new TypeError("Cannot start a state machine: Make it with defineStateMachine");
+  }
+
   get state(): State {
     return this.#state;
   }

@@ -32,8 +32,7 @@ import { decideWhetherNodeMustStop } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
-import type { ServingNodeWithReportFacts } from "../service/reports/sources.ts";
-import type { AdminService } from "../service/services.ts";
+import type { AdminService, ServingNode } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
@@ -45,7 +44,7 @@ import { recheckSoleMemberAgainstList } from "./start_checks.ts";
 export interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
-  readonly service: Pick<ServingNodeWithReportFacts, "lacksMemory" | "memberStatuses" | "storeId">;
+  readonly service: Pick<ServingNode, "lacksMemory" | "memberStatuses" | "storeId">;
   readonly admin: AdminService;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */

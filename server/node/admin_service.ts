@@ -2,7 +2,6 @@
 
 import { ApiError, invariant } from "@raftkv/core";
 import type { TypeOf } from "@raftkv/core/api";
-import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import { askProcessId, RESPONSE_TRANSFER_ALLOWANCE_MS } from "../membership/members_client.ts";
@@ -22,19 +21,23 @@ import type {
   TimeLimit,
 } from "../service/services.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
-import type { ReplicatedStore } from "./store_service.ts";
 
 /** The time within which a process must respond at its URL, not counting the DNS lookup. */
 const URL_PROBE_TIMEOUT_MS = 1_000;
 
+interface NodeAdminOptions<Result> extends NodeServiceOptions<Result> {
+  /** Prepares a snapshot that an operator has asked for, and returns the time that is left. */
+  readonly beforeSnapshot?: (limit: TimeLimit) => Promise<TimeLimit>;
+}
+
 /** Administers a node with any state machine. */
-export class NodeAdmin<Result, Service extends NodeService<Result>> implements AdminService {
-  protected readonly service: Service;
-  readonly #options: NodeServiceOptions<Result>;
+export class NodeAdmin<Result> implements AdminService {
+  readonly #service: NodeService<Result>;
+  readonly #options: NodeAdminOptions<Result>;
   readonly #closed = new AbortController();
 
-  constructor(service: Service, options: NodeServiceOptions<Result>) {
-    this.service = service;
+  constructor(service: NodeService<Result>, options: NodeAdminOptions<Result>) {
+    this.#service = service;
     this.#options = options;
   }
 
@@ -58,15 +61,15 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     { change, expectedIndex }: MembershipChangeRequest,
     limit: TimeLimit,
   ): Promise<Membership> {
-    checkMembersFitInSnapshot(this.service.members(), [...change.add, ...change.move]);
-    const [first, ...others] = this.service.members();
+    checkMembersFitInSnapshot(this.#service.members(), [...change.add, ...change.move]);
+    const [first, ...others] = this.#service.members();
     // After a restart, a node without a directory has forgotten its vote and could vote twice. A node
     // with a directory has an incarnation in its first entry.
     if (change.add.length > 0 && others.length === 0 && first?.incarnation === undefined) {
       const message = "The only member keeps its data in memory and cannot add others.";
       throw new ApiError("change_in_progress", message);
     }
-    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.#service.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "change_membership",
       requestId,
       change,
@@ -80,7 +83,7 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
   }
 
   async transferLeadership(target: NodeId | null, limit: TimeLimit): Promise<NewLeader> {
-    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.#service.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "transfer_leadership",
       target,
       answer: { requestId, deadlineMs },
@@ -94,17 +97,18 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
   }
 
   async capture(options: BackupCaptureOptions): Promise<StoreView> {
-    await this.service.readable(options);
-    const { replica, machine } = this.#options;
-    const captured = replica.capture(() => this.service.backupSlices());
+    await this.#service.readable(options);
+    const { replica, replicated: { machine, backupSlices } } = this.#options;
+    const captured = replica.capture(backupSlices);
     if (captured !== null) {
-      return { ...captured, revision: machine.revision, storeId: this.service.storeId };
+      return { ...captured, revision: machine.revision, storeId: this.#service.storeId };
     }
     throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {
-    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+    const rest = await this.#options.beforeSnapshot?.(limit) ?? limit;
+    const reply = await this.#service.requests.replyTo(rest, (requestId, deadlineMs) => ({
       kind: "take_snapshot",
       requestId,
       deadlineMs,
@@ -113,16 +117,12 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     return reply.meta;
   }
 
-  compareContents(_limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
-    const message = "The members of a program's state machine compare only commands and results.";
-    return Promise.reject(new ApiError("invalid_argument", message));
-  }
-}
-
-/** Administers a node of the key-value store. */
-export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
-  override async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
-    const reply = await this.service.requests.replyTo(
+  async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
+    if (this.#options.replicated.hashContents === undefined) {
+      const message = "The members of a program's state machine compare only commands and results.";
+      throw new ApiError("invalid_argument", message);
+    }
+    const reply = await this.#service.requests.replyTo(
       limit,
       (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
     );
@@ -132,29 +132,4 @@ export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
     );
     return { index: reply.index, sides: reply.sides.map((members) => ({ members })) };
   }
-
-  /**
-   * Writes a snapshot of the present state. If the newest snapshot already holds that state, the
-   * leader first appends a command without effect: the node keeps two snapshots and the log after
-   * the older one, so only a newer snapshot frees the log that the newest covers.
-   */
-  override async takeSnapshot({ timeoutMs }: TimeLimit): Promise<SnapshotMeta> {
-    const { clock } = this.service.host;
-    const endMs = clock.nowMs() + timeoutMs;
-    const { snapshotIndex, appliedIndex, leaderId } = this.service.status();
-    if (snapshotIndex === appliedIndex && leaderId !== null) {
-      await new Promise<CommandResult>((resolve, reject) =>
-        this.service.proposeThen(NO_OP_COMMAND, { timeoutMs }, { resolve, reject })
-      );
-      // The result comes from the leader, so a follower may not have applied the command yet.
-      await this.service.readable({ timeoutMs: endMs - clock.nowMs() });
-    }
-    return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
-  }
 }
-
-/**
- * A command that changes nothing, and only adds an entry to the log. It is accepted even on a full
- * disk.
- */
-const NO_OP_COMMAND: Command = { kind: "maintain", compactRevision: 0 };

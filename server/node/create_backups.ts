@@ -1,17 +1,16 @@
 // Connects the schedule of backups to the state and the data directory of a node.
 
-import { ACCEPT_ALL_VERIFIER, type BackedUpStateMachine } from "../backups/directory.ts";
+import type { BackedUpStateMachine } from "../backups/directory.ts";
 import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
-import type { ServingNodeWithReportFacts } from "../service/reports/sources.ts";
-import type { Services } from "../service/services.ts";
-import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+import type { Services, ServingNode } from "../service/services.ts";
+import type { NodeServiceOptions } from "./node_service.ts";
 
 /** Creates the schedule; null if the node writes no backups. */
 export function createScheduledBackups<Result>(
-  { service, admin }: Omit<Services<NodeService<Result> & ServingNodeWithReportFacts>, "reports">,
-  { host, config, machine, replica, onEvent }: NodeServiceOptions<Result>,
+  { service, admin }: Omit<Services<ServingNode>, "reports">,
+  { host, config, replicated, replica, onEvent }: NodeServiceOptions<Result>,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
   const dataNeeds = (): DataDirectorySpaceNeeds | null =>
@@ -22,12 +21,12 @@ export function createScheduledBackups<Result>(
     };
   const backedUp: BackedUpStateMachine = {
     get revision() {
-      return machine.revision;
+      return replicated.machine.revision;
     },
     get storeId() {
       return service.storeId;
     },
-    verifier: () => service.backupVerifier() ?? ACCEPT_ALL_VERIFIER,
+    verifier: replicated.backupVerifier,
   };
   return new ScheduledBackups({
     ...config.backups,

@@ -1,14 +1,14 @@
 // Creates the replica of a node from its settings and its stored state.
 
 import type { Instant, Random, Storage } from "@raftkv/core";
-import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
-import { Replica, type StateMachine } from "@raftkv/core/replica";
+import { Replica } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
-import { ProgramMachine } from "../machine/program_machine.ts";
 import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
+import type { ReplicatedMachine } from "./node_options.ts";
 
 /** The parts of a node that its replica needs. */
 export interface ReplicaDependencies<Result> {
@@ -17,7 +17,7 @@ export interface ReplicaDependencies<Result> {
   readonly nodeId: NodeId;
   /** Identifies the data directory; undefined without one. */
   readonly incarnation: string | undefined;
-  readonly machine: StateMachine<Result>;
+  readonly replicated: ReplicatedMachine<Result>;
   readonly store: Storage;
   /** The members before the first entry of the log. */
   readonly initialConfiguration: Configuration;
@@ -31,14 +31,14 @@ export interface ReplicaDependencies<Result> {
 
 /** Creates a replica from the state that `parts.store` has recovered. */
 export function createReplica<Result>(parts: ReplicaDependencies<Result>): Replica<Result> {
-  const { config, incarnation, machine, store, reported } = parts;
-  const isOfProgram = machine instanceof ProgramMachine;
+  const { config, incarnation, store, reported } = parts;
+  const { machine, hashContents, mayChange, versions } = parts.replicated;
   return new Replica({
     id: parts.nodeId,
     ...incarnation === undefined ? {} : { incarnation },
     machine,
-    ...machine instanceof KvStateMachine && { hashContents: () => machine.hashContents() },
-    mayHaveChanged: isOfProgram,
+    ...hashContents && { hashContents },
+    mayHaveChanged: mayChange,
     random: parts.random,
     now: parts.now(),
     timing: timingOf(config),
@@ -54,7 +54,7 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
       },
       backups: () => reported().backups?.state ?? null,
       host: () => JSON.stringify(hostStatusOf(reported())),
-      machineVersionMax: isOfProgram ? machine.versionMax : undefined,
+      machineVersionMax: versions?.versionMax,
     },
   });
 }

@@ -21,7 +21,9 @@ import type { Node } from "./running_node.ts";
  */
 export class NodePort {
   /** The node, once it runs. */
-  node: Pick<Node<never, never>, "acceptPeer"> & { readonly api: NodeApi<unknown> } | null = null;
+  node:
+    | Pick<Node<unknown>, "acceptPeer"> & { readonly api: Omit<NodeApi<unknown>, "service"> }
+    | null = null;
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
   /**

@@ -2,35 +2,27 @@
 // and its replies end them.
 
 import { ApiError, invariant, type Storage } from "@raftkv/core";
-import { appliedVersionOf, VERSIONS } from "@raftkv/core/internal";
+import type { HostJson } from "@raftkv/core/api";
+import { appliedVersionOf, isLearnerQuotaTooSmall, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import type {
-  Input,
-  MemberStatus,
-  Replica,
-  StateMachine,
-  StateRestorer,
-} from "@raftkv/core/replica";
-import type { AuditLog } from "../auth/audit_log.ts";
+import type { Input, MemberStatus, Replica } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
-import type { Guard } from "../auth/guard.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
-import { type ByteBudget, describeStoreViewPin, type PinnedMemory } from "../flow/mod.ts";
+import type { ByteBudget, PinnedMemory } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { NodeGauges, ServingNodeWithReportFacts } from "../service/reports/sources.ts";
+import type { NodeGauges } from "../service/reports/sources.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type {
   BackupCaptureOptions,
-  Callbacks,
-  CallOptions,
   Membership,
-  ReadConsistency,
+  ServingNode,
   TimeLimit,
 } from "../service/services.ts";
+import type { ReplicatedMachine } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
 
 /** The dependencies that exist from the first step of a node's start, before its data is opened. */
@@ -46,8 +38,7 @@ export interface NodeResources {
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> extends NodeResources {
   readonly clusterId: string;
-  /** The state machine that the replica applies entries to. */
-  readonly machine: StateMachine<Result>;
+  readonly replicated: ReplicatedMachine<Result>;
   readonly replica: Replica<Result>;
   /** The node's log and snapshots. `store.recovered` is valid only until the node runs. */
   readonly store: Storage;
@@ -60,19 +51,34 @@ export interface NodeServiceOptions<Result> extends NodeResources {
   readonly nodeGauges: () => NodeGauges;
 }
 
-/** The operations that every node serves, whatever its state machine. Subclasses add the rest. */
-export abstract class NodeService<Result> implements ServingNodeWithReportFacts {
+/**
+ * The operations that every node serves, whatever its state machine. `Served` is the node as the API
+ * of its machine sees it.
+ */
+export class NodeService<Result, Served extends ServingNode = ServingNode> implements ServingNode {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
+  readonly guard: Served["guard"];
+  readonly auditLog: Served["auditLog"];
+  readonly readThen: Served["readThen"];
   /** The requests that wait for a reply of the replica. */
   readonly requests: ReplicaRequests<Result>;
   /** Set to true when the node learns that it is no longer a member of its cluster. */
   isRemoved = false;
   readonly #options: NodeServiceOptions<Result>;
+  readonly #memory: () => Served["memory"];
   #reportedVersion = VERSIONS.first.state;
 
-  constructor(options: NodeServiceOptions<Result>) {
+  /** @param own The parts that the API of the machine builds on the running replica. */
+  constructor(
+    options: NodeServiceOptions<Result>,
+    own: Pick<Served, "guard" | "auditLog" | "readThen"> & { memory: () => Served["memory"] },
+  ) {
+    this.guard = own.guard;
+    this.auditLog = own.auditLog;
+    this.readThen = own.readThen;
+    this.#memory = own.memory;
     this.#options = options;
     this.host = options.host;
     this.budget = options.budget;
@@ -80,27 +86,29 @@ export abstract class NodeService<Result> implements ServingNodeWithReportFacts 
     this.requests = new ReplicaRequests(options.push, options.host.clock);
   }
 
-  abstract readonly guard: Guard;
-  abstract readonly auditLog: AuditLog | null;
-  abstract readonly storeId: string | null;
-  abstract readonly stateBytes: number;
-
-  abstract readThen(
-    consistency: ReadConsistency,
-    options: CallOptions,
-    callbacks: Callbacks<unknown>,
-  ): void;
-
   get clusterVersion(): number {
-    return appliedVersionOf(this.#options.machine);
+    return appliedVersionOf(this.#options.replicated.machine);
   }
 
-  /**
-   * A hook for saving further state, such as a snapshot, after the replica has stopped cleanly.
-   *
-   * @throws {LostLogError} if the data directory is gone
-   */
-  async saveAtStop(): Promise<void> {}
+  get machineVersion(): number | undefined {
+    return this.#options.replicated.versions?.version;
+  }
+
+  get storeId(): string | null {
+    return this.#options.replicated.machine.storeId;
+  }
+
+  get stateBytes(): number {
+    return this.#options.replicated.stateBytes();
+  }
+
+  get unsavedState(): HostJson["unsavedState"] {
+    return this.#options.replicated.unsavedState?.();
+  }
+
+  get memory(): Served["memory"] {
+    return this.#memory();
+  }
 
   /** Returns the service's lifecycle hooks, which the node adds to its own. */
   parts(): readonly NodePart[] {
@@ -166,7 +174,7 @@ export abstract class NodeService<Result> implements ServingNodeWithReportFacts 
   }
 
   pinView(): PinnedMemory {
-    return describeStoreViewPin(this);
+    return this.#options.replicated.pinView();
   }
 
   status(): NodeStatus {
@@ -182,8 +190,9 @@ export abstract class NodeService<Result> implements ServingNodeWithReportFacts 
     return { index: configurationIndex, isCommitted: isConfigurationCommitted, configuration };
   }
 
-  lacksMemory(_member: NodeId): boolean {
-    return false;
+  lacksMemory(member: NodeId): boolean {
+    const { replicated: { machine }, replica: { configuration, reports } } = this.#options;
+    return isLearnerQuotaTooSmall(member, { machine, configuration, reports });
   }
 
   /**
@@ -194,16 +203,6 @@ export abstract class NodeService<Result> implements ServingNodeWithReportFacts 
     return new Promise((resolve, reject) =>
       this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
     );
-  }
-
-  /** Encodes the current state for a backup, in slices. */
-  backupSlices(): Iterable<Uint8Array> {
-    return this.#options.machine.snapshot();
-  }
-
-  /** Returns a checker for the state in a backup; undefined if the state machine has none. */
-  backupVerifier(): StateRestorer | undefined {
-    return this.#options.machine.verifier?.();
   }
 
   async memberStatuses(limit: TimeLimit): Promise<readonly MemberStatus[]> {

@@ -11,7 +11,7 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
-import type { RecoveredLogChecks } from "./node_options.ts";
+import type { ReplicatedMachine } from "./node_options.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
 export function recoveredMembers(recovered: DurableState): readonly Member[] | null {
@@ -58,23 +58,25 @@ export function checkCorruptionIsRepairable(
 }
 
 /**
- * Throws if the state machine cannot apply the recovered log. If there is a snapshot, restoring it
- * has already shown that the data is of the right kind of machine.
+ * Throws if the state machine cannot apply the recovered log.
  *
  * @throws {DirectoryUnusableError} if the log is of another kind of machine
  * @throws the error of `checkLog`
  */
 export function checkMachineCanApplyLog(
   recovered: DurableState,
-  { directory, isForeign, checkLog }: RecoveredLogChecks & { readonly directory: string | null },
+  { directory, isForeign, checkLog }: Pick<ReplicatedMachine<unknown>, "isForeign" | "checkLog"> & {
+    readonly directory: string;
+  },
 ): void {
   const { snapshot, base } = recovered;
   const first = iterateRecoveredEntries(recovered).find((entry): entry is Entry =>
     entry.kind === "command"
   );
+  const hasSnapshot = snapshot !== null;
   // A node that has lost its state applies nothing until it has a snapshot.
-  if (snapshot === null && base.index === 0 && first !== undefined && isForeign?.(first)) {
-    throw new DirectoryUnusableError(directory ?? "", "Its log is of another state machine");
+  if ((hasSnapshot || base.index === 0) && first && isForeign(first, { hasSnapshot })) {
+    throw new DirectoryUnusableError(directory, "Its log is of another state machine");
   }
   checkLog?.(entriesAfterSnapshot(recovered));
 }

@@ -1,11 +1,21 @@
-// Builds the API of a node that replicates the key-value store. Each of its services is complete
-// before any other part gets it. The four interfaces and the node's own tasks are their callers.
+// The key-value store as a node replicates it, with its API. Each of its services is complete before
+// any other part gets it. The four interfaces and the node's own tasks are their callers.
 
-import { isLeaderCommand, type RequestKey, requestKeyOf } from "@raftkv/core/kv";
+import { decodeCallerAndCommand } from "@raftkv/core/internal";
+import {
+  type Command,
+  type CommandResult,
+  isLeaderCommand,
+  type KvStateMachine,
+  type RequestKey,
+  requestKeyOf,
+  versionSetBy,
+} from "@raftkv/core/kv";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
 import { createEtcdService } from "../etcd/service.ts";
-import { Semaphore } from "../flow/mod.ts";
+import { describeStoreViewPin, Semaphore } from "../flow/mod.ts";
+import { nowWithMonotonicTimestamp } from "../host/clock.ts";
 import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
 import { ExpiringTokens } from "../auth/expiring_tokens.ts";
@@ -18,27 +28,57 @@ import type { MessageOperation } from "../operations/operation.ts";
 import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { NodeReports } from "../service/reports/node_reports.ts";
 import type { StoreGauges } from "../service/reports/sources.ts";
-import type { Services, StoreService } from "../service/services.ts";
+import type { Services, StoreService, TimeLimit } from "../service/services.ts";
 import { CONCURRENT_LARGE_READS_MAX } from "../steps.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { StoreAdmin } from "./admin_service.ts";
+import { NodeAdmin } from "./admin_service.ts";
 import { AuthStartupTasks } from "./auth_tasks.ts";
 import { createScheduledBackups } from "./create_backups.ts";
 import { DirectCalls } from "./direct_calls.ts";
-import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
-import type { NodeApi } from "./node_options.ts";
+import { createStoreService, type StoreServiceOptions } from "./store_service.ts";
+import type { NodeApi, ReplicatedMachine } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
+import type { NodeService } from "./node_service.ts";
 import { ReportedQuota } from "./reported_quota.ts";
 
+/** Describes the key-value store to the node that replicates it. */
+export function replicatedStore(machine: KvStateMachine): ReplicatedMachine<CommandResult> {
+  return {
+    machine,
+    createApi: (options) => createStoreApi({ ...options, machine }),
+    // The store restores no snapshot of another machine.
+    isForeign: ({ payload }, { hasSnapshot }) =>
+      !hasSnapshot && decodeCallerAndCommand(payload) === null,
+    versionSetBy,
+    now: nowWithMonotonicTimestamp,
+    mayChange: false,
+    freesSnapshots: true,
+    backupSlices: () => machine.snapshot(),
+    backupVerifier: () => machine.verifier(),
+    hashContents: () => machine.hashContents(),
+    logsRequests: true,
+    stateBytes: () => machine.sizeBytes,
+    pinView: () =>
+      describeStoreViewPin({
+        stateBytes: machine.sizeBytes,
+        freedBytes: machine.freedBytes,
+        trackRecords: () => machine.trackRecords(),
+      }),
+  };
+}
+
 /** Creates the services of a store, and HTTP, WebSockets, Deno KV and etcd's API in front. */
-export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
+function createStoreApi(options: StoreServiceOptions): NodeApi<CommandResult> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
-  const service = new ReplicatedStore(options);
-  const { renewals, writeQueue, events } = service;
+  const { service, proposer, writeQueue, renewals } = createStoreService(options);
+  const { events } = service;
   const authTasks = new AuthStartupTasks(service, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
-  const admin = new StoreAdmin(service, options);
+  const admin = new NodeAdmin(service, {
+    ...options,
+    beforeSnapshot: (limit) => advancePastSnapshot(service, limit),
+  });
   const backups = createScheduledBackups({ service, admin }, options);
   const store = (): StoreGauges => ({
     keys: machine.size,
@@ -63,7 +103,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     app,
     sendDirect: (request, options) => direct.send(request, options),
     yieldToSockets: () => direct.yieldToSockets(),
-    whenProposed: service.whenProposed,
+    whenProposed: proposer.listeners.add,
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [
@@ -87,8 +127,8 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
 }
 
 function createProtocolHandlers(
-  services: Services<ReplicatedStore>,
-  options: ReplicatedStoreOptions,
+  services: Services,
+  options: StoreServiceOptions,
 ) {
   const { service } = services;
   const { config, machine, origins, onInternalError } = options;
@@ -112,6 +152,34 @@ function createProtocolHandlers(
   const direct = new DirectCalls(services, { onInternalError, operations });
   const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
   return { app, sockets, direct, atomicWrites: denoKv.writes, etcd };
+}
+
+/**
+ * A command that changes nothing, and only adds an entry to the log. It is accepted even on a full
+ * disk.
+ */
+const NO_OP_COMMAND: Command = { kind: "maintain", compactRevision: 0 };
+
+/**
+ * Has the leader append a command without effect if the newest snapshot already holds the present
+ * state, and returns the time that is left. The node keeps two snapshots and the log after the older
+ * one, so only a newer snapshot frees the log that the newest covers.
+ */
+async function advancePastSnapshot(
+  service: NodeService<CommandResult> & StoreService,
+  { timeoutMs }: TimeLimit,
+): Promise<TimeLimit> {
+  const { clock } = service.host;
+  const endMs = clock.nowMs() + timeoutMs;
+  const { snapshotIndex, appliedIndex, leaderId } = service.status();
+  if (snapshotIndex === appliedIndex && leaderId !== null) {
+    await new Promise<CommandResult>((resolve, reject) =>
+      service.proposeThen(NO_OP_COMMAND, { timeoutMs }, { resolve, reject })
+    );
+    // The result comes from the leader, so a follower may not have applied the command yet.
+    await service.readable({ timeoutMs: endMs - clock.nowMs() });
+  }
+  return { timeoutMs: endMs - clock.nowMs() };
 }
 
 /** Returns a handler that loads the code of gRPC at its first call. */
@@ -148,7 +216,7 @@ function createMemoryLevelReporter(
  * follow a request.
  */
 function reportCommandsAppliedAsLeader(
-  { machine, replica, onEvent }: ReplicatedStoreOptions,
+  { machine, replica, onEvent }: StoreServiceOptions,
 ): void {
   machine.onApplied = ({ index, command, author, result }) => {
     if (isLeaderCommand(command) || replica.status().role !== "leader") return;

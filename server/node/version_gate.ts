@@ -3,19 +3,17 @@
 import type { Storage } from "@raftkv/core";
 import {
   appliedVersionOf,
-  clusterVersionSetBy,
   OLDEST_RUNNING_VERSION,
   oldestPeerProtocolFor,
 } from "@raftkv/core/internal";
-import { KvStateMachine, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
-import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
-import { ProgramMachine } from "../machine/program_machine.ts";
+import type { ReplicaReady } from "@raftkv/core/replica";
+import type { ReplicatedMachine } from "./node_options.ts";
 
 /** The storage and the state machine whose versions the gate follows. */
 export interface ClusterVersionGateOptions {
   readonly store: Pick<Storage, "stateVersion" | "raiseStateVersion">;
-  readonly machine: StateMachine<unknown>;
+  readonly replicated: Pick<ReplicatedMachine<unknown>, "machine" | "versionSetBy">;
 }
 
 /**
@@ -25,27 +23,20 @@ export interface ClusterVersionGateOptions {
  */
 export class ClusterVersionGate {
   readonly #store: ClusterVersionGateOptions["store"];
-  readonly #machine: StateMachine<unknown>;
-  /** Returns the version that an entry sets; null for a machine without versions. */
-  readonly #versionSetBy: ((entry: Entry) => number) | null;
+  readonly #replicated: ClusterVersionGateOptions["replicated"];
   readonly #onRaised: () => void;
   #version: number;
 
   /** @param onRaised Must close the links below {@linkcode ClusterVersionGate.peerVersionMin}. */
-  constructor({ store, machine }: ClusterVersionGateOptions, onRaised: () => void) {
+  constructor({ store, replicated }: ClusterVersionGateOptions, onRaised: () => void) {
     this.#store = store;
-    this.#machine = machine;
-    this.#versionSetBy = machine instanceof KvStateMachine
-      ? versionSetBy
-      : machine instanceof ProgramMachine
-      ? clusterVersionSetBy
-      : null;
+    this.#replicated = replicated;
     this.#onRaised = onRaised;
     // New entries have proposal ids even before the state has risen, so the files need this mark now.
     this.#version = Math.max(
       OLDEST_RUNNING_VERSION.state,
       store.stateVersion ?? 0,
-      appliedVersionOf(machine),
+      appliedVersionOf(replicated.machine),
     );
     store.raiseStateVersion?.(this.#version);
   }
@@ -57,9 +48,8 @@ export class ClusterVersionGate {
 
   /** Looks for a higher version in the output of a cycle, before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
-    if (this.#versionSetBy === null) return;
     // A snapshot brings its version without an entry.
-    this.#raise(appliedVersionOf(this.#machine));
+    this.#raise(appliedVersionOf(this.#replicated.machine));
     if (persist !== null) this.#read(persist.entries);
     // A leader sends entries before they are in a batch.
     for (const { message } of sendNow) {
@@ -68,7 +58,7 @@ export class ClusterVersionGate {
   }
 
   #read(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#raise(this.#versionSetBy?.(entry) ?? 0);
+    for (const entry of entries) this.#raise(this.#replicated.versionSetBy(entry));
   }
 
   #raise(version: number): void {

@@ -27,7 +27,7 @@ import type {
   SnapshotMeta,
   Term,
 } from "@raftkv/core/raft";
-import type { StateSnapshot } from "@raftkv/core/replica";
+import type { MemberStatus, StateSnapshot } from "@raftkv/core/replica";
 import type { Caller, Command, CommandResult, KvReader } from "@raftkv/core/kv";
 import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
@@ -150,8 +150,8 @@ export interface Services<Service = StoreService> {
 }
 
 /**
- * What request handling needs from a node with any state machine: permission checks, memory limits,
- * and the facts for response headers.
+ * What request handling and reports need from a node with any state machine: permission checks,
+ * memory limits, and the facts for response headers, status and metrics.
  */
 export interface ServingNode {
   /** The node's access to time, randomness and files. */
@@ -176,6 +176,20 @@ export interface ServingNode {
   readonly auditLog: AuditLog | null;
   /** Measures the node and its requests. */
   readonly monitor: Monitor;
+  /** Whether the node is stopping because it is no longer a member of the cluster. */
+  readonly isRemoved: boolean;
+  /** Whether the node lost its state to corruption and has not received a snapshot yet. */
+  readonly isStateLost: boolean;
+  /** The memory use and quota of the key-value store; absent for any other state machine. */
+  readonly memory?: MemoryJson | undefined;
+  /** The approximate size of a snapshot of its state. */
+  readonly stateBytes: number;
+  /** The cluster version that the node has applied. */
+  readonly clusterVersion: number;
+  /** The version of a program's own state machine; absent for the key-value store. */
+  readonly machineVersion?: number | undefined;
+  /** Why the node cannot save a snapshot of a program's own state machine; absent if it can. */
+  readonly unsavedState?: HostJson["unsavedState"];
 
   /** Calls back when a read with this consistency may see the node's state. */
   readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
@@ -194,14 +208,18 @@ export interface ServingNode {
 
   /** Returns the members in the node's log. */
   membership(): Membership;
+
+  /** Whether a member is a learner whose quota is too small for the state. */
+  lacksMemory(member: NodeId): boolean;
+
+  /** Asks every member for its status. Rejects if the node stops or is overloaded. */
+  memberStatuses(limit: TimeLimit): Promise<readonly MemberStatus[]>;
 }
 
 /** Writes, reads and watches the key-value store. */
 export interface StoreService extends ServingNode {
   /** The memory use and quota of the store. */
   readonly memory: MemoryJson;
-  /** The cluster version, which decides the commands and data formats that the state may have. */
-  readonly clusterVersion: number;
 
   /**
    * Proposes a command to the leader and calls back with its result, or with a failure such as a

@@ -7,7 +7,7 @@ import {
   encodeCommand,
   type KvReader,
   KvStateMachine,
-  requiredStateVersion,
+  STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import {
   type Configuration,
@@ -124,7 +124,7 @@ export class FakeService implements Services, StoreService, AdminService {
     this.proposals.push({ command, timeoutMs });
     if (this.result !== null) return this.result;
     if (command.kind === "raise_revision") {
-      this.#apply({ kind: "set_version", version: requiredStateVersion(command) });
+      this.#apply({ kind: "set_version", version: STATE_VERSIONS.etcd });
     }
     const result = this.#apply(command);
     this.events.onCycle();

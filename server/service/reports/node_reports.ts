@@ -9,14 +9,10 @@ import type {
 } from "@raftkv/core/api";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import type { MemberStatus } from "@raftkv/core/replica";
-import type { ReportService, TimeLimit } from "../services.ts";
+import type { ReportService, ServingNode, TimeLimit } from "../services.ts";
 import { hostStatusOf } from "./host_status.ts";
 import { metricsText } from "./metrics.ts";
-import {
-  clusterBackupStatus,
-  type ReportSources,
-  type ServingNodeWithReportFacts,
-} from "./sources.ts";
+import { clusterBackupStatus, type ReportSources } from "./sources.ts";
 
 const EXPIRING_TOKEN_NAMES_MAX = 10;
 
@@ -148,9 +144,7 @@ export class NodeReports implements ReportService {
  * Returns why the node itself cannot serve requests, regardless of the cluster, or else null. It
  * does not check whether the node has caught up since its start.
  */
-function whyUnavailable(
-  { isRemoved, isStopping, isStateLost }: ServingNodeWithReportFacts,
-): string | null {
+function whyUnavailable({ isRemoved, isStopping, isStateLost }: ServingNode): string | null {
   if (isRemoved) return "removed";
   if (isStopping) return "stopping";
   return isStateLost ? "state_lost" : null;
@@ -160,7 +154,7 @@ function whyUnavailable(
  * Returns why no new writes reach this node (no leader, a stalled disk, or no commits); null if
  * they do.
  */
-function whyNoWrites(service: ServingNodeWithReportFacts): string | null {
+function whyNoWrites(service: ServingNode): string | null {
   if (service.status().leaderId === null) return "no_leader";
   if (service.servingLeaderId === null) return "disk_stalled";
   return service.monitor.stalls.commit.isStalled ? "no_commits" : null;

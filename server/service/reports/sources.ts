@@ -1,16 +1,16 @@
 // The parts of a node that its reports read. They are all created before the reports are.
 
-import type { BackupDirectoryJson, BackupsJson, HostJson, MemoryJson } from "@raftkv/core/api";
+import type { BackupDirectoryJson, BackupsJson, MemoryJson } from "@raftkv/core/api";
 import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
-import type { BackupState, NodeId } from "@raftkv/core/raft";
-import type { MemberStatus, Replica } from "@raftkv/core/replica";
+import type { BackupState } from "@raftkv/core/raft";
+import type { Replica } from "@raftkv/core/replica";
 import type { CredentialsStatus } from "../../auth/credentials.ts";
 import type { ExpiringTokens } from "../../auth/expiring_tokens.ts";
-import type { ServingNode, TimeLimit } from "../services.ts";
+import type { ServingNode } from "../services.ts";
 
 /** The sources of a node's reports. A report leaves out what it has no source for. */
 export interface ReportSources {
-  readonly service: ServingNodeWithReportFacts;
+  readonly service: ServingNode;
   readonly replica: Pick<Replica<unknown>, "contents" | "isShortOfRoom" | "reports">;
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
@@ -18,26 +18,6 @@ export interface ReportSources {
   readonly tokens?: Pick<ExpiringTokens, "list">;
   /** The state of the node's scheduled backups; null if it writes none. */
   readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
-}
-
-/** A `ServingNode` with the further facts that only its reports need. */
-export interface ServingNodeWithReportFacts extends ServingNode {
-  /** Whether the node is stopping because it is no longer a member of the cluster. */
-  readonly isRemoved: boolean;
-  readonly isStateLost: boolean;
-  /** The memory use and quota of the key-value store; absent for any other state machine. */
-  readonly memory?: MemoryJson;
-  /** The approximate size of a snapshot of its state. */
-  readonly stateBytes: number;
-  readonly clusterVersion: number;
-  /** The version of a program's own state machine; absent for the key-value store. */
-  readonly machineVersion?: number;
-  /** Why the node cannot save a snapshot of a program's own state machine; absent if it can. */
-  readonly unsavedState?: HostJson["unsavedState"];
-  /** Whether a member is a learner whose quota is too small for the state. */
-  lacksMemory(member: NodeId): boolean;
-  /** Asks every member for its status. Rejects if the node stops or is overloaded. */
-  memberStatuses(limit: TimeLimit): Promise<readonly MemberStatus[]>;
 }
 
 /** Current measurements and settings of the node's process, for metrics and status. */

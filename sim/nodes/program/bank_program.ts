@@ -21,8 +21,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
-import type { MachineNode } from "@raftkv/server";
-import { startMachineOnHost, type StoreNode } from "@raftkv/server/internal";
+import { type MachineNode, startMachine, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
@@ -110,7 +109,7 @@ export class BankProgram implements Application {
       onLoss,
     });
     const machine = bank.create();
-    const node = await startMachineOnHost(machine, options.config, {
+    const node = await startMachine(machine, options.config, {
       ...options,
       beforeRun: (parts) => {
         const step = parts.replica.step.bind(parts.replica);

@@ -5,7 +5,7 @@ import type { Client } from "@raftkv/client";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { defineStateMachine } from "@raftkv/embed";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import { startMachineOnHost, startNodeOn, systemHost } from "@raftkv/server/internal";
+import { startMachine, startNodeOn, systemHost } from "@raftkv/server/internal";
 import { describeReport, eventToReport } from "@raftkv/server/log/internal";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthStartupTasks } from "../../../server/node/auth_tasks.ts";
@@ -28,7 +28,7 @@ Deno.test("a custom machine's apply gets the leader's wall-clock time, even afte
     apply: (state, _: number, { timeMs }) => ({ state, result: timeMs }),
     query: (state) => state,
   });
-  const { node, propose } = await startMachineOnHost(definition.create(), CONFIG, { host });
+  const { node, propose } = await startMachine(definition.create(), CONFIG, { host });
   await using _ = { [Symbol.asyncDispose]: () => node.close() };
   for (const hours of [0, 8, -20]) {
     dateMs += hours * HOUR_MS;
@@ -124,9 +124,8 @@ Deno.test("a failing attempt to enable authentication is retried once per heartb
       reject();
     },
   };
-  const version = { outdatedMembers: () => [] };
   const options = { config: CONFIG, store: { recovered: { entries: [] } } };
-  const tasks = new AuthStartupTasks(service as never, version as never, options as never);
+  const tasks = new AuthStartupTasks(service as never, options as never);
   for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onCycle(nowMs);
   assertEquals(attempts, 10);
 });

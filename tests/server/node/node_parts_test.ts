@@ -3,7 +3,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import type { Replica } from "@raftkv/core/replica";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { createStoreApi } from "../../../server/node/store_api.ts";
+import { replicatedStore } from "../../../server/node/store_api.ts";
 import { NodePartHookRunner, NodeStateChangeDetector } from "../../../server/node/node_parts.ts";
 import { startNodeWithMachine } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
@@ -94,7 +94,7 @@ Deno.test("a failing node responds to pending WebSocket requests before it close
   const machine = new KvStateMachine();
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const node = await startNodeWithMachine(
-    { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
+    replicatedStore(machine),
     loadNodeConfig({ flags, env: {}, file: null }),
     { host: systemHost },
   );

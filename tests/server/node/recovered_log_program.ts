@@ -19,7 +19,7 @@ import { startNodeOn, systemHost } from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { ProgramMachine } from "../../../server/machine/program_machine.ts";
 import type { ReplicaLoopParts } from "../../../server/node/node_options.ts";
-import { startMachineOnHost } from "../../../server/node/start_machine.ts";
+import { startMachine } from "../../../server/node/start_machine.ts";
 import { batchOf } from "../../../storage/testing/fixtures.ts";
 
 declare const gc: () => void;
@@ -58,8 +58,8 @@ async function restartMachine(): Promise<void> {
     });
     await group.propose("note");
   }
-  const options = { host: systemHost, beforeRun: keepRecovered };
-  const { node, readable } = await startMachineOnHost(new ProgramMachine(notes), config, options);
+  const options = { beforeRun: keepRecovered };
+  const { node, readable } = await startMachine(new ProgramMachine(notes), config, options);
   await readable(LIMIT);
   await report();
   await node.close();

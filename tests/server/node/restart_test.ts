@@ -1,9 +1,8 @@
 // What a node answers from its own state after a start, without a quorum.
 
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { APPLIED_RECORD_FILE_NAME } from "../../../storage/directory/applied_record.ts";
 import {
   electionTimeout,
@@ -12,9 +11,8 @@ import {
 } from "../../support/harness/in_process_cluster.ts";
 import { startSteady, STEADY, untilReady } from "../steady_cluster.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
-import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { JournalMachine } from "../../support/core/journal_machine.ts";
+import { accountOf, Places } from "../machine/releases.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Writes keys through n1, some before a snapshot and some after it, and stops all nodes. */
@@ -82,22 +80,11 @@ Deno.test(
   },
 );
 
-Deno.test("requireState and awaitState fail on a new custom-machine member that has no leader yet", async () => {
-  using ports = new Ports();
-  using files = new TemporaryDirectory();
-  const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join();
-  const flags = { id: "n1", listen: hosts[0]!, data: files.path, cluster };
-  const running = await startMachine(
-    new JournalMachine(),
-    loadNodeConfig({ flags, env: {}, file: null }),
-  );
-  try {
-    assertEquals(assertThrows(running.requireState, ApiError).code, "no_leader");
-    await assertRejects(() => running.awaitState({ timeoutMs: 20 }), ApiError, "has not caught up");
-  } finally {
-    await running.node.close();
-  }
+Deno.test("a stale query fails on a new custom-machine member that has no leader yet", async () => {
+  await using places = new Places();
+  await using group = await RaftKV.openMachine(accountOf([1]), places.member(0));
+  const query = () => group.query(undefined, { consistency: "stale", timeoutMs: 20 });
+  assertEquals((await assertRejects(query, ApiError, "has not caught up")).code, "no_leader");
 });
 
 Deno.test("a stale query right after the start of a custom machine waits for its state", async () => {

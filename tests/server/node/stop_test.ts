@@ -4,12 +4,12 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { loadNodeConfig, type RunningNode } from "@raftkv/server";
 import {
   type ReplicaLoopParts,
-  startMachineOnHost,
+  startMachine,
   startNodeOn,
   systemHost,
 } from "@raftkv/server/internal";
 import { openStore, readIdentity } from "@raftkv/storage";
-import { JournalMachine } from "../../support/core/journal_machine.ts";
+import { accountOf } from "../machine/releases.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 /** A node with a program's state machine takes requests only with the secret. */
@@ -99,8 +99,7 @@ Deno.test("a stop during a snapshot records the applied index, and the next star
 Deno.test("a node with a program's state machine finishes its snapshot when it stops", async () => {
   await using site = new InProcessCluster({ security: "none" });
   const held = new HeldSnapshot();
-  const { node } = await startMachineOnHost(new JournalMachine(), configOf(site), {
-    host: systemHost,
+  const { node } = await startMachine(accountOf([1]).create(), configOf(site), {
     beforeRun: held.beforeRun,
   });
   assertEquals(await held.stopDuring(node), [503, "stopping"]);

@@ -3,14 +3,15 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { defineStateMachine } from "@raftkv/embed";
-import { loadNodeConfig, type NodeEvent, type RunningNode, startMachine } from "@raftkv/server";
+import { loadNodeConfig, type NodeEvent, type RunningNode } from "@raftkv/server";
+import { startMachine } from "@raftkv/server/internal";
 import {
   DirectoryUnusableError,
   openStore,
   readIdentity,
   UnsupportedFormatError,
 } from "@raftkv/storage";
-import { createStoreApi } from "../../../server/node/store_api.ts";
+import { replicatedStore } from "../../../server/node/store_api.ts";
 import { startNodeWithMachine } from "../../../server/node/start_node.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -133,7 +134,7 @@ function configOf(site: InProcessCluster) {
 
 function startWith(site: InProcessCluster, machine: KvStateMachine): Promise<RunningNode> {
   return startNodeWithMachine(
-    { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
+    replicatedStore(machine),
     configOf(site),
     { host: systemHost, onEvent: (event) => site.events.push(event) },
   );

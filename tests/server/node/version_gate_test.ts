@@ -1,33 +1,74 @@
-// The moment from which a node refuses older releases.
+// When a cluster enters a version, and the moment from which a node refuses older releases.
 
 import { assertEquals } from "@std/assert";
+import { LATEST_VERSION } from "@raftkv/core/internal";
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
-import { type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
-import type { StateMachine } from "@raftkv/core/replica";
-import { ClusterVersionGate } from "../../../server/node/version_gate.ts";
+import { type Entry, type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
+import { loadNodeConfig } from "@raftkv/server";
+import { systemHost } from "@raftkv/server/internal";
+import { ProgramMachine } from "../../../server/machine/program_machine.ts";
+import { replicatedProgram } from "../../../server/node/program_api.ts";
+import { startNodeWithMachine } from "../../../server/node/start_node.ts";
+import { replicatedStore } from "../../../server/node/store_api.ts";
+import {
+  ClusterVersionGate,
+  type ClusterVersionGateOptions,
+} from "../../../server/node/version_gate.ts";
 import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
-import { JournalMachine } from "../../support/core/journal_machine.ts";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
+import { accountOf, versionEntryOf } from "../machine/releases.ts";
 
 type Ready = Parameters<ClusterVersionGate["onReady"]>[0];
 
-const ENTRY = { ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: 3 }) };
-const NOTHING: Ready = { persist: null, sendNow: [] };
-const WRITTEN: Ready = { ...NOTHING, persist: batchOf([ENTRY]) };
-const RAISED = ["store 3", "links 4"];
+/** A version that only a later release has. */
+const LATER = LATEST_VERSION.state + 1;
 
-function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMachine()): string[] {
+const ENTRY = { ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: LATER }) };
+const NOTHING: Ready = { persist: null, sendNow: [] };
+const RAISED = [`store ${LATER}`, "links"];
+
+const writing = (entry: Entry): Ready => ({ ...NOTHING, persist: batchOf([entry]) });
+const newStore = () => replicatedStore(new KvStateMachine());
+const newProgram = () => replicatedProgram(ProgramMachine.from(accountOf([1]).create()));
+
+/** Creates a gate, and returns it with the list of its effects. */
+function gateOf(replicated: ClusterVersionGateOptions["replicated"], stateVersion = 1) {
   const effects: string[] = [];
-  const store = { raiseStateVersion: (version: number) => effects.push(`store ${version}`) };
-  const gate: ClusterVersionGate = new ClusterVersionGate(
-    { store, machine },
-    () => effects.push(`links ${gate.peerVersionMin}`),
-  );
+  const raiseStateVersion = (version: number) => effects.push(`store ${version}`);
+  const store = { stateVersion, raiseStateVersion };
+  const gate = new ClusterVersionGate({ store, replicated }, () => effects.push("links"));
+  return { gate, effects };
+}
+
+/** Returns the effects of one cycle. */
+function effectsOf(
+  ready: Ready,
+  replicated: ClusterVersionGateOptions["replicated"] = newStore(),
+): string[] {
+  const { gate, effects } = gateOf(replicated);
+  effects.length = 0;
   gate.onReady(ready);
   return effects;
 }
 
+Deno.test("ClusterVersionGate marks new segments as version 10 from the start, and links from protocol 11 on", () => {
+  for (const replicated of [newStore(), newProgram()]) {
+    for (const stored of [1, 4, 10]) {
+      const { gate, effects } = gateOf(replicated, stored);
+      assertEquals([effects, gate.peerVersionMin], [["store 10"], 11]);
+    }
+  }
+});
+
+Deno.test("ClusterVersionGate keeps a later version of the stored log before the log is applied", () => {
+  assertEquals(gateOf(newStore(), LATER).effects, [`store ${LATER}`]);
+});
+
 Deno.test("ClusterVersionGate raises the minimum versions when a set_version entry is about to be written or sent, or is applied", () => {
-  assertEquals(effectsOf(WRITTEN), RAISED);
+  assertEquals(effectsOf(writing(ENTRY)), RAISED);
+  assertEquals(effectsOf(writing(versionEntryOf(LATER)), newProgram()), RAISED);
   const message = {
     type: "append_request" as const,
     term: ENTRY.term,
@@ -36,20 +77,69 @@ Deno.test("ClusterVersionGate raises the minimum versions when a set_version ent
     leaderCommit: POSITION_ZERO.index,
   };
   assertEquals(effectsOf({ ...NOTHING, sendNow: [{ to: "n2" as NodeId, message }] }), RAISED);
-  const machine = new KvStateMachine();
-  machine.apply(ENTRY);
-  assertEquals(effectsOf(NOTHING, machine), RAISED);
+  const program = newProgram();
+  const { gate, effects } = gateOf(program);
+  program.machine.apply(versionEntryOf(LATER));
+  gate.onReady(NOTHING);
+  assertEquals(effects, ["store 10", ...RAISED]);
 });
 
-Deno.test("ClusterVersionGate ignores other commands, and set_version bytes meant for a custom machine", () => {
-  const payload = encodeCommand({ kind: "maintain", compactRevision: 3 });
-  assertEquals(effectsOf({ ...NOTHING, persist: batchOf([{ ...ENTRY, payload }]) }), []);
-  assertEquals(effectsOf(WRITTEN, new JournalMachine()), []);
+Deno.test("ClusterVersionGate ignores other commands, and the set_version of the other kind of machine", () => {
+  const payload = encodeCommand({ kind: "maintain", compactRevision: LATER });
+  assertEquals(effectsOf(writing({ ...ENTRY, payload })), []);
+  assertEquals(effectsOf(writing(ENTRY), newProgram()), []);
+  assertEquals(effectsOf(writing(versionEntryOf(LATER))), []);
 });
 
-Deno.test("ClusterVersionGate derives the minimum peer version from the stored state version before the log is applied", () => {
-  for (const [stateVersion, peerVersion] of [[3, 4], [4, 5], [5, 6]] as const) {
-    const parts = { store: { stateVersion }, machine: new KvStateMachine() };
-    assertEquals(new ClusterVersionGate(parts, () => {}).peerVersionMin, peerVersion);
-  }
-});
+Deno.test(
+  "a version after 10 waits until all members have reported it, and --cluster-version-max holds it back",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ security: "none" });
+    await using nodes = new AsyncDisposableStack();
+    /** The version to which a leader may raise the state, by the reports that it has of the members. */
+    const allowed = new Map<string, number | undefined>();
+    const start = async (id: string, clusterVersionMax: number) => {
+      const flags = { id, cluster: site.list(), listen: site.address(id), data: site.path(id) };
+      const config = { ...loadNodeConfig({ flags, env: {}, file: null }), clusterVersionMax };
+      const machine = new KvStateMachine();
+      const maintenance = machine.maintenance.bind(machine);
+      const node = await startNodeWithMachine(replicatedStore(machine), config, {
+        host: systemHost,
+        beforeRun({ replica }) {
+          machine.maintenance = (time) => {
+            const reported = IDS.map((id) => replica.reports.get(id as NodeId)?.stateVersion);
+            allowed.set(reported.join(), time.stateVersion);
+            // This release could not apply the later version.
+            return maintenance({ ...time, stateVersion: 10 });
+          };
+        },
+      });
+      return nodes.adopt(node, () => node.close());
+    };
+    const allowedWith = (third: number | undefined) =>
+      until(`the report ${third}`, () => allowed.get([LATER, LATER, third].join()));
+    await Promise.all([start("n1", LATER), start("n2", LATER)]);
+    assertEquals(await allowedWith(undefined), 10);
+    const holding = await start("n3", 10);
+    assertEquals(await allowedWith(10), 10);
+    await holding.close();
+    await start("n3", LATER);
+    assertEquals(await allowedWith(LATER), LATER);
+  },
+);
+
+Deno.test(
+  "a new cluster with two of three members accepts roles and etcd's writes at once",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ security: "none" });
+    const [node] = await site.startMembers(["n1", "n2"]);
+    const client = site.connect(node!);
+    await client.auth.putRole("reader", { read: ["a"] });
+    const body = JSON.stringify({ key: btoa("a"), value: btoa("1") });
+    const response = await site.fetch("n1", "/v3/kv/put", { method: "POST", body });
+    assertEquals(response.status, 200, await response.text());
+    assertEquals([await client.count(), (await client.status()).clusterVersion], [1, 10]);
+  },
+);

@@ -72,9 +72,9 @@ export const HARDWARE: readonly Mutant[] = [
   {
     row: "own 328",
     bug: "a node whose disk fails while it stops reports a clean stop",
-    file: "server/node/running_node.ts",
-    anchor: "if (!await this.#loop.finish())",
-    replacement: "if (await this.#loop.finish() === null)",
+    file: "server/node/node_shutdown.ts",
+    anchor: "if (!await loop.finish())",
+    replacement: "if (await loop.finish() === null)",
     killer: {
       harness: "test",
       file: "sim/nodes/failing_disk_test.ts",
@@ -84,8 +84,8 @@ export const HARDWARE: readonly Mutant[] = [
   {
     row: "own 329",
     bug: "a leader whose disk fails while it hands over never exits",
-    file: "server/node/running_node.ts",
-    anchor: "this.#loop.failure.then(() => []),",
+    file: "server/node/node_shutdown.ts",
+    anchor: "loop.failure.then(() => []),",
     replacement: "",
     killer: {
       harness: "test",

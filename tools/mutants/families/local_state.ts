@@ -130,9 +130,9 @@ export const LOCAL_STATE: readonly Mutant[] = [
   {
     row: "own 182",
     bug: "a clean stop leaves the record of up to a second before",
-    file: "server/node/running_node.ts",
-    anchor: "await this.#loop.finish()",
-    replacement: "await this.#loop.stop().then(() => true)",
+    file: "server/node/node_shutdown.ts",
+    anchor: "await loop.finish()",
+    replacement: "await loop.stop().then(() => true)",
     killer: test(
       "server/node/restart_test.ts",
       "after a clean stop, a node restarted without a quorum serves",

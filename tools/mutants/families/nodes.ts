@@ -79,9 +79,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
-    file: "core/replica/requests/proposals.ts",
-    anchor: "node.propose(payload, proposalIdOf(origin))",
-    replacement: "node.propose(payload)",
+    file: "core/replica/requests/origin.ts",
+    anchor: 'if (origin.kind !== "peer") return LOCAL_PROPOSAL_ID;',
+    replacement: "return LOCAL_PROPOSAL_ID;",
     killer: nodeSeeds(["I58"], {
       only: ["crash", "move-leader"],
       plan: ["3 nodes", "latest version"],
@@ -232,8 +232,8 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 219",
     bug: "a machine saves no snapshot when it stops",
-    file: "server/node/running_node.ts",
-    anchor: "await this.service.saveAtStop();",
+    file: "server/node/node_shutdown.ts",
+    anchor: "await api.saveAtStop?.();",
     replacement: "await Promise.resolve();",
     killer: machineSeeds(["I67"], { only: ["stop"], plan: ["1 nodes"] }),
   },
