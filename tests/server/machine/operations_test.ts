@@ -1,11 +1,16 @@
 // The commands and routes of operators, at the node of a program's own machine.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { concatBytes } from "@raftkv/core/bytes";
+import { appliedVersionOf } from "@raftkv/core/internal";
+import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import { openStore, readIdentity } from "@raftkv/storage";
+import { encodeBackup } from "../../../storage/tools/backup.ts";
 import { deriveMemberToken } from "../../../server/auth/tokens.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { Places, SECRET, shellAt } from "./releases.ts";
+import { accountOf, entryOf, Places, SECRET, shellAt } from "./releases.ts";
 
 const seats = defineStateMachine({
   versions: [1, 2],
@@ -122,6 +127,35 @@ Deno.test("manual and scheduled backups both restore a custom machine's state an
     assertEquals([await group.query(), group.version], [[...state, 3n], 2]);
   }
   assertEquals(places.errors, []);
+});
+
+Deno.test("snapshot restore keeps the cluster version of an old machine backup, and the first leader raises it", async () => {
+  await using places = new Places();
+  const account = accountOf([1]);
+  const [old, entry] = [account.create(), entryOf(account.encode(10))];
+  old.apply(entry);
+  const [nodeId, file, options] = ["n1" as NodeId, `${places.root}/old.backup`, places.listening()];
+  const configuration = configurationOf([{ id: nodeId, url: places.urlOf(0) }]);
+  const header = {
+    identity: { clusterId: "0".repeat(32), nodeId },
+    takenAtMs: 1,
+    revision: old.revision,
+    point: { last: { index: entry.index, term: entry.term }, configuration },
+  };
+  await Deno.writeFile(file, concatBytes([...encodeBackup(header, old.snapshot())]));
+  const shell = shellAt(places.urlOf(0));
+  const place = `--data ${options.directory} --cluster n1=${places.urlOf(0)} --id n1`;
+  const { code, stderr } = await shell(`snapshot restore ${file} ${place}`);
+  assertEquals(code, 0, stderr);
+
+  const restored = account.create();
+  const identity = (await readIdentity(options.directory))!;
+  await (await openStore(options.directory, { ...identity, restorer: () => restored.restorer() }))
+    .close();
+  assertEquals([appliedVersionOf(restored), restored.state], [1, 90]);
+  await using group = await RaftKV.openMachine(account, options);
+  await group.propose(10);
+  assertEquals(JSON.parse((await shell("status --json")).stdout).clusterVersion, 10);
 });
 
 Deno.test("snapshot save fails and names the offending value if the state cannot be serialized", async () => {

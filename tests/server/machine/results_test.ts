@@ -54,7 +54,9 @@ Deno.test("the state hash includes a refusal's message only before cluster versi
     return machine.stateHash;
   };
   assertEquals(hashOf("To little", [SET_VERSION]), hashOf("Too little", [SET_VERSION]));
-  assertNotEquals(hashOf("To little", []), hashOf("Too little", []));
+  for (const before of [[], [versionEntryOf(6)]]) {
+    assertNotEquals(hashOf("To little", before), hashOf("Too little", before));
+  }
 });
 
 Deno.test("an unencodable result after mutating part of the old state gives a TypeError, not a refusal", async () => {

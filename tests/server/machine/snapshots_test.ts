@@ -11,13 +11,13 @@ import {
 } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
 import { DecodeError } from "@raftkv/core/codec";
-import { encodeMachineEntry } from "@raftkv/core/internal";
+import { appliedVersionOf, encodeMachineEntry } from "@raftkv/core/internal";
 import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
 import { ProgramMachine } from "@raftkv/server/machine/internal";
 import { DirectoryUnusableError } from "@raftkv/server";
 import { run } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";
-import { entryOf, Places, versionEntryOf } from "./releases.ts";
+import { entryOf, Places } from "./releases.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Returns a machine that keeps a value for each command, in place, and counts its calls of `apply`. */
@@ -117,15 +117,14 @@ Deno.test("a snapshot is unaffected by a later apply that mutates the state in p
   assertEquals([restored.revision, restored.state], [1, new Map([[1, "1"]])]);
 });
 
-/** Returns a machine on a node, whose state follows from the last command. */
-function machineOnNode(stateOf: (command: number) => unknown) {
+/** Returns a machine that has applied the command 5, and whose state follows from its last command. */
+function machineAfterCommand(stateOf: (command: number) => unknown) {
   const machine = new ProgramMachine({
     versions: [1, 2],
     initial: (): unknown => null,
     apply: (_, command: number) => ({ state: stateOf(command), result: null }),
     query: () => null,
   });
-  machine.isReadByOlderReleases = true;
   machine.apply(entryOf(new TextEncoder().encode("5")));
   return machine;
 }
@@ -137,30 +136,45 @@ const SET_VERSION = encodeMachineEntry({
   storeId: "0123456789abcdef",
 });
 
-Deno.test("entries and snapshots match golden bytes, with the legacy snapshot format before cluster version 7", () => {
-  const machine = machineOnNode((command) => [command]);
+/** The state after the command 5, in the first format. */
+const SNAPSHOT_OF_VERSION_1 = "0100000000000000" + "3b9584c3" + "5b355d";
+
+/** The state after that command and `SET_VERSION`. */
+const SNAPSHOT_OF_VERSION_7 = "526166744b56736d" + "070202" + "df256321" + "010123456789abcdef" +
+  "01" + "5b355d";
+
+Deno.test("entries and snapshots match golden bytes", () => {
+  const machine = machineAfterCommand((command) => [command]);
   const hexOf = () => concatBytes([...machine.snapshot()]).toHex();
-  assertEquals(hexOf(), "0100000000000000" + "3b9584c3" + "5b355d");
+  assertEquals(hexOf(), "526166744b56736d" + "010101" + "3b9584c3" + "00" + "01" + "5b355d");
   machine.apply(entryOf(SET_VERSION));
   assertEquals(SET_VERSION.toHex(), "f907020123456789abcdef");
-  assertEquals(
-    hexOf(),
-    "526166744b56736d" + "070202" + "df256321" + "010123456789abcdef" + "01" + "5b355d",
-  );
+  assertEquals(hexOf(), SNAPSHOT_OF_VERSION_7);
   assertEquals(collectorOf(String).encode(5, { version: 2 }).toHex(), "f80235");
 });
 
-Deno.test("before cluster version 7, a state with a Set cannot be snapshotted but can be backed up", () => {
-  const machine = machineOnNode((command) => new Set([command]));
-  assertThrows(
-    () => [...machine.snapshot()],
-    DecodeError,
-    "state is a Set, and snapshots are JSON",
-  );
-  assertEquals(machine.whyUnsavable(), null);
-  assert(machine.backup().length > 0);
+Deno.test("loading an old snapshot raises no version, and neither does saving it again", () => {
+  for (
+    const [hex, versions] of [[SNAPSHOT_OF_VERSION_1, [1, 1]], [SNAPSHOT_OF_VERSION_7, [
+      7,
+      2,
+    ]]] as const
+  ) {
+    let slices: Iterable<Uint8Array> = [Uint8Array.fromHex(hex)];
+    for (let loads = 0; loads < 2; loads++) {
+      const machine = machineAfterCommand(() => null);
+      assertEquals(restoreInto(machine, slices), [5]);
+      assertEquals([appliedVersionOf(machine), machine.version], [...versions]);
+      slices = machine.snapshot();
+    }
+  }
+});
+
+Deno.test("the entries after a snapshot of the first format replay to the hash that they had", () => {
+  const machine = machineAfterCommand(() => null);
+  restoreInto(machine, [Uint8Array.fromHex(SNAPSHOT_OF_VERSION_1)]);
   machine.apply(entryOf(SET_VERSION));
-  assertEquals([...machine.snapshot()], machine.backup());
+  assertEquals(concatBytes([...machine.snapshot()]).toHex(), SNAPSHOT_OF_VERSION_7);
 });
 
 type Conversions = Pick<
@@ -175,7 +189,10 @@ function holderOf(state: unknown, conversions: Conversions = {}) {
     .create();
 }
 
-function restoreInto(machine: ReturnType<typeof holderOf>, slices: Iterable<Uint8Array>): unknown {
+function restoreInto(
+  machine: Pick<ReturnType<typeof holderOf>, "restorer" | "state">,
+  slices: Iterable<Uint8Array>,
+): unknown {
   const restorer = machine.restorer();
   for (const slice of slices) restorer.push(slice);
   restorer.finish();
@@ -238,15 +255,6 @@ Deno.test("with only restore defined, a snapshot may drop undefined fields but f
     const machine = holderOf({ note: undefined, part }, { restore });
     assertThrows(() => [...machine.snapshot()], DecodeError, "Define both");
   }
-});
-
-Deno.test("a snapshot of a very deeply nested state needs cluster version 8, while a backup does not", () => {
-  const machine = machineOnNode(() => JSON.parse("[".repeat(1_801) + "]".repeat(1_801)));
-  machine.apply(versionEntryOf(7));
-  assertThrows(() => [...machine.snapshot()], DecodeError, "cluster version 8");
-  assert(machine.backup().length > 0);
-  machine.apply(versionEntryOf(8));
-  assert([...machine.snapshot()].length > 0);
 });
 
 /** Returns a machine whose `snapshot` returns a value, whatever its type. */

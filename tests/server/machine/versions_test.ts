@@ -2,12 +2,14 @@
 
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
+import { decodeMachineEntry } from "@raftkv/core/internal";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import { MachineVersionError, RaftKV } from "@raftkv/embed";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
+import { heavy } from "../../support/heavy.ts";
 import { slow } from "../../support/needs.ts";
-import { accountOf, Places, SECRET } from "./releases.ts";
+import { accountOf, Places, SECRET, shellAt, versionEntryOf } from "./releases.ts";
 
 Deno.test("state machine versions must be consecutive ascending positive integers", () => {
   for (const versions of [[], [0, 1], [2, 1], [1, 3], [1.5], 2]) {
@@ -24,6 +26,50 @@ Deno.test("a command of an older machine version is refused once a newer version
   );
   assertEquals([kinds, machine.state], [["applied", "applied", "refused"], 79]);
 });
+
+/** Returns the cluster and machine versions that the leader of a new cluster proposes, if any. */
+function proposedVersions(declared: readonly number[], machineVersion: number): number[] | null {
+  const time = { term: 1, timeMs: 1, stateVersion: 10, machineVersion, random: () => 0.5 };
+  const payload = accountOf(declared).create().maintenance!(time);
+  const entry = payload && decodeMachineEntry(payload);
+  return entry?.kind === "set_version" ? [entry.clusterVersion, entry.version] : null;
+}
+
+Deno.test("while a report is missing, a leader raises the cluster version and keeps the machine version", () => {
+  assertEquals(proposedVersions([1, 2], 0), [10, 1]);
+  assertEquals(proposedVersions([1, 2], 2), [10, 2]);
+});
+
+Deno.test("a program that lacks the current machine version proposes no rise until all members report a later one", () => {
+  assertEquals([0, 1, 2].map((reported) => proposedVersions([2], reported)), [null, null, [10, 2]]);
+});
+
+Deno.test("a program that lacks the current machine version applies an entry that raises only the cluster version", () => {
+  const machine = accountOf([2]).create();
+  machine.apply(versionEntryOf(10));
+  assertEquals([machine.revision, machine.version], [1, 1]);
+});
+
+Deno.test(
+  "a custom machine's cluster reaches cluster version 10 with one member down, and keeps its machine version until all report",
+  heavy,
+  async () => {
+    await using places = new Places();
+    const open = async (at: number) =>
+      places.use(await RaftKV.openMachine(accountOf([1, 2]), places.member(at)));
+    const groups = await Promise.all([0, 1].map(open));
+    const versions = async () => {
+      const status = JSON.parse((await shellAt(places.urlOf(0))("status --json")).stdout);
+      return [status.clusterVersion, status.machineVersion];
+    };
+    assertEquals(await groups[0]!.propose(1), 1);
+    await until("cluster version 10", async () => (await versions())[0] === 10);
+    assertEquals([await groups[1]!.propose(1), await versions()], [1, [10, 1]]);
+    groups.push(await open(2));
+    await until("machine version 2", () => groups.every(({ version }) => version === 2));
+    assertEquals([await groups[2]!.propose(1), await versions()], [2, [10, 2]]);
+  },
+);
 
 Deno.test("after a crash and an upgrade, logged commands replay under their old version and new ones use the next", async () => {
   await using places = new Places();

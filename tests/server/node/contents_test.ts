@@ -1,7 +1,6 @@
 // Real nodes, one of which has a flipped bit in a stored value.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { VERSIONS } from "@raftkv/core/internal";
 import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
 import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
@@ -112,15 +111,4 @@ Deno.test("comparing members' contents is denied to a tenant token and allowed f
   const tenant = site.connect(node, { token });
   assertEquals(await outcomeOf(tenant.status({ compare: true })), "permission_denied");
   assertEquals((await root.status({ compare: true })).comparison?.sides, [{ members: ["n1"] }]);
-});
-
-Deno.test("comparing members' contents fails with members_outdated below the required cluster version", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
-  await site.connect(node).put("a", 1);
-  const response = await fetch(`${node.url}/cluster/comparison`);
-  assertMatch(await response.text(), /"members_outdated"/);
-  const { code, stderr } = await health(node, "--compare");
-  assertEquals(code, 1);
-  assertMatch(stderr, /Cannot compare the contents: Upgrade all members/);
 });

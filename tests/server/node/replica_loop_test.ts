@@ -184,7 +184,10 @@ Deno.test("proposals that arrive during a disk sync are written as one batch", a
   await harness.until(() => true);
   harness.disk.finish(1);
   await harness.disk.asked(3);
-  assertEquals(harness.disk.batches.map(({ entries }) => entries.length), [0, 1, 50]);
+  const commands = harness.disk.batches.map(({ entries }) =>
+    entries.filter(({ kind }) => kind === "command").length
+  );
+  assertEquals(commands, [0, 0, 50]);
   assertEquals(harness.replies, []);
   harness.disk.finish(2);
   await harness.until(() => harness.replies.length === 50);
