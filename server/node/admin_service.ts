@@ -20,7 +20,8 @@ import type {
   StoreView,
   TimeLimit,
 } from "../service/services.ts";
-import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+import type { NodeService } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 /** The time within which a process must respond at its URL, not counting the DNS lookup. */
 const URL_PROBE_TIMEOUT_MS = 1_000;

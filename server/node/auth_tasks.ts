@@ -4,7 +4,7 @@ import { iterateRecoveredEntries } from "@raftkv/core/internal";
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { StoreService } from "../service/services.ts";
-import type { NodeServiceOptions } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 type AuthStartupTaskDependencies = Pick<
   StoreService,

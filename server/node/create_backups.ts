@@ -5,7 +5,7 @@ import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
 import type { Services, ServingNode } from "../service/services.ts";
-import type { NodeServiceOptions } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 /** Creates the schedule; null if the node writes no backups. */
 export function createScheduledBackups<Result>(

@@ -8,7 +8,7 @@ import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
 import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
-import type { ReplicatedMachine } from "./node_options.ts";
+import type { ReplicatedMachine } from "./replicated_machine.ts";
 
 /** The parts of a node that its replica needs. */
 export interface ReplicaDependencies<Result> {

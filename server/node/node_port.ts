@@ -12,7 +12,7 @@ import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
 import type { NodeApi } from "./node_options.ts";
-import type { NodeResources } from "./node_service.ts";
+import type { NodeResources } from "./replicated_machine.ts";
 import type { Node } from "./running_node.ts";
 
 /**

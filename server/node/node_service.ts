@@ -1,19 +1,14 @@
 // The node as its API sees it, whatever state machine it replicates: calls become inputs of the replica,
 // and its replies end them.
 
-import { ApiError, invariant, type Storage } from "@raftkv/core";
+import { ApiError, invariant } from "@raftkv/core";
 import type { HostJson } from "@raftkv/core/api";
 import { appliedVersionOf, isLearnerQuotaTooSmall, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import type { Input, MemberStatus, Replica } from "@raftkv/core/replica";
-import type { Credentials } from "../auth/credentials.ts";
-import type { NodeConfig } from "../config/config.ts";
-import type { Origins } from "../config/origins.ts";
+import type { MemberStatus } from "@raftkv/core/replica";
 import type { ByteBudget, PinnedMemory } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
-import type { NodeEvent } from "../monitor/node_events.ts";
-import type { NodeGauges } from "../service/reports/sources.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type {
@@ -22,34 +17,8 @@ import type {
   ServingNode,
   TimeLimit,
 } from "../service/services.ts";
-import type { ReplicatedMachine } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
-
-/** The dependencies that exist from the first step of a node's start, before its data is opened. */
-export interface NodeResources {
-  readonly host: Host;
-  readonly config: NodeConfig;
-  /** The memory for large requests and responses. */
-  readonly budget: ByteBudget;
-  readonly credentials: Credentials;
-  readonly onEvent: (event: NodeEvent) => void;
-}
-
-/** Dependencies of the service of a node. */
-export interface NodeServiceOptions<Result> extends NodeResources {
-  readonly clusterId: string;
-  readonly replicated: ReplicatedMachine<Result>;
-  readonly replica: Replica<Result>;
-  /** The node's log and snapshots. `store.recovered` is valid only until the node runs. */
-  readonly store: Storage;
-  /** Hands an input to the replica. */
-  readonly push: (input: Input) => void;
-  /** Reports an exception that no code expected. */
-  readonly onInternalError: (thrown: unknown) => void;
-  readonly origins: Origins;
-  readonly monitor: Monitor;
-  readonly nodeGauges: () => NodeGauges;
-}
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 /**
  * The operations that every node serves, whatever its state machine. `Served` is the node as the API

@@ -6,7 +6,8 @@ import { sleep } from "../host/clock.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";
 import type { TimeLimit } from "../service/services.ts";
-import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+import type { NodeService } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 export type AnyMachineResult = MachineResult<unknown>;
 

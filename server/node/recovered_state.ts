@@ -11,7 +11,7 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
-import type { ReplicatedMachine } from "./node_options.ts";
+import type { ReplicatedMachine } from "./replicated_machine.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
 export function recoveredMembers(recovered: DurableState): readonly Member[] | null {

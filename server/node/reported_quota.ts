@@ -11,7 +11,7 @@ import {
 } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
-import type { NodeServiceOptions } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 
 type ReportedQuotaDependencies = Pick<
   StoreService,

@@ -31,7 +31,7 @@ import {
 } from "../membership/stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { NodePort } from "./node_port.ts";
-import type { NodeResources } from "./node_service.ts";
+import type { NodeResources } from "./replicated_machine.ts";
 
 /** Parameters of all steps of a start. */
 export interface StartContext extends NodeResources {

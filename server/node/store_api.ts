@@ -36,13 +36,16 @@ import { AuthStartupTasks } from "./auth_tasks.ts";
 import { createScheduledBackups } from "./create_backups.ts";
 import { DirectCalls } from "./direct_calls.ts";
 import { createStoreService, type StoreServiceOptions } from "./store_service.ts";
-import type { NodeApi, ReplicatedMachine } from "./node_options.ts";
+import type { NodeApi } from "./node_options.ts";
+import type { ReplicatedMachine } from "./replicated_machine.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeService } from "./node_service.ts";
 import { ReportedQuota } from "./reported_quota.ts";
 
 /** Describes the key-value store to the node that replicates it. */
-export function replicatedStore(machine: KvStateMachine): ReplicatedMachine<CommandResult> {
+export function replicatedStore(
+  machine: KvStateMachine,
+): ReplicatedMachine<CommandResult, NodeApi<CommandResult>> {
   return {
     machine,
     createApi: (options) => createStoreApi({ ...options, machine }),

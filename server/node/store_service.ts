@@ -3,7 +3,8 @@
 import { type CommandResult, type KvStateMachine, memoryJsonOf } from "@raftkv/core/kv";
 import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type { StoreService } from "../service/services.ts";
-import { NodeService, type NodeServiceOptions } from "./node_service.ts";
+import { NodeService } from "./node_service.ts";
+import type { NodeServiceOptions } from "./replicated_machine.ts";
 import { Proposer } from "../service/requests/proposer.ts";
 import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";

@@ -8,7 +8,7 @@ import {
 } from "@raftkv/core/internal";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady } from "@raftkv/core/replica";
-import type { ReplicatedMachine } from "./node_options.ts";
+import type { ReplicatedMachine } from "./replicated_machine.ts";
 
 /** The storage and the state machine whose versions the gate follows. */
 export interface ClusterVersionGateOptions {

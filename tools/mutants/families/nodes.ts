@@ -79,9 +79,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
-    file: "core/replica/requests/origin.ts",
-    anchor: 'if (origin.kind !== "peer") return LOCAL_PROPOSAL_ID;',
-    replacement: "return LOCAL_PROPOSAL_ID;",
+    file: "core/replica/requests/forwarding_queue.ts",
+    anchor: "if (proposal === undefined) this.#forwarded.onAppliedWithoutIds(term);",
+    replacement: "this.#forwarded.onAppliedWithoutIds(term);\nreturn null;",
     killer: nodeSeeds(["I58"], {
       only: ["crash", "move-leader"],
       plan: ["3 nodes", "latest version"],

@@ -1,0 +1,89 @@
+// The seam between a node and the kind of state machine that it runs: what the node needs to know of
+// the machine, and what it gives to the machine's API.
+
+import type { Instant, Storage } from "@raftkv/core";
+import type { HostJson } from "@raftkv/core/api";
+import type { Entry, StoredEntry } from "@raftkv/core/raft";
+import type { Input, Replica, StateMachine, StateRestorer } from "@raftkv/core/replica";
+import type { Credentials } from "../auth/credentials.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { Origins } from "../config/origins.ts";
+import type { ByteBudget, PinnedMemory } from "../flow/mod.ts";
+import type { Clock, Host } from "../host/host.ts";
+import type { Monitor } from "../monitor/monitor.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import type { NodeGauges } from "../service/reports/sources.ts";
+
+/**
+ * A state machine, and everything in which a node depends on its kind. There are two kinds: the
+ * key-value store (store_api.ts) and the machine of a program (program_api.ts).
+ */
+export interface ReplicatedMachine<Result, Api = unknown> {
+  /** The state machine in its initial state; the node restores a snapshot into it. */
+  readonly machine: StateMachine<Result> & { readonly storeId: string | null };
+  /** Creates the services and the API in front of the replica. */
+  readonly createApi: (options: NodeServiceOptions<Result>) => Api;
+
+  /**
+   * Whether the first command in the recovered log shows that another kind of machine wrote it. If
+   * there is a snapshot, the machine has restored it.
+   */
+  readonly isForeign: (command: Entry, log: { readonly hasSnapshot: boolean }) => boolean;
+  /** Checks the entries after the restored snapshot, and throws to refuse them. */
+  readonly checkLog?: (entries: Iterable<StoredEntry>) => void;
+  /** Returns the cluster version that an entry sets; 0 if it sets none. */
+  readonly versionSetBy: (entry: Entry) => number;
+  /** Reads the time for the replica, which includes the timestamp of new entries. */
+  readonly now: (clock: Clock) => Instant;
+
+  /**
+   * Whether the next release may apply the logged commands differently. A snapshot then never gives
+   * way to the log: followers get it instead of older entries, and a stop waits for it.
+   */
+  readonly mayChange: boolean;
+  /** Whether the node may free the buffers of a snapshot after writing them. */
+  readonly freesSnapshots: boolean;
+  /** Encodes the current state for a backup, in slices. */
+  readonly backupSlices: () => Iterable<Uint8Array>;
+  /** Returns a checker for the state in a backup. */
+  readonly backupVerifier: () => StateRestorer;
+  /** Hashes the contents in steps. Without it, members compare only commands and results. */
+  readonly hashContents?: () => Iterator<unknown, string>;
+
+  /** Whether the log level `debug` reports each request. */
+  readonly logsRequests: boolean;
+  /** Returns the approximate size of a snapshot. */
+  readonly stateBytes: () => number;
+  /** Describes the memory that a view of the current state keeps alive. */
+  readonly pinView: () => PinnedMemory;
+  /** Returns why the state cannot be saved, if it cannot. */
+  readonly unsavedState?: () => HostJson["unsavedState"];
+  /** The version in effect and the newest declared one, if the machine has versions of its own. */
+  readonly versions?: { readonly version: number; readonly versionMax: number };
+}
+
+/** The dependencies that exist from the first step of a node's start, before its data is opened. */
+export interface NodeResources {
+  readonly host: Host;
+  readonly config: NodeConfig;
+  /** The memory for large requests and responses. */
+  readonly budget: ByteBudget;
+  readonly credentials: Credentials;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
+/** Dependencies of the service of a node. */
+export interface NodeServiceOptions<Result> extends NodeResources {
+  readonly clusterId: string;
+  readonly replicated: ReplicatedMachine<Result>;
+  readonly replica: Replica<Result>;
+  /** The node's log and snapshots. `store.recovered` is valid only until the node runs. */
+  readonly store: Storage;
+  /** Hands an input to the replica. */
+  readonly push: (input: Input) => void;
+  /** Reports an exception that no code expected. */
+  readonly onInternalError: (thrown: unknown) => void;
+  readonly origins: Origins;
+  readonly monitor: Monitor;
+  readonly nodeGauges: () => NodeGauges;
+}
