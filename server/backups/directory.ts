@@ -56,10 +56,7 @@ export interface BackupDirectoryOptions {
   readonly onDamaged: (error: Error) => void;
 }
 
-/**
- * A verifier that accepts any state, for the backups of other stores, and for a state machine that
- * has no verifier. Only the digest of such a backup is checked.
- */
+/** A verifier for the backups of other stores. Only the digest of such a backup is checked. */
 const ACCEPT_ALL_VERIFIER: StateRestorer = { push() {}, finish() {} };
 
 /** What a node has learned about one backup file. */

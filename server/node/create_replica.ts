@@ -1,26 +1,17 @@
 // Creates the replica of a node from its settings and its stored state.
 
-import type { Instant, Random, Storage } from "@raftkv/core";
+import type { Instant, Random } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
+import { DEFERRING_FLOW_CONTROL } from "@raftkv/core/raft";
 import { Replica } from "@raftkv/core/replica";
-import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
 import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
-import type { ReplicatedMachine } from "./replicated_machine.ts";
+import type { NodeOptions } from "./node_options.ts";
 
 /** The parts of a node that its replica needs. */
-export interface ReplicaDependencies<Result> {
+interface ReplicaDependencies<Result> extends NodeOptions<Result> {
   readonly now: () => Instant;
-  readonly config: NodeConfig;
-  readonly nodeId: NodeId;
-  /** Identifies the data directory; undefined without one. */
-  readonly incarnation: string | undefined;
-  readonly replicated: ReplicatedMachine<Result>;
-  readonly store: Storage;
-  /** The members before the first entry of the log. */
-  readonly initialConfiguration: Configuration;
   readonly random: Random;
   /**
    * Returns the sources of the status that the replica reports to peers. It is not called before

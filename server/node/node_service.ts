@@ -6,7 +6,7 @@ import type { HostJson } from "@raftkv/core/api";
 import { appliedVersionOf, isLearnerQuotaTooSmall, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import type { MemberStatus } from "@raftkv/core/replica";
-import type { ByteBudget, PinnedMemory } from "../flow/mod.ts";
+import { type ByteBudget, describeStoreViewPin, type PinnedMemory } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
@@ -143,7 +143,7 @@ export class NodeService<Result, Served extends ServingNode = ServingNode> imple
   }
 
   pinView(): PinnedMemory {
-    return this.#options.replicated.pinView();
+    return this.#options.replicated.pinView?.() ?? describeStoreViewPin(this);
   }
 
   status(): NodeStatus {

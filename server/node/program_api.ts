@@ -3,7 +3,6 @@
 
 import { clusterVersionSetBy } from "@raftkv/core/internal";
 import { CustomMachineNodeGuard } from "../auth/machine_guard.ts";
-import { describeStoreViewPin } from "../flow/mod.ts";
 import { nowWithSystemTimestamp } from "../host/clock.ts";
 import { createCustomStateMachineApp } from "../http/machine_app.ts";
 import { GrpcError, refuseCall, STATUS } from "../listener/grpc.ts";
@@ -34,12 +33,10 @@ export function replicatedProgram(
     versionSetBy: clusterVersionSetBy,
     now: nowWithSystemTimestamp,
     mayChange: true,
-    freesSnapshots: false,
     backupSlices: () => backupSlicesOf(machine),
     backupVerifier: () => machine.backupVerifier(),
     logsRequests: false,
     stateBytes: () => machine.savedBytes,
-    pinView: () => describeStoreViewPin({ stateBytes: machine.savedBytes }),
     unsavedState: () => unsavedStateOf(machine),
     versions: machine,
   };

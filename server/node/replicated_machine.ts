@@ -41,8 +41,6 @@ export interface ReplicatedMachine<Result, Api = unknown> {
    * way to the log: followers get it instead of older entries, and a stop waits for it.
    */
   readonly mayChange: boolean;
-  /** Whether the node may free the buffers of a snapshot after writing them. */
-  readonly freesSnapshots: boolean;
   /** Encodes the current state for a backup, in slices. */
   readonly backupSlices: () => Iterable<Uint8Array>;
   /** Returns a checker for the state in a backup. */
@@ -54,8 +52,8 @@ export interface ReplicatedMachine<Result, Api = unknown> {
   readonly logsRequests: boolean;
   /** Returns the approximate size of a snapshot. */
   readonly stateBytes: () => number;
-  /** Describes the memory that a view of the current state keeps alive. */
-  readonly pinView: () => PinnedMemory;
+  /** Describes the memory that a view of the current state keeps alive; by default a whole copy. */
+  readonly pinView?: () => PinnedMemory;
   /** Returns why the state cannot be saved, if it cannot. */
   readonly unsavedState?: () => HostJson["unsavedState"];
   /** The version in effect and the newest declared one, if the machine has versions of its own. */

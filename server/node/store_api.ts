@@ -55,7 +55,6 @@ export function replicatedStore(
     versionSetBy,
     now: nowWithMonotonicTimestamp,
     mayChange: false,
-    freesSnapshots: true,
     backupSlices: () => machine.snapshot(),
     backupVerifier: () => machine.verifier(),
     hashContents: () => machine.hashContents(),

@@ -22,15 +22,13 @@ export interface ClusterVersionGateOptions {
  * commands that it does not know, so it must never get `set_version` from a file or a link.
  */
 export class ClusterVersionGate {
-  readonly #store: ClusterVersionGateOptions["store"];
-  readonly #replicated: ClusterVersionGateOptions["replicated"];
+  readonly #options: ClusterVersionGateOptions;
   readonly #onRaised: () => void;
   #version: number;
 
   /** @param onRaised Must close the links below {@linkcode ClusterVersionGate.peerVersionMin}. */
-  constructor({ store, replicated }: ClusterVersionGateOptions, onRaised: () => void) {
-    this.#store = store;
-    this.#replicated = replicated;
+  constructor(options: ClusterVersionGateOptions, onRaised: () => void) {
+    const { store, replicated } = this.#options = options;
     this.#onRaised = onRaised;
     // New entries have proposal ids even before the state has risen, so the files need this mark now.
     this.#version = Math.max(
@@ -49,7 +47,7 @@ export class ClusterVersionGate {
   /** Looks for a higher version in the output of a cycle, before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
     // A snapshot brings its version without an entry.
-    this.#raise(appliedVersionOf(this.#replicated.machine));
+    this.#raise(appliedVersionOf(this.#options.replicated.machine));
     if (persist !== null) this.#read(persist.entries);
     // A leader sends entries before they are in a batch.
     for (const { message } of sendNow) {
@@ -58,13 +56,13 @@ export class ClusterVersionGate {
   }
 
   #read(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#raise(this.#replicated.versionSetBy(entry));
+    for (const entry of entries) this.#raise(this.#options.replicated.versionSetBy(entry));
   }
 
   #raise(version: number): void {
     if (version <= this.#version) return;
     this.#version = version;
-    this.#store.raiseStateVersion?.(version);
+    this.#options.store.raiseStateVersion?.(version);
     this.#onRaised();
   }
 }

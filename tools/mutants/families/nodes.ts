@@ -222,7 +222,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 218",
     bug: "a version of a machine begins once the leader has it",
     file: "core/replica/members/member_versions.ts",
-    anchor: "Math.min(this.#own.machine?.versionMax ?? 0, ...versions)",
+    anchor: "Math.min(this.#own.machineVersionMax ?? 0, ...versions)",
     replacement: "Math.max(...versions)",
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],
@@ -241,7 +241,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 220",
     bug: "the default snapshot of a machine is plain JSON",
     file: "core/machine/tagged_json.ts",
-    anchor: "return this.#tag(tag, container.finish());",
+    anchor: "return taggedText(tag, container.finish());",
     replacement: 'return "{}";',
     killer: machineSeeds(["I20", "I22", "I24", "I45", "I61"], {
       only: ["upgrade", "rolling-restart"],
