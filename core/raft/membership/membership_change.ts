@@ -23,7 +23,6 @@ import {
 } from "./membership.ts";
 import type { Progress } from "../progress.ts";
 import { majorityOf } from "../quorum.ts";
-import { snapshotIndexOf } from "../snapshot/snapshot_demand.ts";
 import {
   isRecentlyActive,
   type LeaderState,
@@ -74,7 +73,6 @@ export function proposeChange<Token>(
     return { kind: "refused", reason: "change_in_progress" };
   }
   if (options.expectedIndex !== null && options.expectedIndex !== index) {
-    role.isIndexDisputed ||= mayBeLatestConfigurationIndex(state, options.expectedIndex);
     return { kind: "refused", reason: "configuration_changed" };
   }
   const next = nextConfiguration(configuration, change, {
@@ -118,7 +116,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     appendConfiguration(state, role, { configuration: withIds });
     return;
   }
-  if (role.isIndexDisputed || mustAddIndexToConfiguration(state)) {
+  if (mustAddIndexToConfiguration(state)) {
     // Append the same configuration again, so that all members agree on its index.
     appendConfiguration(state, role, { configuration });
     return;
@@ -141,7 +139,6 @@ function appendConfiguration<Token>(
   const payload = encodeConfiguration(
     isIndexed ? { ...configuration, index: indexAfter(state.log.lastIndex) } : configuration,
   );
-  leader.isIndexDisputed = false;
   const { index, term } = appendEntry(state, { leader, kind: "configuration", payload, proposal });
   addProgressForNewMembers(state, leader);
   return { index, term };
@@ -153,17 +150,6 @@ function appendConfiguration<Token>(
  */
 function mustAddIndexToConfiguration(state: NodeState<unknown>): boolean {
   return state.configuration.index === undefined && state.indexesConfigurations?.() === true;
-}
-
-/**
- * Whether another member may report `expectedIndex` as the index of the latest configuration. If a
- * configuration does not record its index, a node that got it from a snapshot uses the snapshot's
- * index.
- */
-function mayBeLatestConfigurationIndex(state: NodeState<unknown>, expectedIndex: number): boolean {
-  const { index, configuration } = state.configurations.latest;
-  if (configuration.index !== undefined || expectedIndex > state.commitIndex) return false;
-  return expectedIndex > index || index <= snapshotIndexOf(state);
 }
 
 /**

@@ -60,17 +60,3 @@ Deno.test("a new configuration gets its own index, even if the leader has not ye
   assertEquals(addLearner(harness, 3), "appended");
   assertEquals(indexesOf(harness), [10, 10]);
 });
-
-// [M-12]
-Deno.test("if no configuration index is stored, rejecting an expected index appends the configuration at a new index", () => {
-  // A member with the entry in its log says 3, and one with a later snapshot says 9.
-  for (const expectedIndex of [3, 9]) {
-    const harness = leader({ snapshot: snapshot([8, 1]) });
-    assertEquals(addLearner(harness, expectedIndex), "configuration_changed");
-    assertEquals([harness.node.configuration, ...indexesOf(harness)], [members(3), 10, undefined]);
-    for (const wrong of [expectedIndex, 99]) {
-      assertEquals(addLearner(harness, wrong), "configuration_changed");
-    }
-    assertEquals(addLearner(harness, 10), "appended");
-  }
-});

@@ -200,18 +200,3 @@ Deno.test(
     await clientOf(site, "n1").changeMembers({ remove: ["n3"], expectedIndex });
   },
 );
-
-// [M-12]
-Deno.test(
-  "[system] at cluster version 4, a wiped member rejoins through a follower whose configuration index differs",
-  slow,
-  async () => {
-    await using site = new InProcessCluster(withTls({ ...HEAL, "cluster-version-max": "4" }));
-    await foundStore(site, "old", IDS);
-    const [ofSnapshot, ofLeader] = await indexesAfterRestart(site);
-    assertNotEquals(ofSnapshot, ofLeader);
-    await site.wipe("n3");
-    await site.startAt("n3", { join: site.url("n1"), advertise: site.url("n3") });
-    assertMatch((await settled(site, "n3"))[2]!, /^n3\./);
-  },
-);
