@@ -121,7 +121,7 @@ function findingForOtherStore(
     ...BACKUP_WARNING_FIELDS,
     problem: `Backups ${what} remain on ${holdersOf(found)} (${newest}).`,
     remedy: kind === "uncertain" && !hasId
-      ? "No node deletes them. Let the cluster reach version 6, which gives the store an id, " +
+      ? "No node deletes them. Wait until a leader has given the store an id, " +
         "and then remove them."
       : `No node deletes them. Once you do not need them, ${removal}`,
   };

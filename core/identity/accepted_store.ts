@@ -1,6 +1,5 @@
 // A client names the store that an HTTP request is meant for in a media range of the `Accept`
-// header. Earlier releases ignore that, whereas they would refuse an unknown query parameter, and
-// their CORS rules an unknown header.
+// header. A proxy or a CORS rule may refuse a header that it does not know, but passes this one.
 
 import type { StoreIdentity } from "./relation.ts";
 

@@ -10,9 +10,9 @@
  * | Fact                    | Origin                          | If it differs   | If it is equal |
  * | ----------------------- | ------------------------------- | --------------- | -------------- |
  * | cluster id              | digest of the initial members   | another store   | cannot tell    |
- * | store id                | random, from cluster version 6  | another store   | the same store |
+ * | store id                | random, by the first leader     | another store   | the same store |
  * | incarnation of a member | random, for each data directory | another store   | the same store |
- * | start of a term         | its first entry, from version 9 | another history | one history    |
+ * | start of a term         | its first entry                 | another history | one history    |
  *
  * A missing fact never counts as a difference. stop_decision.ts decides whether a node stops. All other
  * decisions are in this table:

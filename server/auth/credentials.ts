@@ -227,7 +227,7 @@ export class Credentials implements Disposable {
     const fault = this.#certificateProblem();
     const faults = [
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
-      // Earlier releases treat the white space as part of the secret, so a node that trimmed it
+      // Nodes of the last release treat the white space as part of the secret, so a node that trimmed it
       // could not connect to them.
       ...this.secrets.some((secret) => secret !== secret.trim())
         ? [SPACE_AROUND_SECRET_WARNING]

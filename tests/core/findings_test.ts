@@ -97,7 +97,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     /^backup warning n2 skips 2 damaged .*\/b\/f/,
   ],
   [withOther("other"), /^backup warning .* another store, ab,.* remove \/b --store ab on n2/],
-  [withOther("uncertain"), /^backup warning Backups that name no store .* reach version 6/],
+  [withOther("uncertain"), /^backup warning Backups that name no store .* given the store an id/],
   [{ ...withOther("uncertain"), storeId: "cd" }, /^backup warning .* --store ab on n2/],
   [
     { backups: { intervalMs: 1, last: null, failures: [{ nodeId: "n2", reason: "Full" }] } },

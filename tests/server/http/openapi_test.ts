@@ -23,6 +23,7 @@ const DOCUMENT: OpenApiDocument = await (await request("/openapi.json")).json();
 /** Failures of no route, which no route documents. */
 const OF_NO_ROUTE: readonly FailureCode[] = [
   "tls_required",
+  "members_outdated",
   "route_not_found",
   "method_not_allowed",
   "headers_too_large",
