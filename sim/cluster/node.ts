@@ -51,7 +51,7 @@ export class SimulatedNode<Result> implements ObservableNode {
    * If this is above 0, the node also applies only one entry in each cycle of its event loop.
    */
   turnMs: number = 0;
-  /** The version and quota that the node reports from its next start on; null for no reports. */
+  /** The version and quota that the node reports; null for no reports. */
   report: NodeReport | null = null;
   readonly #options: SimulatedNodeOptions<Result>;
   /** The replica and state machine that the last start created; null while the node is down. */

@@ -10,7 +10,6 @@ import { DISK_FAULTS, FAILED_SYNC_FAULT } from "./disk_faults.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
-import { ROLLING_UPGRADE_FAULT } from "./upgrade.ts";
 import { WRONG_CLOCK_FAULT } from "./wrong_clock.ts";
 
 /**
@@ -23,7 +22,6 @@ export const SEPARATELY_CHOSEN_FAULTS: ReadonlySet<FaultClass> = new Set([
   DIRECTORY_ROLLBACK_FAULT,
   DUPLICATE_PROCESS_FAULT,
   WRONG_CLOCK_FAULT,
-  ROLLING_UPGRADE_FAULT,
 ]);
 
 /** All fault classes. */

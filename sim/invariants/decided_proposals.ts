@@ -11,8 +11,6 @@
 // - A node that was told to stop may fail its writes.
 // - The outcome may stay unknown if the node has installed a snapshot since it proposed or
 //   forwarded the write. The snapshot may contain the write.
-// - The outcome of a forwarded write may stay unknown if the node has applied a command without a
-//   proposal id meanwhile. That command may be the write.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, Envelope, NodeId } from "@raftkv/core/raft";
@@ -25,14 +23,11 @@ interface TrackedProposal {
   readonly deadlineMs: number;
   /** The last term in which the node forwarded the write or was itself the leader; 0 until then. */
   term: number;
-  isForwarded: boolean;
   /**
    * Whether the node has installed a snapshot since it proposed or forwarded the write. The
    * snapshot may contain the write.
    */
   isSkipped: boolean;
-  /** Whether the node has applied a command without a proposal id since the write arrived. */
-  hasMetNoId: boolean;
 }
 
 /** What the checker knows about a node between one start and the next crash. */
@@ -71,9 +66,7 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
       payload,
       deadlineMs,
       term: 0,
-      isForwarded: false,
       isSkipped: false,
-      hasMetNoId: false,
     });
   }
 
@@ -89,15 +82,11 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
     for (const write of this.#runOf(id).writes.values()) {
       if (write.payload !== message.payload) continue;
       write.term = Math.max(write.term, message.term);
-      write.isForwarded = true;
     }
   }
 
-  onApplied(id: NodeId, { term, proposal }: Entry): void {
-    const run = this.#runOf(id);
-    run.appliedTerm = term;
-    if (proposal !== undefined) return;
-    for (const write of run.writes.values()) write.hasMetNoId = true;
+  onApplied(id: NodeId, { term }: Entry): void {
+    this.#runOf(id).appliedTerm = term;
   }
 
   onReplied({ id, clock }: ObservableNode, reply: Reply<unknown>): void {
@@ -107,7 +96,6 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
     if (write === undefined || reply.kind !== "failed") return;
     const { reason } = reply;
     const { term, deadlineMs } = write;
-    const mayBeHidden = write.isSkipped || (write.isForwarded && write.hasMetNoId);
     const detail = () => ({ id, reply, term, appliedTerm: run.appliedTermAtTick });
     if (reason === "stopping") {
       invariant(
@@ -117,7 +105,7 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
       );
     } else if (reason === "unknown" || reason === "lost") {
       invariant(
-        mayBeHidden || run.isStopping,
+        write.isSkipped || run.isStopping,
         `${VIOLATION_MESSAGE_PREFIX}: the log tells its outcome`,
         detail,
       );
@@ -129,7 +117,7 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
       );
       const isPassed = reason === "timeout" && term < run.appliedTermAtTick;
       invariant(
-        !isPassed || mayBeHidden,
+        !isPassed || write.isSkipped,
         `${VIOLATION_MESSAGE_PREFIX}: it is proposed again in a later term`,
         detail,
       );

@@ -10,7 +10,6 @@
 //
 // Exceptions:
 // - The term before an entry is not compared if one of the two disks has compacted it.
-// - A copy may lack the proposal id, which a disk or a link can drop.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
@@ -52,9 +51,8 @@ export class LogMatchingRule implements Rule {
 
 function isSameEntry(a: Entry, b: Entry): boolean {
   if (a.kind !== b.kind || a.timeMs !== b.timeMs) return false;
-  // If only one copy has a proposal id, the ids count as equal.
-  const x = a.proposal ?? b.proposal;
-  const y = b.proposal ?? x;
+  const x = a.proposal;
+  const y = b.proposal;
   return x?.sender === y?.sender && x?.requestId === y?.requestId &&
     bytesEqual(a.payload, b.payload);
 }

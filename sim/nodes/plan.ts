@@ -5,7 +5,6 @@
 // The storm is the phase of a run in which faults and the operator's procedures begin at random
 // times.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { PlanLimits } from "@raftkv/sim";
 import { Prng } from "./world/prng.ts";
 
@@ -17,10 +16,6 @@ export interface Plan {
   readonly joiners: number;
   /** Whether the nodes have `--heal on`. */
   readonly heals: boolean;
-  /**
-   * The value of `--cluster-version-max` until a rolling restart removes it. Null omits the flag.
-   */
-  readonly versionMax: number | null;
   /** The value of `--snapshot-log-bytes-min`. */
   readonly snapshotLogBytes: number;
   /** The size of a log segment. Small segments let a short run rotate and compact its log. */
@@ -73,8 +68,6 @@ export function drawPlan(
   { without = [], stormMsMax = Infinity }: PlanLimits,
 ): Plan {
   const prng = new Prng(seed, "plan");
-  const versions = Object.values(STATE_VERSIONS)
-    .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
   const size = prng.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
   const founders = new Prng(seed, "growth").chance(0.3) ? 1 : size;
   // Each feature has its own generator, so adding one does not shift the other draws of a seed.
@@ -87,7 +80,6 @@ export function drawPlan(
     // With healing on, empty members that know of the surviving member bootstrap no second store
     // before a recovery. Runs with `recover` therefore turn healing off more often.
     heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
-    versionMax: prng.chance(0.2) ? prng.pick(versions)! : null,
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,
     hasBackups: prng.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
@@ -109,7 +101,6 @@ export function describePlan(plan: Plan): string {
     `${plan.founders + plan.joiners} nodes`,
     ...plan.joiners > 0 ? ["grown from one"] : [],
     plan.heals ? "healing" : "heal off",
-    ...plan.versionMax === null ? ["latest version"] : [`version ${plan.versionMax}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],
     ...plan.historyRevisions === null ? [] : ["short history"],
     plan.faults.join(" ") || "no faults",

@@ -121,9 +121,7 @@ class Run {
     const before = await this.#runStorm("first", site.plan.stormMs);
     const prng = this.#world.prngFor("disaster");
     const disaster = prng.pick(this.#storm.planned(DISASTERS));
-    const breach = site.recordsHistory
-      ? prng.pick(this.#storm.planned(ASSUMPTION_BREAKING_MISTAKES))
-      : undefined;
+    const breach = prng.pick(this.#storm.planned(ASSUMPTION_BREAKING_MISTAKES));
     if (breach !== undefined && (disaster === undefined || prng.chance(0.5))) {
       if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
       this.#longLived.isBusy = true;

@@ -15,7 +15,6 @@ import { randomLogUniform } from "../clock/chance.ts";
 import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC_FAULT } from "../faults/disk_faults.ts";
 import { FAULT_CLASSES, SEPARATELY_CHOSEN_FAULTS } from "../faults/faults.ts";
-import { ROLLING_UPGRADE_FAULT } from "../faults/upgrade.ts";
 import { WRONG_CLOCK_FAULT } from "../faults/wrong_clock.ts";
 
 /**
@@ -80,11 +79,8 @@ const FAILED_SYNC_PROBABILITY = 0.3;
  */
 const DIRECTORY_FAULT_PROBABILITY = 0.1;
 
-/**
- * The probability that a run has the fault `wrong_clock`. The fault `upgrade` is chosen
- * independently, with the same probability.
- */
-const CLOCK_OR_UPGRADE_FAULT_PROBABILITY = 0.3;
+/** The probability that a run has the fault `wrong_clock`. */
+const WRONG_CLOCK_PROBABILITY = 0.3;
 
 /** The smallest memory quota of a node. `memoryQuotaOfNode` multiplies it by 1, 2 or 3. */
 const NODE_QUOTA_BYTES_MIN = { ample: 1 << 30, tight: 32_000 };
@@ -167,9 +163,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   for (const { name } of [DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT]) {
     if (apart() < DIRECTORY_FAULT_PROBABILITY) drawn.push(name);
   }
-  for (const { name } of [WRONG_CLOCK_FAULT, ROLLING_UPGRADE_FAULT]) {
-    if (random() < CLOCK_OR_UPGRADE_FAULT_PROBABILITY) drawn.push(name);
-  }
+  if (random() < WRONG_CLOCK_PROBABILITY) drawn.push(WRONG_CLOCK_FAULT.name);
   const { without = [], stormMsMax = Infinity } = limits;
   const isHeavy = seed % SEEDS_PER_LARGE_REQUEST_RUN === 0;
   const sized = isHeavy ? { ...plan, ...largeRequestPlanOverrides(plan) } : plan;

@@ -58,7 +58,7 @@ import { startJanitor } from "./janitor.ts";
 import { ACCOUNTS_RANGE, ALL_KEYS_RANGE, keyOf } from "./keyspace.ts";
 import { KvClient, type SharedClientKnowledge } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
-import { UPGRADE_COVERAGE_MARK, VersionAndQuotaChecker } from "./report_rules.ts";
+import { VersionAndQuotaChecker } from "./report_rules.ts";
 import { LARGE_REQUEST_BUDGET_BYTES, RandomSizeSource } from "./sizes.ts";
 import { DEPOSED_LEADER_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
@@ -89,7 +89,6 @@ export const KV: WorkloadKind<CommandResult> = {
     "a watch came to a node that was behind it",
     "a watch was told that the past is compacted",
     "a deadline passed",
-    UPGRADE_COVERAGE_MARK,
     QUOTA_REFUSAL_MARK,
     ...COMMAND_COVERAGE_MARKS,
     ...SIZE_LIMIT_COVERAGE_MARKS,
@@ -158,7 +157,7 @@ class KvWorkload implements Workload {
     });
     this.#prober = new StaleReadProber({ world, random, marks, requests: this.#requests });
     this.#clocks = new TrueTimeRecorder(world);
-    for (const each of [logRecorder, this.#clocks, new VersionAndQuotaChecker(world, marks)]) {
+    for (const each of [logRecorder, this.#clocks, new VersionAndQuotaChecker(world)]) {
       world.witnesses.add(each);
     }
     if (isTight) startJanitor(world, this.#requests);

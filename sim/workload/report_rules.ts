@@ -1,32 +1,26 @@
-// Checks two rules about what members report to the leader: the state version that they support,
-// and their memory quota. `kv_workload.ts` adds this observer to each run.
+// Checks the store's version and its memory quota. `kv_workload.ts` adds this observer to each run.
 //
-// I53: The state machine moves to a new version only when all members report that they support it.
+// I53: The first command of a log raises the state to the oldest running version or later.
 //
 // I54: A full store accepts no new key. The limit is the leader's own quota, or the largest quota
 // that the replicated state has recorded during this term, whichever is lower.
 //
 // A violation:
-// 1. A and B are upgraded, while C still reports the old version.
-// 2. The leader raises the version of the state.
-// 3. C cannot apply the entries that follow. That breaks I53.
+// 1. A client's command waits at a node, which wins the first election.
+// 2. The leader appends that command, and then the entry that raises the version.
+// 3. The command is applied with the meaning of version 1. That breaks I53.
 //
 // Exceptions:
-// - Versions up to 2 are not checked. The first use of a feature of version 2 moves the state to
-//   that version, without any report.
 // - I54 is not checked under a leader that has no quota of its own. Such a leader may admit
 //   commands before it has applied the entry with the quotas of the others.
 
 import { invariant } from "@raftkv/core";
-import { type CommandResult, type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import { OLDEST_RUNNING_VERSION } from "@raftkv/core/internal";
+import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Entry, NodeId } from "@raftkv/core/raft";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { Marks } from "../observe/marks.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
-
-/** The coverage mark for an upgrade of the state from version 2 in the middle of a run. */
-export const UPGRADE_COVERAGE_MARK = "a store with tokens or Deno KV was upgraded";
 
 /**
  * Checks the rules about state versions (I53) and quotas (I54) when the first node applies an
@@ -34,17 +28,15 @@ export const UPGRADE_COVERAGE_MARK = "a store with tokens or Deno KV was upgrade
  */
 export class VersionAndQuotaChecker implements Partial<SimulationObserver> {
   readonly #world: Cluster<CommandResult>;
-  readonly #marks: Marks;
   /** The quota of the leader of each term. */
   readonly #quotas = new Map<number, number>();
-  /** The store's version, size and quota after the last checked entry. */
-  #last = { index: 0, term: 0, version: 0, keys: 0, recordBytes: 0, quotaBytes: Infinity };
+  /** The store's size and quota after the last checked entry. */
+  #last = { index: 0, term: 0, keys: 0, recordBytes: 0, quotaBytes: Infinity };
   /** The largest quota that the state has had in the term of the last entry. */
   #termQuotaBytes = Infinity;
 
-  constructor(world: Cluster<CommandResult>, marks: Marks) {
+  constructor(world: Cluster<CommandResult>) {
     this.#world = world;
-    this.#marks = marks;
   }
 
   onStepped({ id }: ObservableNode): void {
@@ -57,11 +49,12 @@ export class VersionAndQuotaChecker implements Partial<SimulationObserver> {
     if (index <= before.index) return;
     const { version, size: keys, memory, quotaBytes } = this.#world.node(id)
       .machine as KvStateMachine;
-    this.#last = { index, term, version, keys, recordBytes: memory.records, quotaBytes };
-    if (version > Math.max(before.version, STATE_VERSIONS.extended)) {
-      this.#checkVersion(id, version);
-      if (before.version === STATE_VERSIONS.extended) this.#marks.hit(UPGRADE_COVERAGE_MARK);
-    }
+    this.#last = { index, term, keys, recordBytes: memory.records, quotaBytes };
+    invariant(
+      version >= OLDEST_RUNNING_VERSION.state,
+      "I53 versions: the entry that raises the version precedes all other commands",
+      () => ({ id, index, version }),
+    );
     this.#termQuotaBytes = Math.max(
       before.quotaBytes,
       term > before.term ? 0 : this.#termQuotaBytes,
@@ -74,16 +67,6 @@ export class VersionAndQuotaChecker implements Partial<SimulationObserver> {
       keys <= before.keys || before.recordBytes < limitBytes,
       "I54 quota: a full store takes no new key",
       () => ({ before, after: this.#last, limitBytes }),
-    );
-  }
-
-  #checkVersion(id: NodeId, version: number): void {
-    const older = this.#world.node(id).configuration!.members
-      .filter((member) => (this.#world.node(member.id).report?.stateVersion ?? 0) < version);
-    invariant(
-      older.length === 0,
-      "I53 versions: a version begins only when all members support it",
-      () => ({ version, older }),
     );
   }
 }

@@ -13,12 +13,9 @@
 //
 // Exceptions:
 // - In a joint configuration, the old and the new voters count together.
-// - Below cluster version 5 (`STATE_VERSIONS.proposalIds`), the index of the membership is not
-//   compared. The snapshots of those versions lack it.
 // - Only keys that were written once are compared after a restore. For those, the old store's final
 //   state shows what it held at any earlier revision.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { storeKeyOf } from "../clients/deno_kv_client.ts";
 import { listEntries } from "../clients/native_client.ts";
 import type { Entry } from "../clients/store_client.ts";
@@ -53,9 +50,7 @@ function describeVotersAndRevision({ run }: Machine): string {
   if (!run?.node) return "not serving";
   const { service } = run.node;
   const { index, isCommitted, configuration: { voters, votersOutgoing } } = service.membership();
-  // The snapshots of earlier versions lack the index.
-  const at = service.clusterVersion >= STATE_VERSIONS.proposalIds ? ` at ${index}` : "";
-  const state = isCommitted ? `committed${at}` : "uncommitted";
+  const state = isCommitted ? `committed at ${index}` : "uncommitted";
   const all = [...new Set([...voters, ...votersOutgoing])].sort();
   return `voters ${all}; ${state}; revision ${service.status().revision}`;
 }

@@ -9,9 +9,7 @@
 // Exceptions:
 // - The `expireIn` of Deno KV is not checked if at least half of the clocks are wrong. It expires
 //   by the date of the store, which those clocks then decide.
-// - The check is skipped below cluster version 3, where the leader's clock alone decides the date.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import type { Procedure, ProcedureRun } from "../operator/operator.ts";
@@ -39,7 +37,6 @@ export const CLOCK_JUMP_PROCEDURE: Procedure = {
     const { world } = site;
     const members = [...site.members];
     await job.until("a leader", () => site.leader !== undefined);
-    if (site.leader!.run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) return;
     await world.sleep(SKEW_AND_EXPIRY_WAIT_MS);
     using denoKv = await openKv(
       connectOptionsOf(operator.programFor(members.map(({ url }) => url))),

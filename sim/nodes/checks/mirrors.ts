@@ -12,10 +12,6 @@
 //   store a client uses at a given time.
 // - Revisions may decrease once the store was replaced, or the program has connected to a stray (a
 //   node of another store).
-// - A mirror may show old or mixed keys once its store was lost below cluster version 6, and an
-//   empty store with the same cluster id has replaced it. Responses name no store id at those
-//   versions, so the watch continues in the new store from the revision that it had reached in the
-//   old one.
 // - `../clients/fleet.ts` lists the programs that need not be current.
 
 import type { Mirror, MirrorState } from "@raftkv/client";
@@ -31,8 +27,6 @@ export interface MirrorReader {
   readonly history: PrefixHistory;
   /** Whether the program's client may have switched to another store. */
   readonly mayHaveMoved: () => boolean;
-  /** Whether the program's store was replaced by one that no client can tell from the original. */
-  readonly wasStoreReplacedUnnoticed: () => boolean;
 }
 
 /**
@@ -51,14 +45,14 @@ export function describeMirrorState(state: MirrorState<string>): string {
  */
 export async function checkMirrorStatesMatchStore(
   mirror: Mirror<string>,
-  { name, world, history, mayHaveMoved, wasStoreReplacedUnnoticed }: MirrorReader,
+  { name, world, history, mayHaveMoved }: MirrorReader,
 ): Promise<void> {
   let last = 0;
   for await (const state of mirror.states()) {
     const { revision } = state;
     const shown = describeMirrorState(state);
     const stored = history.at(revision);
-    if (!stored.includes(shown) && !wasStoreReplacedUnnoticed()) {
+    if (!stored.includes(shown)) {
       const lines = [`${name} shows at ${revision}: ${shown}`, "The store had:", ...stored];
       world.fail("mirror", lines.join("\n"));
     }

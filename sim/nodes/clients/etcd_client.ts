@@ -212,7 +212,6 @@ const FAILURES: readonly (readonly [words: string, code: string, outcome: Outcom
   ["context deadline exceeded", "timeout", "unknown"],
   ["database space exceeded", "quota_exceeded", "not_applied"],
   ["too many requests", "overloaded", "not_applied"],
-  ["must be upgraded", "members_outdated", "not_applied"],
   ["requested lease not found", "lease_not_found", "not_applied"],
   ["session is expired", "lease_not_found", "not_applied"],
 ];

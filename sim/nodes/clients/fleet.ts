@@ -16,8 +16,6 @@
 // - A service need not be listed or current if none of its endpoints is a member, or if it has
 //   connected to a stray (a node of another store). It is then restarted. `long_lived.ts` checks
 //   which store a client chooses.
-// - A loaded mirror need not be current if its client cannot notice that the store was replaced
-//   (`Store.isIndistinguishableFrom`). Its service must still be listed.
 // - A call may fail with `different_clusters` after the service has connected to a stray, or after
 //   the store was replaced.
 // - The check deletes the meddler's keys that have no lease, since a service would wait for them
@@ -194,8 +192,7 @@ export class ServiceFleet {
       .then((registration) => service.registration = registration)
       .catch((error) => this.#onRejected(service, { error, rule: "registration" }));
     const mayHaveMoved = () => this.#mayHaveMoved(service);
-    const wasStoreReplacedUnnoticed = () => this.#site.store.isIndistinguishableFrom(store);
-    const reader = { name, world, history: this.#history, mayHaveMoved, wasStoreReplacedUnnoticed };
+    const reader = { name, world, history: this.#history, mayHaveMoved };
     kv.mirror<string>(PREFIX)
       .then((mirror) => checkMirrorStatesMatchStore(service.mirror = mirror, reader))
       .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
@@ -294,11 +291,10 @@ export class ServiceFleet {
   ): { readonly rule: InvariantKey; readonly what: string } | null {
     const left = rows.find((row) => this.#checker.isLeftOver(row));
     if (left !== undefined) return { rule: "registration", what: `${left.value} stays listed` };
-    for (const { name, wanted, mirror, firstStore } of this.#services) {
+    for (const { name, wanted, mirror } of this.#services) {
       if (!rows.some((row) => row.name === wanted && this.#checker.isListed(row))) {
         return { rule: "registration", what: `${name} does not list ${wanted}` };
       }
-      if (mirror !== undefined && this.#site.store.isIndistinguishableFrom(firstStore)) continue;
       const shown = mirror && describeMirrorState(mirror.state);
       if (shown !== describeKeyValueRevisions(rows)) {
         return { rule: "mirror", what: `${name} shows: ${shown}` };

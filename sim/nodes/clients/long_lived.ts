@@ -13,7 +13,6 @@
 // Exceptions:
 // - Two writes are compared only at a leader that has had its quorum since before the first, while
 //   no fault delayed a response. A client may otherwise conclude that its store is gone.
-// - Writes are not compared below cluster version 6, where stores have no id.
 // - A client need not follow the new store if none of its endpoints is a member.
 // - A write may fail with `different_clusters` if the client has recently met a stray, or began at
 //   one. It may also fail with that code if a later store runs at an endpoint that the client never
@@ -22,7 +21,6 @@
 //   real store.
 
 import { type Client, connect } from "@raftkv/client";
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Operator, resultOrFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
@@ -219,15 +217,11 @@ export class LongLivedClients {
     if (!this.#isOver) world.queue.after(LEADER_POLL_INTERVAL_MS, this.#observe);
   };
 
-  /** Whether no fault delays responses, and every leader is at a cluster version with store ids. */
+  /** Whether no fault delays responses. */
   #isCalm(): boolean {
     const { network, machines } = this.#site;
-    const lacksId = ({ run }: Machine) =>
-      run?.status?.role === "leader" && run.node!.service.clusterVersion < STATE_VERSIONS.storeId;
     return network.cuts.size === 0 && network.extraMsMax === 0 && !network.mayBeStalled &&
-      [...machines].every((machine) =>
-        machine.run === null || (machine.isHealthy && !lacksId(machine))
-      );
+      [...machines].every((machine) => machine.run === null || machine.isHealthy);
   }
 }
 

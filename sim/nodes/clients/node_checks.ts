@@ -20,14 +20,13 @@
 // - A request may fail if its node stops or restarts, is a stray (a node of another store), or is
 //   expected to exit. It may also fail once the operator has decided to remove or replace that
 //   member.
-// - I58 is not checked at a node that installs a snapshot meanwhile, or below cluster version 5.
-//   The node may then not find the write's outcome in its log.
+// - I58 is not checked at a node that installs a snapshot meanwhile. The node may then not find
+//   the write's outcome in its log.
 // - A node may refuse a stale read after a crash or an I/O error, after a stop with a full disk, on
 //   a directory that was ever corrupted, or while its machine has a fault. It may lack its last
 //   state.
 // - A crash may lose the revisions of the last 1.5 seconds (`../site/past_state.ts`).
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -131,8 +130,7 @@ async function checkSurvivesLeaderChange<T>(
     readonly isWrite: boolean;
   },
 ): Promise<T> {
-  const version = destination?.run.node?.service.clusterVersion ?? 0;
-  if (destination === null || version < STATE_VERSIONS.proposalIds) return await response;
+  if (destination === null) return await response;
   const { world } = site;
   const { run } = destination;
   const { installs, status: before } = run;

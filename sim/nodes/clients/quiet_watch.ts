@@ -16,10 +16,7 @@
 //   The checker does not know the revision of that change.
 // - It is accepted if the watch resumes at the revision at which the store was restored. A restore
 //   compacts that revision too.
-// - It is accepted for a watch that was created below cluster version 8. Those versions keep no
-//   record of compacted deletions.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { check } from "../workloads/checkers/failures.ts";
 import type { WriteLedger } from "../workloads/checkers/ledger.ts";
@@ -57,8 +54,6 @@ export class RareChangeWatchChecker {
   readonly #ledger: WriteLedger;
   #keys: WatchScopeAndProgress;
   #count = 0;
-  /** Whether the cluster had the version with resumable watches when the watch was created. */
-  #isResumable = false;
   /** Ends the watch's current connection. */
   #leave = new AbortController();
   #isDraining = false;
@@ -93,8 +88,7 @@ export class RareChangeWatchChecker {
 
   /**
    * Waits until the watch has received all events, and ends it. The run fails if that takes too
-   * long at a node that stays up. Below cluster version 8, the node must also have sent the watch a
-   * recent revision to resume from.
+   * long at a node that stays up.
    */
   async drain(): Promise<void> {
     const { revision } = this.#ledger;
@@ -102,10 +96,9 @@ export class RareChangeWatchChecker {
     const destination = this.#destination;
     const keys = this.#keys;
     this.#isDraining = true;
-    const recent = revision - site.plan.historyRevisions! / 2;
     const due = this.#ledger.lastRevisionOf(keys.matches);
     const isDone = () =>
-      ((keys.checker?.revision ?? due) >= due && (this.#hasVersion || keys.next > recent)) ||
+      (keys.checker?.revision ?? due) >= due ||
       destination === null ||
       destination !== this.#destination || !hasStayedUpAsMember(site, destination) ||
       !this.#program.process.isAlive;
@@ -115,16 +108,9 @@ export class RareChangeWatchChecker {
     this.#leave.abort();
   }
 
-  /** Whether the watch's current node is at a cluster version with resumable watches. */
-  get #hasVersion(): boolean {
-    const version = this.#destination?.run.node?.service.clusterVersion ?? 0;
-    return version >= STATE_VERSIONS.resumableWatches;
-  }
-
   async #follow(client: EtcdClient): Promise<void> {
     const { world, plan } = this.#site;
     const keys = this.#keys;
-    if (keys.next === 0) this.#isResumable = this.#hasVersion;
     const options = { startRevision: keys.next, signal: this.#leave.signal };
     let isOld = false;
     for await (const response of client.watchResponses(keys.prefix, options)) {
@@ -136,7 +122,7 @@ export class RareChangeWatchChecker {
         isOld = revision > keys.next + 2 * plan.historyRevisions!;
         continue;
       }
-      check.watch(events.length > 0 || !this.#isResumable, `It is told ${revision} unasked`);
+      check.watch(events.length > 0, `It is told ${revision} unasked`);
       if (events.length > 0 && isOld) {
         world.hit("a quiet watch resumes after its start was compacted");
       }
@@ -157,7 +143,7 @@ export class RareChangeWatchChecker {
         next < revision && revision < compactRevision
       );
     // A restore compacts its own revision too, so a watch cannot resume there.
-    const hasCause = mayHaveMissed || !this.#isResumable || next === store.restoredRevision;
+    const hasCause = mayHaveMissed || next === store.restoredRevision;
     check.watch(hasCause, `It cannot resume at ${next}, and missed nothing`);
     world.hit("a quiet watch ends since its events were compacted");
     this.#keys = this.#newKeys();

@@ -65,8 +65,6 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     ...plan,
     founders: plan.founders + plan.joiners,
     joiners: 0,
-    // Early cluster versions lack etcd's API, and the reports in which nodes describe their hosts.
-    versionMax: null,
     heals: plan.heals || plan.faults.includes("lost-disk"),
     // Scheduled backups report a hung disk as a failure, which the run would count as a violation.
     hasBackups: plan.hasBackups && !plan.faults.some((name) => /^(?:hung|bad)-disk$/.test(name)),

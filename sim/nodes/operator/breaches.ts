@@ -12,8 +12,6 @@
 // 3. B reaches the real members again, and keeps running. That breaks I73.
 //
 // Exceptions:
-// - A run has no breach below cluster version 9. Those versions do not record the history that
-//   reveals one.
 // - I73 is not checked if the real store does not serve.
 
 import { BACKUP_ROTATION_MS } from "../checks/backups.ts";

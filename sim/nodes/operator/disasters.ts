@@ -12,12 +12,7 @@
 // Exceptions:
 // - Once a clock has been wrong, `health` may take either store for the lost one. Only the dates of
 //   their backups say which came first.
-// - Below cluster version 6, the advice is not required once the new store has passed the revision
-//   of the lost one. Without ids, nothing else tells the stores apart.
-// - Below cluster version 9, the advice after the volumes have returned is not checked. Those
-//   versions record no history in their backups.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
 import { BACKUP_DIRECTORY, BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import { noResponseFailure } from "../clients/store_client.ts";
@@ -103,9 +98,7 @@ async function wipeAllAndCheckRestoreAdvice(job: ProcedureRun): Promise<number> 
     );
   }
   site.world.hit("an empty store passes the revision of a lost one's backups");
-  // Without ids only a lower revision tells the stores apart, and no backup may have recorded one.
-  const lacksIds = (site.plan.versionMax ?? Infinity) < STATE_VERSIONS.storeId;
-  if (job.prng.chance(0.5) || lacksIds) return 0;
+  if (job.prng.chance(0.5)) return 0;
   const name = basename(await advice() ?? "");
   const host = [...site.members].find(({ backups }) => backups.goodOf(lost.name).includes(name));
   if (host === undefined) return 0;
@@ -132,7 +125,6 @@ async function restoreAllFromRandomBackup(job: ProcedureRun): Promise<number> {
 async function startEmptyThenRemountVolumes(job: ProcedureRun): Promise<number> {
   const { site, operator, prng } = job;
   const members = prng.shuffled(site.members);
-  const { recordsHistory } = site;
   for (const machine of members) await stopAndDisableNode(job, machine);
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
   // Once a majority is back, the other hosts may heal before their volumes return.
@@ -159,7 +151,7 @@ async function startEmptyThenRemountVolumes(job: ProcedureRun): Promise<number> 
   if (!site.plan.hasBackups) return Infinity;
   await job.pause(BACKUP_ROTATION_MS / 2, 1.5 * BACKUP_ROTATION_MS);
   const advised = advisedBackupPath(await runHealth(operator, members));
-  if (advised !== undefined && recordsHistory && !hasAnyClockBeenWrong(job)) {
+  if (advised !== undefined && !hasAnyClockBeenWrong(job)) {
     site.world.fail(
       "health",
       `The store has all its data, and health advises to restore ${advised}`,

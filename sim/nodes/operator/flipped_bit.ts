@@ -11,11 +11,10 @@
 // 3. A exits, although no majority has shown which of the two is wrong.
 //
 // Exceptions:
-// - The procedure is skipped below cluster version 10, whose members compare no hashes.
 // - After `slow-cpu`, the operator first requests a comparison. A slow hash delays the next one by
 //   up to an hour.
 
-import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
+import { keyFromText, type KvReader } from "@raftkv/core/kv";
 import { BACKUP_ROTATION_MS } from "../checks/backups.ts";
 import type { Machine } from "../site/machine.ts";
 import { runHealth } from "./health.ts";
@@ -42,7 +41,6 @@ export const MEMORY_BIT_FLIP_PROCEDURE: Procedure = {
     for (const member of site.members) await job.ready(member);
     const victim = job.take("lose");
     if (victim === undefined) return;
-    if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
     // The pause after a comparison grows with the time that it took. One at full speed restores the
     // shortest pause.
     if (site.begun.has("slow-cpu")) {

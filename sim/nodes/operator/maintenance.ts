@@ -1,4 +1,4 @@
-// The procedures of maintenance: restarts, upgrades, transfers, backups and a full store.
+// The procedures of maintenance: restarts, transfers, backups and a full store.
 //
 // I54: A full store takes writes again after a deletion. A member whose quota is below the store's
 // size stays a learner, and its quota stops no write.
@@ -26,13 +26,10 @@ import { type Backup, type Procedure, type ProcedureRun, resultOrFailure } from 
 export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
   {
     name: "rolling-restart",
-    what:
-      "each member takes a snapshot and restarts, without --cluster-version-max in half of the cases",
+    what: "each member takes a snapshot and restarts",
     share: 0.6,
     async run(job) {
       const { site, operator, prng } = job;
-      const { "cluster-version-max": versionMax, ...upgraded } = site.flags;
-      if (prng.chance(0.5)) site.flags = upgraded;
       for (const member of prng.shuffled(site.members)) {
         if (prng.chance(0.7)) {
           await resultOrFailure(operator.curl(member).request("POST", "/v1/snapshot"));
@@ -46,8 +43,6 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
         job.machines.delete(member);
       }
       site.world.hit("a rolling restart ends");
-      const version = site.leader?.run?.node?.service.clusterVersion ?? 0;
-      if (version > Number(versionMax)) site.world.hit("the cluster version is raised");
     },
   },
   {

@@ -14,10 +14,7 @@
 // Exceptions:
 // - Only the time in which the node's machine has no fault counts towards those five seconds.
 // - A clone that cannot reach its original may keep running, as long as it gets no link.
-// - A removed node need not exit if it has no store id (below cluster version 6) and all members
-//   that it knew are replaced. Nothing proves to it that they are its cluster.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { checkBareMajorityServes } from "../checks/majority.ts";
 import { DATA_DIRECTORY, type Flags, type Machine } from "../site/machine.ts";
 import type { PartitionPredicate } from "../world/network.ts";
@@ -246,9 +243,8 @@ function allowVoteLossAndRemovalExit(job: ProcedureRun, machine: Machine): void 
 }
 
 /**
- * Removes the machine of a former member. First it starts the node and waits for its exit, unless
- * the node cannot verify its removal. It skips that for half of the machines whose service is
- * disabled.
+ * Removes the machine of a former member. First it starts the node and waits for its exit. It
+ * skips that for half of the machines whose service is disabled.
  */
 async function awaitExitAndRetireMachine(job: ProcedureRun, machine: Machine): Promise<void> {
   const { site } = job;
@@ -258,23 +254,11 @@ async function awaitExitAndRetireMachine(job: ProcedureRun, machine: Machine): P
     while (!await site.world.until(() => machine.hasFailed, REMOVED_NODE_RECHECK_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
       await restartIfPeerUrlsOutdated(job, machine);
-      if (cannotVerifyRemoval(job, machine)) return site.retire(machine);
     }
     site.world.hit("a removed node exits");
     await site.untilReleased();
   }
   site.retire(machine);
-}
-
-/**
- * Whether a removed node cannot verify that the current members are its cluster, and so need not
- * exit. That is so if it has no store id, and knows the data directory of none of them.
- */
-function cannotVerifyRemoval({ site }: ProcedureRun, { run, configuration }: Machine): boolean {
-  if (!run?.node || run.node.service.clusterVersion >= STATE_VERSIONS.storeId) return false;
-  const known = configuration!.members.flatMap(({ incarnation }) => incarnation ?? []);
-  const { members } = site.store.configurations.committed;
-  return !members.some(({ incarnation = "" }) => known.includes(incarnation));
 }
 
 const REMOVED_NODE_RECHECK_MS = 3_000;

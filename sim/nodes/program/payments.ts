@@ -15,14 +15,13 @@
 //
 // Exceptions:
 // - A payment with an unknown outcome may or may not be in the state.
-// - I58 is not checked if the node does not stay up, installs a snapshot meanwhile, or is at a
-//   cluster version without proposal ids. It may then be unable to learn the outcome.
+// - I58 is not checked if the node does not stay up, or installs a snapshot meanwhile. It may then
+//   be unable to learn the outcome.
 // - A call may fail because the cluster is unavailable, or for lack of space once the fault
 //   `full-disk` has begun. Any other failure breaks I61.
 
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { hasStayedUpAsMember } from "../clients/node_checks.ts";
 import { Failure } from "../clients/store_client.ts";
 import { resultOrFailure } from "../operator/operator.ts";
@@ -105,15 +104,12 @@ export class PaymentLoad implements FaultPhaseClientLoad {
   }
 
   /**
-   * Whether the state machine's version is about to rise: the plan sets no limit on the cluster
-   * version, and every member has a release installed that is newer than the highest version used
-   * so far.
+   * Whether the state machine's version is about to rise: every member has a release installed that
+   * is newer than the highest version used so far.
    */
   #isVersionDue(): boolean {
     const { installed, version } = this.#program;
-    const { members, plan } = this.#site;
-    return plan.versionMax === null &&
-      [...members].every((each) => (installed.get(each) ?? 0) > version);
+    return [...this.#site.members].every((each) => (installed.get(each) ?? 0) > version);
   }
 
   /**
@@ -150,7 +146,6 @@ export class PaymentLoad implements FaultPhaseClientLoad {
     const before = process?.machine.version ?? 0;
     const startMs = this.#site.world.nowMs;
     const installs = process?.run.installs;
-    const hasIds = (process?.run.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.proposalIds;
     const result = await this.#call(
       `${machine.name} pays ${id}`,
       this.#program.pay(machine, { id, amount }, CALL_TIMEOUT_MS),
@@ -158,7 +153,7 @@ export class PaymentLoad implements FaultPhaseClientLoad {
     attempt.end = result instanceof Failure ? result.outcome : result;
     const { world } = this.#site;
     if (result instanceof Failure) {
-      const mayBeInDoubt = !hasIds || process === undefined || process.run.installs !== installs ||
+      const mayBeInDoubt = process === undefined || process.run.installs !== installs ||
         hasUncountedSnapshotInstall(process.run) ||
         !hasStayedUpAsMember(this.#site, { machine, run: process.run });
       const isEarly = world.nowMs < startMs + CALL_TIMEOUT_MS - EARLY_TIMEOUT_MARGIN_MS;

@@ -151,14 +151,10 @@ class Run {
     await checkRevisionAndVotersAgree(site);
   }
 
-  /**
-   * Waits until the members use the newest version that all of them support. It does not wait if a
-   * node runs with `--cluster-version-max`.
-   */
+  /** Waits until the members use the newest version that all of them support. */
   async #awaitVersion(job: ProcedureRun): Promise<void> {
     const { members, world } = this.#site;
     const processes = [...members].map((member) => this.#program.processOf(member)!);
-    if (processes.some(({ run }) => run.config.clusterVersionMax !== undefined)) return;
     const version = Math.min(...processes.map(({ release }) => release));
     await job.until(`version ${version}`, () => {
       return processes.every(({ machine }) => machine.version === version);

@@ -16,7 +16,6 @@
 //   as starting a node on an old copy of its disk. The class then only records whether two
 //   processes have led in one term.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import {
   type Configuration,
   isVoter,
@@ -70,9 +69,6 @@ export class Store {
    * member has mistaken for initial members that are starting late.
    */
   readonly #lateFounders = new Set<string | null>();
-  #clusterId: string | null = null;
-  /** The highest cluster version that any node has reached. */
-  #clusterVersion = 0;
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
@@ -134,26 +130,6 @@ export class Store {
     if (role === "leader") this.#checkLeader(id, term, run);
     const before = this.configurations.committed;
     if (this.configurations.observe(membership)) this.#checkChange(before);
-  }
-
-  /**
-   * Records the cluster id and cluster version that a node shows to its clients. The parameter has
-   * a type of its own, because `StoreNode` does not declare `clusterId`.
-   */
-  observeIdentity(node: { readonly clusterId?: string; readonly clusterVersion: number }): void {
-    this.#clusterId = node.clusterId ?? null;
-    this.#clusterVersion = Math.max(this.#clusterVersion, node.clusterVersion);
-  }
-
-  /**
-   * Whether a client of the destroyed store `lost` cannot notice that this one has replaced it.
-   * That is so if this one began empty with the same cluster id, and the cluster version of `lost`
-   * had no store ids.
-   */
-  isIndistinguishableFrom(lost: Store): boolean {
-    return lost !== this && this.restoredRevision === null &&
-      this.#clusterId !== null && this.#clusterId === lost.#clusterId &&
-      lost.#clusterVersion < STATE_VERSIONS.storeId;
   }
 
   #checkLeader(id: NodeId, term: number, run: unknown): void {

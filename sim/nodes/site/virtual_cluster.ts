@@ -8,7 +8,6 @@
 //
 // A stray is a node whose data directory does not belong to the current store.
 
-import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import type { ReplicaLoopParts } from "@raftkv/server/internal";
 import { StoredFiles } from "@raftkv/sim";
@@ -120,16 +119,6 @@ export class VirtualCluster {
   get leader(): Machine | undefined {
     return [...this.machines].find(({ run, isStray }) =>
       !isStray && run?.status?.role === "leader" && run.status.term === this.store.term
-    );
-  }
-
-  /**
-   * Whether all members run, at a cluster version that records the history of the log. Nodes use
-   * that history to compare snapshots and backups.
-   */
-  get recordsHistory(): boolean {
-    return [...this.members].every(({ run }) =>
-      (run?.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.logHistory
     );
   }
 
@@ -298,15 +287,11 @@ export class VirtualCluster {
     this.onStateMachine(machine.run!, parts.machine);
   }
 
-  /**
-   * Whether the wrong clocks can move the store's date. That takes the clocks of half the voters.
-   * In early cluster versions, the leader's clock alone is enough.
-   */
+  /** Whether the wrong clocks can move the store's date. That takes the clocks of half the voters. */
   #mayWrongClocksDecide(): boolean {
-    const version = this.leader?.run?.node?.service.clusterVersion ?? Infinity;
     const areHalf = ({ configuration }: Machine) =>
       !!configuration?.voters.length && 2 * this.wrongClocks.size >= configuration.voters.length;
-    return version < STATE_VERSIONS.deadlines || this.machines.values().some(areHalf);
+    return this.machines.values().some(areHalf);
   }
 
   readonly #isRunning = (id: NodeId): boolean =>
@@ -337,12 +322,8 @@ export class VirtualCluster {
       machine.configuration = membership.configuration;
       machine.past.observe(run);
       if (machine.isStray && this.store.hasAdopted(run.incarnation)) machine.isStray = false;
-      if (machine.isStray) {
-        this.#strays.add(run);
-      } else {
-        this.store.observe(status, membership, run);
-        this.store.observeIdentity(run.node.service);
-      }
+      if (machine.isStray) this.#strays.add(run);
+      else this.store.observe(status, membership, run);
     }
   }
 }
@@ -354,7 +335,6 @@ function sharedFlags(plan: Plan): Flags {
     "heal": plan.heals ? "on" : "off",
     "snapshot-log-bytes-min": `${plan.snapshotLogBytes}`,
     "quota-bytes": `${QUOTA_BYTES}`,
-    ...plan.versionMax === null ? {} : { "cluster-version-max": `${plan.versionMax}` },
     ...plan.historyRevisions === null
       ? {}
       : { "history-revisions-max": `${plan.historyRevisions}` },

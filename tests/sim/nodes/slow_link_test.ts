@@ -22,7 +22,6 @@ async function catchUp(
   const site = new VirtualCluster(world, {
     ...planOf(1),
     founders,
-    versionMax: null,
     hasBackups: false,
   });
   const backlog = { ...way, count: COUNT, textBytes: VALUE_TEXT_BYTES_MAX };

@@ -31,7 +31,7 @@ export async function withMachines(
   { seed = 1, ...changes }: Changes,
 ): Promise<void> {
   const world = new World(seed);
-  const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true, versionMax: null };
+  const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true };
   const site = new VirtualCluster(world, {
     ...plan,
     hasBackups: false,

@@ -3,7 +3,7 @@
 import { type Mutant, nodeSeeds } from "../mutant.ts";
 
 const CHECKER = "core/replica/checks/content_checker.ts";
-const FOCUS = { only: ["flipped-bit"], plan: ["3 nodes", "latest version"], stormMsMax: 1_000 };
+const FOCUS = { only: ["flipped-bit"], plan: ["3 nodes"], stormMsMax: 1_000 };
 
 /** All of them. */
 export const CONTENTS: readonly Mutant[] = [

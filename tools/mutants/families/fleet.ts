@@ -6,7 +6,7 @@ const MIRROR = "client/watch/mirror.ts";
 const REGISTRATION = "client/lease/registration.ts";
 
 function fleetSeeds(rule: string, ...faults: string[]): Killer {
-  return nodeSeeds([rule], { plan: ["3 nodes", "latest version"], only: ["fleet", ...faults] });
+  return nodeSeeds([rule], { plan: ["3 nodes"], only: ["fleet", ...faults] });
 }
 
 /** All of them. */

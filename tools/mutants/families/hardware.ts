@@ -133,7 +133,7 @@ export const HARDWARE: readonly Mutant[] = [
     replacement: "clock.dateMs()",
     killer: nodeSeeds(["I83"], {
       only: ["clock-jump"],
-      plan: ["1 nodes", "latest version"],
+      plan: ["1 nodes"],
       stormMsMax: 1_000,
     }),
   },
@@ -146,7 +146,7 @@ export const HARDWARE: readonly Mutant[] = [
     replacement: "timeOf([...reports.keys()][0]!);",
     killer: nodeSeeds(["I83"], {
       only: ["clock-jump"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
       stormMsMax: 1_000,
     }),
   },
@@ -158,7 +158,7 @@ export const HARDWARE: readonly Mutant[] = [
     replacement: "systemMs: wallMs",
     killer: nodeSeeds(["I83"], {
       only: ["clock-jump"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
       stormMsMax: 1_000,
     }),
   },

@@ -3,7 +3,7 @@
 
 import { type Mutant, nodeSeeds } from "../mutant.ts";
 
-const THREE = { plan: ["3 nodes", "latest version"] };
+const THREE = { plan: ["3 nodes"] };
 const SHORT = { ...THREE, stormMsMax: 5_000 };
 
 /** All of them. */
@@ -110,7 +110,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "server/service/watches/range_watch.ts",
     anchor: "messages.push(",
     replacement: "messages.unshift(",
-    killer: nodeSeeds(["I27"], { only: [], plan: ["short history", "latest version"] }),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["short history"] }),
   },
   {
     row: "own 303",

@@ -48,7 +48,6 @@ export const UNAVAILABLE_ERROR_CODES: ReadonlySet<string> = new Set([
 
 const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
   ...UNAVAILABLE_ERROR_CODES,
-  "members_outdated",
   "session_expired",
   "lease_not_found",
   "compacted",

@@ -15,8 +15,7 @@
 // - A write whose outcome is unknown stays "open" until `WriteLedger.settle` is called. It may take
 //   effect at any later revision, even after writes that began later.
 // - A key that expires at a date may expire early once wrong clocks may have determined the store's
-//   date. That requires wrong clocks on as many hosts as half the voters, or on one host below
-//   cluster version 3.
+//   date. That requires wrong clocks on as many hosts as half the voters.
 
 import { createHash } from "node:crypto";
 import type { StoredEntry, Value } from "@raftkv/client";
