@@ -39,10 +39,15 @@ export class GlobalLog {
   /**
    * @param start If the cluster was restored from a snapshot, the last entry that the snapshot
    * covers.
+   * @param committed The entries after `start` that were committed before the observation began.
    */
-  constructor(start: LogPosition = POSITION_ZERO) {
+  constructor(start: LogPosition = POSITION_ZERO, committed: readonly Entry[] = []) {
     this.#firstIndex = Math.max(1, start.index);
     if (start.index > 0) this.commit(start.term, start.term);
+    for (const [at, entry] of committed.entries()) {
+      this.write(entry, (committed[at - 1] ?? start).term);
+      this.commit(entry.term, entry.term);
+    }
   }
 
   /** The last entry known to be committed; 0 if there is none. */

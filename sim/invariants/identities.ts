@@ -28,6 +28,18 @@ export class NodeIdentityRule implements Rule {
   /** The voters of the first configuration. It is null until a node has started. */
   #initialVoters: readonly NodeId[] | null = null;
 
+  /** @param committed Entries from before the run. They name directories that may never start. */
+  constructor(committed: readonly Entry[] = []) {
+    for (const { kind, payload } of committed) {
+      if (kind !== "configuration") continue;
+      const { voters, members } = decodeConfiguration(payload);
+      this.#initialVoters ??= voters;
+      for (const { id, incarnation } of members) {
+        if (incarnation !== undefined) this.#directories.set(id, incarnation);
+      }
+    }
+  }
+
   onStarted({ configuration, id, incarnation }: ObservableNode): void {
     this.#initialVoters ??= configuration?.voters ?? [];
     const known = this.#directories.get(id) ?? incarnation;

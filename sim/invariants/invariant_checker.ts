@@ -104,18 +104,26 @@ export class InvariantChecker implements NodeObserver {
    * are not checked. If it is a function, it is called again at each event.
    * @param start If the cluster was restored from a snapshot, the last entry that the snapshot
    * covers.
+   * @param committed The entries after `start` that were committed before the observation began.
    */
   constructor(
     nodes: () => readonly ObservableNode[],
-    { statesMayDiffer = false, timing = DEFAULT_TIMING, windows = DEFAULT_FLOW_CONTROL, start }: {
+    {
+      statesMayDiffer = false,
+      timing = DEFAULT_TIMING,
+      windows = DEFAULT_FLOW_CONTROL,
+      start,
+      committed = [],
+    }: {
       readonly statesMayDiffer?: boolean | (() => boolean);
       readonly timing?: RaftTiming;
       readonly windows?: FlowControlOptions;
       readonly start?: LogPosition | undefined;
+      readonly committed?: readonly Entry[];
     } = {},
   ) {
     this.#nodes = nodes;
-    const globalLog = this.#globalLog = new GlobalLog(start);
+    const globalLog = this.#globalLog = new GlobalLog(start, committed);
     const node = (id: NodeId) => this.#node(id);
     const contact = new LeaderContactTracker(timing);
     const responses = new FollowerResponseTracker();
@@ -155,7 +163,7 @@ export class InvariantChecker implements NodeObserver {
       new TermAdoptionRule(contact),
       new JustifiedVoteRefusalRule(contact),
       new NoNeedlessSplitVoteRule(),
-      new NodeIdentityRule(),
+      new NodeIdentityRule(committed),
       new AppendWindowRule(windows),
       new BoundedUncommittedTailRule(windows.uncommittedBytesMax),
       new BoundedDelayedResponsesRule(),

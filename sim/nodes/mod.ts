@@ -11,6 +11,7 @@ export {
   KV_NODE_COVERAGE_MARKS,
   LIVENESS_COVERAGE_MARKS,
 } from "./rules.ts";
+export type { RecordedFiles, RecordingSource } from "./recorded/recording.ts";
 export { FEATURES, planOf, runSeed } from "./run.ts";
 export type { RunOptions } from "./storm.ts";
 export {

@@ -28,6 +28,7 @@ export const INVARIANT_NAMES = {
   majority: "I38 a connected majority serves",
   deadline: "I39 every request ends",
   equalStates: "I45 members agree",
+  rise: "I53 only an entry raises the version, before any new command",
   quota: "I54 a full store refuses nothing but growth",
   secondStore: "I55 empty members found no second store",
   place: "I56 no member loses its place",
@@ -63,13 +64,29 @@ export const INVARIANT_NAMES = {
   registration: "I92 a registration keeps its own key listed, and no other",
   cleanStop: "I93 a clean stop leaves no unfinished snapshot",
   majorityReport: "I94 a node without a majority says so, once",
+  recorded: "I95 the data of an earlier release outlives the rise",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
 export type InvariantKey = keyof typeof INVARIANT_NAMES;
 
+/** The situations of runs that begin on old directories. The rise raises the cluster version. */
+export const RISE_COVERAGE_MARKS = [
+  "a write arrives before the rise is appended",
+  "a crash comes during the election, before the rise is appended",
+  "a crash comes between the append and the commit of the rise",
+  "a crash comes before all members apply the committed rise",
+  "a partition comes during the election, before the rise is appended",
+  "a partition comes between the append and the commit of the rise",
+  "a partition comes before all members apply the committed rise",
+  "a node saves a snapshot before the rise",
+  "a node restarts on an old-version snapshot",
+  "the version rises while a member is down",
+] as const;
+
 /** The situations that a large batch of `deno task sim --nodes` must reach. */
 export const KV_NODE_COVERAGE_MARKS = [
+  ...RISE_COVERAGE_MARKS,
   "a bare majority serves",
   "a majority serves although a voter's log lacks another",
   "a node reports that its majority is back",

@@ -1,5 +1,7 @@
 // Runs one seed of `deno task sim --nodes`: real nodes of the key-value store, with real clients.
 //
+// 0. Some runs begin with the directories of an earlier release, and have faults while the leader
+//    raises their version (`recorded/rise.ts`).
 // 1. The cluster goes through a storm, in which faults and the operator's procedures begin at
 //    random times. The faults then end, and the clients' results are compared with the final state.
 // 2. A disaster may destroy the store. The operator restores or recovers it, and the new store goes
@@ -37,9 +39,12 @@ import { CATCH_UP_EXTRA_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_
 import { SLOW_READERS_PROCEDURE } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS_PROCEDURE } from "./operator/smaller_hosts.ts";
 import { drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
+import { openRecording, type Recording, type RecordingSource } from "./recorded/recording.ts";
+import { OLD_DIRECTORIES_FEATURE, Rise } from "./recorded/rise.ts";
 import { KV_STORE_APPLICATION, KV_STORE_APPLICATION_WITH_AUTH } from "./site/application.ts";
 import { VirtualCluster } from "./site/virtual_cluster.ts";
 import { buildSeedReport, type RunOptions, Storm } from "./storm.ts";
+import { Prng } from "./world/prng.ts";
 import { World } from "./world/world.ts";
 
 const FAULT_PHASE_PROCEDURES = [
@@ -73,24 +78,45 @@ export const FEATURES: readonly OptionalRunFeature[] = [
   EMBEDDED_CLIENT_FEATURE,
   READ_EVERY_NODE_FEATURE,
   SLOW_CATCH_UP_PROCEDURE,
+  OLD_DIRECTORIES_FEATURE,
 ];
 
 /** Derives the plan of a run of whole nodes from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
-  return drawPlan(seed, FEATURES, limits);
+  const plan = drawPlan(seed, FEATURES, limits);
+  // Every recorded cluster has three members. The limits must not change the size.
+  const isRecorded = drawPlan(seed, FEATURES, {}).faults.includes(OLD_DIRECTORIES_FEATURE.name);
+  return isRecorded ? { ...plan, founders: 3, joiners: 0 } : plan;
 }
 
-/** Runs one seed. A violated invariant is returned in the report, and is not thrown. */
-export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
+/** The time between the last recorded entry and the start of a run. */
+const DOWNTIME_MS = 60_000;
+
+/**
+ * Runs one seed. A violated invariant is returned in the report, and is not thrown.
+ *
+ * @param options.recordings The clusters of which a run with `old-directories` chooses one.
+ */
+export async function runSeed(
+  seed: number,
+  options: RunOptions & { readonly recordings: readonly RecordingSource[] },
+): Promise<SeedReport> {
   const plan = planOf(seed, options);
-  const world = new World(seed);
+  const recording = plan.faults.includes(OLD_DIRECTORIES_FEATURE.name)
+    ? await openRecording(new Prng(seed, "recording").pick(options.recordings)!)
+    : undefined;
+  const world = new World(seed, recording && recording.entries.at(-1)!.timeMs + DOWNTIME_MS);
   world.trace.onLine = options.onLine ?? null;
-  const application = plan.faults.includes("access")
+  // Most recorded stores require tokens.
+  const application = plan.faults.includes("access") || recording !== undefined
     ? KV_STORE_APPLICATION_WITH_AUTH
     : KV_STORE_APPLICATION;
-  const run = new Run(new VirtualCluster(world, plan, application));
+  const run = new Run(new VirtualCluster(world, plan, application), recording);
   await world.run(() => run.carryOut());
-  return buildSeedReport(world, { seed, plan, answered: run.answered });
+  const report = buildSeedReport(world, { seed, plan, answered: run.answered });
+  return recording === undefined
+    ? report
+    : { ...report, plan: `${report.plan} (${recording.name})` };
 }
 
 class Run {
@@ -101,11 +127,13 @@ class Run {
   readonly #storm: Storm;
   readonly #longLived: LongLivedClients;
   readonly #fleet: ServiceFleet | null;
+  readonly #rise: Rise | null;
 
-  constructor(site: VirtualCluster) {
+  constructor(site: VirtualCluster, recording: Recording | undefined) {
     this.#site = site;
     this.#world = site.world;
     this.#storm = new Storm(site, FAULT_PHASE_PROCEDURES);
+    this.#rise = recording === undefined ? null : new Rise(this.#storm, recording);
     this.#longLived = new LongLivedClients(this.#storm.operator);
     this.#fleet = site.plan.faults.includes(SERVICE_FLEET_FEATURE.name)
       ? new ServiceFleet(this.#storm.operator)
@@ -115,10 +143,13 @@ class Run {
   async carryOut(): Promise<void> {
     const site = this.#site;
     const fleet = this.#fleet;
-    await this.#storm.setUp();
+    const load = new VirtualLoad(site, "first");
+    if (this.#rise === null) await this.#storm.setUp();
+    else await this.#rise.run(load);
     this.#longLived.start();
     fleet?.start();
-    const before = await this.#runStorm("first", site.plan.stormMs);
+    const before = await this.#runStorm(load, site.plan.stormMs);
+    await this.#rise?.checker.checkMembers();
     const prng = this.#world.prngFor("disaster");
     const disaster = prng.pick(this.#storm.planned(DISASTERS));
     const breach = prng.pick(this.#storm.planned(ASSUMPTION_BREAKING_MISTAKES));
@@ -155,17 +186,17 @@ class Run {
     await this.#longLived.checkFollowing();
     this.#longLived.isBusy = false;
     this.#storm.operator.backups = [];
-    await this.#runStorm("second", this.#site.plan.stormMs / 2);
+    await this.#runStorm(new VirtualLoad(this.#site, "second"), this.#site.plan.stormMs / 2);
   }
 
   /**
    * Runs a fault phase on the current store, and checks the results. Returns the entries of the
    * keys that the workloads write only once, for the comparison after a disaster.
    */
-  async #runStorm(name: string, stormMs: number): Promise<readonly Entry[]> {
+  async #runStorm(load: VirtualLoad, stormMs: number): Promise<readonly Entry[]> {
     const site = this.#site;
     const storm = this.#storm;
-    const load = new VirtualLoad(site, name);
+    const { name } = load;
     storm.operator.acknowledgedRevision = () => load.ledger.revision;
     await storm.finish("preparation", (job) => load.prepare(job));
     const hasSpecialists = name === "first" && storm.planned(FAILOVER_FEATURES).length > 0;

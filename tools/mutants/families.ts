@@ -20,6 +20,7 @@ import { NODES } from "./families/nodes.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
+import { RISE } from "./families/rise.ts";
 import { CONTENTS } from "./families/contents.ts";
 import { SLOW_LINKS } from "./families/slow_links.ts";
 import { SLOWNESS } from "./families/slowness.ts";
@@ -68,6 +69,7 @@ export const FAMILIES: Families = {
   etcd: { title: "The commands of etcd's API", mutants: ETCD, excused: [] },
   transports: { title: "Single transports", mutants: TRANSPORTS, excused: [] },
   time: { title: "Deadlines, clocks and upgrades", mutants: TIME, excused: [] },
+  rise: { title: "The rise of an old cluster version", mutants: RISE, excused: [] },
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },
   workloads: { title: "What programs notice", mutants: WORKLOADS, excused: [] },

@@ -12,6 +12,7 @@ import {
 } from "@raftkv/sim";
 import * as nodes from "@raftkv/sim-nodes";
 import type { ShrinkableSimulator } from "@raftkv/sim/internal";
+import { RECORDINGS } from "./recordings.ts";
 
 /** A simulator, as the task sees it. */
 export interface Simulator extends ShrinkableSimulator {
@@ -49,7 +50,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     answeredMeanMin: 50,
     planOf: nodes.planOf,
     describePlan: (seed) => nodes.describePlan(nodes.planOf(seed)),
-    runSeed: nodes.runSeed,
+    runSeed: (seed, options) => nodes.runSeed(seed, { ...options, recordings: RECORDINGS }),
   },
   machine: {
     faults: nodes.MACHINE_FEATURES,

@@ -51,7 +51,9 @@ export class PrefixHistory {
   constructor(site: VirtualCluster, prefix: string) {
     this.#site = site;
     this.#prefix = prefix;
-    site.onStateMachine = (run, state) => this.#follow(run, state as KvStateMachine);
+    site.startListeners.push(({ run }, { machine }) =>
+      this.#follow(run!, machine as KvStateMachine)
+    );
   }
 
   /** The keys under the prefix in the leader's current state; undefined if there is no leader. */

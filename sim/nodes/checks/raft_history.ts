@@ -4,6 +4,7 @@
 import { crc32 } from "node:zlib";
 import {
   DEFERRING_FLOW_CONTROL,
+  type Entry,
   type LogPosition,
   type NodeId,
   type RaftTiming,
@@ -27,6 +28,13 @@ interface Start {
   readonly start: LogPosition | undefined;
 }
 
+/** The committed log that a store had before the run. */
+export interface RecordedLog {
+  /** The position before the first entry. */
+  readonly base: LogPosition;
+  readonly entries: readonly Entry[];
+}
+
 /** Keeps the nodes of one store, and the one checker of Raft's invariants that they share. */
 export class SharedInvariantChecker {
   /**
@@ -34,7 +42,12 @@ export class SharedInvariantChecker {
    */
   #nodes: readonly ObservableNode[] = [];
   readonly #messages = new Map<string, Uint8Array>();
+  readonly #recorded: RecordedLog | undefined;
   #checker: InvariantChecker | null = null;
+
+  constructor(recorded?: RecordedLog) {
+    this.#recorded = recorded;
+  }
 
   /**
    * Registers a process that starts. Returns the checker, or null for the clone of a running node.
@@ -45,7 +58,8 @@ export class SharedInvariantChecker {
     this.#nodes = [...this.#nodes.filter((each) => each !== former), node];
     return this.#checker ??= new InvariantChecker(() => this.#nodes, {
       timing,
-      start,
+      start: this.#recorded?.base ?? start,
+      committed: this.#recorded?.entries ?? [],
       windows: DEFERRING_FLOW_CONTROL,
       statesMayDiffer: () => STATE_CORRUPTING_FAULTS.some((name) => begun.has(name)),
     });

@@ -91,11 +91,11 @@ interface RunningStep {
  * writes.
  */
 export class VirtualLoad implements FaultPhaseClientLoad {
+  readonly name: string;
   readonly ledger: WriteLedger;
   /** The number of steps that have succeeded. */
   answered = 0;
   readonly #site: VirtualCluster;
-  readonly #name: string;
   readonly #prng: Prng;
   readonly #workloads: readonly RunningWorkload[];
   readonly #users: VirtualUser[] = [];
@@ -103,6 +103,7 @@ export class VirtualLoad implements FaultPhaseClientLoad {
   readonly #steps = new Set<RunningStep>();
   readonly #nodeReads: EveryNodeReadChecker | null;
   #quietWatch: RareChangeWatchChecker | null = null;
+  /** The token of new programs. It is the root token until `prepare` has created theirs. */
   #token: string | undefined;
   #userCount = 0;
 
@@ -110,7 +111,8 @@ export class VirtualLoad implements FaultPhaseClientLoad {
   constructor(site: VirtualCluster, name: string) {
     const { world, plan: { faults } } = site;
     this.#site = site;
-    this.#name = name;
+    this.name = name;
+    this.#token = site.application.token;
     this.#prng = world.prngFor(`load ${name}`);
     const hasDateJumped = () => site.hasDateJumped;
     // A key expires by the leader's clock, which may run fast after a clock fault. The ledger
@@ -153,7 +155,7 @@ export class VirtualLoad implements FaultPhaseClientLoad {
     const { application, plan, world } = this.#site;
     await this.asRoot(job, "exception", async (root) => {
       if (application.token !== undefined) this.#token = await enableAuditAndCreateToken(root);
-      if (this.#name === "first") return;
+      if (this.name === "first") return;
       for (const prefix of [...LEDGER_PREFIXES, ...SELF_CHECKED_PREFIXES]) {
         this.ledger.firstRevision = (await root.kv.deletePrefix(prefix)).revision;
       }
@@ -231,7 +233,7 @@ export class VirtualLoad implements FaultPhaseClientLoad {
     const isPlain = options.protocol === "plain" || options.protocol === "etcd";
     const endpoints = isPlain || prng.chance(0.5) ? urls.slice(0, 1) : urls;
     return new VirtualUser(this.#site, {
-      name: `${this.#name} ${++this.#userCount}`,
+      name: `${this.name} ${++this.#userCount}`,
       protocol: "native",
       endpoints,
       discover: prng.chance(endpoints.length === 1 ? 0.3 : 0.8),

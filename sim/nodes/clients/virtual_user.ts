@@ -79,7 +79,7 @@ export class VirtualUser extends User {
     const { world, network } = site;
     const { protocol, discover, endpoints } = options;
     const prng = world.prngFor(options.name);
-    const hosts = endpoints.map((url) => new URL(url).hostname);
+    const hosts = endpoints.map((url) => network.addressOf(new URL(url)));
     const drawn = prng.pick(["HTTP", "WebSocket"] as const)!;
     const isEmbedded = site.plan.faults.includes(EMBEDDED_CLIENT_FEATURE.name) &&
       endpoints.length === 1 &&

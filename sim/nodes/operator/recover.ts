@@ -20,7 +20,6 @@
 import { buildInitialDataFromStorage } from "@raftkv/cli/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf, type Member } from "@raftkv/core/raft";
-import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";
 import { Failure } from "../clients/store_client.ts";
@@ -79,7 +78,7 @@ export async function forceNewClusterOnDrive(
   { site, prng }: ProcedureRun,
   { drive, ...member }: Member & { readonly drive: Drive },
 ): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
-  const nowMs = Math.floor(SIMULATION_START_DATE_MS + site.world.nowMs);
+  const nowMs = Math.floor(site.world.startDateMs + site.world.nowMs);
   const clusterId = prng.bytes(16).toHex();
   drive.clearFaults();
   let kept;

@@ -158,7 +158,7 @@ export class Machine {
 
   /** The URL at which the machine's node listens. */
   get url(): string {
-    return `http://${this.address}:${PORT}`;
+    return `http://${this.#site.network.hostOf(this.address)}`;
   }
 
   /** Whether the node runs, is not paused, and has neither a disk fault nor a slow processor. */
@@ -179,7 +179,7 @@ export class Machine {
     this.isEnabled = true;
     if (this.run !== null) return;
     const { world, network } = this.#site;
-    const flags = { ...this.#site.flags, listen: `${this.address}:${PORT}`, ...this.flags };
+    const flags = { ...this.#site.flags, listen: network.hostOf(this.address), ...this.flags };
     this.#note(`starts ${Object.entries(this.flags).flat().join(" ")}`);
     network.silent.delete(this.address);
     this.hasFailed = false;
@@ -393,6 +393,5 @@ const JOIN_ERROR_NAMES = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
  */
 const RESTART_DELAY_MS = 1_000;
 
-const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;
 const NODE_ENV_VARIABLES = { RAFTKV_SECRET: CLUSTER_PEER_SECRET };

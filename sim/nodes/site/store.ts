@@ -24,7 +24,7 @@ import {
   type NodeStatus,
   RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
-import { SharedInvariantChecker } from "../checks/raft_history.ts";
+import { type RecordedLog, SharedInvariantChecker } from "../checks/raft_history.ts";
 import type { World } from "../world/world.ts";
 import { ConfigurationTracker, type ObservedConfiguration } from "./configurations.ts";
 
@@ -39,7 +39,7 @@ export class Store {
   soleFounderUrl: string | null = null;
   readonly configurations: ConfigurationTracker;
   /** Checks Raft's invariants for the nodes of this store. */
-  readonly history = new SharedInvariantChecker();
+  readonly history: SharedInvariantChecker;
   /**
    * The members that may lose their vote: the operator removes or replaces them, or their disk is
    * lost.
@@ -72,7 +72,8 @@ export class Store {
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
-  constructor(world: World, first: Configuration) {
+  constructor(world: World, first: Configuration, recorded?: RecordedLog) {
+    this.history = new SharedInvariantChecker(recorded);
     this.#world = world;
     this.name = `the store that began at ${Math.floor(world.nowMs)} ms`;
     this.configurations = new ConfigurationTracker(first);

@@ -56,8 +56,8 @@ export class VirtualCluster {
   hasDateJumped = false;
   /** The IP addresses that retired or moved machines have given up. `newAddress` may reuse them. */
   readonly freeAddresses: string[] = [];
-  /** Called with the state machine of each node, before the node's event loop starts. */
-  onStateMachine: (run: NodeRun, state: ReplicaLoopParts["machine"]) => void = () => {};
+  /** Each is called with every node that starts, before the node's event loop does. */
+  readonly startListeners: ((machine: Machine, parts: ReplicaLoopParts) => void)[] = [];
   /** All processes that have run on a data directory that does not belong to the current store. */
   readonly #strays = new Set<NodeRun>();
   readonly #prng: Prng;
@@ -284,7 +284,7 @@ export class VirtualCluster {
     });
     ledger.wasDamaged ||= machine.past.beganDamaged;
     new ObservedNode(this, { machine, parts, ledger }).start();
-    this.onStateMachine(machine.run!, parts.machine);
+    for (const listener of this.startListeners) listener(machine, parts);
   }
 
   /** Whether the wrong clocks can move the store's date. That takes the clocks of half the voters. */

@@ -2,7 +2,6 @@
 // it to a wrong date, and make it run fast or slow. "True" time is the simulator's own.
 
 import type { Clock } from "@raftkv/server/internal";
-import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import type { Process } from "./process.ts";
 
 /** The most by which the rate of a clock differs from 1. */
@@ -26,7 +25,7 @@ export class HardwareClock {
 
   /** Returns the clock of one process. Its date is off by `errorMs`, in addition to `aheadMs`. */
   mount(process: Process, errorMs: number): Clock {
-    const dateAt = (trueMs: number) => SIMULATION_START_DATE_MS + errorMs + this.aheadMs + trueMs;
+    const dateAt = (trueMs: number) => process.startDateMs + errorMs + this.aheadMs + trueMs;
     let readMs = process.nowMs();
     let monotonicMs = 0;
     return {

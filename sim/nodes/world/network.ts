@@ -85,6 +85,8 @@ export class Network {
     string,
     { readonly up: BandwidthLimitedLink; readonly down: BandwidthLimitedLink }
   >();
+  /** The host and port of each machine's node, by address. It is empty unless they use loopback. */
+  readonly #loopbackHosts = new Map<string, string>();
   #lastDropMs = -Infinity;
 
   /** @param latencyMs The mean one-way delay of a packet. */
@@ -92,6 +94,28 @@ export class Network {
     this.#world = world;
     this.#prng = world.prngFor("network");
     this.#latencyMs = latencyMs;
+  }
+
+  /** Returns the host and port at which the node of the machine with this address listens. */
+  hostOf(address: string): string {
+    const hosts = this.#loopbackHosts;
+    if (hosts.size === 0) return `${address}:${NODE_PORT}`;
+    if (!hosts.has(address)) hosts.set(address, `127.0.0.1:${NODE_PORT + hosts.size}`);
+    return hosts.get(address)!;
+  }
+
+  /**
+   * Makes a port of loopback lead to a machine from everywhere, as the member list of a recorded
+   * cluster needs. All other machines then get such a port, too. They keep their own addresses for
+   * partitions and other faults.
+   */
+  assignLoopbackHost(address: string, host: string): void {
+    this.#loopbackHosts.set(address, host);
+  }
+
+  /** Returns the address of the machine to which a URL leads. */
+  addressOf({ host, hostname }: URL): string {
+    return this.#loopbackHosts.entries().find(([, each]) => each === host)?.[0] ?? hostname;
   }
 
   /** Whether packets pass from one address to another. */
@@ -140,16 +164,17 @@ export class Network {
    * Connects a process to the host and port of a URL. Rejects with Linux's error message if the
    * connection is refused or times out.
    */
-  async connect(process: Process, { hostname, host }: URL): Promise<Socket> {
-    const there = this.#routeOf(process.address, hostname);
-    const back = this.#routeOf(hostname, process.address);
+  async connect(process: Process, url: URL): Promise<Socket> {
+    const address = this.addressOf(url);
+    const there = this.#routeOf(process.address, address);
+    const back = this.#routeOf(address, process.address);
     await process.wait((this.lookupsMs.get(process.address) ?? 0) + there.latencyMs());
     for (let pauseMs = SYN_RETRY_MS_MIN; !there.isOpen() || !back.isOpen(); pauseMs *= 2) {
       if (pauseMs > SYN_RETRY_MS_MAX) throw new Error("Connection timed out (os error 110)");
       await process.wait(pauseMs);
     }
-    const port = this.#ports.get(host);
-    if (port === undefined || !process.mayDial(hostname)) {
+    const port = this.#ports.get(`${address}:${url.port}`);
+    if (port === undefined || !process.mayDial(address)) {
       await process.wait(back.latencyMs());
       throw new Error("Connection refused (os error 111)");
     }
@@ -177,6 +202,8 @@ export class Network {
     };
   }
 }
+
+const NODE_PORT = 8_001;
 
 /** The first pause before a SYN is retransmitted. Linux pauses for 1, 2, 4, … 64 seconds. */
 const SYN_RETRY_MS_MIN = 1_000;

@@ -5,7 +5,6 @@
 // process busy for `workMs`. A busy process is ahead of the world's clock, and runs its next
 // callback once the world has caught up.
 
-import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
 /** A socket or a listening port, which the operating system closes when its process ends. */
@@ -44,6 +43,11 @@ export class Process {
     this.address = address;
   }
 
+  /** The true date at the start of the run, in milliseconds since 1970. */
+  get startDateMs(): number {
+    return this.#world.startDateMs;
+  }
+
   /** Whether the process has not been killed. */
   get isAlive(): boolean {
     return this.#isAlive;
@@ -69,7 +73,7 @@ export class Process {
 
   /** Returns `nowMs()` as a date, in whole milliseconds since 1970. */
   dateMs(): number {
-    return Math.floor(SIMULATION_START_DATE_MS + this.nowMs());
+    return Math.floor(this.startDateMs + this.nowMs());
   }
 
   /** Runs a callback after a delay, unless the returned function is called first. */

@@ -8,6 +8,7 @@
 import { crc32 } from "node:zlib";
 import { InvariantViolation } from "@raftkv/core";
 import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";
+import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { INVARIANT_NAMES, type InvariantKey, type Mark } from "../rules.ts";
 import { Prng } from "./prng.ts";
@@ -19,13 +20,16 @@ export class World {
   readonly queue = new EventQueue();
   readonly trace = new Trace(this.queue);
   readonly marks = new Marks();
+  /** The true date at the start of the run, in milliseconds since 1970. */
+  readonly startDateMs: number;
   /** Called after each event that ran code, once its microtasks have drained. */
   onStep: () => void = () => {};
   readonly #seed: number;
   #violation: Violation | null = null;
   #checksum = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, startDateMs: number = SIMULATION_START_DATE_MS) {
+    this.startDateMs = startDateMs;
     this.#seed = seed;
   }
 
