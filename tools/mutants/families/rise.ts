@@ -16,6 +16,13 @@ export const RISE: readonly Mutant[] = [
     row: "own 500",
     bug: "the leader of old directories appends a client's command before the rise",
     ...NO_HOLD,
+    // A whole node always has a quota, for which a new leader holds commands until its first
+    // commit. By then it has nearly always appended the rise.
+    also: [{
+      file: "core/replica/requests/memory_quota_gate.ts",
+      anchor: 'if (this.#appliedIndex < this.#inheritedIndex) return "wait";',
+      replacement: "",
+    }],
     killer: nodeSeeds(["I53"], OLD_DIRECTORIES),
   },
   {
