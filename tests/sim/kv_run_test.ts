@@ -12,6 +12,7 @@ import {
   withCaller,
 } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
+import type { LeaderTime } from "@raftkv/core/replica";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
 import { SIZE_LIMIT_COVERAGE_MARKS } from "../../sim/workload/command_marks.ts";
 import { slow } from "../support/needs.ts";
@@ -99,8 +100,9 @@ Deno.test("the simulator detects a store whose leases never expire (I28)", heavy
       return super.apply({ ...entry, timeMs: 1 });
     }
 
-    override maintenance() {
-      return null;
+    // Only the rise of the version is left, without which the store would accept no command.
+    override maintenance(now: LeaderTime) {
+      return this.version < (now.stateVersion ?? 0) ? super.maintenance(now) : null;
     }
   }
   await findsOut("I28 leases live as long as promised", () => new Undying());

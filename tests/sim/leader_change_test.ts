@@ -1,14 +1,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
-import { APPLIED_VERSION } from "../../core/versions.ts";
 import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
 type Fault = (cluster: Cluster<number>, leader: NodeId) => void;
 
 /** Writes the same command at every node that stays up, before and during a fault of the leader. */
-function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {}): void {
+function checkWritesOutlast(fault: Fault, { isLeaderUp = true } = {}): void {
   let changes = 0;
   for (let seed = 1; seed <= 10; seed++) {
     const cluster = new Cluster<number>({
@@ -16,7 +15,7 @@ function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {
       size: 3,
       timing: ADAPTIVE_TIMING,
       windows: DEFERRING_FLOW_CONTROL,
-      createMachine: () => Object.assign(new JournalMachine(), { [APPLIED_VERSION]: version }),
+      createMachine: () => new JournalMachine(),
     });
     const leader = cluster.runUntilLed();
     cluster.runFor(1_500);
@@ -67,14 +66,14 @@ Deno.test(
 
 // [P-12]
 Deno.test(
-  "at cluster version 5, writes sent to followers apply exactly once if the leader crashes and restarts at once",
+  "writes sent to followers apply exactly once if the leader crashes and restarts at once",
   heavy,
   () => {
     const restart: Fault = (cluster, leader) => {
       cluster.crash(leader);
       cluster.start(leader);
     };
-    checkWritesOutlast(restart, { version: 5, isLeaderUp: false });
+    checkWritesOutlast(restart, { isLeaderUp: false });
   },
 );
 

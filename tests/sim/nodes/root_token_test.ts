@@ -1,8 +1,8 @@
 // A new cluster of three nodes, of which only the first has a root token.
 
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertGreaterOrEqual, assertRejects } from "@std/assert";
 import type { DiffAnswer } from "@raftkv/core/api";
-import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { OLDEST_RUNNING_VERSION } from "@raftkv/core/internal";
 import { plainClientOf } from "../../../sim/nodes/clients/plain_client.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";
@@ -30,7 +30,7 @@ const FIRST_HAS_TOKEN: Application = {
 
 /**
  * Starts a cluster whose second and third node lose contact for a time, once both have joined it. If
- * one of them leads, the cluster version waits for the other, although the first node reaches both.
+ * one of them leads, it gets no report from the other, although the first node reaches both.
  */
 async function startApart(site: VirtualCluster, apartMs: number): Promise<void> {
   const [, ...apart] = site.members;
@@ -67,18 +67,19 @@ Deno.test(
 );
 
 Deno.test(
-  "a new cluster with a root token requires authentication even if a partition delays its version upgrade",
+  "a new cluster with a root token raises its version and requires authentication while two members are partitioned",
   heavy,
   async () => {
-    let heldBack = 0;
+    let cutOffLeaders = 0;
     await inEachSeed(async (site) => {
       await startApart(site, SETTLE_MS);
-      const { url, run } = site.leader!;
-      if (run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) heldBack++;
+      const { name, url, run } = site.leader!;
+      if (name !== "m1") cutOffLeaders++;
+      assertGreaterOrEqual(run!.node!.service.clusterVersion, OLDEST_RUNNING_VERSION.state);
       const stranger = plainClientOf({ ...new Operator(site).programFor([url]), token: undefined });
       const failure = await assertRejects(() => stranger.get("a"), Failure);
       assertEquals(failure.code, "unauthenticated");
     });
-    assert(heldBack > 0, "The version rose in every seed");
+    assert(cutOffLeaders > 0, "The leader reached all members in every seed");
   },
 );

@@ -225,6 +225,9 @@ for (const role of ["follower", "leader"]) {
         await operator.curl(sound).put("last", 1);
         await world.sleep(1_000);
         assertEquals([failures, seen], [[], new Set(["HTTP", "WebSocket", "Deno KV"])]);
+        // A follower applies the entries that it has in memory until the leader's window is full. The
+        // watch ends at the first bookmark that is due after its last event, ten seconds later.
+        await world.until(() => "HTTP watch" in ends, 10_000);
         assertEquals(ends, {
           "HTTP watch": "ended",
           "strict watch": "no_leader",

@@ -1,6 +1,6 @@
 // Under sustained large writes, the snapshots of real nodes keep the log in memory short.
 
-import { assertEquals, assertLessOrEqual } from "@std/assert";
+import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
@@ -25,6 +25,29 @@ function clientOf(
   return connect(connectOptionsOf({ ...program, timeoutMs: 60_000 }, "HTTP"));
 }
 
+/**
+ * Counts the large values that each node stores between the ends of two of its snapshots. A count of
+ * acknowledged writes would also include those by which a slow follower lags.
+ */
+function countWritesBetweenSnapshots(site: VirtualCluster): readonly { count: number }[] {
+  const intervals: { count: number }[] = [];
+  site.startListeners.push((_, { store }) => {
+    let interval = { count: 0 };
+    intervals.push(interval);
+    const [append, save] = [store.append.bind(store), store.saveSnapshot.bind(store)];
+    store.append = async (batch) => {
+      await append(batch);
+      interval.count += batch.entries.filter(({ payload }) => payload.length > VALUE.length).length;
+    };
+    store.saveSnapshot = async (...args) => {
+      const meta = await save(...args);
+      intervals.push(interval = { count: 0 });
+      return meta;
+    };
+  });
+  return intervals;
+}
+
 const DISKS = [
   { name: "equal disks", leaderSyncMs: 10, followerSyncMs: 10 },
   { name: "a slow disk of the leader", leaderSyncMs: 100, followerSyncMs: 10 },
@@ -38,6 +61,7 @@ for (const { name, leaderSyncMs, followerSyncMs } of DISKS) {
     () =>
       withMachines(async (site, storm) => {
         site.flags = { ...site.flags, "quota-bytes": `${32 * MIB}` };
+        const intervals = countWritesBetweenSnapshots(site);
         await storm.setUp();
         await site.world.until(() => site.isSetUp);
         const [kv, leader] = [clientOf(site, "writer"), site.leader!];
@@ -48,18 +72,12 @@ for (const { name, leaderSyncMs, followerSyncMs } of DISKS) {
         const terms = statuses().map(({ term }) => term);
         const lease = await clientOf(site, "holder").lease({ ttl: 3 });
         await kv.put("app/leased", "text", { lease });
-        // For each snapshot of each node, the writes that ended while it was the newest.
-        const writesAfter = new Map<string, number>();
         await Promise.all(Array.from({ length: WRITERS }, async () => {
-          for (let count = 0; count < WRITES_EACH; count++) {
-            await kv.put("app/0", VALUE);
-            for (const [at, { snapshotIndex }] of statuses().entries()) {
-              const key = `${at}/${snapshotIndex}`;
-              writesAfter.set(key, (writesAfter.get(key) ?? 0) + 1);
-            }
-          }
+          for (let count = 0; count < WRITES_EACH; count++) await kv.put("app/0", VALUE);
         }));
-        assertLessOrEqual(Math.max(...writesAfter.values()), WRITES_BETWEEN_SNAPSHOTS_MAX);
+        const counts = intervals.map(({ count }) => count);
+        assertGreater(counts.reduce((sum, count) => sum + count), 2 * WRITERS * WRITES_EACH);
+        assertLessOrEqual(Math.max(...counts), WRITES_BETWEEN_SNAPSHOTS_MAX);
         assertEquals((await kv.get("app/leased"))?.value, "text");
         assertEquals(statuses().map(({ term }) => term), terms);
       }, { syncMs: 10, segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 8 * MIB }),
