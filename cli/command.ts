@@ -10,7 +10,7 @@ import type { CommonFlag } from "./parse/common_flags.ts";
 export type CommonOptionName = OptionName<CommonFlag>;
 
 /** An example in the help: a complete command line, and what it does. */
-export interface Example {
+interface Example {
   readonly line: string;
   readonly meaning: string;
 }
@@ -26,7 +26,7 @@ interface CommandDescription {
 }
 
 /** A command that only selects a subcommand, such as `member`. */
-export interface ParentCommand extends CommandDescription {
+interface ParentCommand extends CommandDescription {
   readonly subcommands: readonly LeafCommand[];
 }
 
@@ -101,7 +101,7 @@ export interface Invocation<Switch extends string = never, Option extends string
 }
 
 /** A command line that could not be parsed, as passed to `onWrongLine`. */
-export interface InvalidCommandLine extends Pick<Invocation, "output" | "context"> {
+interface InvalidCommandLine extends Pick<Invocation, "output" | "context"> {
   /** The words of the command line, without the command's name. */
   readonly args: readonly string[];
   /** The usage error. */

@@ -3,7 +3,7 @@
 import type { Command } from "./command.ts";
 
 /** The commands under one heading in the help. */
-export interface CommandGroup {
+interface CommandGroup {
   readonly title: string;
   readonly commands: readonly Command[];
 }

@@ -29,7 +29,7 @@ export const LOCK_AND_ELECT_FLAGS = [
 ] as const satisfies readonly Flag[];
 
 /** A lock or an election, and the program that needs it. */
-export interface ClaimAndProgram {
+interface ClaimAndProgram {
   /** Acquires the lock or wins the election, waiting as long as `options` allow. */
   readonly claim: (client: Kv, options: ClaimOptions) => Promise<Claim>;
   /** The program to run, with its arguments; empty to hold it until Ctrl-C. */

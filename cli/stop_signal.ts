@@ -3,7 +3,7 @@
 import type { CliContext } from "./context.ts";
 
 /** A signal that is aborted when the program is asked to stop; disposing it ends the listening. */
-export interface StopSignal extends Disposable {
+interface StopSignal extends Disposable {
   readonly signal: AbortSignal;
 }
 

@@ -17,7 +17,7 @@ interface OutageListeners {
  * A client that retries through outages, with a function to report problems that do not end the
  * command.
  */
-export interface OutageTolerantClient extends AsyncDisposable {
+interface OutageTolerantClient extends AsyncDisposable {
   readonly client: ConnectedClient;
   /** Writes a note, unless it is the same as the last one. */
   tell(cause: string): void;

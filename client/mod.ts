@@ -102,17 +102,12 @@ export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";
 export type { Timers } from "./time/timers.ts";
 export type {
-  AnswerHeader,
   AuthAnswer,
   AuthorJson,
   AuthSettings,
-  ChangeJson,
-  ChangesAnswer,
   ClusterStatusAnswer,
   DeleteAnswer,
-  DiffAnswer,
   FailureCode,
-  FolderAnswer,
   GetAnswer,
   HealthAnswer,
   Json,
@@ -132,26 +127,8 @@ export type {
   Outcome,
   PutAnswer,
   ResponseOf,
-  Right,
   Role,
   RoleBody,
   RoleJson,
-  SamplesAnswer,
-  SearchAnswer,
-  TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";
-
-// Deprecated. Programs that use these names keep working.
-export {
-  incrementFields,
-  incrementResultOf,
-  lifetimeFields,
-  revisionOf,
-  selectionFields,
-  type SendTxn,
-  type TxnFields,
-  validated,
-  type ValueFields,
-  valueFields,
-} from "./deprecated.ts";

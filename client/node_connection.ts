@@ -18,7 +18,7 @@ export { KvError };
 export { RawValue } from "./wire/raw_json.ts";
 
 /** The access token and the request timeout of a {@linkcode NodeConnection}. */
-export interface NodeConnectionOptions {
+interface NodeConnectionOptions {
   /** The bearer token of all requests. */
   readonly token?: string | undefined;
   /** The time limit of each request, in milliseconds. */

@@ -15,7 +15,7 @@ import { createClientTransport } from "./runtime/transport.ts";
 import { systemTimers, type Timers } from "./time/timers.ts";
 
 /** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
-export interface ClientRequestStack {
+interface ClientRequestStack {
   readonly context: RequesterContext & ReturnType<typeof createRetryErrorReporter>;
   readonly connections: Connections;
   readonly requester: Requester;

@@ -13,7 +13,7 @@ import type { StoredEntry } from "./txn/txn_operation.ts";
 import type { Storable } from "./txn/value.ts";
 import { checkOptionNames } from "./option_names.ts";
 
-export interface UpdaterContext {
+interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
   /** The prefix that `store` adds to each key, if it is a namespace. */
   readonly prefix?: string;

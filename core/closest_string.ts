@@ -1,9 +1,4 @@
-/**
- * Suggests a known word for a mistyped one. This is a separate entry point because importing all of
- * `internal.ts` would slow down the start of every CLI command.
- *
- * @module
- */
+// Suggests a known word for a mistyped one.
 
 /** Returns the known word that is most similar to `word`, if any is similar enough. */
 export function closestString(word: string, known: readonly string[]): string | undefined {

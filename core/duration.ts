@@ -1,9 +1,4 @@
-/**
- * Parses durations as people write them, for flags, settings and requests. This is a separate entry
- * point because importing all of `internal.ts` would slow down the start of every CLI command.
- *
- * @module
- */
+// Parses durations as people write them, for flags, settings and requests.
 
 /**
  * The milliseconds in each unit. A day has 24 hours and a year 365 days. There is no unit for

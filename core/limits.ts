@@ -1,9 +1,4 @@
-/**
- * The shared limits of the store, and the relations between them. This is a separate entry point
- * because importing `mod.ts` would bring all of Raft into a client's bundle.
- *
- * @module
- */
+// The shared limits of the store, and the relations between them.
 
 import { invariant } from "./assert.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Decides when to log a persistent problem again.
- *
- * @module
- */
+// Decides when to log a persistent problem again.
 
 const LOG_INTERVAL_MS_FIRST = 10_000;
 const LOG_INTERVAL_MS_MAX = 3_600_000;

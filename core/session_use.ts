@@ -7,7 +7,7 @@
  */
 
 /** The two clocks by which the idle time of a session is measured. */
-export interface MonotonicAndWallTimeSource {
+interface MonotonicAndWallTimeSource {
   /** Returns the monotonic time, which stands still while the machine sleeps. */
   nowMs(): number;
   /** Returns the wall-clock time, which may jump backwards. */

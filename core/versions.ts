@@ -13,7 +13,7 @@
 import { invariant } from "./assert.ts";
 
 /** A version of the replicated state, and the first peer protocol version whose nodes support it. */
-export interface StateAndPeerVersion {
+interface StateAndPeerVersion {
   /** The version of the state, which users know as the cluster version. */
   readonly state: number;
   /** The version of the peer protocol. */

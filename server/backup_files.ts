@@ -5,21 +5,18 @@
  * @module
  */
 
-import { systemClock } from "./host/system_clock.ts";
 import { systemDisk } from "./host/system_disk.ts";
-import { systemRandomBytes } from "./host/system_random.ts";
 import {
   parseScheduledBackupNames,
   readHeader,
   type ScheduledBackup,
-  sweepDraftsAndPickNewPath,
   withStoreStartTime,
   writeBackup,
 } from "./backups/files.ts";
 import { storesOf } from "./backups/stores.ts";
 
 export { type StoreBackups, storesOf } from "./backups/stores.ts";
-export { type ScheduledBackup, scheduledPath } from "./backups/files.ts";
+export type { ScheduledBackup } from "./backups/files.ts";
 
 /**
  * Writes a backup file that only its owner can read. The file is renamed to `path` only once it is
@@ -49,16 +46,6 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
     return withStoreStartTime(backup, header?.point);
   });
   return storesOf(all).flatMap(({ backups }) => backups);
-}
-
-/**
- * Creates the directory for scheduled backups if it is missing, and deletes old temporary files
- * that a crash has left. Returns a new temporary path, which no other node that shares the
- * directory uses.
- */
-export async function newDraftIn(directory: string): Promise<string> {
-  const host = { clock: systemClock, disk: systemDisk, randomBytes: systemRandomBytes };
-  return await sweepDraftsAndPickNewPath(directory, host);
 }
 
 /**

@@ -24,23 +24,34 @@ export {
 } from "./config/config.ts";
 export {
   ConfigError,
-  type ConfigFile,
   type ConfigSources,
   type Setting,
   variableOf,
 } from "./config/config_sources.ts";
-export { LISTENER_LIMITS, type ListenerLimits } from "./config/connection_limits.ts";
-export { PortTakenError } from "./host/host.ts";
+export {
+  type Clock,
+  type Disk,
+  type FileReader,
+  type FileWriter,
+  type Host,
+  PortTakenError,
+} from "./host/host.ts";
 export { JoinRefusedError, NotAMemberError, RunsTwiceError } from "./membership/stop_errors.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
 export type { RunningNode } from "./node/running_node.ts";
 export { StateDivergedError } from "@raftkv/core/replica";
-export type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
-export { startNode, type StartOptions } from "./node/start_node.ts";
+export { type MachineNode, startMachine } from "./node/start_machine.ts";
+export {
+  type HostedStartOptions,
+  startEmbeddedNode,
+  startNode,
+  startNodeOn,
+  type StartOptions,
+  type StoreNode,
+} from "./node/start_node.ts";
 export { InvariantViolation, StorageFullError } from "@raftkv/core";
 export { UnknownFormatError } from "@raftkv/core/codec";
-export { LogSetBackError } from "@raftkv/core/raft";
-export type { brand, Branded, LogIndex, Member, NodeId, RaftTiming, Term } from "@raftkv/core/raft";
+export { type LogIndex, LogSetBackError, type NodeId, type Term } from "@raftkv/core/raft";
 export {
   CorruptLogError,
   DirectoryInUseError,
@@ -52,10 +63,22 @@ export {
   StoreFailedError,
   UnsupportedFormatError,
 } from "@raftkv/storage";
-export type { NamedFile, TlsFiles } from "./config/credential_files.ts";
 export { recoveredMembers } from "./node/recovered_state.ts";
-export type { CertificateUse } from "./config/certificate_check.ts";
-export type { SecurityConfig, TlsConfig, TlsMode } from "./config/security.ts";
-export type { MemoryConfig } from "./config/memory_settings.ts";
-export type { TimingConfig } from "./config/timing.ts";
-export type { BackupConfig } from "./config/backup_settings.ts";
+export type { TlsMode } from "./config/security.ts";
+export { parseScheduledBackupNames } from "./backups/files.ts";
+export { timingOf } from "./config/timing.ts";
+export { repeat, sleep } from "./host/clock.ts";
+export { systemHost } from "./host/system_host.ts";
+export type { ReplicaLoopParts } from "./node/node_options.ts";
+export { Scheduler } from "./scheduler.ts";
+export { activeTraceHeaders } from "./monitor/route_monitor.ts";
+export { SAME_TURN_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
+export type { AddSessionProposalWaiter } from "./service/requests/proposal_listeners.ts";
+export { encodeCommand } from "./machine/commands.ts";
+export type {
+  Applied,
+  ApplyContext,
+  MachineResult,
+  StateMachineDefinition,
+} from "./machine/definition.ts";
+export { ProgramMachine } from "./machine/program_machine.ts";

@@ -9,7 +9,7 @@
  * A priority class. `prompt` is for work that many clients wait for, such as applying entries.
  * `bulk` is for the work of one request. The two alternate, so that neither starves.
  */
-export type Priority = "prompt" | "bulk";
+type Priority = "prompt" | "bulk";
 
 /** The event loop as the scheduler uses it. */
 export interface EventLoop {

@@ -1,6 +1,6 @@
 // The driver of long work: it runs steps in slices of the scheduler.
 
-import { type Steps, WORK_UNITS_PER_STEP } from "@raftkv/core/internal";
+import { type Steps, WORK_UNITS_PER_STEP } from "@raftkv/core";
 import type { Scheduler } from "./scheduler.ts";
 
 export {
@@ -8,7 +8,7 @@ export {
   type Steps,
   WORK_UNITS_PER_STEP,
   workUnitsForBytes,
-} from "@raftkv/core/internal";
+} from "@raftkv/core";
 
 /** Options of {@linkcode runSteps}. */
 export interface RunOptions {

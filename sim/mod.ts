@@ -8,13 +8,13 @@
  * @module
  */
 
-export { NodeClock } from "./clock/clock.ts";
+export { NodeClock, SIMULATION_START_DATE_MS } from "./clock/clock.ts";
 export { BaseCluster } from "./cluster/base_cluster.ts";
 export type { BaseClusterOptions, ClusterParts } from "./cluster/options.ts";
 export { Cluster, type ClusterOptions } from "./cluster/cluster.ts";
 export { SimulatedDisk } from "./storage/disk.ts";
 export { EventQueue } from "./clock/event_queue.ts";
-export { ModelStorage, type ModelStorageOptions } from "./storage/model_storage.ts";
+export type { ModelStorageOptions } from "./storage/model_storage.ts";
 export {
   CALM_NETWORK,
   type Deliver,
@@ -24,7 +24,7 @@ export {
   type Path,
 } from "./cluster/network.ts";
 export { SimulatedNode } from "./cluster/node.ts";
-export type { SimulatedNodeOptions } from "./node_options.ts";
+export type { NodeReport, SimulatedNodeOptions } from "./node_options.ts";
 export type { NodeStorage, StorageEvents } from "./storage/node_storage.ts";
 export type { ObservableDisk, ObservableNode } from "./observe/observable_node.ts";
 export { InvariantChecker, type Sightings } from "./invariants/invariant_checker.ts";
@@ -35,14 +35,13 @@ export {
   Requests,
 } from "./cluster/requests.ts";
 export { Marks } from "./observe/marks.ts";
-export { CoverageMarks, WORLD_MARKS, type WorldMark } from "./run/coverage_marks.ts";
-export { FileStorage, type FileStorageOptions } from "./storage/file_storage.ts";
-export { type BitFlip, StoredFiles } from "./storage/stored_files.ts";
-export { type RunOptions, runSeed, type SeedReport } from "./run/run.ts";
-export { describePlan, type Plan, type PlanLimits, planOf } from "./run/plan.ts";
-export { type FaultClass, FaultPhase, type FaultState, type World } from "./faults/fault.ts";
+export { WORLD_MARKS } from "./run/coverage_marks.ts";
+export { FileStorage } from "./storage/file_storage.ts";
+export { StoredFiles } from "./storage/stored_files.ts";
+export { runSeed, type SeedReport } from "./run/run.ts";
+export { describePlan, type PlanLimits, planOf } from "./run/plan.ts";
 export { FAULT_CLASSES } from "./faults/faults.ts";
-export { shrinkRun, type Shrunk } from "./run/shrink.ts";
+export { shrink, type ShrinkableSimulator, shrinkRun, type Shrunk } from "./run/shrink.ts";
 export type { Violation, Workload, WorkloadKind, WorkloadOptions } from "./run/workload.ts";
 export { SaveQueue } from "./cluster/save_queue.ts";
 export { Trace, type TracedMessage } from "./observe/trace.ts";
@@ -54,61 +53,13 @@ export {
   type SimulationObserver,
   SimulationObservers,
 } from "./observe/observer.ts";
-export type { NodeReport } from "./node_options.ts";
 export { KV } from "./workload/kv_workload.ts";
-
-// Deprecated aliases, kept so that programs that import them still compile.
+export { randomExponentialMs, randomLogUniform } from "./clock/chance.ts";
+export { DurableBeforePromisedRule } from "./invariants/durable_promises.ts";
+export { DurableTermRule } from "./invariants/durable_terms.ts";
+export { OneVotePerTermRule } from "./invariants/one_vote.ts";
 export {
-  /** @deprecated Renamed to {@linkcode Path}. */
-  type Path as Way,
-} from "./cluster/network.ts";
-export {
-  /** @deprecated Renamed to {@linkcode FaultPhase}. */
-  FaultPhase as Storm,
-  /** @deprecated Renamed to {@linkcode FaultState}. */
-  type FaultState as StormState,
-} from "./faults/fault.ts";
-export {
-  /** @deprecated Renamed to {@linkcode InvariantChecker}. */
-  InvariantChecker as Observer,
-} from "./invariants/invariant_checker.ts";
-export {
-  /** @deprecated Renamed to {@linkcode ObservableDisk}. */
-  type ObservableDisk as ObservedDisk,
-  /** @deprecated Renamed to {@linkcode ObservableNode}. */
-  type ObservableNode as Observed,
-} from "./observe/observable_node.ts";
-export {
-  /** @deprecated Renamed to {@linkcode EnvironmentObserver}. */
-  type EnvironmentObserver as SurroundingsWitness,
-  /** @deprecated Renamed to {@linkcode NodeInput}. */
-  type NodeInput as Told,
-  /** @deprecated Renamed to {@linkcode NodeObserver}. */
-  type NodeObserver as NodeWitness,
-  /** @deprecated Renamed to {@linkcode SimulationObserver}. */
-  type SimulationObserver as Witness,
-  /** @deprecated Renamed to {@linkcode SimulationObservers}. */
-  SimulationObservers as Witnesses,
-} from "./observe/observer.ts";
-export {
-  /** @deprecated Renamed to {@linkcode WorkloadOptions}. */
-  type WorkloadOptions as WorkloadParts,
-} from "./run/workload.ts";
-export {
-  /** @deprecated Renamed to {@linkcode FileStorageOptions}. */
-  type FileStorageOptions as FileStorageParts,
-} from "./storage/file_storage.ts";
-export {
-  /** @deprecated Renamed to {@linkcode CoverageMarks}. */
-  CoverageMarks as MarkWatch,
-} from "./run/coverage_marks.ts";
-export {
-  /** @deprecated Renamed to {@linkcode ModelStorage}. */
-  ModelStorage as LedgerStorage,
-  /** @deprecated Renamed to {@linkcode ModelStorageOptions}. */
-  type ModelStorageOptions as LedgerStorageParts,
-} from "./storage/model_storage.ts";
-export {
-  /** @deprecated Renamed to {@linkcode BitFlip}. */
-  type BitFlip as BitPlace,
-} from "./storage/stored_files.ts";
+  checkAndRecordLastApplied,
+  checkRecoveredAndAdoptSnapshot,
+} from "./storage/check_recovered.ts";
+export { type DiskWait, vfsWithLatency } from "./storage/virtual_vfs.ts";

@@ -3,7 +3,7 @@
 import type { NodeIdentity } from "./identity.ts";
 
 /** Where corruption was found in a data directory, and what is wrong there. */
-export interface CorruptLocation {
+interface CorruptLocation {
   /** Name of the file; the path of the directory if the error names no single file. */
   readonly file: string;
   /**

@@ -28,11 +28,7 @@ import { yieldToEventLoop } from "./snapshot/snapshot_throttle.ts";
 import { validateBatch } from "./validate_batch.ts";
 
 export { type DiskOperation, MemoryVfs } from "./vfs/memory_vfs.ts";
-export {
-  yieldToEventLoop,
-  /** @deprecated Renamed to {@linkcode yieldToEventLoop}. */
-  yieldToEventLoop as nextTurn,
-};
+export { yieldToEventLoop };
 
 interface MemorySnapshot {
   readonly meta: SnapshotMeta;

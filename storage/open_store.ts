@@ -78,7 +78,7 @@ import {
 import { Wal } from "./wal/wal.ts";
 
 /** Options of {@linkcode openStore}: the identity of the node, and optional settings. */
-export interface StoreOptions extends NodeIdentity {
+interface StoreOptions extends NodeIdentity {
   /** Size at which a log segment is closed, in bytes; `LIMITS.segmentBytesMax` by default. */
   readonly segmentBytesMax?: number;
   /**

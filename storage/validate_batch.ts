@@ -16,7 +16,7 @@ import {
 export type BatchWithoutTicket = Omit<PersistBatch, "ticket">;
 
 /** The end points of the stored log and its term and vote, against which a new batch is validated. */
-export interface StoredLogBoundsAndHardState {
+interface StoredLogBoundsAndHardState {
   /** Position before the first stored entry. */
   readonly base: LogPosition;
   /** Position of the last stored entry. */

@@ -9,7 +9,7 @@ import { run } from "./run.ts";
 import { scratchDirectory } from "./build_step.ts";
 import { planRelease } from "./release/plan.ts";
 import { filesListed, straysOf } from "./publish_listing.ts";
-import { exportsOf } from "./tidy/packages.ts";
+import { exportsOf, PUBLIC_ENTRY_POINTS } from "./tidy/packages.ts";
 import { readTree } from "./tidy/tree.ts";
 
 const root = new URL("../", import.meta.url);
@@ -17,7 +17,7 @@ const tree = readTree(root);
 
 switch (Deno.args[0]) {
   case "doc":
-    await deno(["doc", "--quiet", "--lint", ...ownExports()], root);
+    await lintDocs();
     break;
   case "examples":
     await deno(["check", "--quiet", "--doc-only", ".", ...markdown()], root);
@@ -30,11 +30,32 @@ switch (Deno.args[0]) {
     throw new TypeError(`Cannot sweep: "${Deno.args[0]}" is not doc, examples or publish`);
 }
 
-/** Returns the entry points that the reference documents. An internal one may use types that it does not export. */
-function ownExports(): string[] {
-  const own = [...exportsOf(tree)]
-    .filter(([name]) => name.startsWith("@raftkv/") && !name.endsWith("/internal"));
-  return own.map(([, file]) => file);
+/**
+ * Fails if a public name lacks a doc comment, or if its signature has a type of a client or of an
+ * embedded node that no public entry point exports. The types of other packages need no public name.
+ */
+async function lintDocs(): Promise<void> {
+  const exports = exportsOf(tree);
+  const files = PUBLIC_ENTRY_POINTS.map((name) => exports.get(name)!);
+  const args = ["doc", "--quiet", "--lint", ...files];
+  const { code, stderr } = await run(Deno.execPath(), args, { cwd: root });
+  const [preamble = "", ...reports] = stderr.split(/^(?=error\[)/m);
+  const problems = reports.filter((report) =>
+    !report.includes("private-type-ref") || refersToOwnType(report)
+  );
+  if (code === 0 || (reports.length > 0 && problems.length === 0)) return;
+  console.error(preamble + problems.join(""));
+  Deno.exit(1);
+}
+
+/** A report quotes the declaration of the type with its line number, but without its file. */
+function refersToOwnType(report: string): boolean {
+  const [, number, line] = /(\d+) \| (?:[>|] )?(.*)\n.*this is the referenced type/.exec(report) ??
+    [];
+  return line === undefined ||
+    [...tree].some(([path, text]) =>
+      /^(?:client|server\/embed)\//.test(path) && text.split("\n")[Number(number) - 1] === line
+    );
 }
 
 function markdown(): string[] {

@@ -2,14 +2,14 @@
 // bytes arrive, however long their frame takes.
 
 import { invariant, LIMITS, unreachable } from "@raftkv/core";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import { encodeMessageFrame, encodePingFrame, parseFrame } from "./frame.ts";
 import type { MeshLimits } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 import type { Timers } from "./timers.ts";
 
 /** The callbacks through which a channel reports to its link. */
-export interface ChannelEvents {
+interface ChannelEvents {
   readonly onMessage: (message: Uint8Array) => void;
   /**
    * Reports that a part of a long frame has arrived: at this node if it is `inbound`, else at the
@@ -151,7 +151,7 @@ export class Channel {
 }
 
 /** What to do after a keepalive tick: nothing, send a ping, or treat the connection as dead. */
-export type KeepaliveAction = "fine" | "ping" | "dead";
+type KeepaliveAction = "fine" | "ping" | "dead";
 
 /**
  * Detects a dead connection. Raft's heartbeats cannot do that, since none pass between two

@@ -23,7 +23,7 @@ import {
   writeConfiguration,
   writeLogPosition,
 } from "@raftkv/core/codec";
-import { haveDifferentClusterIds } from "@raftkv/core/identity/internal";
+import { haveDifferentClusterIds } from "@raftkv/core/identity";
 import type { Configuration, LogPosition, NodeId } from "@raftkv/core/raft";
 import { freshNonce, type Greeting, type Identity, transcriptOf } from "./handshake.ts";
 import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";

@@ -15,7 +15,7 @@ export interface DiscoveryRoundPlanner extends DiscoveryHandler {
 }
 
 /** A node that peer discovery has found and authenticated at a URL. */
-export interface FoundNode {
+interface FoundNode {
   /** The node's id. */
   readonly peer: string;
   /** The id of the node's data directory; null if it has none. */

@@ -11,7 +11,7 @@ import { ByteSlab } from "@raftkv/core/codec";
 import { crc32 } from "node:zlib";
 
 /** The version of the frames, in the upper four bits of the first byte. */
-export const FRAME_VERSION = 2;
+const FRAME_VERSION = 2;
 
 /** Size of version, type and checksum. */
 const HEADER_BYTES = 5;
@@ -25,7 +25,7 @@ const TYPE_PING = 2;
 const versionAndTypeByte = (type: number): number => (FRAME_VERSION << 4) | type;
 
 /** A decoded frame. */
-export type ParsedFrame =
+type ParsedFrame =
   | { readonly kind: "message"; readonly message: Uint8Array }
   | { readonly kind: "ping" }
   | { readonly kind: "malformed"; readonly reason: string };

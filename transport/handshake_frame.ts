@@ -82,7 +82,7 @@ export interface HandshakeFrame {
 }
 
 /** A parsed handshake frame, or the reason why the bytes are not a valid one. */
-export type ParsedHandshake =
+type ParsedHandshake =
   | { readonly ok: true; readonly frame: HandshakeFrame }
   | { readonly ok: false; readonly reason: string };
 

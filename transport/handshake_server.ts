@@ -7,7 +7,7 @@ import type { SharedLinkDependencies } from "./peer_link.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 
 /** The callbacks through which the mesh decides about incoming connections, and takes them over. */
-export interface HandshakeHandlers {
+interface HandshakeHandlers {
   /** Returns the reason to refuse a dialer, or null. */
   readonly authorize: (dialer: DialerClaim) => Refusal | null;
   /** Takes over the socket of an authenticated dialer. */

@@ -47,7 +47,7 @@ export type LinkAction =
   | "reportFailure";
 
 /** The result of an event. */
-export interface LinkStep {
+interface LinkStep {
   /** The phase after the event. */
   readonly phase: LinkPhase;
   /** The actions in order, reports last. */

@@ -25,7 +25,7 @@ export const CONCURRENT_LOOKUPS_MAX = 12;
 type LookupCallback = (error: Error | null, addresses: LookupAddress[]) => void;
 
 /** Starts a DNS lookup, and calls `onDone` asynchronously with the result. */
-export type Resolver = (address: Address, onDone: LookupCallback) => void;
+type Resolver = (address: Address, onDone: LookupCallback) => void;
 
 interface PendingDnsLookup {
   readonly address: Address;

@@ -25,7 +25,7 @@ export const FRAMES_HELD_IN_MOVE_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
 const HELD_FRAME_OVERHEAD_BYTES = 128;
 
 /** Options of a `MovingSocket`. They differ between the side that dials and the side that accepts. */
-export interface MovingSocketOptions {
+interface MovingSocketOptions {
   /** Opens the next connection; null on the side that accepts it. */
   readonly redial: (() => PeerSocket) | null;
   /** Called once the link has ended. */

@@ -1,6 +1,6 @@
 // The transport of a node over WebSockets.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { systemLookups } from "./lookup.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
@@ -10,7 +10,7 @@ import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
 import { type ClientOptions, WebSocket } from "./ws_package.ts";
 
 /** The options of a mesh over WebSockets. */
-export interface MeshOptions extends Omit<SocketMeshOptions, "dial"> {
+interface MeshOptions extends Omit<SocketMeshOptions, "dial"> {
   /** Opens sockets; with the `ws` package if not given. */
   readonly dial?: DialPeer;
 }

@@ -2,7 +2,7 @@
 // timer.
 
 import { type NodeId, type Peer, type TransportEvents, unreachable } from "@raftkv/core";
-import { isIncarnationMismatch } from "@raftkv/core/identity/internal";
+import { isIncarnationMismatch } from "@raftkv/core/identity";
 import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelTimersAndLimits } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";

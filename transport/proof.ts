@@ -39,7 +39,7 @@ export interface Transcript {
  * The side that creates a proof. The role is signed too, so that a proof cannot be reflected back
  * to its sender.
  */
-export type ProofRole = "dialer" | "acceptor";
+type ProofRole = "dialer" | "acceptor";
 
 /** Creates and verifies the proofs by which two nodes show that they know the cluster secret. */
 export interface PeerAuthenticator {

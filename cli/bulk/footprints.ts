@@ -2,9 +2,9 @@
 // values that it would replace.
 
 import type { Client, RawValue, RollbackChange, StoredEntry } from "@raftkv/client";
-import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
+import { Batch, batchesOf, compareKeys, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
-import { PlannedWritesFootprint } from "@raftkv/core/internal";
+import { PlannedWritesFootprint } from "@raftkv/core/kv";
 import { utf8ByteLength } from "../sources/stored_form.ts";
 import { catchPermanentRefusalAsNull } from "./undo_check.ts";
 

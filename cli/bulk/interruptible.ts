@@ -9,7 +9,7 @@ import { listenForStop } from "../stop_signal.ts";
 import { withProgress } from "../terminal/progress.ts";
 
 /** A change of many keys. */
-export interface InterruptibleBulkChange<T> {
+interface InterruptibleBulkChange<T> {
   /** The noun for messages, such as `rollback`. */
   readonly name: string;
   /** The number of keys to change. */

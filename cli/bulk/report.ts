@@ -11,7 +11,7 @@ import {
 import type { UndoCheck, UndoResultFields } from "./undo_check.ts";
 
 /** A bulk change that has been applied, with what is needed to report it. */
-export interface AppliedChange {
+interface AppliedChange {
   readonly check: UndoCheck;
   /** How well a rollback could restore the old values, as measured before the change. */
   readonly measured: Pick<ChangeEstimate, "unrestorable" | "isUndoAtomic">;

@@ -18,7 +18,7 @@ export const SCAN_HELP: string =
   "A token that may read only parts of PREFIX gets those parts.";
 
 /** The prefixes to scan, the options of those reads, and the node's description of itself. */
-export interface ScanPlan {
+interface ScanPlan {
   /** The prefix of the argument, or the parts of it that the token may read. */
   readonly prefixes: readonly string[];
   readonly options: ReadOptions;

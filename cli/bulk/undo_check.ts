@@ -10,7 +10,7 @@ import {
   type RetentionEffect,
   REVISION_LIMIT_SLACK_FACTOR,
   wouldExhaustQuota,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/kv";
 import type { Invocation } from "../command.ts";
 
 /** The fields of a command's JSON result that say whether it can be undone. */

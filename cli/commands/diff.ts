@@ -1,7 +1,7 @@
 // `raftkv diff`: compares two revisions of the store.
 
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
-import { mergeByKey } from "@raftkv/client/bulk/internal";
+import { mergeByKey } from "@raftkv/client/bulk";
 import { stringifyWithExactValues } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";

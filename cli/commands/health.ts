@@ -1,7 +1,7 @@
 // `raftkv health`: checks each node.
 
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
-import { describeStore } from "@raftkv/core/identity/internal";
+import { describeStore } from "@raftkv/core/identity";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { endpointsOf, requestEach, userGivenEndpoints } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";

@@ -1,6 +1,6 @@
 // `raftkv role`: says what tokens may do.
 
-import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
+import { prefixesOfNamespace } from "@raftkv/client/namespace";
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";

@@ -8,7 +8,7 @@ import {
   isBackupOverdue,
   type NodeStatusJson,
 } from "@raftkv/core/api";
-import { describeClockSkew } from "@raftkv/server/log/internal";
+import { describeClockSkew } from "@raftkv/server/log";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";

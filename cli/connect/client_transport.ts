@@ -10,7 +10,7 @@ import {
   type DnsLookupTracker,
   fetchDnsTracker,
   withoutFetchResends,
-} from "@raftkv/client/runtime/internal";
+} from "@raftkv/client/runtime";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { mentionsConnectionRefused } from "../failures.ts";
@@ -21,7 +21,7 @@ import type { ClientCredentials } from "./credentials.ts";
  * The options of {@linkcode clientTransport}: endpoints, credentials, and callbacks that report
  * problems.
  */
-export interface ClientTransportOptions extends ClientCredentials {
+interface ClientTransportOptions extends ClientCredentials {
   readonly endpoints: readonly string[];
   /** Reads a variable of the environment. */
   readonly env: ReadEnvVariable;

@@ -83,7 +83,7 @@ export function openCommandClient(
 }
 
 /** Prints why a long-running command is waiting during an outage. */
-export interface OutageNotes {
+interface OutageNotes {
   /** The callback to pass as `onError` to {@linkcode openCommandClient}. */
   readonly onError: (error: Error) => void;
   /** Turns the notes on. Until then, a failure ends the command, which names the cause. */

@@ -1,7 +1,7 @@
 // The token and the certificates that the flags and variables of a command name.
 
 import type { TlsOptions, TokenSource } from "@raftkv/client";
-import { variableOf } from "@raftkv/core/api/setting-names/internal";
+import { variableOf } from "@raftkv/core/api/setting-names";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
 import type { CommonOptionName, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";

@@ -1,6 +1,6 @@
 // Detects the proxies that the runtime uses for requests.
 
-import { findProxyVariable } from "@raftkv/client/runtime/internal";
+import { findProxyVariable } from "@raftkv/client/runtime";
 import { isLoopback } from "@raftkv/server/direct";
 
 /** Reads a variable of the environment. */

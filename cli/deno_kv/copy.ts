@@ -1,7 +1,7 @@
 // Copies entries in batches, and shows the progress.
 
 import { KvError } from "@raftkv/client";
-import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk/internal";
+import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import { setImmediate } from "node:timers/promises";
 import type { Sink } from "../context.ts";
 import { ProgressBar } from "../terminal/progress.ts";
@@ -16,7 +16,7 @@ const WRITE_BATCH_LIMITS: BatchLimits<Entry> = {
 };
 
 /** The options of {@linkcode copy}. */
-export interface CopyOptions {
+interface CopyOptions {
   readonly target: Target;
   /** Receives the progress. */
   readonly stderr: Sink;

@@ -12,15 +12,15 @@ import {
 import type { Flag } from "../flag.ts";
 import { COMMAND_NAMES, loadCommand } from "../commands.ts";
 import { UsageError } from "../failures.ts";
-import { closestString } from "@raftkv/core/closest-string/internal";
-import { parseDuration } from "@raftkv/core/duration/internal";
+import { closestString } from "@raftkv/core/closest-string";
+import { parseDuration } from "@raftkv/core/duration";
 import { closestCommand } from "./closest_command.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
 import { lostDashesHint, splitAtDashes } from "./dashes.ts";
 import { adviceOnForeignCommand, adviceOnForeignOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
-export interface CommandNameAndRest {
+interface CommandNameAndRest {
   /** The name of the command; undefined if the line has none. */
   readonly name: string | undefined;
   /** All other words. */
@@ -28,7 +28,7 @@ export interface CommandNameAndRest {
 }
 
 /** The command that a line names. */
-export interface CommandWithParent extends NamedCommand {
+interface CommandWithParent extends NamedCommand {
   /** The parent command, if this is a subcommand. */
   readonly parent?: Command;
 }

@@ -2,7 +2,7 @@
 // `01/02/2027`, and take February 30.
 
 /** A time in milliseconds since 1970, or the reason why the text is ambiguous or in the future. */
-export type ParsedTime = { readonly timeMs: number } | { readonly fault: string };
+type ParsedTime = { readonly timeMs: number } | { readonly fault: string };
 
 /** The parsed components of a date and time. */
 interface DateTimeParts {

@@ -1,6 +1,6 @@
 // Suggests a known command for a mistyped one.
 
-import { closestString } from "@raftkv/core/closest-string/internal";
+import { closestString } from "@raftkv/core/closest-string";
 
 /** Words that different tools use for the same command. */
 const SYNONYM_GROUPS: readonly (readonly string[])[] = [

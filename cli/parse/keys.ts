@@ -18,7 +18,7 @@ export const DENO_KEY_HELP: string =
   `'deno/NAME/["users", 1]', or as '["users", 1]' in the database ${DEFAULT_DATABASE}.`;
 
 /** How a command uses a key argument. */
-export interface KeyArgumentOptions {
+interface KeyArgumentOptions {
   /**
    * Whether the command writes. A Deno KV key must then name its database, because a bare `["a"]`
    * is also a valid ordinary key.

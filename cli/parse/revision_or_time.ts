@@ -1,7 +1,7 @@
 // Points in the history of the store: a revision, or a time that stands for one.
 
 import { type Client, KvError, type ReadOptions } from "@raftkv/client";
-import { parseDuration } from "@raftkv/core/duration/internal";
+import { parseDuration } from "@raftkv/core/duration";
 import type { CommonOptionName, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 import { parseTime } from "./calendar.ts";

@@ -1,6 +1,6 @@
 // Numbers, durations and revisions on the command line.
 
-import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration";
 import type { CommonOptionName, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 

@@ -5,7 +5,7 @@ import { printableJson } from "@raftkv/core/api/printable";
 import type { Exporter, JsonTextsByFieldName } from "./json_pairs.ts";
 
 /** The export format in which a JSON object is read. */
-export type ExportFormat = Exporter | "etcd-response";
+type ExportFormat = Exporter | "etcd-response";
 
 /** The field names that each export format has. */
 const FIELD_NAMES_BY_EXPORT_FORMAT: Readonly<Record<ExportFormat, RegExp>> = {

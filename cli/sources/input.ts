@@ -49,7 +49,7 @@ export interface Input extends Pick<PairsWithNotes, "notes" | "warning"> {
 const TEXT_BYTES_MAX = 268_435_456;
 
 /** The options of {@linkcode openInput}. */
-export interface InputOptions {
+interface InputOptions {
   readonly path?: string;
   readonly format?: Format | undefined;
   readonly sizeBytes?: number | undefined;

@@ -16,7 +16,7 @@ import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, type PairsWithNotes } from "./pair.ts";
 
 /** The pairs of a JSON text. */
-export interface JsonPairs extends PairsWithNotes {
+interface JsonPairs extends PairsWithNotes {
   /** `json` if the names of one object are the keys. */
   readonly format: Exporter | "json";
 }

@@ -5,7 +5,7 @@ import { BadLine } from "../failures.ts";
 import { decodeUtf8 } from "../parse/text_encoding.ts";
 
 /** A line of the input that is not blank. */
-export interface NumberedLine {
+interface NumberedLine {
   /** Counted from 1. */
   readonly number: number;
   readonly text: string;

@@ -7,7 +7,7 @@ import { BoundedYamlParser } from "./yaml_documents.ts";
 import { YamlTooComplex } from "./yaml_memory.ts";
 
 /** The first syntax error in a YAML text. */
-export interface SyntaxFault {
+interface SyntaxFault {
   /** The line number, counted from 1. */
   readonly line: number;
   /** A description of the error that does not quote the text. */

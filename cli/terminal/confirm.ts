@@ -4,7 +4,7 @@ import type { Invocation } from "../command.ts";
 import { CommandFailure, reasonWithoutFullStop, UsageError } from "../failures.ts";
 
 /** A confirmation prompt before a change. */
-export interface Question {
+interface Question {
   /** Tells the person what the command is about to do. */
   readonly explanation: string;
   /** The word that confirms; `yes` if not given. */

@@ -3,7 +3,7 @@
 import type { Sink } from "../context.ts";
 
 /** The progress of a command. */
-export interface Progress {
+interface Progress {
   readonly count: number;
   /** What `count` counts, in the plural; `keys` if not given. */
   readonly unit?: string;

@@ -5,7 +5,12 @@
  * @module
  */
 
-export { applyRollback, type RollbackResult } from "./apply_rollback.ts";
+export {
+  applyRollback,
+  ROLLBACK_BATCH_LIMITS,
+  type RollbackResult,
+  type RollbackWrite,
+} from "./apply_rollback.ts";
 export { deletePrefix, type PrefixDeleted } from "./delete_prefix.ts";
 export {
   type PastEntry,
@@ -17,4 +22,6 @@ export {
   type SkippedKey,
   type SkipReason,
 } from "./plan_rollback.ts";
-export type { BulkOperation, BulkOptions, Send } from "./send.ts";
+export type { BulkOptions, Send } from "./send.ts";
+export { Batch, batchesOf, batchesOfStream, type BatchLimits } from "./batch.ts";
+export { compareKeys, mergeByKey } from "./key_order.ts";

@@ -5,7 +5,7 @@ import { KvError } from "../kv_error.ts";
 import type { OptionNames } from "../option_names.ts";
 
 /** The operations that a rollback or the deletion of a prefix sends. */
-export type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
+type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
 
 /** Sends an operation, and resolves to its response. Rejects with a `KvError`. */
 export type Send = <Name extends BulkOperation>(

@@ -1,7 +1,7 @@
 // An attempt is one try of a request at one endpoint. It ends with a response or a failure.
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
-import type { StoreIdentity } from "@raftkv/core/identity/internal";
+import type { StoreIdentity } from "@raftkv/core/identity";
 import { bytesOfBase64 } from "../wire/base64.ts";
 import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";

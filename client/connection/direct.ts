@@ -1,11 +1,11 @@
 /**
- * Sends attempts to a node in the same process, for `@raftkv/embed`. Any release may change these names.
+ * Sends attempts to a node in the same process, for `@raftkv/embed`.
  *
  * @module
  */
 
 import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
-import type { StoreIdentity } from "@raftkv/core/identity/internal";
+import type { StoreIdentity } from "@raftkv/core/identity";
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import { httpFieldLocationsOf, maySendOverWebSocket, messageFieldsOf } from "../wire/operation.ts";
@@ -28,7 +28,7 @@ export { systemTimers } from "../time/timers.ts";
 /**
  * Passes a request to the node in the same process. Resolves to null if the node declines to handle it.
  */
-export type SendToEmbeddedNode = (request: {
+type SendToEmbeddedNode = (request: {
   readonly op: OperationName;
   readonly fields: Readonly<Record<string, unknown>>;
   readonly body: string | undefined;

@@ -1,7 +1,7 @@
 // Sends one attempt over HTTP, and reads its response.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
-import { encodeStoreMediaRange } from "@raftkv/core/identity/internal";
+import { encodeStoreMediaRange } from "@raftkv/core/identity";
 import { httpRequestOf } from "../wire/operation.ts";
 import { isFailureBody, isStream, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { responseSourceOf } from "../wire/response_source.ts";

@@ -59,7 +59,7 @@ const FRAME_LENGTH_MAX = 520_000;
 const BATCHED_FRAME_LENGTH_MAX = 65_536;
 
 /** The callbacks through which a {@linkcode SocketMultiplexer} sends frames and reports its use. */
-export interface SocketMultiplexerContext {
+interface SocketMultiplexerContext {
   readonly send: (frame: string) => void;
   /** Called after a request has been queued for sending. */
   readonly onRequest: (listener: Listener | undefined) => void;

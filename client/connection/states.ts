@@ -109,7 +109,7 @@ export type DialState<Socket> =
 /**
  * An event of a dial. `needless` is a failure while another socket is ready, which causes no backoff.
  */
-export type DialEvent<Socket> =
+type DialEvent<Socket> =
   | { readonly kind: "started"; readonly socket: Socket }
   | { readonly kind: "opened" | "needless" }
   | { readonly kind: "failed"; readonly nowMs: number; readonly random: number };

@@ -21,7 +21,7 @@ const BATCH_SIZE_DEFAULT = 100;
 const BATCH_SIZE_FROM_LIMIT_MAX = 500;
 
 /** The range and options of a list, and the function that converts each entry into an item. */
-export interface ListRequest<Item> {
+interface ListRequest<Item> {
   readonly selector: Selector;
   readonly options: KvListOptions;
   readonly keysOnly: boolean;

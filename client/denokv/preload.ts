@@ -17,7 +17,7 @@
  */
 
 import type { TokenSource } from "@raftkv/client";
-import { isTestRun } from "@raftkv/client/runtime/internal";
+import { isTestRun } from "@raftkv/client/runtime";
 import { AtomicBuilder } from "./atomic_builder.ts";
 import { ClusterKv } from "./cluster_kv.ts";
 import type { DenoKv } from "./deno_kv.ts";

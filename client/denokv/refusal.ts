@@ -2,7 +2,7 @@
 // Programs match the messages of `Deno.Kv`, so those keep their exact wording.
 
 import { REQUEST_MAX } from "@raftkv/core/kv-connect";
-import { LIMITS } from "@raftkv/core/limits/internal";
+import { LIMITS } from "@raftkv/core/limits";
 
 /** The greatest sizes and counts in a request. */
 export const KV_LIMITS = {

@@ -3,7 +3,7 @@
 
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
-import { unrefRuntimeTimer } from "@raftkv/client/runtime/internal";
+import { unrefRuntimeTimer } from "@raftkv/client/runtime";
 import type { ClientReference } from "./connection.ts";
 
 /**

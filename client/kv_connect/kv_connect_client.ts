@@ -6,7 +6,7 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";

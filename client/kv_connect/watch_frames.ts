@@ -9,7 +9,7 @@ const SILENCE_MS_MAX = 7_000;
 const LENGTH_PREFIX_BYTES = 4;
 
 /** The signal that ends a watch's stream, and the timers that detect a silent node. */
-export interface FrameOptions {
+interface FrameOptions {
   readonly signal: AbortSignal;
   readonly timers: Timers;
 }

@@ -7,7 +7,7 @@ import { createClientTransport, type TransportOptions } from "../runtime/transpo
 import { http2Fetch } from "../runtime/choice.ts";
 
 /** A group of watches that use the same `fetch`, and so the same connection pool. */
-export interface WatchConnectionPool {
+interface WatchConnectionPool {
   readonly fetch: Fetch;
   /**
    * Whether the pool's watches share HTTP/2 connections, so that an unread watch would block the

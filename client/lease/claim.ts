@@ -6,7 +6,7 @@ import { ClaimLostError } from "./claim_lost_error.ts";
 import { checkOptionNames, type OptionNames } from "../option_names.ts";
 
 /** The client's internal state behind a {@linkcode Claim}, with the functions that release it. */
-export interface ClaimHold {
+interface ClaimHold {
   readonly key: string;
   readonly token: number;
   readonly signal: AbortSignal;

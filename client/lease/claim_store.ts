@@ -15,7 +15,7 @@ import type { Leases } from "./leases.ts";
 import type { LeasesToRevokeOnClose } from "./places.ts";
 
 /** The parts of a client that a {@linkcode ClaimStore} uses. */
-export interface ClaimStoreContext {
+interface ClaimStoreContext {
   readonly kv: Pick<Kv, "put" | "txn" | "listPage" | "watch">;
   readonly leases: Leases;
   readonly places: LeasesToRevokeOnClose;

@@ -9,7 +9,7 @@ import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 import { ELECTIONS_PREFIX, LOCKS_PREFIX } from "./claim_keys.ts";
 
 /** The key of a held lock or leadership, with the callbacks that report changes to its holder. */
-export interface WatchedClaimKey {
+interface WatchedClaimKey {
   readonly key: string;
   /** A revision at which the client held the key. */
   readonly revision: number;
@@ -21,7 +21,7 @@ export interface WatchedClaimKey {
   onGap(): void;
 }
 
-export interface ClaimWatchesContext {
+interface ClaimWatchesContext {
   readonly watch: (options: WatchOptions) => AsyncIterable<WatchEvent>;
   /** Whether watches share a WebSocket. Over HTTP each takes a connection. */
   readonly hasSockets: boolean;

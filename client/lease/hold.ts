@@ -12,7 +12,7 @@ import { KeepAlive, type LeaseTerm, withStoreLostSignal } from "./keep_alive.ts"
 import type { LeaseContext } from "./lease.ts";
 
 /** A client's key that has reached the front of a lock's or election's queue, with its lease. */
-export interface AcquiredLockKey {
+interface AcquiredLockKey {
   /** The name of what is held, such as `lock nightly`. */
   readonly what: string;
   readonly key: string;

@@ -19,7 +19,7 @@ import type { Requester } from "../request/requester.ts";
 import type { Timers } from "../time/timers.ts";
 import { checkOptionNames } from "../option_names.ts";
 
-export interface LeasesContext {
+interface LeasesContext {
   readonly requester: Requester;
   readonly onWait?: OnRetryWait | undefined;
   readonly discovery: Pick<Discovery, "storeLost">;

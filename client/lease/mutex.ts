@@ -30,7 +30,7 @@ const TTL_SECONDS_DEFAULT = 15;
 export const CLEANUP_REVOKE_TIMEOUT_MS = 2_000;
 
 /** The arguments of a call that acquires a lock or a leadership. */
-export interface ClaimRequest {
+interface ClaimRequest {
   /** The name of what is requested, such as `lock nightly`. */
   readonly what: string;
   readonly value: Value;

@@ -14,7 +14,7 @@ interface LockHoldState {
   readonly isBusy?: boolean;
 }
 
-export interface LeasesToRevokeOnCloseContext {
+interface LeasesToRevokeOnCloseContext {
   readonly timers: Timers;
   /**
    * Returns the last time at which one of this client's writes ended with an unknown outcome, or

@@ -6,7 +6,7 @@ import { valueFields } from "../txn/value.ts";
 import { RawValue, rawValueOf } from "../wire/raw_json.ts";
 
 /** A value that the program passed to `register` or `Registration.set`, and the state of its write. */
-export interface RegisteredValue {
+interface RegisteredValue {
   /** A copy of the value, which later changes by the program do not affect. */
   readonly raw: RawValue;
   /** Resolves when `result` is set. */

@@ -44,7 +44,7 @@ const REGISTRATION_SET_OPTIONS: OptionNames<Parameters<Registration["set"]>[1]> 
 };
 
 /** The parts of a client that a registration uses. */
-export interface RegistrationContext extends LifecycleContext {
+interface RegistrationContext extends LifecycleContext {
   readonly kv: Pick<Kv, "put">;
   readonly leases: Leases;
   readonly places: LeasesToRevokeOnClose;

@@ -1,6 +1,5 @@
 /**
- * The name of a namespace, and the prefixes that belong to it. These names are outside the promise of
- * compatibility: any release may change them.
+ * The name of a namespace, and the prefixes that belong to it.
  *
  * @module
  */

@@ -25,7 +25,7 @@ import { checkOptionNames } from "../option_names.ts";
 import { INCREMENT_OPTIONS } from "../options.ts";
 
 /** The parts of a client that its namespace views share. */
-export interface ViewContext extends ClaimContext {
+interface ViewContext extends ClaimContext {
   readonly kv: Omit<ConnectedClient, "namespace">;
   readonly requester: Requester;
   readonly leases: Leases;

@@ -1,7 +1,7 @@
 // Finds the members of the cluster in the background, and checks which of them respond.
 
 import { OPERATIONS } from "@raftkv/core/api";
-import { isOtherStore } from "@raftkv/core/identity/internal";
+import { isOtherStore } from "@raftkv/core/identity";
 import type { AttemptResult, SendAttempt } from "../connection/attempt.ts";
 import { DIAL_MS_MAX } from "../connection/limits.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
@@ -36,7 +36,7 @@ const WATCH_HEALTH_CHECK_INTERVAL_MS = 4_500;
  */
 const STORE_ID_RETRY_MS_FIRST = 50;
 
-export interface DiscoveryContext {
+interface DiscoveryContext {
   readonly send: SendAttempt;
   readonly timers: Timers;
   readonly endpoints: EndpointPicker;

@@ -13,7 +13,7 @@ const SILENCE_BEFORE_PINGS_MS = 550;
 /** The factor by which the leader's silence must grow before the other nodes are pinged again. */
 const PING_BACKOFF_FACTOR = 1.25;
 
-export interface LeaderMonitorContext {
+interface LeaderMonitorContext {
   readonly timers: Timers;
   readonly endpoints: EndpointPicker;
   readonly discovery: Discovery;

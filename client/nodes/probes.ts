@@ -14,7 +14,7 @@ const PROBE_REQUESTS = {
 
 type ProbeRequest = Pick<Attempt, "operation" | "mayPing">;
 
-export interface ProbesContext {
+interface ProbesContext {
   readonly send: SendAttempt;
   readonly timers: Timers;
   /** Aborted when the client is closed. */

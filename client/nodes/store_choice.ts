@@ -9,7 +9,7 @@ import {
   haveDifferentClusterIds,
   isOtherStore,
   type StoreIdentity,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import type { ResponseSource } from "../wire/response_source.ts";
 import { type Endpoint, type EndpointTable, hasResponded } from "./endpoint_table.ts";
 

@@ -1,6 +1,6 @@
 // Finds out whether another store has replaced the client's, as after a restore.
 
-import { replacementBeganEmpty } from "@raftkv/core/identity/internal";
+import { replacementBeganEmpty } from "@raftkv/core/identity";
 import type { AttemptResult } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -8,7 +8,7 @@ import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Probes } from "./probes.ts";
 import type { QuorumReport } from "./store_choice.ts";
 
-export interface StoreMonitorContext {
+interface StoreMonitorContext {
   readonly endpoints: EndpointPicker;
   readonly probes: Probes;
   /** Aborted when the client is closed. */

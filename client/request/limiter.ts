@@ -4,7 +4,7 @@ import { appendCause, KvError } from "../kv_error.ts";
 import { onAbort } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
-export interface LimiterOptions {
+interface LimiterOptions {
   readonly timers: Timers;
   /** The number of calls that run at a time. */
   readonly slots: number;
@@ -20,7 +20,7 @@ export interface LimiterOptions {
 }
 
 /** The timeout and abort signal that limit a call's wait for a slot. */
-export interface WaitOptions {
+interface WaitOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }

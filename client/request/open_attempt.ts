@@ -1,6 +1,6 @@
 // An attempt as its request sees it, from its start to its result.
 
-import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
+import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity";
 import {
   type AttemptFailure,
   type AttemptResult,

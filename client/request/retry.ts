@@ -15,7 +15,7 @@ import {
 import { backoffMs } from "../time/backoff.ts";
 
 /** The input of {@linkcode decideRetry}: a failed attempt, and the state of its request. */
-export interface RetryInput {
+interface RetryInput {
   readonly failure: AttemptFailure;
   readonly request: RequestKind;
   /** The number of attempts, including this one. */

@@ -2,7 +2,7 @@
 // WebSocket. Deno requires permissions, and honours the proxy environment variables. Its built-in
 // `WebSocket` is used where a proxy or a mock must get the connection.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import type { Fetch } from "../connection/http.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { deno, type HttpClient } from "./deno_api.ts";

@@ -1,6 +1,6 @@
 // TCP connections in Deno. They avoid its `node:tls`, which accepts certificates that its `fetch` refuses.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { deno, type DenoConnection } from "./deno_api.ts";
 import type { Dial, TcpConnection } from "./network.ts";
 import type { TlsOptions } from "./tls_options.ts";

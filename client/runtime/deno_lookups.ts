@@ -1,6 +1,6 @@
 // The DNS lookups of Deno's `fetch`.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { SLOW_RESPONSE_THRESHOLD_MS } from "../connection/limits.ts";
 import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";

@@ -1,7 +1,7 @@
 // HTTP proxies in Deno: tells whether one applies to a URL, and keeps loopback requests away from
 // it, since a proxy cannot reach this machine's loopback address.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { deno, type HttpClient } from "./deno_api.ts";
 
 /** Matches the origin of an `http` or `ws` URL whose host is a loopback address or `localhost`. */

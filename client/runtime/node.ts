@@ -2,7 +2,7 @@
 // and TCP for the client's own WebSocket. The global `WebSocket` is used where an undici dispatcher
 // or a mock must get the connection.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { type DnsLookupTracker, dnsWaitMessage } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { idleSocketCloser } from "./idle_sockets.ts";

@@ -26,7 +26,7 @@ export interface TransportOptions {
 }
 
 /** A {@linkcode Transport} with the functions that only its creator uses: `close` and `mayReach`. */
-export interface OwnedTransport extends Transport, FetchPool {
+interface OwnedTransport extends Transport, FetchPool {
   /** Whether the program may connect to a URL without triggering a permission prompt. */
   readonly mayReach: (url: string) => boolean;
 }

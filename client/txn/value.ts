@@ -26,7 +26,7 @@ export type JsonShape<T> = T extends Value | RawValue | { toJSON(): unknown } ? 
   : never;
 
 /** The fields of a value in a request. */
-export type ValueFields =
+type ValueFields =
   | { readonly value: Json }
   | { readonly value: string; readonly encoding: "base64" };
 

@@ -24,7 +24,7 @@ export interface LifecycleContext
 }
 
 /** The options of the call that opens a mirror or a registration. */
-export interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
+interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /** The name of the mirror or registration in messages, such as `mirror of "flags/"`. */
   readonly what: string;
   /** The `outcome` of the `KvError` that is thrown if a wait times out. */

@@ -34,7 +34,7 @@ export interface MirrorState<T = Json> extends ReadonlyMap<string, T> {
 }
 
 /** The prefix that a mirror copies, and how it validates the entries. */
-export interface MirrorSource<T> extends MirrorOptions {
+interface MirrorSource<T> extends MirrorOptions {
   readonly prefix: string;
   /**
    * Validates and converts an entry. Returns null to treat its key as missing.

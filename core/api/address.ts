@@ -1,6 +1,5 @@
 /**
- * Extracts the host and port from a node's URL, for clients and peers. This module is internal, so
- * any release may change it.
+ * Extracts the host and port from a node's URL, for clients and peers.
  *
  * @module
  */

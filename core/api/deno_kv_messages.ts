@@ -1,6 +1,5 @@
 /**
- * The size limit for Deno KV requests over a WebSocket, on which clients and nodes must agree. This
- * module is internal, so any release may change it.
+ * The size limit for Deno KV requests over a WebSocket, on which clients and nodes must agree.
  *
  * @module
  */

@@ -6,7 +6,7 @@
  */
 
 /** A property of a JSON object, or an element of a JSON array. */
-export interface JsonPart {
+interface JsonPart {
   /** The property name; empty for an element of an array. */
   readonly name: string;
   /** The value as unparsed JSON text. */

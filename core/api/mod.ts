@@ -105,9 +105,3 @@ export {
   isBackupOverdue,
   type OtherBackupsJson,
 } from "./backups.ts";
-
-// Deprecated names, kept so that existing programs continue to work.
-export {
-  /** @deprecated Renamed to {@linkcode ApiError}. */
-  ApiError as KvFailure,
-} from "./failures.ts";

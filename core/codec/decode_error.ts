@@ -21,7 +21,7 @@ export class DecodeError extends Error {
  * The format version of data that is too new to read, and the newest version that this release
  * reads.
  */
-export interface NewerVersion {
+interface NewerVersion {
   /** The format version that the data was written in. */
   readonly version: number;
   /** The newest format version that this release reads. */

@@ -15,7 +15,7 @@ import { ENTRY_HEADER_BYTES_MAX } from "./entry_codec.ts";
 import { MESSAGE_LAYOUT } from "./message_layout.ts";
 
 /** The reason why bytes are not a message. */
-export interface DecodeFailure {
+interface DecodeFailure {
   /** Distinguishes a failure from a {@linkcode Message}. */
   readonly type: "malformed";
   /** What is wrong with the bytes. */

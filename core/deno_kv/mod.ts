@@ -18,25 +18,11 @@ export {
   storedKeyOf,
 } from "./keys.ts";
 export { asFormat15, withoutNodeForms } from "./portable.ts";
-export type {
-  ArrayStart,
-  BinaryType,
-  DEPTH_MAX,
-  ELEMENTS,
-  ERROR_NAMES,
-  ErrorName,
-  ErrorStart,
-  Leaf,
-  Primitive,
-  Start,
-  Token,
-} from "./token.ts";
-export { END, isPrimitive } from "./token.ts";
-export { type Readable, readableOfV8, STEP_BYTES, writeJsonValue } from "./v8_json.ts";
+export { END } from "./token.ts";
+export { readableOfV8, STEP_BYTES, writeJsonValue } from "./v8_json.ts";
 export { unwrapOpaque } from "../kv/records/deno_value.ts";
 export type { Steps } from "../steps.ts";
-export { V8Reader } from "./v8_reader.ts";
-export { v8OfTokens, V8Writer } from "./v8_writer.ts";
+export { V8Writer } from "./v8_writer.ts";
 export {
   isSerialized,
   parseValue,

@@ -22,13 +22,13 @@ import { jsonStringChunks, STEP_BYTES } from "./v8_json.ts";
  * A generator of the text fragments of a printed value. Each bracket and each `", "` between items
  * is a separate fragment, so that `wrapIntoLines` can break lines there.
  */
-export type Fragments = Generator<string, void, undefined>;
+type Fragments = Generator<string, void, undefined>;
 
 /**
  * For each object that occurs more than once in a value, maps its ordinal (the number of objects
  * before it) to the `n` of its label `<ref *n>`.
  */
-export type ReferenceLabels = ReadonlyMap<number, number>;
+type ReferenceLabels = ReadonlyMap<number, number>;
 
 /** An object, array or other container that is still being printed. */
 interface OpenContainer {

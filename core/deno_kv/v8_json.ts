@@ -13,7 +13,7 @@ export const STEP_BYTES = 8_192;
  * A Deno KV value in the readable form in which the store keeps it: a well-formed string as plain
  * text, and any other value as JSON.
  */
-export interface Readable {
+interface Readable {
   /** Whether `text` is the string itself or JSON. */
   readonly encoding: "text" | "json";
   /** The string, or the JSON. */

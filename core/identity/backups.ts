@@ -5,7 +5,7 @@ import { type CommitWithTermHistory, compareHistories } from "./history.ts";
 import { compareIds, haveDifferentClusterIds, type Relation } from "./relation.ts";
 
 /** A backup, as described by its file name and its header. */
-export interface BackupMetadata {
+interface BackupMetadata {
   readonly clusterId: string;
   readonly storeId: string | null;
   readonly takenAtMs: number;

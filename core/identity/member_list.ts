@@ -47,7 +47,7 @@ export function belongToDifferentStores(a: Roster, b: Roster): boolean {
 /**
  * Whether two member lists record different incarnations (ids of data directories) for some member.
  */
-export function namesOtherDirectories(a: readonly Member[], b: readonly Member[]): boolean {
+function namesOtherDirectories(a: readonly Member[], b: readonly Member[]): boolean {
   return compareStores({ members: a }, { members: b }) === "other";
 }
 

@@ -1,7 +1,6 @@
 /**
  * Decides whether another node, a response or a backup belongs to the same store, and what to do if
- * it does not. A store is the replicated data with its history. These names may change in any
- * release.
+ * it does not. A store is the replicated data with its history.
  *
  * Raft assumes that disks keep their data. Nodes that lose their data can bootstrap a second store
  * with the same settings, and a disk that was rolled back can start a second history. Four facts
@@ -57,7 +56,6 @@ export {
   compareStores,
   haveDifferentClusterIds,
   isIncarnationMismatch,
-  type MemberIncarnation,
   type Relation,
   type StoreIdentity,
 } from "./relation.ts";

@@ -246,7 +246,7 @@ export interface Survey {
 }
 
 /** What a node with an empty data directory and `--heal on` does next. */
-export type HealingStep =
+type HealingStep =
   /** No member has seen this node before, so it starts under the id in its settings. */
   | { readonly kind: "first_start" }
   /**
@@ -365,7 +365,7 @@ function decideOnHandshakeMemberList(
  * because it records a different incarnation for that node. It counts only if it comes from a
  * member whose incarnation `own` has never recorded. Any other sender was removed or superseded.
  */
-export function provesLoss(witness: Roster, own: Roster): boolean {
+function provesLoss(witness: Roster, own: Roster): boolean {
   const member = findMemberById(own, witness.nodeId);
   if (member === undefined || member.incarnation !== undefined) return false;
   const before = findMemberById(witness, own.nodeId);

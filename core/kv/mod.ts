@@ -24,8 +24,19 @@ export {
   type SetVersionCommand,
   type TxnCommand,
 } from "./commands/command.ts";
-export { authChangeIn, decodeCommand, encodeCommand } from "./commands/command_codec.ts";
-export { growthBytesOf, isLeaderCommand, permissionsOf } from "./commands/command_traits.ts";
+export {
+  authChangeIn,
+  decodeCommand,
+  decodeIfSetQuotas,
+  encodeCallerAndCommand,
+  encodeCommand,
+} from "./commands/command_codec.ts";
+export {
+  growthBytesOf,
+  isLeaderCommand,
+  permissionsOf,
+  writeCostOf,
+} from "./commands/command_traits.ts";
 export { versionSetBy } from "./commands/version_set_by.ts";
 export {
   duplicateKey,
@@ -44,22 +55,30 @@ export {
   parseKey,
   prefixEnd,
 } from "./records/key.ts";
-export type { RetentionPolicy } from "./apply/compaction.ts";
-export { DEFAULT_RETENTION_POLICY } from "./apply/compaction.ts";
-export { isOneKey } from "./mvcc/range.ts";
-export type {
-  KeyRange,
-  KvReader,
-  KvView,
-  LeaseTime,
-  RangePage,
-  RangeRequest,
+export { DEFAULT_RETENTION_POLICY, type RetentionPolicy } from "./apply/compaction.ts";
+export {
+  isOneKey,
+  type KeyRange,
+  type KvReader,
+  type KvView,
+  type LeaseTime,
+  type RangePage,
+  type RangeRequest,
 } from "./mvcc/range.ts";
 export type { KeyChange } from "./mvcc/key_change.ts";
 export type { RevisionTimesReader } from "./mvcc/revision_times.ts";
-export type { KeyMetadata, KvRecord, ValueEncoding } from "./records/record.ts";
-export type { IdempotencyKeyRef, RequestKey, SessionRef } from "./commands/request_key.ts";
-export { isIdempotencyKey } from "./commands/request_key.ts";
+export {
+  type KeyMetadata,
+  type KvRecord,
+  STORED_KEY_BYTES_MAX,
+  type ValueEncoding,
+} from "./records/record.ts";
+export {
+  type IdempotencyKeyRef,
+  isIdempotencyKey,
+  type RequestKey,
+  type SessionRef,
+} from "./commands/request_key.ts";
 export {
   type Compare,
   type CompareTarget,
@@ -119,7 +138,7 @@ export {
 export { KvStateMachine } from "./state_machine.ts";
 export type { AppliedCommand, ChangedKeys } from "./auth/audit.ts";
 export type { AuthChange, AuthRole, AuthToken } from "./auth/auth_change.ts";
-export { type Author, type AuthReader, ROOT_ROLE } from "./auth/auth_table.ts";
+export { type Author, type AuthReader, AuthTable, ROOT_ROLE } from "./auth/auth_table.ts";
 export { type AccessMode, authorize, type AuthSource, type Permission } from "./auth/authorize.ts";
 export { certificateCredential, commonNameOf } from "./auth/certificate.ts";
 export { ANONYMOUS, type Caller, splitCaller, VOUCHED, withCaller } from "./auth/caller.ts";
@@ -148,11 +167,10 @@ export {
   writeV8BigInt,
   writeV8Double,
 } from "./records/deno_value.ts";
-export { STORED_KEY_BYTES_MAX } from "./records/record.ts";
 export { STATE_VERSIONS } from "./state_version.ts";
 export type { MemberQuota } from "./memory/member_quotas.ts";
-export { memoryJsonOf } from "./memory/quota.ts";
-export type { MemoryUsage } from "./memory/usage.ts";
+export { memoryJsonOf, quotaForExistingStore } from "./memory/quota.ts";
+export { type MemoryUsage, usedBytesOf } from "./memory/usage.ts";
 export {
   ETCD_LIMITS,
   type EtcdCommand,
@@ -180,55 +198,23 @@ export {
   type Steps,
   unreadableReason,
 } from "./etcd/mod.ts";
-
-// Earlier names. Programs that use them keep working.
 export {
-  /** @deprecated Renamed to {@linkcode DEFAULT_RETENTION_POLICY}. */
-  DEFAULT_RETENTION_POLICY as DEFAULT_HISTORY_POLICY,
-  /** @deprecated Renamed to {@linkcode RetentionPolicy}. */
-  type RetentionPolicy as HistoryPolicy,
-} from "./apply/compaction.ts";
+  isHistoryOverLimit,
+  isMuchHistoryLost,
+  PlannedWritesFootprint,
+  predictRetentionEffect,
+  type RetentionEffect,
+  REVISION_LIMIT_SLACK_FACTOR,
+  wouldExhaustQuota,
+} from "./memory/retention_prediction.ts";
+export { EventHistory, type EventQuery } from "./mvcc/event_history.ts";
 export {
-  /** @deprecated Renamed to {@linkcode Idempotent}. */
-  type Idempotent as Nameable,
-  /** @deprecated Renamed to {@linkcode requestKeyOf}. */
-  requestKeyOf as onceOf,
-  /** @deprecated Renamed to {@linkcode TxnCommand}. */
-  type TxnCommand as CommitCommand,
-} from "./commands/command.ts";
-export {
-  /** @deprecated Renamed to {@linkcode NestedTxn}. */
-  type NestedTxn as NestedCommit,
-  /** @deprecated Renamed to {@linkcode TxnRequest}. */
-  type TxnRequest as Branches,
-} from "./commands/operation.ts";
-export {
-  /** @deprecated Renamed to {@linkcode IdempotencyKeyRef}. */
-  type IdempotencyKeyRef as KeyRef,
-  /** @deprecated Renamed to {@linkcode RequestKey}. */
-  type RequestKey as OnceRef,
-} from "./commands/request_key.ts";
-export {
-  /** @deprecated Renamed to {@linkcode CacheableResult}. */
-  type CacheableResult as Lasting,
-  /** @deprecated Renamed to {@linkcode isCacheable}. */
-  isCacheable as isLasting,
-  /** @deprecated Renamed to {@linkcode LeaseGranted}. */
-  type LeaseGranted as LeaseLives,
-  /** @deprecated Renamed to {@linkcode TxnResponse}. */
-  type TxnResponse as Committed,
-} from "./commands/result.ts";
-export {
-  /** @deprecated Renamed to {@linkcode TxnFault}. */
-  type TxnFault as CommitFault,
-  /** @deprecated Renamed to {@linkcode validateTxn}. */
-  validateTxn as commitFault,
-} from "./commands/validate_txn.ts";
-export {
-  /** @deprecated Renamed to {@linkcode ProgressNotice}. */
-  type ProgressNotice as PlaceNotice,
-} from "./mvcc/watch_cursor.ts";
-export {
-  /** @deprecated Renamed to {@linkcode KeyMetadata}. */
-  type KeyMetadata as KvHistory,
-} from "./records/record.ts";
+  type EventFreeRevisionSpan,
+  missedEventsIfResumable,
+  type RebuiltEvent,
+} from "./mvcc/resumption.ts";
+export { partitionPoint } from "./records/sorted.ts";
+export { estimateLiveKeyMemoryBytes } from "./memory/key_memory.ts";
+export { generateStoreId } from "./store_id.ts";
+export { createPagedRangeReader, type PagedRangeResult } from "./etcd/paged_range.ts";
+export { decodeCallerAndCommand } from "./apply/execute.ts";

@@ -93,7 +93,7 @@ export const READ_RANGE_OUTPUT_CODEC: MessageCodec<ReadRangeOutput> = createMess
 });
 
 /** The response to a read. */
-export interface SnapshotReadOutput {
+interface SnapshotReadOutput {
   /** One result for each range of the request. */
   readonly ranges?: readonly ReadRangeOutput[];
   /** Whether the read is linearizable. */
@@ -204,7 +204,7 @@ export const ATOMIC_WRITE_OUTPUT: MessageCodec<AtomicWriteOutput> = createMessag
 });
 
 /** A key to watch. */
-export interface WatchKey {
+interface WatchKey {
   /** The key. */
   readonly key?: string;
 }
@@ -223,7 +223,7 @@ export const WATCH: MessageCodec<Watch> = createMessageCodec<Watch>({
 });
 
 /** The state of a watched key. */
-export interface WatchKeyOutput {
+interface WatchKeyOutput {
   /**
    * Whether this message carries the key's state. If so, a missing `entryIfChanged` means that the
    * key does not exist.

@@ -14,29 +14,17 @@ export {
   type KvEntry,
   type KvValue,
   type Mutation,
+  READ_RANGE_OUTPUT_CODEC,
   type ReadRange,
   type ReadRangeOutput,
   SNAPSHOT_READ,
   SNAPSHOT_READ_OUTPUT,
   type SnapshotRead,
-  type SnapshotReadOutput,
   WATCH,
   type Watch,
   WATCH_OUTPUT,
-  type WatchKey,
-  type WatchKeyOutput,
   type WatchOutput,
 } from "./messages.ts";
 export type { MessageCodec } from "./protobuf.ts";
 export { isRepeatable, lateFailureOf } from "./retries.ts";
-export {
-  contentOf,
-  decodePart,
-  decodeTuple,
-  delimitedPart,
-  DOUBLE_PART_BYTES,
-  encodePart,
-  type KeyPart,
-  PART_TAG,
-  splitTuple,
-} from "./tuple.ts";
+export { decodeTuple, encodePart, type KeyPart } from "./tuple.ts";

@@ -35,7 +35,7 @@ type FieldType = "integer" | "bool" | "bytes" | "binary" | "packed" | MessageCod
  * Describes a protobuf message: for each field its number, its type and, if it is repeated, the
  * maximum number of items.
  */
-export type Schema<Message> = {
+type Schema<Message> = {
   readonly [Name in keyof Message]-?: readonly [number: number, type: FieldType, max?: number];
 };
 

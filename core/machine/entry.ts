@@ -17,7 +17,7 @@ import type { StoredEntry } from "../raft/entry.ts";
 import { FIRST_MACHINE_VERSION } from "./machine_versions.ts";
 
 /** A command for a custom state machine, as JSON. */
-export interface CustomMachineCommand {
+interface CustomMachineCommand {
   readonly kind: "command";
   /** The version of the custom state machine under which the command was proposed. */
   readonly version: number;

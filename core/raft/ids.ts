@@ -1,11 +1,7 @@
 // Types for Raft's numbers and names, so that an index cannot be used as a term.
 
-/**
- * Distinguishes {@linkcode Branded} types; it has no value.
- *
- * @deprecated Only {@linkcode Branded} needs it.
- */
-export declare const brand: unique symbol;
+/** Distinguishes {@linkcode Branded} types; it has no value. */
+declare const brand: unique symbol;
 
 /** A `T` that is used only as a `Name`. */
 export type Branded<T, Name extends string> = T & { readonly [brand]: Name };

@@ -4,14 +4,14 @@
  * @module
  */
 
-export { CommitForgottenError, LogSetBackError } from "./errors.ts";
+export { CommitForgottenError, ContentsOutvotedError, LogSetBackError } from "./errors.ts";
 export {
   type Configuration,
   configurationOf,
   isJoint,
   isVoter,
+  isVoterOnlyInNewConfiguration,
   type Member,
-  type PendingVoter,
 } from "./membership/configuration.ts";
 export {
   type CorruptEntry,
@@ -24,12 +24,8 @@ export {
 } from "./entry.ts";
 export {
   type BatchId,
-  type brand,
-  type Branded,
-  INDEX_ZERO,
   indexAfter,
   indexBefore,
-  indexMax,
   indexMin,
   isUpToDate,
   type LogIndex,
@@ -43,17 +39,20 @@ export {
 } from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
 export type { StepDownReason } from "./state.ts";
-export { type Instant, systemMsOf } from "./instant.ts";
-export type { ProposeResult } from "./leader.ts";
-export type { ReadOptions } from "./reads/read_index.ts";
+export type { Instant } from "./instant.ts";
 export {
   hasName,
-  isSuccessorId,
+  memberNamed,
   NAME_LENGTH_MAX,
   nameOf,
   successorId,
 } from "./membership/member_name.ts";
-export type { MembershipChange, MembershipRefusal, NewMember } from "./membership/membership.ts";
+export {
+  type MembershipChange,
+  type MembershipRefusal,
+  movesToSwapUrls,
+  type NewMember,
+} from "./membership/membership.ts";
 export {
   type AdminRequest,
   type AdminResult,
@@ -62,7 +61,6 @@ export {
   type AppendRequest,
   type Envelope,
   type ForwardAdminRequest,
-  type ForwardAdminResponse,
   type ForwardRequest,
   type ForwardResponse,
   type ForwardResult,
@@ -74,20 +72,12 @@ export {
   type PreVoteRequest,
   type PreVoteResponse,
   type ProposalFailure,
-  type ProtocolMessage,
   type RaftMessage,
-  type ReadIndex,
-  type ReadIndexRequest,
-  type ReadIndexResponse,
   type ReadProof,
   type ReplicaMessage,
   type Role,
-  type ServiceMessage,
   type SnapshotRequest,
   type SnapshotResponse,
-  type StateHash,
-  type StatusRequest,
-  type StatusResponse,
   type TimeoutNow,
   type TransferRefusal,
   type VoteRequest,
@@ -101,87 +91,20 @@ export {
   DEFAULT_TIMING,
   DEFERRING_FLOW_CONTROL,
   type FlowControlOptions,
-  type RaftOptions,
   type RaftTiming,
 } from "./options.ts";
-export type { Ready, SnapshotTask } from "./outbox.ts";
-export type { SnapshotDemand } from "./snapshot/snapshot_demand.ts";
+export type { SnapshotTask } from "./outbox.ts";
 export { type DurableState, type HardState, isStateLost, type PersistBatch } from "./persist.ts";
-export type { LogRepair } from "./log/repair.ts";
-export type {
-  EntriesRequest,
-  EntriesResponse,
-  RepairSnapshotChunk,
-  SnapshotOffset,
-} from "./repair_message.ts";
-export type { ChangeResult } from "./membership/membership_change.ts";
+export type { EntriesRequest } from "./repair_message.ts";
 export type { ReadState } from "./reads/pending_reads.ts";
-export { namesOtherDirectories, RESTORED_INDEX_MIN, type Roster } from "../identity/member_list.ts";
-export { provesLoss } from "../identity/stop_decision.ts";
-export type {
-  LogHistory,
-  SnapshotChunk,
-  SnapshotMeta,
-  SnapshotPoint,
-  TermStart,
-} from "./snapshot/snapshot.ts";
-export type {
-  BackupReport,
-  BackupState,
-  HostReport,
-  MachineReport,
-  MemberReport,
-  ReportMessage,
-  ReportRequest,
-  ReportResponse,
-} from "./report_message.ts";
-export type { ComparisonMessage, ComparisonRound, ContentHash } from "./comparison_message.ts";
+export { RESTORED_INDEX_MIN, type Roster } from "../identity/member_list.ts";
+export type { SnapshotChunk, SnapshotMeta, SnapshotPoint, TermStart } from "./snapshot/snapshot.ts";
+export type { BackupState, ReportRequest } from "./report_message.ts";
+export type { ComparisonMessage, ContentHash } from "./comparison_message.ts";
 export { quorumValue } from "./quorum.ts";
-
-// Earlier names. Programs that use them keep working.
 export {
-  /** @deprecated Renamed to {@linkcode PendingVoter}. */
-  type PendingVoter as VoterCandidate,
-} from "./membership/configuration.ts";
-export {
-  /** @deprecated Renamed to {@linkcode CorruptEntry}. */
-  type CorruptEntry as LostEntry,
-  /** @deprecated Renamed to {@linkcode isCorrupt}. */
-  isCorrupt as isLost,
-} from "./entry.ts";
-export {
-  /** @deprecated Renamed to {@linkcode BatchId}. */
-  type BatchId as Ticket,
-} from "./ids.ts";
-export {
-  /** @deprecated Renamed to {@linkcode AdminRequest}. */
-  type AdminRequest as Order,
-  /** @deprecated Renamed to {@linkcode AdminResult}. */
-  type AdminResult as OrderEnd,
-  /** @deprecated Renamed to {@linkcode ForwardAdminRequest}. */
-  type ForwardAdminRequest as OrderRequest,
-  /** @deprecated Renamed to {@linkcode ForwardAdminResponse}. */
-  type ForwardAdminResponse as OrderResponse,
-  /** @deprecated Renamed to {@linkcode ForwardResult}. */
-  type ForwardResult as ForwardEnd,
-} from "./message.ts";
-export {
-  /** @deprecated Renamed to {@linkcode DEFAULT_FLOW_CONTROL}. */
-  DEFAULT_FLOW_CONTROL as DEFAULT_WINDOWS,
-  /** @deprecated Renamed to {@linkcode FlowControlOptions}. */
-  type FlowControlOptions as RaftWindows,
-} from "./options.ts";
-export {
-  /** @deprecated Renamed to {@linkcode Ready}. */
-  type Ready as RaftOutbox,
-} from "./outbox.ts";
-export {
-  /** @deprecated Renamed to {@linkcode ReadState}. */
-  type ReadState as ReadGrant,
-} from "./reads/pending_reads.ts";
-export {
-  /** @deprecated Renamed to {@linkcode RepairSnapshotChunk}. */
-  type RepairSnapshotChunk as SnapshotSupply,
-  /** @deprecated Renamed to {@linkcode SnapshotOffset}. */
-  type SnapshotOffset as SnapshotPart,
-} from "./repair_message.ts";
+  iterateRecoveredEntries,
+  recoveredEntryCount,
+  releaseEntries,
+  withLazyEntries,
+} from "./log/recovered_entries.ts";

@@ -137,7 +137,7 @@ function acknowledgesFewerEntries(message: RaftMessage, earlier: RaftMessage): b
 }
 
 /** How much of the node's state is durable, which decides the messages that may be sent. */
-export interface DurabilityWatermark {
+interface DurabilityWatermark {
   readonly term: Term;
   /** Whether the present vote is durable. */
   readonly vote: boolean;

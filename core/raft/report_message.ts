@@ -27,7 +27,7 @@ export interface ReportRequest {
 }
 
 /** The response to a {@linkcode ReportRequest}. */
-export interface ReportResponse extends MemberReport {
+interface ReportResponse extends MemberReport {
   /** The type of the message. */
   readonly type: "report_response";
   /** The id of the request. */

@@ -12,19 +12,11 @@
  * @module
  */
 
-export {
-  type EmptyNode,
-  type Fence,
-  type HealingStep,
-  nextHealingStep,
-  type Survey,
-} from "../identity/stop_decision.ts";
+export { type EmptyNode, nextHealingStep, type Survey } from "../identity/stop_decision.ts";
 export type { RosterAnswer } from "../identity/member_list.ts";
-export { healingChange } from "./members/healing.ts";
+export { healingChange, memberReplacementChange } from "./members/healing.ts";
 export type {
-  ContentAgreement,
   ContentStatus,
-  Corruption,
   Input,
   MemberStatus,
   ReadMode,
@@ -38,34 +30,29 @@ export type {
   StorageTask,
   WriteTrace,
 } from "./inputs_and_outputs.ts";
-export type { ReplicaOptions, Reporting } from "./options.ts";
-export type { RaftView } from "./raft_view.ts";
+export type { Reporting } from "./options.ts";
 export { Replica } from "./replica.ts";
 export { StateDivergedError } from "../raft/errors.ts";
-export { SecondStoreGuard, type SecondStoreGuardOptions } from "./startup/second_store_guard.ts";
+export { SecondStoreGuard } from "./startup/second_store_guard.ts";
 export type {
   Admission,
   CommandCopies,
   LeaderTime,
   MemoryLimit,
-  QuorumTime,
-  ReportedQuota,
   StateMachine,
   StateRestorer,
 } from "./state_machine.ts";
 export { verifiedSlices } from "./snapshots/verified_slices.ts";
 export { SNAPSHOT_RETRY_MS } from "./snapshots/snapshot_policy.ts";
-
-// Earlier names. Programs that use them keep working.
+export { isLearnerQuotaTooSmall } from "./members/learner_quota.ts";
+export { FORWARDING_QUEUE_REQUESTS_MAX } from "./requests/forwarding_queue.ts";
+// Clients load `identity/mod.ts`, which must therefore not lead to Raft.
 export {
-  /** @deprecated Renamed to {@linkcode Corruption}. */
-  type Corruption as Damage,
-  /** @deprecated Renamed to {@linkcode ReadTimings}. */
-  type ReadTimings as ReadMoments,
-  /** @deprecated Renamed to {@linkcode ReplicaReady}. */
-  type ReplicaReady as Outbox,
-  /** @deprecated Renamed to {@linkcode StateSnapshot}. */
-  type StateSnapshot as StateCapture,
-  /** @deprecated Renamed to {@linkcode StorageTask}. */
-  type StorageTask as HostTask,
-} from "./inputs_and_outputs.ts";
+  decideWhetherNodeMustStop,
+  type IdentityDecision,
+  type IdentityObservation,
+  type NodeWithClusterSetting,
+  type OwnMembership,
+  type QuorumConfirmedMemberList,
+  type StopDecision,
+} from "../identity/stop_decision.ts";

@@ -12,7 +12,7 @@ export interface AuditAction {
   readonly [detail: string]: unknown;
 }
 
-export interface AuditLogOptions {
+interface AuditLogOptions {
   readonly host: Host;
   readonly directory: string;
   /**

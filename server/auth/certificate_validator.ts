@@ -31,7 +31,7 @@ export interface CertificateValidatorOptions {
  * Whether a node's certificates are usable. `pending` means that they pass the static checks, and
  * that the first trial handshake has not ended yet.
  */
-export type CertificateValidationStatus =
+type CertificateValidationStatus =
   | { readonly kind: "pending" | "passed" }
   | { readonly kind: "failed"; readonly reason: string };
 

@@ -28,7 +28,7 @@ interface ReloadableCredentials {
 
 type SecretsAndRootToken = Omit<ReloadableCredentials, "certificates">;
 
-export interface CredentialsOptions {
+interface CredentialsOptions {
   readonly clock: Clock;
   /** Tests certificates that pass the static checks. Without it, those checks alone decide. */
   readonly handshake?: Handshake;

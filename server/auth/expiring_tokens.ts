@@ -17,7 +17,7 @@ const WARNING_LIFETIME_FRACTION = 0.1;
 const WARNING_PERIOD_MS_MAX = 7 * DAY_MS;
 
 /** A token that is about to expire. */
-export interface ExpiringToken {
+interface ExpiringToken {
   readonly name: string;
   readonly leftMs: number;
 }

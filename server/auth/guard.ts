@@ -19,7 +19,7 @@ import type { Credentials } from "./credentials.ts";
 import { hashToken, TOKEN_PREFIX } from "./tokens.ts";
 
 /** The tokens that a node knows from its own settings. */
-export type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
+type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
 
 /**
  * The credential given to every token that is a short number. Such a token is probably the fencing

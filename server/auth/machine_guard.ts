@@ -2,8 +2,7 @@
 // tokens, so the node's own settings decide.
 
 import { ApiError } from "@raftkv/core/api";
-import { AuthTable } from "@raftkv/core/internal";
-import { type Caller, type Permission, VOUCHED } from "@raftkv/core/kv";
+import { AuthTable, type Caller, type Permission, VOUCHED } from "@raftkv/core/kv";
 import type { Credentials } from "./credentials.ts";
 import { Guard } from "./guard.ts";
 import { deriveMemberToken, hashToken } from "./tokens.ts";

@@ -6,7 +6,7 @@ import type { ReceivedReport } from "@raftkv/core/replica";
 import type { Clock } from "../host/host.ts";
 
 /** The members of a cluster, and the clock readings that they have reported. */
-export interface MemberClocks {
+interface MemberClocks {
   readonly configuration: Configuration;
   readonly reports: ReadonlyMap<NodeId, Pick<ReceivedReport, "timeMs" | "receivedMs" | "skewMs">>;
 }

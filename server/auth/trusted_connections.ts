@@ -5,7 +5,7 @@ import {
   CertificateVerifier,
   type PresentedCertificates,
   type TrustDecision,
-} from "@raftkv/transport/internal";
+} from "@raftkv/transport";
 import type { Host } from "../host/host.ts";
 import type { Credentials } from "./credentials.ts";
 

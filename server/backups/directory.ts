@@ -11,7 +11,7 @@ import {
   compareStoreHistoryWithBackup,
   provesStoreWithoutIdLost,
   type Relation,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import type { SnapshotPoint } from "@raftkv/core/raft";
 import type { ContentStatus, StateRestorer } from "@raftkv/core/replica";
 import {
@@ -43,7 +43,7 @@ export interface BackedUpStateMachine {
   verifier(): StateRestorer;
 }
 
-export interface BackupDirectoryOptions {
+interface BackupDirectoryOptions {
   readonly directory: string;
   readonly host: Host;
   readonly machine: BackedUpStateMachine;

@@ -3,7 +3,7 @@
 
 import { dirname, join } from "node:path";
 import { type BackupHeader, BackupReader } from "@raftkv/storage/backup";
-import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage/internal";
+import { BYTES_BETWEEN_SYNCS } from "@raftkv/storage";
 import type { Disk, Host } from "../host/host.ts";
 
 /**

@@ -6,7 +6,7 @@ import {
   carriesStoreId,
   classifyWhetherStoreWasLost,
   type RunningStore,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import type { BackupDirectory } from "./directory.ts";
 import type { ScheduledBackup } from "./files.ts";
 import { storesOf } from "./stores.ts";

@@ -10,11 +10,10 @@ import {
   haveDifferentClusterIds,
   isIndexOfRestoredStore,
   type RunningStore,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
-import { NoSpaceError } from "@raftkv/storage";
-import { isOutOfSpace } from "@raftkv/storage/internal";
+import { isOutOfSpace, NoSpaceError } from "@raftkv/storage";
 import type { BackupConfig } from "../config/backup_settings.ts";
 import type { Host, Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -25,7 +24,7 @@ import { summarizeOtherStoresBackups } from "./other_stores.ts";
 import { type DataDirectorySpaceNeeds, spareBytesForBackups } from "./disk_space.ts";
 import { storesOf } from "./stores.ts";
 
-export interface ScheduledBackupsOptions extends BackupConfig {
+interface ScheduledBackupsOptions extends BackupConfig {
   readonly service: Pick<ServingNode, "nodeId" | "clusterId" | "members">;
   readonly admin: Pick<AdminService, "capture">;
   readonly machine: BackedUpStateMachine;

@@ -1,7 +1,7 @@
 // Groups the scheduled backups of a directory by store. A directory holds backups of several stores
 // after a restore, a recovery, or the loss of all data directories.
 
-import { hasStoreStartedOverAfter, provesStoreWithoutIdLost } from "@raftkv/core/identity/internal";
+import { hasStoreStartedOverAfter, provesStoreWithoutIdLost } from "@raftkv/core/identity";
 import type { ScheduledBackup } from "./files.ts";
 
 /**

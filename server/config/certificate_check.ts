@@ -14,7 +14,7 @@ import {
   PathSearch,
   type Role,
   verifySignature,
-} from "@raftkv/transport/internal";
+} from "@raftkv/transport";
 import type { Certificates } from "./credential_files.ts";
 
 /** The purposes for which a certificate must be valid. */

@@ -1,7 +1,7 @@
 // Reads settings from flags, environment and file.
 
-import { fieldOf, variableOf } from "@raftkv/core/api/setting-names/internal";
-import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
+import { fieldOf, variableOf } from "@raftkv/core/api/setting-names";
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration";
 import { parseSize } from "./size_units.ts";
 
 export { fieldOf, variableOf };
@@ -20,7 +20,7 @@ export interface ConfigSources {
 }
 
 /** The content of a configuration file. */
-export interface ConfigFile {
+interface ConfigFile {
   /** The path of the file, for error messages. */
   readonly path: string;
   /** The text of the file, which must be a JSON object. */

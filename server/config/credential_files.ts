@@ -164,7 +164,7 @@ function readChainPem(file: NamedFile): string {
 }
 
 /** Returns each certificate of a text, in PEM. */
-export function certificatesIn(text: string): readonly string[] {
+function certificatesIn(text: string): readonly string[] {
   return extractPemBlocks(text, CERTIFICATE_PEM_PATTERN);
 }
 

@@ -8,7 +8,7 @@
 import { ApiError } from "@raftkv/core/api";
 
 /** How far the node trusts the web page that sends a request, going by the page's origin. */
-export type OriginTrust =
+type OriginTrust =
   /** The node itself served the page. */
   | "same"
   /** The operator has allowed the page's origin. */

@@ -23,7 +23,7 @@ import {
 export type TlsMode = "optional" | "required" | "mutual";
 
 /** The settings of TLS. */
-export interface TlsConfig extends TlsFiles {
+interface TlsConfig extends TlsFiles {
   /** Whether the node requires TLS, and client certificates. */
   readonly mode: TlsMode;
   /**

@@ -3,7 +3,7 @@
 
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
-import { describeUnreachableVoters } from "@raftkv/server/log/internal";
+import { describeUnreachableVoters } from "@raftkv/server/log";
 import type { FlagRewriter } from "./wording.ts";
 
 /**

@@ -1,21 +1,16 @@
 // Custom state machines, which nodes replicate in place of the key-value store.
 
-import { encodeMachineEntry, validateDeclaredVersions } from "@raftkv/core/internal";
+import { encodeMachineEntry, validateDeclaredVersions } from "@raftkv/core/machine";
 import type { StateMachine } from "@raftkv/core/replica";
 import {
   encodeCommand,
   type MachineResult,
   ProgramMachine,
   type StateMachineDefinition,
-} from "@raftkv/server/machine/internal";
+} from "@raftkv/server";
 
-export { MachineVersionError } from "@raftkv/core/internal";
-export type {
-  Applied,
-  ApplyContext,
-  MachineResult,
-  StateMachineDefinition,
-} from "@raftkv/server/machine/internal";
+export { MachineVersionError } from "@raftkv/core/machine";
+export type { Applied, ApplyContext, MachineResult, StateMachineDefinition } from "@raftkv/server";
 
 /** A state machine, made by {@linkcode defineStateMachine}. */
 export interface DefinedStateMachine<State, Command, Result, Query, Answer> {

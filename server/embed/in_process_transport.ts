@@ -6,19 +6,15 @@ import {
   directChannel,
   systemTimers,
   type WriteOrderingHook,
-} from "@raftkv/client/direct/internal";
+} from "@raftkv/client/direct";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
-import {
-  activeTraceHeaders,
-  SAME_TURN_RESPONSE_LENGTH_MAX,
-  type StoreNode,
-} from "@raftkv/server/embedded/internal";
+import { activeTraceHeaders, SAME_TURN_RESPONSE_LENGTH_MAX, type StoreNode } from "@raftkv/server";
 import { deferredTimers } from "./deferred_timers.ts";
 import type { FlagRewriter } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** The client options that connect a client to the node in the same process, without a socket. */
-export interface InProcessClientOptions {
+interface InProcessClientOptions {
   readonly direct: DirectChannel;
   readonly inOrder: WriteOrderingHook;
   readonly alarms: Timers;

@@ -37,9 +37,3 @@ export {
   type Opener,
   RaftKV,
 } from "./raftkv.ts";
-
-// Deprecated aliases, kept so that programs that use them keep working.
-export {
-  /** @deprecated Renamed to {@linkcode ReplicatedStateMachine}. */
-  type ReplicatedStateMachine as MachineGroup,
-} from "./open_machine.ts";

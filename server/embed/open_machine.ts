@@ -1,8 +1,7 @@
 // Opens a node of a custom state machine in this process.
 
-import type { NodeConfig, RunningNode, StartOptions } from "@raftkv/server";
-import { startMachine } from "@raftkv/server/embedded/internal";
-import { checkOptionNames, type OptionNames } from "@raftkv/client/direct/internal";
+import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import { ApiError } from "@raftkv/core/api";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 

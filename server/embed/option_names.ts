@@ -1,8 +1,8 @@
 // The names under which a program gives settings, and the warning about any other name.
 
-import { closestString } from "@raftkv/core/closest-string/internal";
+import { closestString } from "@raftkv/core/closest-string";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
-import { fieldOf, ROOT_TOKEN_SETTING } from "@raftkv/server/config/internal";
+import { fieldOf, ROOT_TOKEN_SETTING } from "@raftkv/server/config";
 import type { OpenOptions } from "./options.ts";
 
 /** The settings that a program can give. */

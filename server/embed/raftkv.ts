@@ -1,7 +1,11 @@
 // Opens nodes in this process.
 
-import type { NodeEvent, RunningNode, StartOptions } from "@raftkv/server";
-import { startEmbeddedNode } from "@raftkv/server/embedded/internal";
+import {
+  type NodeEvent,
+  type RunningNode,
+  startEmbeddedNode,
+  type StartOptions,
+} from "@raftkv/server";
 import {
   connect,
   type ConnectedClient,

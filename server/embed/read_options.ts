@@ -10,7 +10,7 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { ROOT_TOKEN_SETTING, SettingReader } from "@raftkv/server/config/internal";
+import { ROOT_TOKEN_SETTING, SettingReader } from "@raftkv/server/config";
 import {
   formatSettingsEntryName,
   optionNameOfSetting,

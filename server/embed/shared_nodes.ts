@@ -3,11 +3,15 @@
 
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { DirectoryInUseError, type NodeConfig, type NodeEvent } from "@raftkv/server";
-import type { StoreNode } from "@raftkv/server/embedded/internal";
+import {
+  DirectoryInUseError,
+  type NodeConfig,
+  type NodeEvent,
+  type StoreNode,
+} from "@raftkv/server";
 
 /** One reference to an embedded node, which several databases of a process may share. */
-export interface SharedNodeReference {
+interface SharedNodeReference {
   readonly node: StoreNode;
   /** Releases the reference. Releasing the last one closes the node. */
   release(): Promise<void>;

@@ -12,7 +12,7 @@ const REWORDED_FIELD_NAMES = ["message", "source", "reason", "problem"];
  * How messages name a setting that the program has not given: as an option, or as an environment
  * variable.
  */
-export type SettingNamingStyle = keyof typeof FLAG_REWORDINGS_AS_OPTION_OR_ENV;
+type SettingNamingStyle = keyof typeof FLAG_REWORDINGS_AS_OPTION_OR_ENV;
 
 const FLAG_REWORDINGS_AS_OPTION_OR_ENV = {
   options: {

@@ -8,8 +8,8 @@
 // A write waits here before it takes a sequence number, since an earlier write may need the last free one.
 
 import type { Timers } from "@raftkv/client";
-import type { WriteOrderingHook } from "@raftkv/client/direct/internal";
-import type { AddSessionProposalWaiter } from "@raftkv/server/embedded/internal";
+import type { WriteOrderingHook } from "@raftkv/client/direct";
+import type { AddSessionProposalWaiter } from "@raftkv/server";
 
 /** The place of a write in the queue. */
 interface QueuePlace {

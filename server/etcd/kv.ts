@@ -2,14 +2,15 @@
 // read.
 
 import { ApiError } from "@raftkv/core/api";
-import { createPagedRangeReader, type PagedRangeResult } from "@raftkv/core/internal";
 import {
+  createPagedRangeReader,
   type DeleteResult,
   type EtcdOperation,
   type EtcdRange,
   type EtcdTxn,
   isOneKey,
   isReadOnly,
+  type PagedRangeResult,
   permissionsOf,
   type PutResult,
   readEtcdBranches,
@@ -133,7 +134,7 @@ export function commitOperation(
 }
 
 /** The records of a range, and the revision of the store when they were read. */
-export type RangeResultWithRevision = PagedRangeResult & { readonly revision: number };
+type RangeResultWithRevision = PagedRangeResult & { readonly revision: number };
 
 /**
  * Reads a range. With a limit of a few keys the result has `records`. A longer one may have `pages`

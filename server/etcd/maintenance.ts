@@ -1,6 +1,6 @@
 // The methods of etcd's service Maintenance that scheduled jobs call: backups and defragmentation.
 
-import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
+import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage";
 import { beginBackup } from "../operations/backup.ts";
 import { StreamedResponse } from "../flow/mod.ts";
 import type { AdminService } from "../service/services.ts";

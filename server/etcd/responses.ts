@@ -1,13 +1,13 @@
 // Turns the store's records and results into etcd's responses.
 
 import { invariant } from "@raftkv/core";
-import type { PagedRangeResult } from "@raftkv/core/internal";
 import {
   type DeleteResult,
   etcdLeaseIdOf,
   type KvRecord,
   type NestedResult,
   type OperationResult,
+  type PagedRangeResult,
   type PutResult,
 } from "@raftkv/core/kv";
 import type {
@@ -54,7 +54,7 @@ export function deleteResponse(
 }
 
 /** The result of a transaction. */
-export type TxnResult = Omit<NestedResult, "kind">;
+type TxnResult = Omit<NestedResult, "kind">;
 
 /**
  * Returns the response to a transaction that ended at the revision in `header`. If it has changed

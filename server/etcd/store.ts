@@ -23,7 +23,7 @@ export interface EtcdStoreDependencies {
 }
 
 /** The permissions and the consistency of a read of etcd's API. */
-export interface ReadOptions {
+interface ReadOptions {
   readonly needs: Permission | readonly Permission[];
   /** Whether the node may read its local state without asking the leader. */
   readonly serializable?: boolean;

@@ -8,7 +8,7 @@
 // responses, and some programs crash on them.
 
 import { ApiError } from "@raftkv/core/api";
-import { missedEventsIfResumable } from "@raftkv/core/internal";
+import { missedEventsIfResumable } from "@raftkv/core/kv";
 import { MultiWatchSession, type WatchNotice } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import {

@@ -1,6 +1,6 @@
 // The events of a watch in etcd's form.
 
-import type { RebuiltEvent } from "@raftkv/core/internal";
+import type { RebuiltEvent } from "@raftkv/core/kv";
 import type { WatchFormat } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { type Event, EventType } from "./protocol/messages.ts";

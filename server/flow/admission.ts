@@ -17,7 +17,7 @@ import {
 } from "./limits.ts";
 
 /** The parts of a host that admission control uses. */
-export interface AdmissionHost {
+interface AdmissionHost {
   readonly clock: Pick<Clock, "setTimer">;
   readonly scheduler: Pick<Scheduler, "defer">;
 }

@@ -2,7 +2,7 @@
 // memory are in ../config/memory_limits.ts.
 
 import { invariant, LIMITS } from "@raftkv/core";
-import { FORWARDING_QUEUE_REQUESTS_MAX } from "@raftkv/core/internal";
+import { FORWARDING_QUEUE_REQUESTS_MAX } from "@raftkv/core/replica";
 
 // Limits for the thread's time. A read from a socket is charged less than a request, so that it
 // waits less. Such a read may bring the renewal of a lease, and the node cannot see how long

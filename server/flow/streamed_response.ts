@@ -24,7 +24,7 @@ export type ChunkSource<Chunk = Uint8Array> =
  * The node that sends a streamed response, and the check that its client is still allowed to read
  * it.
  */
-export interface StreamedResponseOptions {
+interface StreamedResponseOptions {
   readonly service: { readonly host: Host; readonly budget: ByteBudget };
   /**
    * Returns an error if the client has lost its permission, which aborts the response; otherwise

@@ -47,7 +47,7 @@ export interface QueuedWrite {
   readonly reject: (failure: ApiError) => void;
 }
 
-export interface WriteQueueOptions {
+interface WriteQueueOptions {
   readonly replica: { readonly term: number; readonly leaderId: string | null };
   readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
   readonly host: Host;

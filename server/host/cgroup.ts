@@ -2,7 +2,7 @@
 // to all groups below it.
 
 /** Returns the text of a file; empty if it cannot be read. */
-export type ReadTextFile = (path: string) => string;
+type ReadTextFile = (path: string) => string;
 
 /** Returns the smallest limit of the process's cgroup and its visible parents, or infinity. */
 export function cgroupMemoryLimitBytes(read: ReadTextFile): number {

@@ -3,8 +3,7 @@
 // simulator can run it in virtual time.
 
 import type { Vfs } from "@raftkv/storage";
-import type { DialCertificates, PeerSocket } from "@raftkv/transport";
-import type { DialHeadersAndCallbacks } from "@raftkv/transport/internal";
+import type { DialCertificates, DialHeadersAndCallbacks, PeerSocket } from "@raftkv/transport";
 import type { Scheduler } from "../scheduler.ts";
 
 /**
@@ -81,7 +80,7 @@ export interface Disk {
 }
 
 /** The size and age of a file. */
-export interface FileStatus {
+interface FileStatus {
   readonly sizeBytes: number;
   /**
    * The system's time of the last change, in milliseconds since 1970; null if the file system has
@@ -231,7 +230,7 @@ export interface MemoryLimits {
 }
 
 /** The memory and CPU time that a process uses. */
-export interface ProcessUsage {
+interface ProcessUsage {
   readonly residentBytes: number;
   /** The used part of V8's heap. */
   readonly heapUsedBytes: number;

@@ -1,8 +1,7 @@
 // The files of this machine.
 
 import { statfs } from "node:fs/promises";
-import { makeDurably, syncDirectory } from "@raftkv/storage";
-import { denoVfs } from "@raftkv/storage/internal";
+import { denoVfs, makeDurably, syncDirectory } from "@raftkv/storage";
 import type { Disk, FileWriter } from "./host.ts";
 
 /** The file systems of this machine. */

@@ -1,7 +1,7 @@
 // The ports and connections of this machine.
 
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
-import { dialWsWithHeadersAndCallbacks, hasTls, systemLookups } from "@raftkv/transport/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
+import { dialWsWithHeadersAndCallbacks, hasTls, systemLookups } from "@raftkv/transport";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { fetchPlainHttpWithoutProxy } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";

@@ -4,8 +4,8 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { arrayBuffer } from "node:stream/consumers";
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
-import { connectTcp } from "@raftkv/transport/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
+import { connectTcp } from "@raftkv/transport";
 import type { OutgoingRequest } from "./host.ts";
 
 const CLOSED_EARLY_MESSAGE = "The connection has closed before the end of a response";

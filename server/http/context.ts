@@ -8,7 +8,7 @@ import type { ServiceCall } from "../service/calls/service_call.ts";
 import type { Services, ServingNode, StoreService } from "../service/services.ts";
 
 /** The state of one request to the API. `path` is relative to where the app is mounted. */
-export interface ApiRequestState<Service = StoreService> extends RequestTarget, Services<Service> {
+interface ApiRequestState<Service = StoreService> extends RequestTarget, Services<Service> {
   /** The path under which the app is mounted, percent-encoded; empty if it is served at the root. */
   readonly base: string;
   readonly caller: Caller;

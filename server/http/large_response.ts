@@ -15,7 +15,7 @@ import type { StorelessApiContext } from "./context.ts";
  * The memory to reserve for a streamed body, and `check`, which verifies the client's permission
  * again before each chunk.
  */
-export interface ChunkedBodyOptions
+interface ChunkedBodyOptions
   extends Partial<Omit<ResponseMemoryRequest, "connection" | "onEvicted">> {
   readonly check: () => ApiError | null;
 }

@@ -4,7 +4,7 @@
 import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
-import { decodeStoreMediaRange, isOtherStore } from "@raftkv/core/identity/internal";
+import { decodeStoreMediaRange, isOtherStore } from "@raftkv/core/identity";
 import type { Caller } from "@raftkv/core/kv";
 import { parseBearerToken, requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { bodyBytesMaxOf, type Client } from "../listener/message.ts";

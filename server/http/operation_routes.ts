@@ -12,7 +12,7 @@ import {
 } from "./middleware.ts";
 
 /** How `operationRoutes` finds the handler of each route, records metrics and responds to errors. */
-export interface OperationRoutesOptions<Service, Call> {
+interface OperationRoutesOptions<Service, Call> {
   readonly handlerOf: (route: Route<Call>) => RouteHandler<Service, Call>;
   readonly monitor: Monitor;
   readonly onError: ApiErrorHandler<Service>;

@@ -31,7 +31,7 @@ const CONTENT_SECURITY_POLICY = [
 ].join("; ");
 
 /** A file as `deno task build pages` packs it. */
-export interface StaticFile {
+interface StaticFile {
   /** The file name, whose extension decides the content type. */
   readonly name: string;
   /** The content, compressed with gzip and in base64. */

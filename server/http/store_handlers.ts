@@ -2,7 +2,7 @@
 // reading keys, which may also respond with raw bytes, a 304 or newline-delimited JSON.
 
 import { invariant, LIMITS } from "@raftkv/core";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import type { KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";

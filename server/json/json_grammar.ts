@@ -25,7 +25,7 @@ export const LOWEST_PARSER_STATE: number = TRANSITIONS_PER_STATE;
  * Where in the JSON text a state is: between tokens, in a string, in an escape, or in an incomplete
  * number or literal (`word`).
  */
-export type StateKind = "between" | "string" | "escape" | "word";
+type StateKind = "between" | "string" | "escape" | "word";
 
 const STATES_MAX = 72;
 
@@ -125,7 +125,7 @@ function addValueStates(before: number, after: number): void {
 }
 
 /** The parser states that brackets lead to inside an array or object. */
-export interface ContainerStates {
+interface ContainerStates {
   /** The state right after the opening bracket of the array or object. */
   readonly first: number;
   /** The state after one of its elements or member values. */

@@ -12,7 +12,7 @@ import { RawJson } from "./raw_json.ts";
 import { stringContentEnd } from "./tokenizer.ts";
 
 /** The result of validating one more part of the text. */
-export type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep";
+type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep";
 
 /**
  * The maximum number of characters that go through the transition table in one run. After each run the

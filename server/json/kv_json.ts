@@ -38,7 +38,7 @@ export function keyResponseBytesForJsonValue(record: KvRecord, revision: number)
 }
 
 /** What the JSON of a page of a range needs besides the records. */
-export interface ListPageMetadata {
+interface ListPageMetadata {
   readonly cursor: string | null;
   readonly revision: number;
   readonly keysOnly?: boolean;

@@ -2,20 +2,19 @@
 
 import { Buffer } from "node:buffer";
 import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
-import { ByteSlab } from "@raftkv/core/codec";
+import { ByteSlab, freeIfTransient } from "@raftkv/core/codec";
 import type { FailureCode } from "@raftkv/core/api";
-import { freeIfTransient } from "@raftkv/core/internal";
 import type { ValueEncoding } from "@raftkv/core/kv";
 import { ExactNumber, RawJson } from "./raw_json.ts";
 
 /** A value in the form in which the store keeps it. */
-export interface StoredValue {
+interface StoredValue {
   readonly value: Uint8Array;
   readonly encoding: ValueEncoding;
 }
 
 /** The reason why a value is refused. */
-export interface ValueRejection {
+interface ValueRejection {
   /**
    * The failure code. If it is absent, the default code for the field's location in the request
    * applies.

@@ -4,7 +4,7 @@
 export const NO_NUMBER = -1;
 
 /** A range of positions in the text, from `from` up to but not including `until`. */
-export interface TextRange {
+interface TextRange {
   readonly from: number;
   readonly until: number;
 }

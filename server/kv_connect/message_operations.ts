@@ -1,7 +1,7 @@
 // Reads and writes of Deno KV as messages, for WebSockets and for the node's own program.
 // docs/websocket.md describes them.
 
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
 import * as z from "zod";
 import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/fields.ts";

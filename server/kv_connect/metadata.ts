@@ -7,7 +7,7 @@ import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 import type { DatabaseCall } from "./call.ts";
 
 /** A request to open a database, and the URL of that database in two forms. */
-export interface MetadataRequest {
+interface MetadataRequest {
   readonly body: Uint8Array;
   readonly token: string | undefined;
   /** The database's URL in absolute form, the only form that version 1 of KV Connect allows. */

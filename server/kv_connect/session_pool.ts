@@ -4,7 +4,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { SessionRef } from "@raftkv/core/kv";
-import { SessionIdleTracker } from "@raftkv/core/session-use/internal";
+import { SessionIdleTracker } from "@raftkv/core/session-use";
 import type { Clock } from "../host/host.ts";
 
 interface Session {

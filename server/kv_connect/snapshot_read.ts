@@ -1,11 +1,9 @@
 // Reads ranges of a database at one revision.
 
 import { ByteWriter } from "@raftkv/core/codec";
-import { READ_RANGE_OUTPUT_CODEC } from "@raftkv/core/internal";
-import { ApiError } from "@raftkv/core/api";
-import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
 import {
   type KvEntry,
+  READ_RANGE_OUTPUT_CODEC,
   type ReadRange,
   type ReadRangeOutput,
   REQUEST_MAX,
@@ -13,6 +11,8 @@ import {
   type SnapshotRead,
   STATUS,
 } from "@raftkv/core/kv-connect";
+import { ApiError } from "@raftkv/core/api";
+import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry, versionstampOf } from "./entries.ts";
 import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";

@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../flow/mod.ts";
 import { closeQuietly, type Connection, type ConnectionOptions, writeAll } from "./connection.ts";
 import { groupPartsForWrites, joinParts } from "./joined_parts.ts";

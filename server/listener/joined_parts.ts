@@ -1,7 +1,6 @@
 // Joins the parts of a body or a write in memory that can be freed.
 
-import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
+import { allocateTransientBytes, ByteSlab, ByteWriter, freeIfTransient } from "@raftkv/core/codec";
 
 /**
  * The most bytes that are copied in order to save a socket write. Copying this much costs about as

@@ -31,7 +31,7 @@
 // - An error of `accept` or of one connection never ends the listener.
 
 import type { Duplex } from "node:stream";
-import { LogThrottle } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder";
 import { isOutOfFiles } from "@raftkv/storage";
 import {
   closeQuietly,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { copyIfTransient } from "@raftkv/core/internal";
+import { copyIfTransient } from "@raftkv/core/codec";
 import type { ListenAddress } from "../config/listen_address.ts";
 import { failureResponse, type HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
@@ -14,16 +14,9 @@ import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
 import { systemHost } from "../host/system_host.ts";
 import { ByteBudget as ClockedBudget } from "../flow/mod.ts";
 
-export {
-  isLoopback,
-  type ListenAddress,
-  parseListenAddress,
-  urlOfAddress,
-} from "../config/listen_address.ts";
-export type { Client, HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
-export type { Reservation } from "../flow/byte_budget.ts";
+export { isLoopback, parseListenAddress, urlOfAddress } from "../config/listen_address.ts";
+export type { HttpRequest, HttpResponse } from "./message.ts";
 export { SMALL_REQUEST_BYTES } from "../flow/limits.ts";
-export type { Listener };
 
 /**
  * A memory budget that bounds the total size of the large requests that a program processes at a time.

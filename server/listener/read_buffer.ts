@@ -1,6 +1,6 @@
 // The buffer into which a connection reads when the size of the next input is unknown.
 
-import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/codec";
 
 /**
  * A read buffer that adapts its size. It is large only while reads keep filling it. Once a read has

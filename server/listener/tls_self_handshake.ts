@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { duplexPair } from "node:stream";
 import { TLSSocket } from "node:tls";
-import { peerChainOf, unverifiedClientHandshake } from "@raftkv/transport/internal";
+import { peerChainOf, unverifiedClientHandshake } from "@raftkv/transport";
 import type { Handshake } from "../auth/certificate_validator.ts";
 import { cachedTlsServerOptions } from "./tls_options.ts";
 

@@ -2,7 +2,7 @@
 
 import type { TLSSocket, TLSSocketOptions } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
-import { peerChainOf, type PresentedCertificates } from "@raftkv/transport/internal";
+import { peerChainOf, type PresentedCertificates } from "@raftkv/transport";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";

@@ -3,8 +3,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { LIMITS } from "@raftkv/core";
-import { FRAME_BYTES_MAX } from "@raftkv/transport";
-import { peerSocketOfWs } from "@raftkv/transport/internal";
+import { FRAME_BYTES_MAX, peerSocketOfWs } from "@raftkv/transport";
 // This must follow the transport, which loads `ws` without its addon (`transport/ws_package.ts`).
 // @ts-types="./ws.d.ts"
 import { WebSocket, WebSocketServer as Server } from "ws";

@@ -1,7 +1,7 @@
 // The sentences of a node's log.
 
 import { describeMemory } from "@raftkv/core/api";
-import { explainStepDown } from "@raftkv/core/api/step-down/internal";
+import { explainStepDown } from "@raftkv/core/api/step-down";
 import type { NodeReport } from "./reports.ts";
 
 const MEMORY_FULLNESS_BY_EVENT = {

@@ -1,6 +1,6 @@
 // Converts the commands of a program's state machine into JSON.
 
-import { decodeMachineEntry } from "@raftkv/core/internal";
+import { decodeMachineEntry } from "@raftkv/core/machine";
 import { mayHavePrivateFields } from "./private_members.ts";
 import { parseJsonOrThrow } from "./results.ts";
 

@@ -9,16 +9,14 @@
 // all members must agree on it. But from then on only the log holds the state, so the instance
 // neither writes nor accepts a snapshot.
 
-import { invariant } from "@raftkv/core";
+import { APPLIED_VERSION, invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
-  APPLIED_VERSION,
   createMachineSnapshotRestorer,
   decodeMachineEntry,
   encodeMachineEntry,
   encodeMachineSnapshot,
   formatStateHash,
-  generateStoreId,
   INITIAL_MACHINE_HEAD,
   type MachineEntry,
   type MachineSnapshot,
@@ -29,7 +27,8 @@ import {
   UnsavableValueError,
   validateDeclaredVersions,
   writeState,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/machine";
+import { generateStoreId } from "@raftkv/core/kv";
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";

@@ -2,7 +2,8 @@
 // forwarded the command to the leader, and for the hash that nodes compare.
 
 import { DecodeError } from "@raftkv/core/codec";
-import { readState, VERSIONS, writeState } from "@raftkv/core/internal";
+import { readState, writeState } from "@raftkv/core/machine";
+import { VERSIONS } from "@raftkv/core";
 import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 

@@ -4,8 +4,12 @@
 
 import { configurationOf, type Member, POSITION_ZERO, type RaftTiming } from "@raftkv/core/raft";
 import type { EmptyNode } from "@raftkv/core/replica";
-import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
-import { type AuthenticatedDiscoveryMessage, SocketMesh } from "@raftkv/transport/internal";
+import {
+  type AuthenticatedDiscoveryMessage,
+  MESH_LIMITS,
+  type PeerSocket,
+  SocketMesh,
+} from "@raftkv/transport";
 import type { Credentials } from "../auth/credentials.ts";
 import { sleep, toTransportTimers } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
@@ -14,7 +18,7 @@ import { discoveryPauseMs } from "./peer_discovery.ts";
 import { askProcessId, UNLIMITED_DNS_WAIT_OPTION } from "./members_client.ts";
 
 /** The empty node that listens for its former peers. */
-export interface EmptyNodePeerListenerOptions {
+interface EmptyNodePeerListenerOptions {
   readonly host: Host;
   readonly credentials: Credentials;
   readonly node: EmptyNode;

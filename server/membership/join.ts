@@ -5,21 +5,22 @@
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
   decideWhetherNodeMustStop,
-  iterateRecoveredEntries,
+  type EmptyNode,
   type OwnMembership,
   type QuorumConfirmedMemberList,
-} from "@raftkv/core/internal";
+  type Survey,
+} from "@raftkv/core/replica";
 import {
   configurationOf,
   type DurableState,
   hasName,
   isCorrupt,
   isStateLost,
+  iterateRecoveredEntries,
   type Member,
   type NodeId,
 } from "@raftkv/core/raft";
-import type { EmptyNode, Survey } from "@raftkv/core/replica";
-import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
+import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -51,7 +52,7 @@ interface JoiningProcessOptions extends MembersClientOptions {
 }
 
 /** A request to join. */
-export interface JoinRequest extends JoiningProcessOptions {
+interface JoinRequest extends JoiningProcessOptions {
   /** URLs of members to ask; one that responds is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
@@ -128,7 +129,7 @@ export async function joinCluster(request: JoinRequest): Promise<JoinResult> {
  * The arguments of `healEmptyNodeUnlessNew`: a node with an empty data directory, and the members that it
  * can ask.
  */
-export interface HealRequest extends JoiningProcessOptions {
+interface HealRequest extends JoiningProcessOptions {
   readonly node: EmptyNode;
   readonly config: NodeConfig;
   /**

@@ -31,7 +31,7 @@ export const ALSO_JOINING_PROBLEM = `It is waiting to join, too. ${BOOTSTRAP_ADV
 export const OWN_URL_PROBLEM =
   `The URL leads to this node itself, but --join must name another node. ${BOOTSTRAP_ADVICE}`;
 
-export interface JoinReporterOptions {
+interface JoinReporterOptions {
   readonly host: Pick<Host, "clock">;
   readonly onEvent: (event: NodeEvent) => void;
 }

@@ -1,13 +1,12 @@
 // Reports the progress of a learner to the operator.
 
-import { isVoterOnlyInNewConfiguration } from "@raftkv/core/internal";
-import type { NodeStatus } from "@raftkv/core/raft";
+import { isVoterOnlyInNewConfiguration, type NodeStatus } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 
-export interface LearnerProgressOptions {
+interface LearnerProgressOptions {
   readonly clock: Clock;
   readonly replica: Pick<Replica<unknown>, "configuration" | "id" | "leaderId" | "status">;
   /** Returns the URL that the cluster has for the node, which a leader dials. */

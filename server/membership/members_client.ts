@@ -1,15 +1,14 @@
 // Reads or changes the members of a cluster over HTTP, which needs no link with a member.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import type { QuorumConfirmedMemberList } from "@raftkv/core/internal";
+import type { QuorumConfirmedMemberList, RosterAnswer } from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
-import type { RosterAnswer } from "@raftkv/core/replica";
 import {
   type DialTimerOptions,
   DNS_LOOKUP_MS_MAX,
   setDialTimer,
   UnansweredLookupError,
-} from "@raftkv/transport/internal";
+} from "@raftkv/transport";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";

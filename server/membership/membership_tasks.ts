@@ -27,11 +27,10 @@
 // A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
 // cannot corrupt it. `https:` URLs prevent that.
 
-import { isFromSelfOrCopy } from "@raftkv/core/identity/internal";
-import { decideWhetherNodeMustStop } from "@raftkv/core/internal";
+import { decideWhetherNodeMustStop, type Input } from "@raftkv/core/replica";
+import { isFromSelfOrCopy } from "@raftkv/core/identity";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
-import type { Input } from "@raftkv/core/replica";
-import type { SocketMesh } from "@raftkv/transport/internal";
+import type { SocketMesh } from "@raftkv/transport";
 import type { AdminService, ServingNode } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { PeerDiscovery } from "./peer_discovery.ts";
@@ -41,7 +40,7 @@ import { PeerSelector } from "./peer_connections.ts";
 import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
 import { recheckSoleMemberAgainstList } from "./start_checks.ts";
 
-export interface MembershipTaskOptions
+interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
   readonly service: Pick<ServingNode, "lacksMemory" | "memberStatuses" | "storeId">;

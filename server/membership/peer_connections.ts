@@ -7,7 +7,7 @@ import type { Clock } from "../host/host.ts";
 import { CurrentAndLingeringPeers } from "./lingering_peers.ts";
 import { AlternativeMemberUrls } from "./member_urls.ts";
 
-export interface PeerSelectorOptions {
+interface PeerSelectorOptions {
   readonly clock: Clock;
   readonly replica: Pick<
     Replica<unknown>,

@@ -13,7 +13,7 @@ import {
   mayAdoptMemberList,
   memberListIncludingSelf,
   type NodeMembership,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import {
   indexBefore,
   isUpToDate,
@@ -26,16 +26,16 @@ import {
   type RaftTiming,
 } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
-import { MESH_LIMITS } from "@raftkv/transport";
-import type {
-  AuthenticatedDiscoveryMessage,
-  DiscoveryMessage,
-  DiscoveryRoundPlanner,
-} from "@raftkv/transport/internal";
+import {
+  type AuthenticatedDiscoveryMessage,
+  type DiscoveryMessage,
+  type DiscoveryRoundPlanner,
+  MESH_LIMITS,
+} from "@raftkv/transport";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import type { PeerSelector } from "./peer_connections.ts";
 
-export interface PeerDiscoveryOptions {
+interface PeerDiscoveryOptions {
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;

@@ -9,10 +9,10 @@ import {
   type IdentityDecision,
   type OwnMembership,
   type QuorumConfirmedMemberList,
-} from "@raftkv/core/internal";
+  type Replica,
+} from "@raftkv/core/replica";
 import type { Member } from "@raftkv/core/raft";
-import type { Replica } from "@raftkv/core/replica";
-import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
+import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport";
 import {
   type MembersClientOptions,
   type MembersResult,

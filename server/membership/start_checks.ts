@@ -5,9 +5,9 @@ import {
   decideWhetherNodeMustStop,
   type IdentityDecision,
   type NodeWithClusterSetting,
-} from "@raftkv/core/internal";
+  type SecondStoreGuard,
+} from "@raftkv/core/replica";
 import { hasName, type Member, type RaftTiming } from "@raftkv/core/raft";
-import type { SecondStoreGuard } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {

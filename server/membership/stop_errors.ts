@@ -7,7 +7,7 @@ import type {
   OwnMembership,
   QuorumConfirmedMemberList,
   StopDecision,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { ConfigError } from "../config/config_sources.ts";
 

@@ -10,7 +10,7 @@ import { fairnessKeyOf } from "../flow/mod.ts";
 import type { Clock } from "../host/host.ts";
 
 /** The fields of a caller that identify its client: credential and address. */
-export type ClientIdentity = Pick<Caller, "credential" | "address">;
+type ClientIdentity = Pick<Caller, "credential" | "address">;
 
 /** An open connection. It is attributed to the last credential that one of its requests presented. */
 export interface ClientConnection extends ClientIdentity {

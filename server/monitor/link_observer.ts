@@ -18,7 +18,7 @@ const FAULT_REPORT_DELAY_MS = 5_000;
  */
 const TIME_COUNTED_PER_CHECK_MS_MAX = 1_000;
 
-export interface LinkObserverOptions {
+interface LinkObserverOptions {
   readonly replica: {
     readonly id: NodeId;
     readonly leaderId: NodeId | null;

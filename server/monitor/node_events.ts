@@ -224,7 +224,7 @@ const ADVICE_BY_PEER_REFUSAL: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The parts of a replica's state that `ReplicaObserver` watches for changes. */
-export type ObservedReplicaState = Pick<
+type ObservedReplicaState = Pick<
   Replica<unknown>,
   | "id"
   | "leaderId"

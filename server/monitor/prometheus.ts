@@ -1,7 +1,7 @@
 // Writes metrics in the text format of Prometheus.
 
 /** The labels of a series. */
-export type Labels = Readonly<Record<string, string | number>>;
+type Labels = Readonly<Record<string, string | number>>;
 
 /** A series and its present value. */
 export type Series = readonly [labels: Labels, value: number | Histogram];

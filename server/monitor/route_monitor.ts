@@ -32,7 +32,7 @@ export interface RequestInProgress {
 }
 
 /** The parts of a request that its trace needs. */
-export interface TracedRequest {
+interface TracedRequest {
   readonly url: string;
   readonly headers: { get(name: string): string | null | undefined };
 }

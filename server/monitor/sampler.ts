@@ -16,7 +16,7 @@ const UNSAMPLED_ROUTES_PATTERN =
   /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
 
 /** The counters to sample. */
-export interface SampledMetricSources {
+interface SampledMetricSources {
   readonly routes: readonly RouteMonitor[];
   readonly fsync: Histogram;
 }

@@ -3,7 +3,7 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { LogIndex, Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import { LogThrottle } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder";
 import type { NodeEvent } from "./node_events.ts";
 
 /**

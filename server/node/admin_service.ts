@@ -1,9 +1,9 @@
 // Serves administrative requests. Each becomes an input of the replica, and ends with its reply.
 
-import { ApiError, invariant } from "@raftkv/core";
-import type { TypeOf } from "@raftkv/core/api";
+import { ApiError, type TypeOf } from "@raftkv/core/api";
+import { invariant } from "@raftkv/core";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
-import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport/internal";
+import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport";
 import { askProcessId, RESPONSE_TRANSFER_ALLOWANCE_MS } from "../membership/members_client.ts";
 import {
   checkMembersFitInSnapshot,

@@ -1,6 +1,6 @@
 // The background tasks of a node that concern access tokens.
 
-import { iterateRecoveredEntries } from "@raftkv/core/internal";
+import { iterateRecoveredEntries } from "@raftkv/core/raft";
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { StoreService } from "../service/services.ts";

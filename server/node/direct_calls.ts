@@ -6,8 +6,8 @@
 // app. So only the app has to report invalid fields and to budget memory for a large body.
 
 import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
-import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
+import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity";
 import { requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { EventLoopYielder, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import { IncrementalJsonParser, requireJsonObject } from "../json/json_input.ts";
@@ -64,7 +64,7 @@ export interface DirectResponse {
   };
 }
 
-export interface DirectCallsOptions {
+interface DirectCallsOptions {
   readonly operations: ReadonlyMap<string, MessageOperation>;
   readonly onInternalError: (thrown: unknown) => void;
 }

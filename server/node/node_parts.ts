@@ -31,7 +31,7 @@ export interface NodePart {
 }
 
 /** A cycle of the replica that has ended. */
-export interface FinishedReplicaCycle {
+interface FinishedReplicaCycle {
   readonly nowMs: number;
   readonly hasApplied: boolean;
   /** Whether the cycle has changed a fact in `NodeStateChangeDetector`, such as the leader or the members. */

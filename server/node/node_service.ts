@@ -1,11 +1,10 @@
 // The node as its API sees it, whatever state machine it replicates: calls become inputs of the replica,
 // and its replies end them.
 
-import { ApiError, invariant } from "@raftkv/core";
-import type { HostJson } from "@raftkv/core/api";
-import { appliedVersionOf, isLearnerQuotaTooSmall, VERSIONS } from "@raftkv/core/internal";
+import { ApiError, type HostJson } from "@raftkv/core/api";
+import { appliedVersionOf, invariant, VERSIONS } from "@raftkv/core";
+import { isLearnerQuotaTooSmall, type MemberStatus } from "@raftkv/core/replica";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import type { MemberStatus } from "@raftkv/core/replica";
 import { type ByteBudget, describeStoreViewPin, type PinnedMemory } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";

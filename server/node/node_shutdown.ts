@@ -4,13 +4,13 @@
 import {
   decideWhetherNodeMustStop,
   type IdentityDecision,
+  type Replica,
+  type SecondStoreGuard,
   type StopDecision,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/replica";
 import type { Member } from "@raftkv/core/raft";
-import type { Replica, SecondStoreGuard } from "@raftkv/core/replica";
 import { writeFence } from "@raftkv/storage";
-import { MESH_LIMITS } from "@raftkv/transport";
-import type { SocketMesh } from "@raftkv/transport/internal";
+import { MESH_LIMITS, type SocketMesh } from "@raftkv/transport";
 import { sleep } from "../host/clock.ts";
 import { explainFence, stopErrorOf } from "../membership/stop_errors.ts";
 import type { NodeApi, NodeOptions } from "./node_options.ts";

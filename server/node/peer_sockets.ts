@@ -1,8 +1,7 @@
 // The sockets of a node's links. With TLS, a link moves to a new connection when a certificate at either
 // end changes, and ends when the CAs no longer accept the other end.
 
-import type { PeerSocket } from "@raftkv/transport";
-import { LINK_ID_HEADER_NAMES, MovingSocket } from "@raftkv/transport/internal";
+import { LINK_ID_HEADER_NAMES, MovingSocket, type PeerSocket } from "@raftkv/transport";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Host } from "../host/host.ts";

@@ -1,7 +1,7 @@
 // Tracks the disk writes that a replica is waiting for, so that the monitor can detect a hung disk.
 
 /** A batch of the log, a received chunk of a snapshot, or the installation of a snapshot. */
-export type DiskWriteKind = "batch" | "chunk" | "install";
+type DiskWriteKind = "batch" | "chunk" | "install";
 
 /**
  * Tracks the pending disk writes, at most one of each kind. Each step of progress gets a new

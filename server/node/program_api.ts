@@ -1,7 +1,7 @@
 // The state machine of a program as a node replicates it. The node takes commands and queries only
 // from its own program. Over HTTP it serves the administrative routes.
 
-import { clusterVersionSetBy } from "@raftkv/core/internal";
+import { clusterVersionSetBy } from "@raftkv/core/machine";
 import { CustomMachineNodeGuard } from "../auth/machine_guard.ts";
 import { nowWithSystemTimestamp } from "../host/clock.ts";
 import { createCustomStateMachineApp } from "../http/machine_app.ts";

@@ -1,7 +1,8 @@
 // Proposes the commands of a program, each under the machine version that its cluster uses.
 
-import { ApiError, invariant, LIMITS } from "@raftkv/core";
-import { encodeMachineEntry } from "@raftkv/core/internal";
+import { ApiError } from "@raftkv/core/api";
+import { invariant, LIMITS } from "@raftkv/core";
+import { encodeMachineEntry } from "@raftkv/core/machine";
 import { sleep } from "../host/clock.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";

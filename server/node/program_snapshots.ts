@@ -1,8 +1,7 @@
 // The snapshots of a program's machine beyond those that the replica asks for: dry runs, which report
 // a state that snapshots cannot keep, the snapshot at a stop, and backups.
 
-import { ApiError } from "@raftkv/core";
-import type { HostJson } from "@raftkv/core/api";
+import { ApiError, type HostJson } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { LostLogError } from "@raftkv/storage";

@@ -1,12 +1,12 @@
 // Checks of the log and snapshot that a node finds in its data directory.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
-import { iterateRecoveredEntries } from "@raftkv/core/internal";
 import {
   type DurableState,
   type Entry,
   isCorrupt,
   isStateLost,
+  iterateRecoveredEntries,
   type Member,
   type StoredEntry,
 } from "@raftkv/core/raft";

@@ -4,12 +4,8 @@
 // It does so only up to the quota that the cluster has recorded for it, if there is one. So no
 // restart raises the quota this way, and a store that has filled its default quota stays full.
 
-import {
-  decodeIfSetQuotas,
-  iterateRecoveredEntries,
-  quotaForExistingStore,
-} from "@raftkv/core/internal";
-import type { KvStateMachine } from "@raftkv/core/kv";
+import { decodeIfSetQuotas, type KvStateMachine, quotaForExistingStore } from "@raftkv/core/kv";
+import { iterateRecoveredEntries } from "@raftkv/core/raft";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
 

@@ -1,6 +1,6 @@
 // The pause between two slices of a snapshot, on a host's clock and scheduler.
 
-import { sleepMsAfterWork } from "@raftkv/storage/internal";
+import { sleepMsAfterWork } from "@raftkv/storage";
 import { sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 

@@ -2,8 +2,8 @@
 // restart, bootstrap, join or heal. start_node.ts has the other steps of a start.
 
 import { invariant } from "@raftkv/core";
-import { haveDifferentClusterIds } from "@raftkv/core/identity/internal";
-import { decideWhetherNodeMustStop } from "@raftkv/core/internal";
+import { decideWhetherNodeMustStop } from "@raftkv/core/replica";
+import { haveDifferentClusterIds } from "@raftkv/core/identity";
 import { hasName } from "@raftkv/core/raft";
 import {
   clearUnusedLog,
@@ -51,7 +51,7 @@ export interface DirectoryState {
 }
 
 /** The way in which a node gets its identity. */
-export type StartMode =
+type StartMode =
   /**
    * The node continues from the log of `owner`. The store refuses to open if that is another node.
    */

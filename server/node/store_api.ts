@@ -1,10 +1,10 @@
 // The key-value store as a node replicates it, with its API. Each of its services is complete before
 // any other part gets it. The four interfaces and the node's own tasks are their callers.
 
-import { decodeCallerAndCommand } from "@raftkv/core/internal";
 import {
   type Command,
   type CommandResult,
+  decodeCallerAndCommand,
   isLeaderCommand,
   type KvStateMachine,
   type RequestKey,

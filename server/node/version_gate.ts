@@ -1,11 +1,11 @@
 // Keeps log entries of a new cluster version away from older releases, which would misread them.
 
-import type { Storage } from "@raftkv/core";
 import {
   appliedVersionOf,
   OLDEST_RUNNING_VERSION,
   oldestPeerProtocolFor,
-} from "@raftkv/core/internal";
+  type Storage,
+} from "@raftkv/core";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady } from "@raftkv/core/replica";
 import type { ReplicatedMachine } from "./replicated_machine.ts";

@@ -3,7 +3,7 @@
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";
 
-export interface LeaderWaitOptions {
+interface LeaderWaitOptions {
   /** Asks the members whether any still follows this node. */
   readonly isStillFollowed: (timeoutMs: number) => Promise<boolean>;
   readonly clock: Clock;

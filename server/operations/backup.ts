@@ -8,7 +8,7 @@ import type { BackupCaptureOptions, Services, ServingNode } from "../service/ser
 import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 
 /** A captured state whose backup file is encoded as it is read. */
-export interface OnlineBackup {
+interface OnlineBackup {
   readonly header: BackupHeader;
   /** The bytes of the backup file, in chunks. */
   readonly chunks: Iterator<Uint8Array> & Iterable<Uint8Array>;

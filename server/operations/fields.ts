@@ -1,8 +1,8 @@
 // The schemas of single fields. Values come from a query as well as from JSON, so an integer may be a
 // string. The error message of a schema is the end of a sentence that begins with the field.
 
-import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import { LIMITS } from "@raftkv/core";
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration";
 import type { FailureCode } from "@raftkv/core/api";
 import { INT64_MAX, INT64_MIN, type Key, keyFromBytes, keyFromText } from "@raftkv/core/kv";
 import * as z from "zod";

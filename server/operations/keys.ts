@@ -48,7 +48,7 @@ export const RANGE_FIELDS = {
 };
 
 /** The parsed values of `prefix`, `start` and `end`. */
-export type RangeFields = ParsedFields<typeof RANGE_FIELDS>;
+type RangeFields = ParsedFields<typeof RANGE_FIELDS>;
 
 /**
  * Returns the range of a `prefix`, or of `start` and `end`: all keys if none is given.
@@ -123,7 +123,7 @@ export const CONDITION_FIELDS = {
 };
 
 /** The options of a write of one key. */
-export interface KeyWriteOptions extends CallFields {
+interface KeyWriteOptions extends CallFields {
   readonly ifMatch?: EntityTagRevisions | undefined;
   readonly ifNoneMatch?: EntityTagRevisions | undefined;
   readonly idempotencyKey?: RequestKey | undefined;

@@ -5,14 +5,14 @@ import {
   type Configuration,
   isJoint,
   type Member,
+  memberNamed,
   type MembershipChange,
   NAME_LENGTH_MAX,
   nameOf,
   type NodeId,
   successorId,
 } from "@raftkv/core/raft";
-import { memberNamed, memberReplacementChange } from "@raftkv/core/internal";
-import { healingChange } from "@raftkv/core/replica";
+import { healingChange, memberReplacementChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import {

@@ -1,8 +1,7 @@
 // Operations about the node that responds. They need no leader.
 
 import { type NodeAnswer, type ResponseOf, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
-import { isHistoryOverLimit } from "@raftkv/core/internal";
-import type { Caller } from "@raftkv/core/kv";
+import { type Caller, isHistoryOverLimit } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
 import { roleJson } from "../json/auth_json.ts";
 import type { ReportService, StoreService } from "../service/services.ts";

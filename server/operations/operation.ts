@@ -15,10 +15,10 @@ import type { AnyMachineCall, ServiceCall } from "../service/calls/service_call.
 import type { Services, ServingNode } from "../service/services.ts";
 
 /** The zod schemas of a request's fields, by name. */
-export type FieldSchemas = Readonly<Record<string, z.ZodType>>;
+type FieldSchemas = Readonly<Record<string, z.ZodType>>;
 
 /** The fields of a request, by their location over HTTP. */
-export type FieldSchemasByLocation = Readonly<Record<FieldLocation, FieldSchemas>>;
+type FieldSchemasByLocation = Readonly<Record<FieldLocation, FieldSchemas>>;
 
 /** The fields of a request, and the rules to read them. */
 export interface RequestSchema<Request = unknown> {

@@ -10,7 +10,7 @@ import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
 import { type Key, type KeyRange, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 
 /** A decoded page cursor: the list's range, order and revision, and the last key returned. */
-export interface PagePosition extends KeyRange {
+interface PagePosition extends KeyRange {
   /** Whether the list is in descending order. */
   readonly descending: boolean;
   /** The revision of the list. */

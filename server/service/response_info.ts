@@ -25,7 +25,7 @@ export interface ResponseInfo {
 }
 
 /** A part of the time that a request took; a metric of `Server-Timing`. */
-export interface TimingSpan {
+interface TimingSpan {
   /** The name of the part; a token of HTTP. */
   readonly name: string;
   /** The duration in milliseconds. */

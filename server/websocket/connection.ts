@@ -3,7 +3,8 @@
 // together share a frame, up to a size limit.
 
 import { Buffer } from "node:buffer";
-import { ApiError, LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import { LIMITS } from "@raftkv/core";
 import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 import { type JsonFields, requireJsonObject } from "../json/json_input.ts";
 import type { Services } from "../service/services.ts";

@@ -8,7 +8,7 @@ import type { Host, Timer } from "../host/host.ts";
 type SendingSocket = Pick<ClientSocket, "bufferedBytes" | "send">;
 
 /** The limits of the client, and callbacks about its speed. */
-export interface OutgoingMessagesOptions {
+interface OutgoingMessagesOptions {
   readonly host: Pick<Host, "clock" | "scheduler">;
   readonly limits: WebSocketLimits;
   /** Called when the client reads more slowly than messages are sent to it. */

@@ -9,7 +9,7 @@ import type { ResponseInfo } from "../service/response_info.ts";
 import type { PipelinedConnection } from "../flow/mod.ts";
 
 /** The connection that sends the response. */
-export interface RespondingConnection extends PipelinedConnection {
+interface RespondingConnection extends PipelinedConnection {
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void;
   onFailure(request: PendingRequest, thrown: unknown): void;
 }

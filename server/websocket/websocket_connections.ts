@@ -8,7 +8,7 @@ import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
 import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 
 /** Settings of the connections. */
-export interface WebSocketConnectionsOptions {
+interface WebSocketConnectionsOptions {
   /** Receives unexpected errors. */
   readonly onInternalError: (thrown: unknown) => void;
   /** The operations by `op`, if the node offers more than `SOCKET_OPERATIONS`. */

@@ -4,7 +4,7 @@
 import type { NodeId } from "@raftkv/core/raft";
 
 /** The options of {@linkcode toCanonicalText}. */
-export interface CanonicalOptions {
+interface CanonicalOptions {
   /** The name that each node gets in the text. */
   readonly rename: ReadonlyMap<string, NodeId>;
   /** The clock of the serialized node. Times are written relative to it. */

@@ -32,7 +32,7 @@ export interface Bounds {
 }
 
 /** The number of proposals, crashes and reads on the path to a state. */
-export type EventCounts = Pick<Bounds, "entries" | "crashes" | "reads">;
+type EventCounts = Pick<Bounds, "entries" | "crashes" | "reads">;
 
 /** The bound that each kind of event counts against. */
 const COUNTER_OF_EVENT: Readonly<Partial<Record<EventKind, keyof EventCounts>>> = {

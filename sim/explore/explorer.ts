@@ -14,7 +14,7 @@ import {
 } from "./cluster_model.ts";
 
 /** Options of a search. */
-export interface ExploreOptions extends Bounds {
+interface ExploreOptions extends Bounds {
   /** The name of the initial state. */
   readonly start: StartName;
   /**
@@ -63,7 +63,7 @@ export interface ExploreReport {
 }
 
 /** A violated invariant, and the events that lead to the violation. */
-export interface Violation {
+interface Violation {
   /** The error that names the violated invariant. */
   readonly error: RuleBroken;
   /**

@@ -55,7 +55,7 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
 }
 
 /** A value to intern, with the current time of the clock to which the times in the value refer. */
-export interface ValueToIntern {
+interface ValueToIntern {
   readonly value: unknown;
   /** The current time of the value's clock, or 0 if the value holds no times. */
   readonly nowMs: number;

@@ -5,7 +5,7 @@ import type { SentMessageWithDisk } from "./model_node.ts";
 import { EXPLORED_NODE_IDS, Interner } from "./fingerprint.ts";
 
 /** A message with its sender and its receiver. */
-export interface Message {
+interface Message {
   readonly from: NodeId;
   /** The position of the receiving node in `EXPLORED_NODE_IDS`: 0, 1 or 2. */
   readonly to: number;

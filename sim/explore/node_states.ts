@@ -42,7 +42,7 @@ export interface NodeState {
 }
 
 /** A vote that a node has sent. */
-export interface Vote {
+interface Vote {
   readonly voter: NodeId;
   readonly term: Term;
   readonly candidate: NodeId;

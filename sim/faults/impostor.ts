@@ -30,7 +30,7 @@ import {
 } from "@raftkv/transport/links";
 
 /** The node that an impostor tries to deceive. */
-export interface TargetNode {
+interface TargetNode {
   readonly id: NodeId;
   /** The id of the node's data directory. */
   readonly incarnation: string;
@@ -55,7 +55,7 @@ export interface ClaimedIdentity {
 }
 
 /** One attempt of an impostor to pass the handshake. */
-export interface ImpostorAttempt {
+interface ImpostorAttempt {
   /** The node that the impostor tries to deceive. */
   readonly target: TargetNode;
   readonly identity: ClaimedIdentity;

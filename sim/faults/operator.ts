@@ -16,7 +16,7 @@ export function findLeaderConfiguration(world: World): LeaderConfiguration | nul
 }
 
 /** A leader, and the configuration that it uses. */
-export interface LeaderConfiguration {
+interface LeaderConfiguration {
   readonly leader: NodeId;
   /** The leader's configuration. */
   readonly members: Configuration;

@@ -76,7 +76,7 @@ export interface HistoryAccount {
  * The least activity that a history must contain, so that it cannot pass because nothing happened.
  * With less, the verdict of {@linkcode checkHistory} is `refused`.
  */
-export interface HistoryMinimum {
+interface HistoryMinimum {
   /** The least number of commands that must have received a response. */
   readonly commands: number;
   /** The least number of reads that must have received a response. */
@@ -87,13 +87,13 @@ export interface HistoryMinimum {
  * The options of {@linkcode checkHistory}: a limit on its search, and the least activity it
  * requires.
  */
-export interface HistoryLimits extends SearchLimits {
+interface HistoryLimits extends SearchLimits {
   /** The least activity that the history must contain. Default: one command and one read. */
   readonly minimum?: HistoryMinimum;
 }
 
 /** The result of {@linkcode checkHistory}. */
-export interface HistoryReport {
+interface HistoryReport {
   /**
    * The overall result:
    *

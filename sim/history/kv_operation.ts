@@ -3,8 +3,14 @@
 // `operation.ts` defines the parts that do not depend on the store.
 
 import { bytesEqual } from "@raftkv/core/bytes";
-import type { Command, CommandResult, Key, KeyRange, KvRecord } from "@raftkv/core/kv";
-import { keyAfter } from "@raftkv/core/kv";
+import {
+  type Command,
+  type CommandResult,
+  type Key,
+  keyAfter,
+  type KeyRange,
+  type KvRecord,
+} from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { Operation } from "./operation.ts";
 
@@ -27,7 +33,7 @@ export interface ReadRequest extends KeyRange {
 export type KvAnswer = AppliedAnswer | ReadAnswer;
 
 /** The response to a command that the store has applied. The result may be a refusal. */
-export interface AppliedAnswer {
+interface AppliedAnswer {
   /** Always `applied`, which distinguishes this response from that to a read. */
   readonly kind: "applied";
   /** The command's index in the log, or any other number that grows with that index. */

@@ -39,7 +39,7 @@ export interface Model<State, Request, Answer> {
 }
 
 /** The result of {@linkcode linearize}: linearizable, not linearizable, or undecided. */
-export type CheckResult<State, Request, Answer> =
+type CheckResult<State, Request, Answer> =
   | {
     /** The history is linearizable. */
     readonly kind: "linearizable";
@@ -93,10 +93,10 @@ export const DEFAULT_LIMITS: SearchLimits = { situationsMax: 300_000 };
  * Guesses the position of an operation in the linearization. The search tries lower positions
  * first.
  */
-export type PlaceOf = (operation: Operation<unknown, unknown>) => number;
+type PlaceOf = (operation: Operation<unknown, unknown>) => number;
 
 /** The options of {@linkcode linearize}. */
-export interface SearchOptions extends SearchLimits {
+interface SearchOptions extends SearchLimits {
   /**
    * A hint for choosing among operations that got a response: the search tries the lowest number
    * first. The hint affects only how long the search takes. Default: the order of the calls.

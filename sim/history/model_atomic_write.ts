@@ -18,7 +18,7 @@ import {
 import { type StateBeforeTransaction, totalKeyBytes } from "./model_draft.ts";
 
 /** The value that a key has after an atomic write. */
-export interface WrittenValue extends EncodedValue {
+interface WrittenValue extends EncodedValue {
   /** The date at which the key expires, in milliseconds since 1970; 0 if it never expires. */
   readonly expireAtMs: number;
 }

@@ -94,7 +94,7 @@ export class ModelAuth {
 }
 
 /** The combined permissions of some roles: prefixes to read, prefixes to write, and rights. */
-export class Grants {
+class Grants {
   readonly #read: readonly Key[];
   readonly #write: readonly Key[];
   readonly #rights: AuthRole["rights"];

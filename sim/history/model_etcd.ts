@@ -27,7 +27,7 @@ import { isWithin } from "./kv_operation.ts";
 import { recordLeaseFields, type StateBeforeTransaction } from "./model_draft.ts";
 
 /** The state of the model store before an etcd transaction. */
-export interface StateBeforeEtcdTransaction extends StateBeforeTransaction {
+interface StateBeforeEtcdTransaction extends StateBeforeTransaction {
   /** The first revision that etcd's clients may read. */
   readonly etcdCompactRevision: number;
   /** Returns the records of a range at `revision`. Default: the revision before the transaction. */

@@ -22,7 +22,7 @@ import { type KvOperation, revisionOf } from "./kv_operation.ts";
 import type { Moment } from "./operation.ts";
 
 /** A revision that a client saw outside of a response, such as in a watch event. */
-export interface RevisionSeenOutsideResponse {
+interface RevisionSeenOutsideResponse {
   /** The moment at which the client saw the revision. */
   readonly at: Moment;
   readonly revision: number;

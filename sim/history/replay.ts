@@ -25,7 +25,7 @@ import { ModelStore } from "./model_store.ts";
 /**
  * The result of applying the cluster's log to the model store, and comparing each entry's result.
  */
-export interface ReplayResult {
+interface ReplayResult {
   /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;
   /** The model store's revisions after each entry before the first difference. */

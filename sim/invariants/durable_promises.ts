@@ -18,6 +18,7 @@ import type { Rule } from "./rule.ts";
 
 /** Checks that the sender's disk holds what a message promises (I19). */
 export class DurableBeforePromisedRule implements Rule {
+  /** Checks that the disk has what a message promises. */
   onSent(node: ObservableNode, { message }: Envelope): void {
     switch (message.type) {
       case "append_accepted":

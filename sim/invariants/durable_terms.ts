@@ -27,6 +27,7 @@ import type { Rule } from "./rule.ts";
 export class DurableTermRule implements Rule {
   readonly #kept = new Map<NodeId, Term>();
 
+  /** Checks the term that a node has stored. */
   onPersisted({ id }: ObservableNode, { hardState }: PersistBatch): void {
     if (hardState === null) return;
     const known = this.#kept.get(id) ?? 0;
@@ -38,6 +39,7 @@ export class DurableTermRule implements Rule {
     this.#kept.set(id, hardState.term);
   }
 
+  /** Checks a message's term against its sender's disk. */
   onSent({ id, disk }: ObservableNode, { to, message }: Envelope): void {
     const term = senderTermInMessage(message);
     invariant(

@@ -7,7 +7,7 @@ import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** A summary of the responses that a leader has received from one follower in one term. */
-export interface FollowerResponseSummary {
+interface FollowerResponseSummary {
   /**
    * When the leader last got a response from the follower, or learned that a part of a long message
    * had arrived, by the leader's clock.

@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/raft";
 
 /** An entry that some disk has held. */
-export interface WrittenEntry {
+interface WrittenEntry {
   readonly entry: Entry;
   /**
    * The term of the preceding entry, on the first disk that held this one; null if that disk lacked

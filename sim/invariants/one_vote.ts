@@ -21,6 +21,7 @@ export class OneVotePerTermRule implements Rule {
   /** The candidate that each node has voted for, by voter and term. */
   readonly #given = new Map<string, NodeId>();
 
+  /** Checks the vote that a node has stored. */
   onPersisted({ id }: ObservableNode, { hardState: next }: PersistBatch): void {
     if (next === null) return;
     const known = this.#kept.get(id);
@@ -34,6 +35,7 @@ export class OneVotePerTermRule implements Rule {
     this.#kept.set(id, next);
   }
 
+  /** Checks the vote that a message grants. */
   onSent(node: ObservableNode, { to, message }: Envelope): void {
     // A candidate has voted for itself.
     if (message.type === "vote_request") this.#onVote(node, message.term, node.id);

@@ -16,13 +16,13 @@ import { Process } from "./world/process.ts";
 import { Socket } from "./world/socket.ts";
 
 /** A kind of fault that a run can inject into the machines or the network. */
-export interface Fault extends OptionalRunFeature {
+interface Fault extends OptionalRunFeature {
   /** Injects one fault, usually at the target machine. Resolves when its work is done. */
   cause(site: VirtualCluster, target: FaultTargetAndDuration): Promise<void>;
 }
 
 /** The random choices for one injection of a fault. */
-export interface FaultTargetAndDuration {
+interface FaultTargetAndDuration {
   readonly machine: Machine;
   readonly durationMs: number;
   readonly prng: Prng;

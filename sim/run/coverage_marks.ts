@@ -67,7 +67,7 @@ export const WORLD_MARKS = [
 ] as const;
 
 /** The name of a coverage mark in {@linkcode WORLD_MARKS}, which do not depend on the workload. */
-export type WorldMark = typeof WORLD_MARKS[number];
+type WorldMark = typeof WORLD_MARKS[number];
 
 /** The role and configuration of a node after its previous step. */
 interface PreviousNodeState {

@@ -45,6 +45,7 @@ export interface ShrinkableSimulator {
     seed: number,
     limits: PlanLimits,
   ): { readonly faults: readonly string[]; readonly stormMs: number };
+  /** Runs a seed within the limits. */
   runSeed(seed: number, limits: PlanLimits): Promise<SeedReport>;
 }
 

@@ -63,7 +63,7 @@ export function checkAndRecordLastApplied(ledger: SimulatedDisk, found: LogPosit
 }
 
 /** The writes that were in progress when a node crashed. */
-export interface InFlightWrites {
+interface InFlightWrites {
   /** The batch that was being written. */
   readonly writing: PersistBatch | null;
   /** The snapshot that was being installed. */

@@ -39,7 +39,7 @@ import { vfsWithLatency } from "./virtual_vfs.ts";
 import type { ModelStorageOptions } from "./model_storage.ts";
 
 /** Options of a file storage. */
-export interface FileStorageOptions extends ModelStorageOptions {
+interface FileStorageOptions extends ModelStorageOptions {
   /** The id of the node that owns the storage. */
   readonly id: NodeId;
   /**

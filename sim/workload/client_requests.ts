@@ -65,7 +65,7 @@ export interface ClientRequest {
   readonly onEnd?: (answer: KvAnswer | null, operation: number) => void;
 }
 
-export interface RequestDispatcherOptions {
+interface RequestDispatcherOptions {
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;

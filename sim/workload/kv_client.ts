@@ -44,7 +44,7 @@ export interface SharedClientKnowledge {
   lastRetryable: Command | null;
 }
 
-export interface KvClientOptions {
+interface KvClientOptions {
   readonly name: string;
   /** The node to which the client sends most requests first. */
   readonly home: string;

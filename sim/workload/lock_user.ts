@@ -12,10 +12,10 @@ import type { Marks } from "../observe/marks.ts";
 import { keyGuardedByLock, randomLockKey, singleKeyRange } from "./keyspace.ts";
 
 /** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
-export type LockAcquisition = Omit<LockHolding, "invoked" | "ended">;
+type LockAcquisition = Omit<LockHolding, "invoked" | "ended">;
 
 /** The parts of a client that a `LockUser` needs. */
-export interface LockClient {
+interface LockClient {
   readonly name: string;
   /** The random generator for the client's choices. */
   readonly random: Random;

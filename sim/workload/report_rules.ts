@@ -14,8 +14,7 @@
 // - I54 is not checked under a leader that has no quota of its own. Such a leader may admit
 //   commands before it has applied the entry with the quotas of the others.
 
-import { invariant } from "@raftkv/core";
-import { OLDEST_RUNNING_VERSION } from "@raftkv/core/internal";
+import { invariant, OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Entry, NodeId } from "@raftkv/core/raft";
 import type { Cluster } from "../cluster/cluster.ts";

@@ -18,7 +18,7 @@ import type { Marks } from "../observe/marks.ts";
 import type { ClientRequestDispatcher } from "./client_requests.ts";
 import { keyOf, singleKeyRange } from "./keyspace.ts";
 
-export interface StaleReadProberOptions {
+interface StaleReadProberOptions {
   /** The cluster to probe. */
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */

@@ -19,7 +19,7 @@ import type { Moment, WatchedMessage, WatchRecord } from "../history/mod.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
 
-export interface WatcherOptions {
+interface WatcherOptions {
   readonly world: Cluster<CommandResult>;
   /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
@@ -30,7 +30,7 @@ export interface WatcherOptions {
 }
 
 /** The keys that a watcher follows, its first revision, and the time between its polls. */
-export interface WatcherPlan extends WatchScope {
+interface WatcherPlan extends WatchScope {
   readonly name: string;
   /** The first requested revision. */
   readonly revision: number;

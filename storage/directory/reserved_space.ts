@@ -12,7 +12,7 @@ export const RESERVE_FILE_NAME = "reserve";
 /** Temporary name of the file that reserves disk space, until it is completely written. */
 export const UNFINISHED_RESERVE_FILE_NAME = "reserve.part";
 
-export interface ReserveOptions {
+interface ReserveOptions {
   /** Size of the reserve; 0 for none. */
   readonly sizeBytes: number;
   /** Lets other work run while the reserve file is being filled. */

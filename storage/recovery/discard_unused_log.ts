@@ -3,7 +3,7 @@
 
 import type { Storage } from "@raftkv/core";
 import { decodeConfiguration, DecodeError } from "@raftkv/core/codec";
-import { clusterVersionSetBy } from "@raftkv/core/internal";
+import { clusterVersionSetBy } from "@raftkv/core/machine";
 import { decodeCommand, isLeaderCommand } from "@raftkv/core/kv";
 import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";

@@ -43,7 +43,7 @@ export interface Refusal {
  * batch that the next segment repeats, and seals. Corrupt entries before a later batch are
  * identified, and peers supply them.
  */
-export type SegmentDecision =
+type SegmentDecision =
   | { readonly action: "keep" | "truncate" | "seal" | "drop_last_batch" }
   | Refusal;
 
@@ -181,7 +181,7 @@ export interface SnapshotFacts {
  * an older one. If no snapshot is used and the log does not begin at index 1, the node keeps its
  * log and vote, and waits for a snapshot from the leader.
  */
-export type SnapshotDecision =
+type SnapshotDecision =
   | { readonly action: "use" | "replace" | "skip" | "pass" }
   | Refusal;
 

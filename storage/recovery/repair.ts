@@ -2,8 +2,13 @@
 // planned by recovery_plan.ts. After a crash in any step, the next start makes the same decisions.
 // Corrupt entries stay until peers supply copies.
 
-import { withLazyEntries } from "@raftkv/core/internal";
-import { type DurableState, type HardState, POSITION_ZERO, TERM_ZERO } from "@raftkv/core/raft";
+import {
+  type DurableState,
+  type HardState,
+  POSITION_ZERO,
+  TERM_ZERO,
+  withLazyEntries,
+} from "@raftkv/core/raft";
 import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { FrameWriter } from "../wal/frame.ts";
 import type { NodeIdentity } from "../identity.ts";

@@ -109,7 +109,7 @@ export class SnapshotWriter {
   }
 }
 
-export interface SnapshotWriterOptions {
+interface SnapshotWriterOptions {
   /** The temporary name of the snapshot file. */
   readonly name: string;
   /** The node that writes it. */

@@ -42,8 +42,6 @@ import { readU32 } from "../wal/frame.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { etcdTrailerOf } from "./etcd_trailer.ts";
 
-export type { NodeIdentity } from "../identity.ts";
-
 /** A backup file is truncated or corrupt, or is not a backup at all. */
 export class BackupDamagedError extends Error {
   /** Always `BackupDamagedError`. */

@@ -170,12 +170,3 @@ async function removeInitialData(
   }
   await directory.sync();
 }
-
-export {
-  /** @deprecated Renamed to {@linkcode createDataDirectory}. */
-  createDataDirectory as plantDirectory,
-  /** @deprecated Renamed to {@linkcode InitialData}. */
-  type InitialData as Planting,
-  /** @deprecated Renamed to {@linkcode writeInitialData}. */
-  writeInitialData as plant,
-};

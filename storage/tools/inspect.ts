@@ -56,24 +56,15 @@ import {
 
 export type {
   DirectoryReport,
-  FileState,
   OpenForecast,
   SegmentReport,
   SnapshotReport,
 } from "./inspection_report.ts";
-export type { Commit, LogRecord } from "../wal/record.ts";
+export type { LogRecord } from "../wal/record.ts";
 export type { ReadProgress } from "../read_progress.ts";
-export type { NodeIdentity } from "../identity.ts";
-
-export {
-  /** @deprecated Renamed to {@linkcode FileState}. */
-  type FileState as Condition,
-  /** @deprecated Renamed to {@linkcode OpenForecast}. */
-  type OpenForecast as Outlook,
-} from "./inspection_report.ts";
 
 /** Options of {@linkcode inspectDirectory} and {@linkcode dumpDirectory}. */
-export interface InspectOptions {
+interface InspectOptions {
   /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /** Reports repeatedly how much has been read. */

@@ -11,7 +11,7 @@ import type { FoundSnapshot } from "../snapshot/find_snapshots.ts";
  * `damaged`: corrupt in another way. `mended`: corrupt, but the lost entries were written again or
  * are not needed. `newer`: a later release wrote it.
  */
-export type FileState = "sound" | "torn" | "damaged" | "mended" | "newer";
+type FileState = "sound" | "torn" | "damaged" | "mended" | "newer";
 
 /** What an inspection found in one segment file of the log. */
 export interface SegmentReport {

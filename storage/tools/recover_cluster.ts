@@ -23,7 +23,7 @@ import { type Directory, lockDirectory, openExistingDirectory, type Vfs } from "
 export type { InitialData } from "./create_directory.ts";
 
 /** Options of {@linkcode recoverAsNewCluster}. */
-export interface RecoverOptions {
+interface RecoverOptions {
   /** Id of the member that the directory must belong to. */
   readonly nodeId: NodeIdentity["nodeId"];
   /** The file system to use; the real one by default. */
@@ -43,7 +43,7 @@ export interface RecoverOptions {
 }
 
 /** The result of {@linkcode recoverAsNewCluster}. */
-export interface RecoveredCluster {
+interface RecoveredCluster {
   /** The cluster id and node id that the directory had before the recovery. */
   readonly before: NodeIdentity;
   /** The cluster id and node id that the directory has now. */
@@ -123,16 +123,3 @@ async function writeNewFilesAndRenameOld(
 function isSnapshotFileName(name: string): boolean {
   return parseSnapshotFileIndex(name) !== null;
 }
-
-export {
-  /** @deprecated Renamed to {@linkcode InitialData}. */
-  type InitialData as Planting,
-} from "./create_directory.ts";
-export {
-  /** @deprecated Renamed to {@linkcode recoverAsNewCluster}. */
-  recoverAsNewCluster as rescueDirectory,
-  /** @deprecated Renamed to {@linkcode RecoveredCluster}. */
-  type RecoveredCluster as Rescue,
-  /** @deprecated Renamed to {@linkcode RecoverOptions}. */
-  type RecoverOptions as RescueOptions,
-};

@@ -6,7 +6,7 @@ import type { MemoryInode } from "./memory_inode.ts";
 /**
  * The creation, removal or rename of a file in a directory. A rename changes two names atomically.
  */
-export type DirectoryEntryChange =
+type DirectoryEntryChange =
   | { readonly kind: "link"; readonly name: string; readonly inode: MemoryInode }
   | { readonly kind: "unlink"; readonly name: string }
   | {

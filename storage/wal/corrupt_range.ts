@@ -17,7 +17,7 @@ import {
 import { type Commit, COMMIT_BODY_BYTES, COMMIT_FRAME_BYTES, decodeRecord } from "./record.ts";
 
 /** An offset in a segment, with the salt that is needed to verify the frames there. */
-export interface SegmentOffsetAndSalt {
+interface SegmentOffsetAndSalt {
   readonly offsetBytes: number;
   /** Checksum of the segment's header. */
   readonly salt: number;

@@ -69,7 +69,7 @@ export function segmentFormatVersionFor(stateVersion: number = STATE_VERSIONS.fi
 export const NO_PREVIOUS_SEGMENT_END: FramePosition = { offsetBytes: 0, checksum: 0 };
 
 /** The encoded bytes with which a new segment file begins. */
-export interface EncodedSegmentStart {
+interface EncodedSegmentStart {
   /** Header and first batch. */
   readonly bytes: Uint8Array;
   /** The salt and checksum to which the frame after these bytes must be chained. */

@@ -31,7 +31,7 @@ export interface EntryRun {
  * A corrupt byte range of a segment that the scan could skip, such as one that a complete batch
  * follows.
  */
-export interface CorruptRange {
+interface CorruptRange {
   /** Offset in the segment at which the range begins. The corrupt bytes may be anywhere in it. */
   readonly offsetBytes: number;
   /** Offset right after the corrupt range. */
@@ -43,7 +43,7 @@ export interface CorruptRange {
 }
 
 /** Invalid bytes at which the scan of a segment had to stop: a torn write, or corruption. */
-export interface Damage {
+interface Damage {
   /** Offset of the first invalid frame. */
   readonly offsetBytes: number;
   /** What is wrong with the data, such as "Checksum does not match". */

@@ -1,6 +1,6 @@
 // Node processes that do what a test tells them.
 
-import type { NodeReport } from "@raftkv/server/log/internal";
+import type { NodeReport } from "@raftkv/server/log";
 import type { ExitStatus, NodeProcess, SpawnNode } from "../../cli/commands/cluster/child.ts";
 
 /** A process whose test speaks for it. */

@@ -1,7 +1,7 @@
 // Sizes of values on both sides of each threshold at which a call takes another path through the code.
 
-import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "@raftkv/core/internal";
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WORK_UNITS_PER_STEP, workUnitsForBytes } from "@raftkv/core";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { BYTES_PER_COST_UNIT } from "../../core/kv/commands/write_cost.ts";
 import { CHUNK_BYTES } from "../../server/etcd/protocol/message_type.ts";
 import {

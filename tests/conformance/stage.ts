@@ -3,8 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { connect, type ConnectedClient } from "@raftkv/client";
 import type { OpenOptions } from "@raftkv/embed";
-import type { NodeEvent } from "@raftkv/server";
-import type { StoreNode } from "@raftkv/server/internal";
+import type { NodeEvent, StoreNode } from "@raftkv/server";
 import type { StoreService } from "../../server/service/services.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { SIZES } from "./sizes.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { parseDuration } from "@raftkv/core/duration/internal";
+import { parseDuration } from "@raftkv/core/duration";
 
 Deno.test("parseDuration accepts short, long and ISO 8601 forms", () => {
   const spellings: readonly (readonly [number, string])[] = [

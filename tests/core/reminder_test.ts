@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { LogThrottle } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder";
 
 Deno.test("Reminder logs a persistent problem at growing intervals up to an hour, and at once when it recurs", () => {
   const reminder = new LogThrottle();

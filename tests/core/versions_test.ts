@@ -1,15 +1,15 @@
 // The table of versions, by which nodes keep older releases from entries that they would skip.
 
 import { assertEquals, assertGreater, assertThrows } from "@std/assert";
-import { InvariantViolation } from "@raftkv/core";
 import {
   appliedVersionOf,
+  InvariantViolation,
   LATEST_VERSION,
   oldestPeerProtocolFor,
   VERSIONS,
-} from "@raftkv/core/internal";
+} from "@raftkv/core";
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
-import { entryOf } from "../../storage/testing/fixtures.ts";
+import { entryOf } from "../support/storage/fixtures.ts";
 
 Deno.test("state versions are consecutive, and each has a higher peer protocol version than the last", () => {
   const versions = Object.values(VERSIONS);

@@ -1,7 +1,7 @@
 // Claims of the documents about RaftKV, and for each the test that proves it.
 
 import { assert, assertEquals } from "@std/assert";
-import { FAILURES } from "@raftkv/core";
+import { FAILURES } from "@raftkv/core/api";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { RULES } from "../server/monitor/deployed.ts";
 import { rowsOf } from "./tables.ts";

@@ -3,7 +3,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { listQueues, readFailedMessagePage } from "@raftkv/denokv/queues/internal";
+import { listQueues, readFailedMessagePage } from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { drain, failAll, listen } from "../support/client/failed_messages.ts";

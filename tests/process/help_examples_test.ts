@@ -4,7 +4,7 @@
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { readFailedMessagePage } from "@raftkv/denokv/queues/internal";
+import { readFailedMessagePage } from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";

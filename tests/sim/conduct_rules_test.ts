@@ -1,7 +1,13 @@
 // The rules on who may depose a leader, on who is who and on what is bounded: each is broken once.
 
-import type { BatchId, Envelope, Member, NodeId } from "@raftkv/core/raft";
-import { DEFAULT_FLOW_CONTROL, DEFAULT_TIMING } from "@raftkv/core/raft";
+import {
+  type BatchId,
+  DEFAULT_FLOW_CONTROL,
+  DEFAULT_TIMING,
+  type Envelope,
+  type Member,
+  type NodeId,
+} from "@raftkv/core/raft";
 import { assertViolates, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,

@@ -1,8 +1,15 @@
 // The rules on terms, campaigns and votes beyond safety: who enters a term, may campaign, is
 // refused a vote or splits it. Each is broken once.
 
-import type { BatchId, LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
-import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";
+import {
+  type BatchId,
+  configurationOf,
+  DEFAULT_TIMING,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type Term,
+} from "@raftkv/core/raft";
 import { assertViolates, type Impostor, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,

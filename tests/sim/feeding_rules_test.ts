@@ -1,8 +1,7 @@
 // The rules on what leaders do with their followers: whom they make voters, what they send again,
 // and that they give way when they leave. Each is broken once.
 
-import type { LogIndex, Message } from "@raftkv/core/raft";
-import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";
+import { configurationOf, DEFAULT_TIMING, type LogIndex, type Message } from "@raftkv/core/raft";
 import { assertViolates, type Impostor, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,

@@ -2,8 +2,7 @@
 // stands still, without a lie, if nobody does.
 
 import { assert, assertEquals } from "@std/assert";
-import type { LogIndex, NodeId } from "@raftkv/core/raft";
-import { isCorrupt } from "@raftkv/core/raft";
+import { isCorrupt, type LogIndex, type NodeId } from "@raftkv/core/raft";
 import { CALM_NETWORK, Cluster, type ClusterOptions } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";

@@ -5,7 +5,7 @@ import { pcg32 } from "@raftkv/core/random";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { APPLIED_RECORD_FILE_NAME as NAME } from "../../storage/directory/applied_record.ts";
-import { snapshotPointOf } from "../../storage/testing/fixtures.ts";
+import { snapshotPointOf } from "../support/storage/fixtures.ts";
 import { createDataDirectory } from "../../storage/tools/create_directory.ts";
 import { position } from "../support/harness/raft_messages.ts";
 import { IDENTITY, openOn, PATH } from "./workload.ts";

@@ -29,7 +29,7 @@ import {
   fakeSnapshotBytes,
   slicesOf,
   withFormatVersion,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 
 const members = ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}:8001` }));
 const POINT: SnapshotPoint = {

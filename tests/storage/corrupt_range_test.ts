@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { deduceEntriesLostInGap, type UnreadableGap } from "../../storage/wal/corrupt_range.ts";
-import { positionOf } from "../../storage/testing/fixtures.ts";
+import { positionOf } from "../support/storage/fixtures.ts";
 
 type Pair = readonly [index: number, term: number];
 

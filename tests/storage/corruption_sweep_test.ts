@@ -6,7 +6,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type DurableState, isCorrupt, type NodeId } from "@raftkv/core/raft";
 import { CorruptLogError, IdentityMismatchError, UnsupportedFormatError } from "@raftkv/storage";
 import type { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf } from "../../storage/testing/fixtures.ts";
+import { batchOf } from "../support/storage/fixtures.ts";
 import {
   diskWith,
   HISTORY,

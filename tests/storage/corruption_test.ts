@@ -22,7 +22,7 @@ import {
   snapshotPointOf,
   stageWholeSnapshot,
   withFormatVersion,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import {
   append,
   compact,

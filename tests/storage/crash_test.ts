@@ -3,7 +3,7 @@ import { pcg32 } from "@raftkv/core/random";
 import type { DurableState } from "@raftkv/core/raft";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { scanSegment } from "../../storage/wal/segment_scan.ts";
-import { batchOf, entryOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf } from "../support/storage/fixtures.ts";
 import { differenceFrom, EMPTY, type Model, openOn, PATH, WORKLOAD } from "./workload.ts";
 import { slow } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";

@@ -5,7 +5,7 @@ import { inspectDirectory } from "@raftkv/storage/inspect";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import { pcg32 } from "@raftkv/core/random";
 import { scanSegment } from "../../storage/wal/segment_scan.ts";
-import { batchOf, entriesOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entriesOf, entryOf, hardStateOf } from "../support/storage/fixtures.ts";
 import { differenceFrom, EMPTY, openOn, PATH, receive, WORKLOAD } from "./workload.ts";
 import { heavy } from "../support/heavy.ts";
 

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { openOn, PATH } from "./workload.ts";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entryOf, hardStateOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, hardStateOf, snapshotPointOf } from "../support/storage/fixtures.ts";
 
 Deno.test("a log segment in format version 1 matches the golden bytes", async () => {
   const vfs = new MemoryVfs();

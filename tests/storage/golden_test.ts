@@ -2,7 +2,7 @@
 // upgrade of existing clusters. New versions add directories; the files of old ones never change.
 
 import { assertEquals } from "@std/assert";
-import type { Store } from "@raftkv/core";
+import type { Storage } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
@@ -12,7 +12,7 @@ import {
   entryOf,
   hardStateOf,
   positionOf,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 
 const IDENTITY = { clusterId: "golden", nodeId: "n1" as NodeId };
 const PATH = "data";
@@ -83,14 +83,14 @@ async function copyOf(directory: string): Promise<MemoryVfs> {
   return vfs;
 }
 
-async function stateIn(store: Store, index: number): Promise<string> {
+async function stateIn(store: Storage, index: number): Promise<string> {
   const bytes = await store.readSnapshot(index as LogIndex, 0, 1_000);
   return new TextDecoder().decode(bytes ?? new Uint8Array());
 }
 
 /** Checks that the log accepts further entries after it was opened. */
 async function takesOneMore(
-  store: Store,
+  store: Storage,
   { vfs, entry }: { readonly vfs: MemoryVfs; readonly entry: Entry },
 ): Promise<void> {
   const before = store.recovered.entries;

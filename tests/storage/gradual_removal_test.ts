@@ -5,7 +5,7 @@ import {
   fakeSnapshotBytes,
   snapshotPointOf,
   stageWholeSnapshot,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import { SnapshotStore } from "../../storage/snapshot/snapshot_store.ts";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { Directory } from "../../storage/vfs/vfs.ts";

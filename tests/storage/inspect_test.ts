@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { DirectoryUnusableError, openStore, type Vfs } from "@raftkv/storage";
 import { dumpDirectory, type DumpItem, inspectDirectory } from "@raftkv/storage/inspect";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entriesOf } from "../support/storage/fixtures.ts";
 import { diskWith, LAST_SEGMENT, WHOLE } from "./sound_directory.ts";
 import { differenceOfLogs, IDENTITY, PATH } from "./workload.ts";
 

@@ -24,7 +24,7 @@ import {
   hardStateOf,
   slicesOf,
   snapshotPointOf,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import { run } from "../../tools/run.ts";
 import { openOn, PATH } from "./workload.ts";
 import { LINUX, needs } from "../support/needs.ts";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { StorageFullError } from "@raftkv/core";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entryOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf } from "../support/storage/fixtures.ts";
 import { openOn, PATH } from "./workload.ts";
 
 const SEGMENT_BYTES_MAX = 32_000;

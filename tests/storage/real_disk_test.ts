@@ -7,7 +7,7 @@ import { parseArgs } from "@std/cli/parse-args";
 import { copy } from "@std/fs/copy";
 import { pcg32, type Random } from "@raftkv/core/random";
 import { openStore } from "@raftkv/storage";
-import { entriesOf } from "../../storage/testing/fixtures.ts";
+import { entriesOf } from "../support/storage/fixtures.ts";
 import { DEATH_KINDS } from "./real_disk/dying_vfs.ts";
 import { facility, mountForgetfulDisk, mountSmallDisk, useStrace } from "./real_disk/facilities.ts";
 import { Writer } from "./real_disk/writer_process.ts";

@@ -21,7 +21,7 @@ import {
   fakeSnapshotBytes,
   positionOf,
   slicesOf,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import { diskWith, LAST_SEGMENT, WHOLE } from "./sound_directory.ts";
 import { IDENTITY, PATH } from "./workload.ts";
 import { heavy } from "../support/heavy.ts";

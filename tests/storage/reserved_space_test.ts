@@ -13,7 +13,7 @@ import {
   hardStateOf,
   slicesOf,
   snapshotPointOf,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import { append, differenceFrom, EMPTY, IDENTITY, openOn, PATH } from "./workload.ts";
 import { heavy } from "../support/heavy.ts";
 

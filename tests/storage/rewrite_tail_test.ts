@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { NoSpaceError, openStore, StoreFailedError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entriesOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entriesOf, entryOf, hardStateOf } from "../support/storage/fixtures.ts";
 import { append, differenceFrom, EMPTY, IDENTITY, openOn, PATH, type Step } from "./workload.ts";
 
 const SEGMENT_BYTES_MAX = 16_000;

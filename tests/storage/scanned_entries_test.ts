@@ -1,12 +1,16 @@
 // The entries of a recovered log stay in their segments' bytes, and read like an array.
 
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import { iterateRecoveredEntries, recoveredEntryCount } from "@raftkv/core/internal";
-import type { Entry, NodeId } from "@raftkv/core/raft";
+import {
+  type Entry,
+  iterateRecoveredEntries,
+  type NodeId,
+  recoveredEntryCount,
+} from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import fc from "fast-check";
-import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entriesOf } from "../support/storage/fixtures.ts";
 
 Deno.test("a log with replaced entries in many segments is recovered as it was written", async () => {
   const batch = fc.record({ replaced: fc.nat(12), added: fc.integer({ min: 1, max: 9 }) });

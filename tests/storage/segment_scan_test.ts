@@ -20,7 +20,7 @@ import {
   parseSegmentHeader,
 } from "../../storage/wal/segment.ts";
 import { scanSegment, type SegmentScan } from "../../storage/wal/segment_scan.ts";
-import { entriesOf, hardStateOf, positionOf } from "../../storage/testing/fixtures.ts";
+import { entriesOf, hardStateOf, positionOf } from "../support/storage/fixtures.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
 

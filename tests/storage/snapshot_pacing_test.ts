@@ -7,7 +7,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { openStore, StoreFailedError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { SAVING_SNAPSHOT_NAME } from "../../storage/snapshot/snapshot_header.ts";
-import { batchOf, entryOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, snapshotPointOf } from "../support/storage/fixtures.ts";
 import { NoSpaceError } from "../../storage/vfs/vfs.ts";
 import { UNFINISHED_SEGMENT_NAME } from "../../storage/wal/segment.ts";
 

@@ -6,7 +6,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { pauseFor } from "../../storage/snapshot/snapshot_throttle.ts";
-import { batchOf, entryOf, snapshotPointOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, snapshotPointOf } from "../support/storage/fixtures.ts";
 
 const SLICE_BYTES = 65_536;
 

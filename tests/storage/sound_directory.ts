@@ -9,7 +9,7 @@ import {
   hardStateOf,
   slicesOf,
   snapshotPointOf,
-} from "../../storage/testing/fixtures.ts";
+} from "../support/storage/fixtures.ts";
 import { append, compact, EMPTY, IDENTITY, type Model, PATH, save, type Step } from "./workload.ts";
 
 /** A file and its bytes. */

@@ -5,12 +5,7 @@ import { pcg32 } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import { LostLogError, openStore, UnsupportedFormatError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import {
-  batchOf,
-  entryOf,
-  hardStateOf,
-  withFormatVersion,
-} from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, hardStateOf, withFormatVersion } from "../support/storage/fixtures.ts";
 
 const PATH = "data";
 

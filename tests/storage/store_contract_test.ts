@@ -1,7 +1,7 @@
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { MemoryStore, MemoryVfs } from "@raftkv/storage/memory";
-import { storeContract, type StoreSubject } from "@raftkv/storage/testing";
+import { storeContract, type StoreSubject } from "../support/storage/store_cases.ts";
 import type { Storage } from "@raftkv/core";
 
 const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };

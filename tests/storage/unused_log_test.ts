@@ -4,7 +4,7 @@ import { encodeConfiguration } from "@raftkv/core/codec";
 import { configurationOf, type Entry, type NodeId } from "@raftkv/core/raft";
 import { clearUnusedLog, openIncarnation, openStore, readIdentity } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { batchOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
+import { batchOf, entryOf, hardStateOf } from "../support/storage/fixtures.ts";
 
 const PATH = "data";
 const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };

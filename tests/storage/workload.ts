@@ -6,12 +6,12 @@ import {
   type Entry,
   type HardState,
   isCorrupt,
+  type NodeId,
   type SnapshotMeta,
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { openStore, type Vfs } from "@raftkv/storage";
-import { MemoryVfs } from "@raftkv/storage/memory";
-import { MemoryStore } from "@raftkv/storage/memory";
+import { MemoryStore, MemoryVfs } from "@raftkv/storage/memory";
 import {
   batchOf,
   entriesOf,
@@ -21,8 +21,7 @@ import {
   slicesOf,
   snapshotPointOf,
   stageWholeSnapshot,
-} from "../../storage/testing/fixtures.ts";
-import type { NodeId } from "@raftkv/core/raft";
+} from "../support/storage/fixtures.ts";
 
 export const PATH = "data";
 export const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };

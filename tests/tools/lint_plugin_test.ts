@@ -291,7 +291,12 @@ Deno.test("one-scheduler forbids yielding with 0 or 1 ms timers in server code",
 Deno.test("listed-exports forbids `export *` in the packages", () => {
   const count = (path: string, code: string) => complaints("listed-exports", { path, code }).length;
   for (const code of ['export * from "./a.ts";', 'export type * from "./a.ts";']) {
-    const paths = ["mod.ts", "core/kv/mod.ts", "storage/testing.ts", "tests/a.ts"];
+    const paths = [
+      "mod.ts",
+      "core/kv/mod.ts",
+      "storage/memory.ts",
+      "tests/a.ts",
+    ];
     assertEquals(paths.map((path) => count(path, code)), [1, 1, 1, 0], code);
   }
   assertEquals(count("mod.ts", 'export { a } from "./a.ts";'), 0);

@@ -43,7 +43,7 @@ async function assertTestExists({ file, name }: Extract<Killer, { harness: "test
     return;
   }
   const source = await sourceOf(`tests/${file}`);
-  const cases = await sourceOf("storage/testing/snapshot_cases.ts");
+  const cases = await sourceOf("tests/support/storage/snapshot_cases.ts");
   const checks = await sourceOf("tests/conformance/checks.ts");
   const known = name.replace(", anywhere", "");
   assert(

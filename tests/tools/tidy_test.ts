@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { deadLinks } from "../../tools/tidy/doc_links.ts";
+import { unusedExports } from "../../tools/tidy/exports.ts";
 import { circles, deadFiles, importsOfTests } from "../../tools/tidy/imports.ts";
 import { strayModuleTags } from "../../tools/tidy/comments.ts";
 import { fileNames } from "../../tools/tidy/names.ts";
@@ -89,6 +90,25 @@ Deno.test("deadFiles reports production code that only tests import, and test he
     "tests/orphan.ts": "",
   });
   assertEquals(pathsOf(deadFiles(tree)), ["core/a.ts", "tests/orphan.ts"]);
+});
+
+Deno.test("unusedExports reports a name that nothing imports from its file, unless the entry point is public", () => {
+  const tree = treeOf({
+    "core/deno.json": JSON.stringify({ name: "@raftkv/core", exports: "./mod.ts" }),
+    "client/deno.json": JSON.stringify({ name: "@raftkv/client", exports: "./mod.ts" }),
+    "core/a.ts": "export const used = 1;\nexport type Listed = 1;\nexport function unused() {}",
+    "core/mod.ts": 'export { used as renamed, type Listed } from "./a.ts";',
+    "core/lazy.ts": "export const mentioned = 1;\nexport const forgotten = 2;",
+    "core/table.ts": "export const row = 1;",
+    "core/b.ts": 'import * as all from "./table.ts";\n(await import("./lazy.ts")).mentioned;',
+    "client/mod.ts": "export const promised = 1;",
+    "README.md": 'import { renamed } from "@raftkv/core";',
+  });
+  assertEquals(unusedExports(tree).map(({ path, name }) => `${path} ${name}`), [
+    "core/a.ts unused",
+    "core/mod.ts Listed",
+    "core/lazy.ts forgotten",
+  ]);
 });
 
 Deno.test("deadLinks reports Markdown links to missing files and headings", () => {

@@ -1,6 +1,6 @@
 import type { NodeId } from "@raftkv/core";
-import { MemoryHub } from "@raftkv/transport/memory";
-import { type ContractNetwork, transportContract } from "@raftkv/transport/testing";
+import { MemoryHub } from "../support/transport/memory_network.ts";
+import { type ContractNetwork, transportContract } from "../support/transport/transport_cases.ts";
 import { dialWs } from "../../transport/open_mesh.ts";
 import { listenWs, type LoopbackNode, type LoopbackOptions, startNode } from "./loopback.ts";
 

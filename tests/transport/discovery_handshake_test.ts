@@ -2,11 +2,11 @@
 
 import { assertEquals } from "@std/assert";
 import { configurationOf, type LogPosition, type NodeId } from "@raftkv/core/raft";
-import { MESH_LIMITS } from "@raftkv/transport";
-import type {
-  AuthenticatedDiscoveryMessage,
-  DiscoveryRoundPlanner,
-} from "@raftkv/transport/internal";
+import {
+  type AuthenticatedDiscoveryMessage,
+  type DiscoveryRoundPlanner,
+  MESH_LIMITS,
+} from "@raftkv/transport";
 import { acceptHandshake, peerAuthenticatorOf, PROTOCOL_VERSIONS } from "@raftkv/transport/links";
 import { HANDSHAKE_FRAME_BYTES } from "../../transport/handshake_frame.ts";
 import { dialDiscovery } from "../../transport/discovery_handshake.ts";

@@ -1,7 +1,7 @@
 // A node in a process of its own, to be killed: `killable_node.ts <id> <peer id> <peer url>`.
 // Prints the port it listens on.
 
-import { EventLog } from "@raftkv/transport/testing";
+import { EventLog } from "../support/transport/transport_cases.ts";
 import { startNode } from "./loopback.ts";
 import { nodeId } from "./virtual.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { MemoryHub } from "@raftkv/transport/memory";
-import { EventLog } from "@raftkv/transport/testing";
+import { MemoryHub } from "../support/transport/memory_network.ts";
+import { EventLog } from "../support/transport/transport_cases.ts";
 import { memberOf, nodeId } from "./virtual.ts";
 
 const A = nodeId("a");

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { MESH_LIMITS, openMesh } from "@raftkv/transport";
-import { EventLog } from "@raftkv/transport/testing";
+import { EventLog } from "../support/transport/transport_cases.ts";
 import {
   encodeHandshake,
   type HandshakeFrame,

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { PEER_PATH, type PeerSocket } from "@raftkv/transport";
-import { EventLog } from "@raftkv/transport/testing";
+import { EventLog } from "../support/transport/transport_cases.ts";
 import { Socket } from "node:net";
 import { dialWs } from "../../transport/open_mesh.ts";
 import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";

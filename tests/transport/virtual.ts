@@ -1,9 +1,8 @@
 // Meshes in virtual time, over sockets that a test can break, silence and inspect.
 
 import type { NodeId } from "@raftkv/core";
-import { PEER_PATH, type PeerSocket, type Timers } from "@raftkv/transport";
-import { SocketMesh } from "@raftkv/transport/internal";
-import { EventLog } from "@raftkv/transport/testing";
+import { PEER_PATH, type PeerSocket, SocketMesh, type Timers } from "@raftkv/transport";
+import { EventLog } from "../support/transport/transport_cases.ts";
 import { setImmediate } from "node:timers";
 import { IGNORE_EVENTS, type PeerSocketHandlers } from "../../transport/peer_socket.ts";
 

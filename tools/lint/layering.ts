@@ -20,7 +20,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
     "client",
     "denokv",
     "embed",
-    "cli/internal",
+    "cli",
     "sim",
   ],
   "web/playground": ["core", "sim"],
@@ -30,7 +30,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
     "core/api",
     "core/deno-kv",
     "client/bulk",
-    "client/namespace/internal",
+    "client/namespace",
     "client/node-connection",
     "denokv/queues",
   ],
@@ -54,7 +54,7 @@ const SERVER_ORDER: readonly string[] = [
   ],
   ...["operations", "membership", "listener", "websocket", "kv_connect", "openapi"],
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts"],
-  ...["mod.ts", "embedded.ts", "internal.ts"],
+  ...["mod.ts", "grpc.ts"],
 ];
 
 /** The lower parts of `client/`. Each imports only those before it, and the others import any. */

@@ -1,5 +1,5 @@
-// Each exported name is a promise. `export *` would make one for every new function of a file, so
-// a module lists the names that it passes on.
+// `export *` would pass on every new function of a file, and hide which names are in use. So a
+// module lists them.
 
 import { isProduction, sourceFileOf } from "./source_file.ts";
 

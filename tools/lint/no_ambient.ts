@@ -108,7 +108,7 @@ const EXEMPT: Readonly<Record<string, readonly string[] | "all">> = {
   "server/node/start_machine.ts": [SYSTEM_HOST],
   "server/listener/plain_listener.ts": [SYSTEM_HOST],
   "server/config/memory_limits.ts": [SYSTEM_HOST, "readMemoryLimits"],
-  "server/internal.ts": [SYSTEM_HOST],
+  "server/mod.ts": [SYSTEM_HOST],
   // Programs and the command line run them, and no node does.
   "server/backup_files.ts": "all",
   "server/proxy_bypass.ts": "all",

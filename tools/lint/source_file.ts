@@ -46,7 +46,7 @@ export function sourceFileOf(filename: string): SourceFile {
 export function isProduction(place: SourceFile): boolean {
   if (place.path.startsWith("tools/links/")) return false;
   return place.member !== null ||
-    /^(?:mod\.ts$|deprecated\.ts$|tools\/|tests\/gate\/)/.test(place.path);
+    /^(?:mod\.ts$|tools\/|tests\/gate\/)/.test(place.path);
 }
 
 function slashes(path: string): string {

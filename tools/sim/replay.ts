@@ -1,7 +1,6 @@
 // Runs one seed and prints all details.
 
-import type { SeedReport } from "@raftkv/sim";
-import { shrink } from "@raftkv/sim/internal";
+import { type SeedReport, shrink } from "@raftkv/sim";
 import { SIMULATORS } from "./simulators.ts";
 import type { BatchOptions, ReplayOptions } from "./options.ts";
 import { failureLines, planFlags, seedLine } from "./text.ts";

@@ -8,10 +8,10 @@ import {
   planOf,
   runSeed,
   type SeedReport,
+  type ShrinkableSimulator,
   WORLD_MARKS,
 } from "@raftkv/sim";
 import * as nodes from "@raftkv/sim-nodes";
-import type { ShrinkableSimulator } from "@raftkv/sim/internal";
 import { RECORDINGS } from "./recordings.ts";
 
 /** A simulator, as the task sees it. */

@@ -89,7 +89,8 @@ interface Reference {
   readonly exports: Exports;
 }
 
-function resolve({ path, specifier, exports }: Reference): string {
+/** Returns the path of the file that a specifier names in the file at `path`. */
+export function resolve({ path, specifier, exports }: Reference): string {
   if (!specifier.startsWith(".")) return exports.get(specifier) ?? "";
   return new URL(specifier, `file:///${path}`).pathname.slice(1);
 }

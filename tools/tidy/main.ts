@@ -2,6 +2,7 @@
 
 import { strayModuleTags } from "./comments.ts";
 import { deadLinks } from "./doc_links.ts";
+import { unusedExports } from "./exports.ts";
 import { circles, deadFiles, importsOfTests } from "./imports.ts";
 import { fileNames } from "./names.ts";
 import { longFiles } from "./sizes.ts";
@@ -14,6 +15,7 @@ const problems = [
   ...fileNames(tree),
   ...longFiles(tree),
   ...deadFiles(tree),
+  ...unusedExports(tree),
   ...circles(tree),
   ...importsOfTests(tree),
   ...deadLinks(tree),

@@ -6,6 +6,18 @@ import type { Tree } from "./tree.ts";
 /** Import specifier to file: `@raftkv/core/raft` to `core/raft/mod.ts`. */
 export type Exports = ReadonlyMap<string, string>;
 
+/** The entry points that the manual shows. All others serve only RaftKV's own packages. */
+export const PUBLIC_ENTRY_POINTS: readonly string[] = [
+  "@raftkv/raftkv",
+  "@raftkv/client",
+  "@raftkv/denokv",
+  "@raftkv/denokv/preload",
+  "@raftkv/embed",
+  "@raftkv/embed/member",
+  "@raftkv/sim",
+  "@raftkv/cli/main",
+];
+
 /** Collects the exports of every package in the tree. */
 export function exportsOf(tree: Tree): Exports {
   const exports = new Map<string, string>();

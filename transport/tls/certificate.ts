@@ -39,7 +39,7 @@ export interface Certificate extends CertificateExtensions {
  * The extensions of a certificate. A missing one gives null, an empty list, or a `pathLengthMax` of
  * Infinity.
  */
-export interface CertificateExtensions {
+interface CertificateExtensions {
   /** Whether its basic constraints make it a CA. */
   readonly isAuthority: boolean | null;
   /** The pathLenConstraint: the most intermediate CAs between this CA and a peer's certificate. */

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
 import { type Address, systemLookups } from "../lookup.ts";
 import { connectTcp } from "../tcp.ts";
 import { bareHostOfUrl } from "./names.ts";

@@ -26,11 +26,6 @@ export function formatDuration(ms: number): string {
   return `${formatInteger(Math.max(0, Math.round(ms / unitMs)))} ${unit}`;
 }
 
-/** Joins names with commas and "and". */
-export function formatList(names: readonly string[]): string {
-  return new Intl.ListFormat("en-GB").format(names);
-}
-
 /** Formats a number of bytes in the largest binary unit that it fills, up to GiB: "1.5 KiB". */
 export function formatByteSize(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;

@@ -47,7 +47,7 @@ export interface Route {
 }
 
 /** The parameters of a URL query string. */
-export type QueryParameters = Readonly<Record<string, string | number | boolean | undefined>>;
+type QueryParameters = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Parses a URL fragment. Invalid or missing parameters get their defaults. */
 export function parseRoute(fragment: string): Route {

@@ -13,7 +13,7 @@ export interface LastCommit extends Commit {
 }
 
 /** The state that all pages of the dashboard share. */
-export interface Session {
+interface Session {
   readonly route: Route;
   /**
    * The latest response to the `node` operation. Queries of the store reload when its revision

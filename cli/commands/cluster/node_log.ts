@@ -7,7 +7,7 @@ import {
   formatLineAsText,
   type LogLine,
   type NodeReport,
-} from "@raftkv/server/log/internal";
+} from "@raftkv/server/log";
 import type { Invocation } from "../../command.ts";
 import { journalPriorityPrefix } from "../../terminal/priority.ts";
 

@@ -1,6 +1,6 @@
 // Reads the JSON log lines of a node.
 
-import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log/internal";
+import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log";
 
 /** Parses a JSON log line; returns null for any other text. */
 export function parseReport(line: string): NodeReport | null {

@@ -20,7 +20,7 @@ export interface ClusterPlan {
 }
 
 /** The flags and variables of `raftkv cluster`. */
-export interface ClusterFlags {
+interface ClusterFlags {
   readonly nodes?: string | undefined;
   readonly ports?: string | undefined;
   readonly data?: string | undefined;

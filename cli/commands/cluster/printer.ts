@@ -1,7 +1,7 @@
 // Prints the events of a local cluster, each with the id of its node. Text output omits duplicates.
 
 import { nameOf } from "@raftkv/core/raft";
-import { describeReport, isTentativeFailure, type NodeReport } from "@raftkv/server/log/internal";
+import { describeReport, isTentativeFailure, type NodeReport } from "@raftkv/server/log";
 import { describeMsAsSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";

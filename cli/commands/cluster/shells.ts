@@ -1,7 +1,7 @@
 // Shell-specific syntax for the example commands that `raftkv cluster` prints.
 
 /** How one shell spells the example commands: calling curl, quoting JSON, and setting a variable. */
-export interface ShellSyntax {
+interface ShellSyntax {
   /**
    * A suffix for headings, such as ` (cmd)`; empty if the operating system has only one usual
    * shell.

@@ -1,6 +1,6 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
-import type { NodeReport } from "@raftkv/server/log/internal";
+import type { NodeReport } from "@raftkv/server/log";
 import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
 import { parseReport } from "./node_report.ts";
@@ -28,7 +28,7 @@ export type ClusterEvent =
 /** Calls back after a delay; returns a function that cancels the timer. */
 export type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
-export interface SupervisorOptions {
+interface SupervisorOptions {
   readonly nodes: readonly PlannedNode[];
   readonly spawn: SpawnNode;
   readonly after: StartTimer;

@@ -1,7 +1,7 @@
 // Reads the rows of `raftkv du`.
 
 import type { Client, ReadOptions } from "@raftkv/client";
-import { compareKeys } from "@raftkv/client/bulk/internal";
+import { compareKeys } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
 
 /** The number and total size of a group of keys. */
@@ -24,7 +24,7 @@ export type Row =
   };
 
 /** The folder to list, and the maximum number of entries to show for it. */
-export interface FolderListOptions extends ReadOptions {
+interface FolderListOptions extends ReadOptions {
   readonly prefix: string;
   readonly limit: number;
 }

@@ -2,7 +2,7 @@
 // store.
 
 import type { Finding } from "@raftkv/core/api/findings";
-import { groupByStore } from "@raftkv/core/identity/internal";
+import { groupByStore } from "@raftkv/core/identity";
 import type { HealthAndStatus } from "./views.ts";
 
 /** The health and status that the node at `endpoint` has reported. */

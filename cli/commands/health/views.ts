@@ -3,8 +3,8 @@
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
-import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names/internal";
-import { isOtherStore } from "@raftkv/core/identity/internal";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
+import { isOtherStore } from "@raftkv/core/identity";
 
 /** The health and cluster status that one node has reported. */
 export interface HealthAndStatus {

@@ -1,6 +1,6 @@
 // The pairs that an import stores in one transaction.
 
-import { Batch, type BatchLimits } from "@raftkv/client/bulk/internal";
+import { Batch, type BatchLimits } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
 import type { PairWithProgress } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";

@@ -1,6 +1,6 @@
 // Copies the keys of etcd: first those without a lease, then each lease with its keys.
 
-import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bulk/internal";
+import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { hasUnknownOutcome } from "../../failures.ts";
 import type { ImportCounts } from "./stop_report.ts";

@@ -27,7 +27,7 @@ export const IN_FLIGHT_BYTES_MAX: number = 2_097_152;
 const LINGER_MS = 200;
 
 /** The result of an import. */
-export interface ImportResult {
+interface ImportResult {
   /** The number of stored pairs. */
   readonly stored: number;
   /** The number of pairs that were skipped because they had a lease. */

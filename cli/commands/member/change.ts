@@ -1,14 +1,14 @@
 // Sends a membership change, and finds out whether it took effect if the response does not say.
 
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
-import { isOtherStore } from "@raftkv/core/identity/internal";
+import { isOtherStore } from "@raftkv/core/identity";
 import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { endpointsOf, openCommandClient, timeoutMsOf } from "../../connect/connection.ts";
 import { parseCountFlag } from "../../parse/units.ts";
 
 /** A membership change to request, and how to recognize that it has taken effect. */
-export interface MemberChange {
+interface MemberChange {
   readonly request: MembersBody;
   /**
    * Whether `members` shows the requested change. `before` is the member list from before the
@@ -23,7 +23,7 @@ export interface MemberChange {
  * The member list after a change. `isNew` is false if the change had already been made before this
  * request.
  */
-export interface MemberChangeResult {
+interface MemberChangeResult {
   readonly response: MembersAnswer;
   readonly isNew: boolean;
   /** The URLs for further requests. They include those of the members if the asked node may be gone. */

@@ -1,7 +1,7 @@
 // The subcommands of `raftkv member`.
 
 import type { MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import { memberNamed } from "@raftkv/core/internal";
+import { memberNamed } from "@raftkv/core/raft";
 import type { Style } from "../../terminal/style.ts";
 import { type Column, tableLines } from "../../terminal/table.ts";
 import type { Invocation } from "../../command.ts";

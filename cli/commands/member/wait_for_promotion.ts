@@ -1,7 +1,7 @@
 // Waits until a member is a voter, and shows its progress.
 
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
-import { memberNamed } from "@raftkv/core/internal";
+import { memberNamed } from "@raftkv/core/raft";
 import { type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { endpointsOf, openCommandClient, timeoutMsOf } from "../../connect/connection.ts";

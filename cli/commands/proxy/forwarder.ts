@@ -240,7 +240,7 @@ function parseRoute(
 }
 
 /** A failure of the proxy or of a node. */
-export interface Failure extends KvErrorDetail {
+interface Failure extends KvErrorDetail {
   readonly message: string;
 }
 

@@ -1,7 +1,7 @@
 // Starts `raftkv proxy` from its flags, and runs it until it is stopped.
 
 import { KvConnectClient } from "@raftkv/client/kv-connect";
-import { LogThrottle } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder";
 import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";
 import { clientTransport } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";

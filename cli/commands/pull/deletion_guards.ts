@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
 import type { Client, MirrorState } from "@raftkv/client";
-import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
+import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity";
 import type { Invocation } from "../../command.ts";
 import { credentialPathsOf } from "../../connect/credentials.ts";
 import { createExcludeMatcher } from "../../sources/exclusion.ts";

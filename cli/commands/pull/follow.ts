@@ -6,13 +6,13 @@ import { retryPauseMs } from "../../pause.ts";
 const SETTLE_PERIODS_MAX = 10;
 
 /** The part of a mirror that `actOnStateChanges` needs: the current state, and the stream of later states. */
-export interface MirrorStateSource<State> {
+interface MirrorStateSource<State> {
   readonly state: State;
   states(): AsyncIterator<State>;
 }
 
 /** The action that `actOnStateChanges` runs, and its timing. */
-export interface FollowOptions<State> {
+interface FollowOptions<State> {
   /** Acts on a state, and resolves to whether that succeeded. */
   readonly act: (state: State) => Promise<boolean>;
   readonly settleMs: number;

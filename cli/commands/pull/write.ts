@@ -14,7 +14,7 @@ import type { StagingAndMarkerFiles } from "./work_files.ts";
 import type { PlannedFileWrite, PullPlan } from "./plan.ts";
 
 /** The options of {@linkcode writePlan}. */
-export interface WritePlanOptions {
+interface WritePlanOptions {
   readonly folder: string;
   readonly own: StagingAndMarkerFiles;
   /** Whether a reload command must run after the change. */

@@ -8,7 +8,7 @@ import {
   readFailedMessageEntry,
   retryFailed,
   type RetryOrDiscardOptions,
-} from "@raftkv/denokv/queues/internal";
+} from "@raftkv/denokv/queues";
 import type { Invocation } from "../../command.ts";
 import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";

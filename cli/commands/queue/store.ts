@@ -2,7 +2,7 @@
 
 import type { Client } from "@raftkv/client";
 import { isDatabaseName } from "@raftkv/core/api";
-import { type QueueState, type QueueStore, readQueueState } from "@raftkv/denokv/queues/internal";
+import { type QueueState, type QueueStore, readQueueState } from "@raftkv/denokv/queues";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { printableJson } from "../../terminal/printable.ts";

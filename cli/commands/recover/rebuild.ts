@@ -2,7 +2,7 @@
 
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
-import { isCustomMachineEntry } from "@raftkv/core/internal";
+import { isCustomMachineEntry } from "@raftkv/core/machine";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import {

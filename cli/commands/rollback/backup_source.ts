@@ -9,7 +9,7 @@ import {
   backupsOfPreviousStore,
   mayBeBackupOf,
   type StoreIdentity,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
 import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
@@ -31,7 +31,7 @@ import {
 } from "../snapshot/backup_directory.ts";
 
 /** The keys of a prefix at one revision of a backup. */
-export interface BackupSource {
+interface BackupSource {
   /** The path of the backup file. */
   readonly from: string;
   readonly revision: number;

@@ -15,7 +15,7 @@ import {
   RunsTwiceError,
   StateDivergedError,
 } from "@raftkv/server";
-import { SettingReader } from "@raftkv/server/config/internal";
+import { SettingReader } from "@raftkv/server/config";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 

@@ -1,13 +1,13 @@
 // The memory of a node that shares its machine with other nodes.
 
-import { parseSize } from "@raftkv/server/config/internal";
+import { parseSize } from "@raftkv/server/config";
 import type { Invocation } from "../../command.ts";
 import { UsageError } from "../../failures.ts";
 
 const MEMORY_SHARE_VARIABLE = "RAFTKV_MEMORY_SHARE";
 
 /** The memory limits that the process has detected. */
-export interface ProcessAndMachineMemory {
+interface ProcessAndMachineMemory {
   /**
    * The smaller of the cgroup's limit and the machine's memory. Without the permission to read
    * those, it is estimated from the limit of the heap.

@@ -19,7 +19,7 @@ export type Chunks = AsyncIterable<Uint8Array>;
 type Checksums = Pick<BackupSummary, "digest" | "sha256">;
 
 /** An intact backup from a newer release. This release cannot decode its state, or even its header. */
-export type NewerReleaseBackup =
+type NewerReleaseBackup =
   | { readonly kind: "newer_state"; readonly version: number; readonly summary: BackupSummary }
   | { readonly kind: "newer_header"; readonly version: number; readonly summary: Checksums };
 

@@ -1,6 +1,6 @@
 // `raftkv snapshot list`: lists the scheduled backups in a directory.
 
-import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity/internal";
+import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity";
 import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";

@@ -32,7 +32,7 @@ const INDEX_LEAP = RESTORED_INDEX_MIN;
 export const REVISION_LEAP = 1_000_000_000;
 
 /** The options for restoring a backup as the data directory of one member. */
-export interface RestoreOptions {
+interface RestoreOptions {
   readonly directory: string;
   readonly id: NodeId;
   /** All members of the new cluster. */

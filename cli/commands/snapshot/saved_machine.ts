@@ -9,7 +9,7 @@ import {
   isMachineSnapshot,
   MACHINE_MAGIC_LENGTH_BYTES,
   type MachineSnapshot,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/machine";
 import type { StateRestorer } from "@raftkv/core/replica";
 
 /**

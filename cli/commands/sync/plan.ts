@@ -1,7 +1,7 @@
 // Plans a sync, as a rollback whose target state is the entries of the source.
 
 import type { Client, RollbackChange, SkipReason } from "@raftkv/client";
-import { Batch, type BatchLimits, type RollbackWrite } from "@raftkv/client/bulk/internal";
+import { Batch, type BatchLimits, type RollbackWrite } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
 import type { Sink } from "../../context.ts";
 import { OPERATION_OVERHEAD_BYTES, utf8ByteLength } from "../../sources/stored_form.ts";

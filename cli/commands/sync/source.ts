@@ -1,7 +1,7 @@
 // The entries that a prefix should have, from a file or a folder.
 
 import type { PastEntry, RawValue } from "@raftkv/client";
-import { compareKeys } from "@raftkv/client/bulk/internal";
+import { compareKeys } from "@raftkv/client/bulk";
 import type { Invocation } from "../../command.ts";
 import { detectSqliteAndCancelStream, isServerUrl } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";

@@ -14,7 +14,7 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
-import { Batch, batchesOf, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk/internal";
+import { Batch, batchesOf, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
 import { runInterruptible } from "../../bulk/interruptible.ts";
 import { catchKvErrorAsNull } from "../../bulk/undo_check.ts";

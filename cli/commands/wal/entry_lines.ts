@@ -62,7 +62,7 @@ function quoteAndTruncateIfNeeded(text: string): string {
 }
 
 /** A JSON value. */
-export type JsonValue = null | boolean | number | string | JsonValue[] | {
+type JsonValue = null | boolean | number | string | JsonValue[] | {
   [name: string]: JsonValue;
 };
 

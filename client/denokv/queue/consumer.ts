@@ -7,7 +7,7 @@ import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
-import { LogThrottle } from "@raftkv/core/reminder/internal";
+import { LogThrottle } from "@raftkv/core/reminder";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
@@ -41,7 +41,7 @@ import { WRITE_BYTES_MAX } from "./outbox.ts";
 import type { QueueWriter } from "./queue_writer.ts";
 import { Reaper } from "./reaper.ts";
 
-export interface ConsumerContext {
+interface ConsumerContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;

@@ -22,7 +22,7 @@ import {
 import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
-export interface DeliveryRunnerContext {
+interface DeliveryRunnerContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;

@@ -26,7 +26,7 @@ export interface Claim {
   readonly messages: readonly (WaitingMessage & { readonly key: string })[];
 }
 
-export interface HeldClaimContext {
+interface HeldClaimContext {
   readonly timers: Timers;
   readonly outbox: Outbox;
   /** Returns the reason why requests are being retried. */

@@ -8,7 +8,7 @@ import { queueEntriesIn, queueFolderRange } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
 import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
-export interface HeldClaimsContext {
+interface HeldClaimsContext {
   readonly connection: Connection;
   readonly outbox: Outbox;
   readonly leaseMs: number;

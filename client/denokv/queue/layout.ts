@@ -127,7 +127,7 @@ export function decodeMessageOrMarkUnreadable({ value, encoding }: QueueEntry): 
 }
 
 /** The decoded value of a claim's lease key. */
-export interface LeaseTerms {
+interface LeaseTerms {
   /** The time without a renewal after which a reaper ends the lease. */
   readonly leaseMs: number;
   /**

@@ -24,7 +24,7 @@ import {
 } from "./layout.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
-export interface ReaperContext {
+interface ReaperContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
   /** The length of this consumer's own leases, from which the reaper derives its polling interval. */

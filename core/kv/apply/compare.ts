@@ -6,7 +6,7 @@ import type { StoredRecord } from "../records/stored_record.ts";
 import type { TreeReader } from "../records/tree.ts";
 
 /** An upper bound of the work of evaluating a transaction's comparisons. */
-export interface ComparedKeysAndBytes {
+interface ComparedKeysAndBytes {
   /**
    * The number of keys in the compared ranges. Single keys and comparisons of `count` are not
    * included.

@@ -13,7 +13,7 @@ import { logChangeAndArchiveVersion } from "./compaction.ts";
 export const NO_LEASE = 0;
 
 /** A number of keys, and their size. */
-export interface KeyCountAndBytes {
+interface KeyCountAndBytes {
   keys: number;
   bytes: number;
 }

@@ -17,7 +17,7 @@ export type NonNestedOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
  * The outcome of evaluating an etcd transaction's comparisons, including nested ones: the
  * operations to run.
  */
-export interface ChosenBranches {
+interface ChosenBranches {
   /** The operations of all chosen branches, flattened in the order of execution. */
   readonly operations: readonly NonNestedOperation[];
   /** Builds the transaction's nested result from the results of `operations`. */

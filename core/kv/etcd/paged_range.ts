@@ -21,7 +21,7 @@ export interface PagedRangeResult extends RangeResult {
 }
 
 /** Reads the records of a long range on demand, page by page. */
-export interface RecordPages {
+interface RecordPages {
   /** Returns the records from the start of the range, one page per iteration. A page may be empty. */
   readonly read: () => Iterable<readonly KvRecord[]>;
   /**

@@ -23,7 +23,7 @@ export interface EtcdReader extends Pick<KvReader, "revision" | "range" | "count
 export const PAGE_KEYS = 1_024;
 
 /** One page of the records of a range. */
-export interface EtcdRangePage {
+interface EtcdRangePage {
   /** The records. Their values are views of the store's memory. */
   readonly records: readonly KvRecord[];
   /** The work of reading this page, where one unit is the visit of one key. */

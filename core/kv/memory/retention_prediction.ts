@@ -8,7 +8,7 @@ import { historyBytesMaxOf, liveHeadroomBytesOf } from "./quota.ts";
 import type { MemoryUsage } from "./usage.ts";
 
 /** The size of a store's history, with the retention limits and memory figures that a node reports. */
-export interface HistorySizeAndLimits extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
+interface HistorySizeAndLimits extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
   /** The number of revisions that the history holds. */
   readonly revisions: number;
 }

@@ -169,7 +169,7 @@ export class IdempotencyTable {
 }
 
 /** A copy of the idempotency table at one point in time, from which a snapshot is written. */
-export class IdempotencyTableSnapshot {
+class IdempotencyTableSnapshot {
   readonly #kept: readonly IdempotencyEntry[];
 
   constructor(kept: readonly IdempotencyEntry[]) {

@@ -6,7 +6,7 @@ import type { StoredEntry } from "../entry.ts";
 import type { DurableState } from "../persist.ts";
 
 /** The entries of a log by their position, from 0 on. */
-export interface EntrySource {
+interface EntrySource {
   /** The number of entries. */
   readonly length: number;
   /** Returns the entry at a position, or undefined. */

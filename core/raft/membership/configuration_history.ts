@@ -7,7 +7,7 @@ import type { LogIndex, NodeId } from "../ids.ts";
 import type { SnapshotPoint } from "../snapshot/snapshot.ts";
 
 /** A configuration and the index of its entry. */
-export interface IndexedConfiguration {
+interface IndexedConfiguration {
   /**
    * The index of the entry. It is the snapshot's index if the configuration comes from a snapshot
    * that does not record it, and 0 for the initial configuration.

@@ -85,7 +85,7 @@ interface PendingComparisonRequest {
   readonly deadlineMs: number;
 }
 
-export interface ContentCheckerOptions {
+interface ContentCheckerOptions {
   readonly node: Pick<
     RaftNode<unknown>,
     "id" | "role" | "term" | "leaderId" | "lastIndex" | "configuration"

@@ -40,7 +40,7 @@ interface UndecidedHashMismatch {
 }
 
 /** The parts of the Raft node that the checker reads. */
-export interface RaftNodeView {
+interface RaftNodeView {
   readonly id: NodeId;
   readonly role: Role;
   readonly configuration: Configuration;

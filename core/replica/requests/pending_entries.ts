@@ -11,7 +11,7 @@ import type { Origin, RequestWithOrigin } from "./origin.ts";
 type Command = RequestWithOrigin<Uint8Array>;
 
 /** An entry that is not applied yet. */
-export interface PendingEntry {
+interface PendingEntry {
   readonly term: Term;
   /** The hash by which retries of this command are recognized; null if they cannot be recognized. */
   readonly hash: number | null;

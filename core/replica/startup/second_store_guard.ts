@@ -9,7 +9,7 @@ import type { Input } from "../inputs_and_outputs.ts";
 import type { Replica } from "../replica.ts";
 
 /** The node that a {@linkcode SecondStoreGuard} protects, and the callbacks of its host. */
-export interface SecondStoreGuardOptions {
+interface SecondStoreGuardOptions {
   /** The id of the node's cluster. */
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */

@@ -27,7 +27,7 @@ interface WaitingRequestDeadlines {
   readonly peerWaitEndMs: number;
 }
 
-export interface CatchUpOptions {
+interface CatchUpOptions {
   /**
    * The last applied entry that the previous run recorded. Null if there is no record, and
    * undefined if the host never keeps one.

@@ -2,7 +2,7 @@
 // settings by their flags, and the caller rewords them.
 
 import { ConfigError, type NodeConfig } from "@raftkv/server";
-import { isWildcardAddress, urlOfAddress } from "@raftkv/server/config/internal";
+import { isWildcardAddress, urlOfAddress } from "@raftkv/server/config";
 import { buildNodeConfig, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 
 /**

@@ -14,7 +14,7 @@ import { type MemberOptions, optionsForThread } from "./options.ts";
  * Never called. It makes `deno cache` and `deno compile` include the worker's module, because they
  * follow an `import()` but not the URL of a Worker.
  */
-export const workerImportForBundling = (): Promise<unknown> => import("./worker.ts");
+const _workerImportForBundling = (): Promise<unknown> => import("./worker.ts");
 
 /** Starts a Worker with a node, and terminates it when the node has ended. */
 export class MemberThread {

@@ -1,9 +1,14 @@
 // The main module of the member's thread. It runs one node, and reports to the app's thread.
 
-import { type NodeConfig, type NodeEvent, variableOf } from "@raftkv/server";
+import {
+  type NodeConfig,
+  type NodeEvent,
+  startEmbeddedNode,
+  type StoreNode,
+  variableOf,
+} from "@raftkv/server";
 import { readChain } from "@raftkv/server/credentials";
-import { startEmbeddedNode, type StoreNode } from "@raftkv/server/embedded/internal";
-import { EventLog, formatLineAsText } from "@raftkv/server/log/internal";
+import { EventLog, formatLineAsText } from "@raftkv/server/log";
 import { SETTINGS } from "../option_names.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";

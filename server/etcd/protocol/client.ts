@@ -8,8 +8,8 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
-import { hostAndPortOf } from "@raftkv/core/api/address/internal";
-import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport/internal";
+import { hostAndPortOf } from "@raftkv/core/api/address";
+import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport";
 import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import { messageTypeNamed } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
@@ -40,7 +40,7 @@ export interface EtcdPage {
 }
 
 /** The credentials and the limits of a client. */
-export interface EtcdClientOptions {
+interface EtcdClientOptions {
   /** A token of the store. */
   readonly token?: string | undefined;
   /** For TLS: the certificate authority to trust, and the client's certificate and key, all in PEM. */

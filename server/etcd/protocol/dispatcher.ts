@@ -14,7 +14,7 @@ import { ETCD_ERRORS, GrpcError, grpcErrorOf, STATUS } from "./status.ts";
 import type { Clock, Timer } from "../../host/host.ts";
 
 /** The service, the method implementations and the limits of a `Dispatcher`. */
-export interface DispatcherOptions {
+interface DispatcherOptions {
   readonly service: StoreService;
   /** The implementations of etcd's methods. A call of an absent one fails as unimplemented. */
   readonly methods: Partial<EtcdService>;

@@ -100,7 +100,7 @@ export function shouldEncodeField(field: Field, value: unknown): boolean {
  * Lets measuring stop early: above `sizeBytesMax`, the result is only some larger number, not the
  * exact size.
  */
-export interface MeasuringCutoff {
+interface MeasuringCutoff {
   readonly sizeBytesMax: number;
 }
 

@@ -5,8 +5,6 @@ import type { Decoded, Encodable } from "./messages.ts";
 import type { Method, MethodName, METHODS } from "./methods.ts";
 import type { MessageName } from "./schema.ts";
 
-export { GrpcError, STATUS, type StatusCode } from "./status.ts";
-
 /** The context of one call of an etcd method. */
 export interface Call {
   readonly caller: Caller;
@@ -27,7 +25,7 @@ export interface Call {
 }
 
 /** A method with one request and one response. */
-export type Unary<Request extends MessageName, Response extends MessageName> = (
+type Unary<Request extends MessageName, Response extends MessageName> = (
   request: Decoded<Request>,
   call: Call,
 ) => Promise<Encodable<Response>>;
@@ -35,7 +33,7 @@ export type Unary<Request extends MessageName, Response extends MessageName> = (
 /**
  * A method with a stream of responses. The next one is pulled when the client is ready to receive it.
  */
-export type ServerStream<Request extends MessageName, Response extends MessageName> = (
+type ServerStream<Request extends MessageName, Response extends MessageName> = (
   request: Decoded<Request>,
   call: Call,
 ) => AsyncIterable<Encodable<Response>>;
@@ -45,7 +43,7 @@ export type ServerStream<Request extends MessageName, Response extends MessageNa
  * requests. `requests` ends when the client has sent its last one, which does not end the call. If
  * the call is aborted, `requests` throws the reason of its signal.
  */
-export type Bidirectional<Request extends MessageName, Response extends MessageName> = (
+type Bidirectional<Request extends MessageName, Response extends MessageName> = (
   requests: AsyncIterable<Decoded<Request>>,
   call: Call,
 ) => AsyncIterable<Encodable<Response>>;

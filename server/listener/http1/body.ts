@@ -1,7 +1,7 @@
 // Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
 
 import { ApiError } from "@raftkv/core/api";
-import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
+import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/codec";
 import { malformedRequestError, parseHeaders } from "./headers.ts";
 import type { Http1InputBuffer } from "./input.ts";
 

@@ -4,7 +4,7 @@
 // ignored. A body that is announced as too large gets 413 instead of `100 Continue`.
 
 import { ApiError } from "@raftkv/core/api";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
 import { ADMITTED_COST_PER_SLICE_MAX, REQUEST_COST } from "../../flow/limits.ts";
 import { READ_BEFORE_RESERVING_BYTES_MAX, type Reservation } from "../../flow/mod.ts";

@@ -2,12 +2,12 @@
 
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import { JOINED_WRITE_BYTES_MAX, joinParts, totalBytesOfParts } from "../joined_parts.ts";
 import type { HttpResponse } from "../message.ts";
 
 /** Properties of a response that its request and its connection decide. */
-export interface ResponseOptions {
+interface ResponseOptions {
   /** Whether the body is left out. */
   readonly isHead: boolean;
   /** Whether the client understands a body in chunks. */

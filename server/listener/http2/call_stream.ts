@@ -1,6 +1,6 @@
 // One call of gRPC on an HTTP/2 connection.
 
-import { freeIfTransient } from "@raftkv/core/internal";
+import { freeIfTransient } from "@raftkv/core/codec";
 import {
   type QueueWaitTimes,
   READ_BEFORE_RESERVING_BYTES_MAX,

@@ -1,8 +1,7 @@
 // Sends the frames of an HTTP/2 connection. Frames that are queued together share one write.
 
 import type { Scheduler } from "../../scheduler.ts";
-import { ByteWriter } from "@raftkv/core/codec";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { ByteWriter, freeIfTransient } from "@raftkv/core/codec";
 import { replaceWriterIfTooSmall, SELF_GROWING_WRITER_BYTES_MAX } from "../joined_parts.ts";
 import { closeQuietly, type CoarseClock, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";

@@ -2,8 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
-import { ByteWriter } from "@raftkv/core/codec";
-import { freeIfTransient } from "@raftkv/core/internal";
+import { ByteWriter, freeIfTransient } from "@raftkv/core/codec";
 import { replaceWriterIfTooSmall } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { ambiguousPathFailure, parseRequestTarget } from "../request_target.ts";

@@ -17,7 +17,7 @@ import type { Scan } from "./scan.ts";
 import { measureFolder } from "./sizes.ts";
 
 /** A request for one page of a folder. */
-export interface FolderRequest extends ParentFolder, PageBounds {
+interface FolderRequest extends ParentFolder, PageBounds {
   /** Whether to skip folders that have one child. */
   readonly collapse: boolean;
   /** Whether to add up the sizes of the page's folders. */
@@ -25,7 +25,7 @@ export interface FolderRequest extends ParentFolder, PageBounds {
 }
 
 /** One page of a folder. */
-export interface FolderPage extends AdjacentPageBounds {
+interface FolderPage extends AdjacentPageBounds {
   readonly children: readonly ListedChild[];
   /** The number of all keys with the prefix. */
   readonly count: number;

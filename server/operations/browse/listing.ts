@@ -1,7 +1,6 @@
 // The JSON of the keys and folders in a list.
 
-import { estimateLiveKeyMemoryBytes } from "@raftkv/core/internal";
-import { keyAfter, type KvRecord } from "@raftkv/core/kv";
+import { estimateLiveKeyMemoryBytes, keyAfter, type KvRecord } from "@raftkv/core/kv";
 import { keyOnlyItemJson, keyToJsonString } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
 import type { AdjacentPageBounds } from "./paging.ts";

@@ -6,7 +6,7 @@ import type { PageBounds } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
 /** A search, with the position from which to list its matches. */
-export interface SearchRequest extends SearchCriteria, PageBounds {
+interface SearchRequest extends SearchCriteria, PageBounds {
   readonly revision: number;
 }
 

@@ -1,7 +1,6 @@
 // Adds up the keys of folders, and finds the largest children of one. Both read every key once.
 
-import { estimateLiveKeyMemoryBytes } from "@raftkv/core/internal";
-import type { KvRecord } from "@raftkv/core/kv";
+import { estimateLiveKeyMemoryBytes, type KvRecord } from "@raftkv/core/kv";
 import {
   type Child,
   childContaining,
@@ -22,7 +21,7 @@ export interface Sizes {
 }
 
 /** A key or folder with its total sizes. */
-export interface SizedChild extends Child {
+interface SizedChild extends Child {
   readonly sizes: Sizes;
 }
 

@@ -104,7 +104,7 @@ export interface ReadCall<Result = ServiceResponse, Service = StoreService, Read
  * A call that runs a function on the node instead of reading the store or proposing a command, such
  * as a status request or a membership change.
  */
-export interface NodeFunctionCall<Result = ServiceResponse, Service = StoreService> {
+interface NodeFunctionCall<Result = ServiceResponse, Service = StoreService> {
   readonly kind: "node";
   /** The permission that the caller needs. */
   readonly needs: Permission;

@@ -43,7 +43,7 @@ export interface StoreGauges {
 }
 
 /** The memory quota of a node. */
-export interface OwnQuotaGauges {
+interface OwnQuotaGauges {
   /** The quota that the node reports to the cluster. */
   readonly bytes: number;
   /** The quota that would fit the node's memory. */

@@ -13,7 +13,7 @@ import { ThreadTimePacer } from "../../flow/mod.ts";
 import type { Host } from "../../host/host.ts";
 
 /** Dependencies of the reads of a node. */
-export interface ConsistentReadsOptions {
+interface ConsistentReadsOptions {
   readonly reader: KvReader;
   readonly events: Pick<RevisionFeed, "reached">;
   readonly isStopping: () => boolean;

@@ -2,8 +2,14 @@
 // queue if it is costly or many others are in progress.
 
 import { invariant } from "@raftkv/core";
-import { encodeCallerAndCommand, writeCostOf } from "@raftkv/core/internal";
-import { ANONYMOUS, type Command, type CommandResult, type KvStateMachine } from "@raftkv/core/kv";
+import {
+  ANONYMOUS,
+  type Command,
+  type CommandResult,
+  encodeCallerAndCommand,
+  type KvStateMachine,
+  writeCostOf,
+} from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
@@ -16,7 +22,7 @@ import { SessionProposalWaiters } from "./proposal_listeners.ts";
 import type { LeaseRenewalBatcher } from "./renewals.ts";
 
 /** The parts of a node that a command passes through on its way to the replica. */
-export interface ProposerOptions {
+interface ProposerOptions {
   readonly host: Host;
   readonly machine: KvStateMachine;
   readonly monitor: Monitor;

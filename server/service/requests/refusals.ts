@@ -1,6 +1,7 @@
 // API errors for requests that the leader refuses, and for reads of a node without state.
 
-import { ApiError, unreachable } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import { unreachable } from "@raftkv/core";
 import type { MembershipRefusal, TransferRefusal } from "@raftkv/core/raft";
 
 /** Returns the API error for a change of members that the leader refused. */

@@ -16,7 +16,7 @@ export interface LeaseLifetime {
 }
 
 /** The dependencies and the heartbeat interval of `LeaseRenewalBatcher`. */
-export interface LeaseRenewalBatcherOptions {
+interface LeaseRenewalBatcherOptions {
   readonly clock: Clock;
   readonly heartbeatMs: number;
   readonly queue: Pick<WriteQueue, "add" | "expedite">;

@@ -1,7 +1,8 @@
 // The last step of a call that needs the replica: it becomes an input of the replica, and the reply
 // ends it.
 
-import { ApiError, FAILURES, invariant, PendingMap, unreachable } from "@raftkv/core";
+import { ApiError, FAILURES } from "@raftkv/core/api";
+import { invariant, PendingMap, unreachable } from "@raftkv/core";
 import type {
   Input,
   ReadMode,
@@ -14,7 +15,7 @@ import type { Clock } from "../../host/host.ts";
 import type { Callbacks, TimeLimit } from "../services.ts";
 
 /** A reply of the replica that is not a failure. */
-export type SuccessReply<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
+type SuccessReply<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
 
 /** A request for the replica, and the callbacks for its end. */
 export interface ReplicaRequest<Result> extends Callbacks<SuccessReply<Result>> {

@@ -2,8 +2,7 @@
 // sorts its changes by key, and all others search that index. So watches that resume together share
 // one pass over the history.
 
-import { type EventHistory, partitionPoint } from "@raftkv/core/internal";
-import type { Key, KeyRange } from "@raftkv/core/kv";
+import { type EventHistory, type Key, type KeyRange, partitionPoint } from "@raftkv/core/kv";
 import { WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { countKeysBefore } from "./range_index.ts";
 
@@ -19,7 +18,7 @@ interface SortedChangesOfSpan {
 }
 
 /** The result of `ChangeIndex.skip`: where the watch goes on, and how much work the search took. */
-export interface NextRevisionSearchResult {
+interface NextRevisionSearchResult {
   /** No revision before this one has changed the range. */
   readonly next: number;
   readonly work: number;

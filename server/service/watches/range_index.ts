@@ -1,9 +1,8 @@
 // Finds the ranges that include given keys, at a cost that grows with the matches and with the
 // logarithm of the others. It is an interval tree on a treap.
 
-import { partitionPoint } from "@raftkv/core/internal";
+import { type Key, type KeyRange, partitionPoint } from "@raftkv/core/kv";
 import type { Random } from "@raftkv/core";
-import type { Key, KeyRange } from "@raftkv/core/kv";
 
 interface TreapNode<Item> extends KeyRange {
   readonly item: Item;

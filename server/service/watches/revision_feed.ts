@@ -1,8 +1,15 @@
 // Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
 // wakes many of them in slices.
 
-import { type EventFreeRevisionSpan, EventHistory, type EventQuery } from "@raftkv/core/internal";
-import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
+import {
+  type EventFreeRevisionSpan,
+  EventHistory,
+  type EventQuery,
+  type Key,
+  type KvEvent,
+  type KvStateMachine,
+  type WatchScope,
+} from "@raftkv/core/kv";
 import type { Host } from "../../host/host.ts";
 import { randomlySeededPrng } from "../../host/random.ts";
 import type { WatchOwner } from "../../monitor/client_monitor.ts";

@@ -1,6 +1,6 @@
 // The order in which the watches of one stream read.
 
-import { partitionPoint } from "@raftkv/core/internal";
+import { partitionPoint } from "@raftkv/core/kv";
 import type { RangeWatch } from "./revision_feed.ts";
 
 /**

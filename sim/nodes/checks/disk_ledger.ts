@@ -17,13 +17,17 @@
 
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { isCorrupt, isStateLost, type PersistBatch, type SnapshotMeta } from "@raftkv/core/raft";
-import { SimulatedDisk, type StoredFiles } from "@raftkv/sim";
-import { checkAndRecordLastApplied, checkRecoveredAndAdoptSnapshot } from "@raftkv/sim/internal";
-import { snapshotName } from "@raftkv/storage/internal";
+import {
+  checkAndRecordLastApplied,
+  checkRecoveredAndAdoptSnapshot,
+  SimulatedDisk,
+  type StoredFiles,
+} from "@raftkv/sim";
+import { snapshotName } from "@raftkv/storage";
 import type { World } from "../world/world.ts";
 
 /** Callbacks for each write that a node's storage reports as durable. */
-export interface DurableWriteCallbacks {
+interface DurableWriteCallbacks {
   /** Called when a batch is durable, before `DiskLedger.disk` includes it. */
   onPersisting(batch: PersistBatch): void;
   /** Called after `DiskLedger.disk` includes the batch. */

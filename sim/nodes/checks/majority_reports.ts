@@ -11,8 +11,7 @@
 // stopping.
 
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
-import type { NodeEvent } from "@raftkv/server";
-import type { ReplicaLoopParts } from "@raftkv/server/internal";
+import type { NodeEvent, ReplicaLoopParts } from "@raftkv/server";
 import type { World } from "../world/world.ts";
 
 const MAJORITY_REPORT_DELAY_MS_MAX = 10_000;

@@ -21,7 +21,7 @@ import { describeKeyValueRevisions, type PrefixHistory } from "./prefix_history.
 /**
  * What `checkMirrorStatesMatchStore` needs to know about the client program that reads a mirror.
  */
-export interface MirrorReader {
+interface MirrorReader {
   readonly name: string;
   readonly world: World;
   readonly history: PrefixHistory;

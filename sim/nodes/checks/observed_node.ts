@@ -14,7 +14,7 @@
 // that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
-import { findMemberById, isIncarnationMismatch } from "@raftkv/core/identity/internal";
+import { findMemberById, isIncarnationMismatch } from "@raftkv/core/identity";
 import {
   type BatchId,
   type Configuration,
@@ -23,18 +23,16 @@ import {
   type NodeId,
   type NodeStatus,
 } from "@raftkv/core/raft";
-import { type ReplicaLoopParts, timingOf } from "@raftkv/server/internal";
-import {
-  type NodeObserver,
-  type ObservableDisk,
-  type ObservableNode,
-  SimulationObservers,
-} from "@raftkv/sim";
+import { type ReplicaLoopParts, timingOf } from "@raftkv/server";
 import {
   DurableBeforePromisedRule,
   DurableTermRule,
+  type NodeObserver,
+  type ObservableDisk,
+  type ObservableNode,
   OneVotePerTermRule,
-} from "@raftkv/sim/internal";
+  SimulationObservers,
+} from "@raftkv/sim";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { Store } from "../site/store.ts";

@@ -37,7 +37,7 @@ import { doAllServeLinearizableRead, TIME_TO_SERVE_MS_MAX } from "./serving.ts";
  * A node that runs on the data of another store (a stray), and a majority of the real store's
  * members.
  */
-export interface StrayAndMajority {
+interface StrayAndMajority {
   readonly stray: Machine;
   readonly majority: readonly Machine[];
 }

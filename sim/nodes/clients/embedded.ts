@@ -4,7 +4,7 @@
 // user, a node that dies during a call is one that does not respond. A call that the node declines,
 // or that finds no node, goes over HTTP.
 
-import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
+import { type DirectChannel, directChannel } from "@raftkv/client/direct";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { runningNodeAtFirstEndpoint } from "./node_checks.ts";

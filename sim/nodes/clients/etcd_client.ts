@@ -2,12 +2,7 @@
 // one node and never retries, so the caller sees exactly what that node responds.
 
 import type { Outcome } from "@raftkv/client";
-import {
-  decodeProtobuf,
-  encodeProtobuf,
-  ETCD_METHODS,
-  protobufTypeOf,
-} from "@raftkv/server/internal";
+import { decodeProtobuf, encodeProtobuf, ETCD_METHODS, protobufTypeOf } from "@raftkv/server/grpc";
 import { GrpcChannel, GrpcFailure } from "../world/grpc_channel.ts";
 import {
   type ClientProgram,

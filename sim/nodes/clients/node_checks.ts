@@ -40,7 +40,7 @@ export interface DestinationNode {
 }
 
 /** The client program that makes a request, and its cluster. */
-export interface Caller {
+interface Caller {
   readonly site: VirtualCluster;
   readonly name: string;
   readonly program: ClientProgram;

@@ -28,7 +28,7 @@ export const READ_EVERY_NODE_FEATURE: OptionalRunFeature = {
 };
 
 /** A client protocol, and the transport that carries it. */
-export type ProtocolAndTransport = Required<Pick<VirtualUserOptions, "protocol" | "transport">>;
+type ProtocolAndTransport = Required<Pick<VirtualUserOptions, "protocol" | "transport">>;
 
 /**
  * The combinations of protocol and transport by which a read can reach a node. The client of etcd's
@@ -45,7 +45,7 @@ export const READ_PROTOCOLS_AND_TRANSPORTS: readonly ProtocolAndTransport[] = [
 ];
 
 /** The parts of a `VirtualLoad` that `EveryNodeReadChecker` uses. */
-export interface EveryNodeReadContext {
+interface EveryNodeReadContext {
   readonly ledger: WriteLedger;
   readonly prng: Prng;
   /** Starts a client program. */

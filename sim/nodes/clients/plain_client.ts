@@ -26,7 +26,7 @@ interface WatchLine {
 }
 
 /** The URL of the node, and the token, timeout, timers and `fetch` that the client uses. */
-export interface PlainClientOptions extends Pick<ClientProgram, "token" | "timeoutMs"> {
+interface PlainClientOptions extends Pick<ClientProgram, "token" | "timeoutMs"> {
   readonly url: string;
   readonly timers: Timers;
   readonly send: Fetch;

@@ -40,7 +40,7 @@ const TTL_SECONDS = 8;
 const KEY = `${WRITTEN_PREFIX}flood`;
 
 /** The number of the flood's writes with each outcome. */
-export interface FloodOutcomes {
+interface FloodOutcomes {
   applied: number;
   not_applied: number;
   unknown: number;

@@ -34,7 +34,7 @@ const MINORITY_FAULTS = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as co
  * The fault of a machine outside the core, the majority whose slowness stays within the promised
  * limits.
  */
-export type MinorityFault = typeof MINORITY_FAULTS[number];
+type MinorityFault = typeof MINORITY_FAULTS[number];
 
 /**
  * The highest mean duration of a sync on the machines that must keep serving (the core). A single

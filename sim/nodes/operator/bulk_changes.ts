@@ -14,7 +14,7 @@
 // Exceptions:
 // - A rollback may fail, and is then not checked. A fault or a compacted history can cause that.
 
-import { createNativePairWriter, importPairs } from "@raftkv/cli/internal";
+import { createNativePairWriter, importPairs } from "@raftkv/cli";
 import { type Client, put, rawJson, when } from "@raftkv/client";
 import { listEntries } from "../clients/native_client.ts";
 import { Failure, noResponseFailure, timersOf } from "../clients/store_client.ts";

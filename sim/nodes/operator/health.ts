@@ -1,6 +1,6 @@
 // Runs `raftkv health` in the operator's shell.
 
-import { buildHealthReport, type RequestEachEndpoint, survey } from "@raftkv/cli/internal";
+import { buildHealthReport, type RequestEachEndpoint, survey } from "@raftkv/cli";
 import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
 import { connectOptionsOf } from "../clients/native_client.ts";

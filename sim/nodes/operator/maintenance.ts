@@ -14,7 +14,7 @@
 // - A leadership transfer or a requested snapshot may fail, since faults go on meanwhile.
 // - The operator interrupts a download after five seconds, and repeats it.
 
-import { loadBackupFrom } from "@raftkv/cli/internal";
+import { loadBackupFrom } from "@raftkv/cli";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import { stopAndDisableNode, troubleshootUntilVoter, wipeAndRestart } from "./repair.ts";
 import { type Backup, type Procedure, type ProcedureRun, resultOrFailure } from "./operator.ts";

@@ -128,7 +128,7 @@ export async function resultOrFailure<T>(request: Promise<T>): Promise<T | Failu
  * The purpose for which a procedure reserves a member: to restart it, destroy its data, or remove
  * it.
  */
-export type ReservationPurpose = "restart" | "lose" | "remove";
+type ReservationPurpose = "restart" | "lose" | "remove";
 
 /** One operator procedure in progress, with the machines that it has reserved. */
 export class ProcedureRun {

@@ -17,7 +17,7 @@
 // - Without healing, empty nodes may bootstrap a second store while the survivor is down. They must
 //   exit when it returns.
 
-import { buildInitialDataFromStorage } from "@raftkv/cli/internal";
+import { buildInitialDataFromStorage } from "@raftkv/cli";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf, type Member } from "@raftkv/core/raft";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";

@@ -11,12 +11,11 @@
 // Exceptions:
 // - A host without a good backup of the real store is not checked. It offers no right choice.
 
-import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
-import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity/internal";
+import { loadBackupFrom, restoreBackup } from "@raftkv/cli";
+import { storeToRestoreIfOnlyOne } from "@raftkv/core/identity";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
-import { parseClusterList } from "@raftkv/server";
+import { parseClusterList, parseScheduledBackupNames } from "@raftkv/server";
 import { storesOf } from "@raftkv/server/backup-files";
-import { parseScheduledBackupNames } from "@raftkv/server/internal";
 import { BackupDamagedError } from "@raftkv/storage/backup";
 import { basename } from "node:path/posix";
 import { BACKUP_DIRECTORY } from "../checks/backups.ts";

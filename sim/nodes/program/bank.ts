@@ -61,7 +61,7 @@ export function receiptsOf({ receipts }: BankState): ReadonlyMap<string, Receipt
 }
 
 /** Options of {@linkcode defineBankStateMachine}. */
-export interface BankOptions {
+interface BankOptions {
   /** Whether the deliberate bug is fixed, so that `apply` returns the state after a refund too. */
   readonly isCorrected: boolean;
   /** Called with the context of each applied command. */

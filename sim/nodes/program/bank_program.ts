@@ -21,7 +21,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
-import { type MachineNode, startMachine, type StoreNode } from "@raftkv/server/internal";
+import { type MachineNode, startMachine, type StoreNode } from "@raftkv/server";
 import type { PlainClient } from "../clients/plain_client.ts";
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
@@ -38,7 +38,7 @@ import {
 } from "./bank.ts";
 
 /** One running process of the bank program, with its state machine and its embedded node. */
-export interface BankProcess {
+interface BankProcess {
   readonly run: NodeRun;
   readonly release: number;
   readonly bank: BankStateMachine;

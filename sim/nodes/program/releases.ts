@@ -9,7 +9,7 @@ import { NEWEST_BANK_RELEASE } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
 /** A procedure that also takes the program whose release it changes. */
-export interface ReleaseProcedure extends Omit<Procedure, "run"> {
+interface ReleaseProcedure extends Omit<Procedure, "run"> {
   run(job: ProcedureRun, program: BankProgram): Promise<void>;
 }
 

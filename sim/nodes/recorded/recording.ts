@@ -1,7 +1,7 @@
 // A cluster that an earlier release has written, and with which a run can begin. The simulator
 // reads no real files, so its caller provides them.
 
-import { loadBackupFrom } from "@raftkv/cli/internal";
+import { loadBackupFrom } from "@raftkv/cli";
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
@@ -21,7 +21,7 @@ export interface RecordedFiles {
 }
 
 /** A stopped member of a recorded cluster. */
-export interface RecordedMember {
+interface RecordedMember {
   /** The settings with which it bootstrapped or joined the cluster. */
   readonly flags: Flags;
   /** The files of its data directory. */

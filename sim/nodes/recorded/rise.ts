@@ -7,7 +7,7 @@
 // snapshot, and each application.
 
 import type { KvStateMachine } from "@raftkv/core/kv";
-import type { ReplicaLoopParts } from "@raftkv/server/internal";
+import type { ReplicaLoopParts } from "@raftkv/server";
 import { resultOrFailure } from "../operator/operator.ts";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";

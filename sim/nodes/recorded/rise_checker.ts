@@ -17,7 +17,7 @@
 // - Strays are not checked, and neither is a store that replaces the recorded one.
 
 import { isDeepStrictEqual } from "node:util";
-import { OLDEST_RUNNING_VERSION, runRemainingSteps } from "@raftkv/core/internal";
+import { OLDEST_RUNNING_VERSION, runRemainingSteps } from "@raftkv/core";
 import { KEY_FIRST, type KvStateMachine, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import { TIME_TO_SERVE_MS_MAX } from "../checks/serving.ts";

@@ -2,7 +2,7 @@
 // for the key-value store. `../program/bank_program.ts` implements it for a program with its own
 // state machine. Machines, the operator and the checks use it, so they work with either.
 
-import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
+import { startNodeOn, type StoreNode } from "@raftkv/server";
 import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStartOptions } from "./node_run.ts";

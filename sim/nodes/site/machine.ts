@@ -31,10 +31,13 @@
 //   processes after a mistake that breaks Raft's assumptions.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
-import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import type { ReplicaLoopParts, StoreNode } from "@raftkv/server/internal";
-import { CorruptLogError } from "@raftkv/storage";
-import { SAVING_SNAPSHOT_NAME } from "@raftkv/storage/internal";
+import {
+  loadNodeConfig,
+  type NodeEvent,
+  type ReplicaLoopParts,
+  type StoreNode,
+} from "@raftkv/server";
+import { CorruptLogError, SAVING_SNAPSHOT_NAME } from "@raftkv/storage";
 import { BackupRetentionChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
@@ -57,7 +60,7 @@ export const DATA_DIRECTORY = "/var/lib/raftkv";
 export const CLUSTER_PEER_SECRET = "the-secret-of-a-simulated-cluster";
 
 /** The parts of its `VirtualCluster` that a machine needs. */
-export interface MachineContext {
+interface MachineContext {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;

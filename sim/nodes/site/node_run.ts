@@ -2,8 +2,7 @@
 // object also collects what the simulator observes of that process, for the checks.
 
 import type { NodeStatus } from "@raftkv/core/raft";
-import type { NodeConfig, NodeEvent } from "@raftkv/server";
-import type { Host, HostedStartOptions, StoreNode } from "@raftkv/server/internal";
+import type { Host, HostedStartOptions, NodeConfig, NodeEvent, StoreNode } from "@raftkv/server";
 import type { MajorityReportChecker } from "../checks/majority_reports.ts";
 import type { Process } from "../world/process.ts";
 
@@ -19,7 +18,7 @@ export interface NodeStartOptions extends HostedStartOptions {
 }
 
 /** What a `NodeRun` needs to start a node, and the callbacks through which it reports. */
-export interface NodeRunOptions {
+interface NodeRunOptions {
   readonly process: Process;
   readonly host: Host;
   readonly config: NodeConfig;

@@ -9,7 +9,7 @@
 // A stray is a node whose data directory does not belong to the current store.
 
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
-import type { ReplicaLoopParts } from "@raftkv/server/internal";
+import type { ReplicaLoopParts } from "@raftkv/server";
 import { StoredFiles } from "@raftkv/sim";
 import { BACKUP_FLAGS } from "../checks/backups.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";

@@ -37,7 +37,7 @@ export const DENO_KV_WORKLOAD: Workload = {
 };
 
 /** The options of `runWatchWriteListStep`. */
-export interface WatchWriteListOptions {
+interface WatchWriteListOptions {
   readonly ledger: WriteLedger;
   readonly draw: RandomDataSource;
   readonly valueBytesMax: number;

@@ -67,7 +67,7 @@ export const LOST_LOCKS_WORKLOAD: Workload = {
  * The timing of a `LockedCounter`. `ttl` is the lock's time to live, in seconds. `holdMsMax` is the
  * longest pause between a holder's two writes.
  */
-export interface LockTtlAndHoldTime {
+interface LockTtlAndHoldTime {
   readonly ttl: number;
   readonly holdMsMax: number;
 }

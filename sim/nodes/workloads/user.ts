@@ -12,7 +12,7 @@ import type { Mark } from "../rules.ts";
 import type { RandomDataSource } from "./draw.ts";
 
 /** The environment of a user, which may be real or simulated. */
-export interface UserOptions {
+interface UserOptions {
   /** The options for the user's client libraries. */
   readonly connect: ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number };
   /** Sends an HTTP request without a client library. */

@@ -3,8 +3,8 @@
 // reads and replaces its files directly.
 
 import { basename, dirname } from "node:path/posix";
-import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
-import { type DiskWait, vfsWithLatency } from "@raftkv/sim/internal";
+import type { Disk, FileReader, FileWriter } from "@raftkv/server";
+import { type DiskWait, vfsWithLatency } from "@raftkv/sim";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import type { Prng } from "./prng.ts";

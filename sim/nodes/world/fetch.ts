@@ -15,7 +15,7 @@ import { encodeRequestHead, type ResponseHead, SocketReader } from "./socket_rea
  *   reused connection breaks before any byte of the response. The caller sees only the result of
  *   the last attempt, although the server may have executed an earlier one.
  */
-export type ConnectionReuseMode = "single" | "pooled" | "resending";
+type ConnectionReuseMode = "single" | "pooled" | "resending";
 
 /** The HTTP/1.1 client of a process. */
 export class HttpClient {

@@ -2,7 +2,7 @@
 // channel share one HTTP/2 connection (RFC 9113).
 
 import { concatBytes } from "@raftkv/core/bytes";
-import { HpackDecoder } from "@raftkv/server/internal";
+import { HpackDecoder } from "@raftkv/server/grpc";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
@@ -14,7 +14,7 @@ export class GrpcFailure extends Error {
 }
 
 /** One gRPC call: the method's path, the request message and its metadata. */
-export interface GrpcRequest {
+interface GrpcRequest {
   readonly path: string;
   /** The only message of the request, including its five-byte gRPC prefix. */
   readonly message: Uint8Array;

@@ -1,7 +1,7 @@
 // The clock of a simulated machine. A node reads it and sets timers through `mount`. Faults may set
 // it to a wrong date, and make it run fast or slow. "True" time is the simulator's own.
 
-import type { Clock } from "@raftkv/server/internal";
+import type { Clock } from "@raftkv/server";
 import type { Process } from "./process.ts";
 
 /** The most by which the rate of a clock differs from 1. */

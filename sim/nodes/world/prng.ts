@@ -2,7 +2,7 @@
 // its own `Prng`.
 
 import { pcg32, type Random } from "@raftkv/core";
-import { randomExponentialMs, randomLogUniform } from "@raftkv/sim/internal";
+import { randomExponentialMs, randomLogUniform } from "@raftkv/sim";
 
 /**
  * The random generator of one part of a run, such as the network or one disk. The parts do not

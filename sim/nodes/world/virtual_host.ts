@@ -2,8 +2,8 @@
 // reaches its clock, scheduler, randomness, disk and network. Here all of them are simulated.
 // `../site/machine.ts` builds one for each start of a node.
 
-import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
-import { peerSocketOfWs } from "@raftkv/transport/internal";
+import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server";
+import { peerSocketOfWs } from "@raftkv/transport";
 import type { Prng } from "./prng.ts";
 import type { Drive } from "./drive.ts";
 import { HttpClient } from "./fetch.ts";
@@ -12,7 +12,7 @@ import type { Process } from "./process.ts";
 import { VirtualWebSocket } from "./web_socket.ts";
 
 /** The simulated network, disk, clock and source of randomness on which a node's process runs. */
-export interface Hardware {
+interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
   readonly prng: Prng;

@@ -7,8 +7,7 @@
 
 import { crc32 } from "node:zlib";
 import { InvariantViolation } from "@raftkv/core";
-import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";
-import { SIMULATION_START_DATE_MS } from "@raftkv/sim/internal";
+import { EventQueue, Marks, SIMULATION_START_DATE_MS, Trace, type Violation } from "@raftkv/sim";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { INVARIANT_NAMES, type InvariantKey, type Mark } from "../rules.ts";
 import { Prng } from "./prng.ts";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertFalse, assertMatch, assertRejects } from "@std/assert";
 import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
-import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues/internal";
+import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../../cli/commands/queue/store.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";

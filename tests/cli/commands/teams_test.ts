@@ -8,7 +8,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
-import { namespacePrefix } from "@raftkv/client/namespace/internal";
+import { namespacePrefix } from "@raftkv/client/namespace";
 import { openKv } from "@raftkv/denokv";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { compareKeys } from "@raftkv/client/bulk/internal";
+import { compareKeys } from "@raftkv/client/bulk";
 import { escapeBytes } from "@raftkv/core/codec";
 import { keyFromBytes } from "@raftkv/core/kv";
 import fc from "fast-check";

@@ -315,7 +315,7 @@ Deno.test(
   },
 );
 
-const SOCKETS = import.meta.resolve("@raftkv/client/runtime/internal");
+const SOCKETS = import.meta.resolve("@raftkv/client/runtime");
 
 /** Runs a script in which `open(url)` dials as a client does, and returns its output. */
 async function evaluate(script: string): Promise<string> {

@@ -10,7 +10,7 @@ import { runOrThrow } from "../../../tools/run.ts";
 import { compareDatabases } from "../../server/kv_connect/differential.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { heavy } from "../../support/heavy.ts";
-import { denoSocketOpener } from "@raftkv/client/runtime/internal";
+import { denoSocketOpener } from "@raftkv/client/runtime";
 
 const NODE = { listen: "127.0.0.1:0", timeoutMs: 600_000 };
 

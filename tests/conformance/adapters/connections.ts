@@ -2,10 +2,9 @@
 
 import { context, propagation } from "@opentelemetry/api";
 import type { ConnectOptions, SocketLike, TokenSource } from "@raftkv/client";
-import { denoSocketOpener } from "@raftkv/client/runtime/internal";
+import { denoSocketOpener } from "@raftkv/client/runtime";
 import { RaftKV } from "@raftkv/embed";
-import type { RunningNode } from "@raftkv/server";
-import type { StoreNode } from "@raftkv/server/internal";
+import type { RunningNode, StoreNode } from "@raftkv/server";
 import { type NodeOptions, TIMEOUT_MS, type Wire } from "../transport.ts";
 
 /**

@@ -1,6 +1,6 @@
 // Deno KV over HTTP, over a WebSocket and in process, through `@raftkv/denokv`.
 
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { KV_LIMITS } from "../../../client/denokv/refusal.ts";

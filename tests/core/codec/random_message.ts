@@ -1,22 +1,22 @@
 // Random well-formed messages of every type, for tests of whatever carries them.
 
-import { configurationOf } from "@raftkv/core/raft";
-import type {
-  AdminRequest,
-  AdminResult,
-  Configuration,
-  Entry,
-  EntryKind,
-  LogIndex,
-  LogPosition,
-  Message,
-  NodeId,
-  ReadProof,
-  ReadRound,
-  Role,
-  SnapshotChunk,
-  Term,
-  WriteTimes,
+import {
+  type AdminRequest,
+  type AdminResult,
+  type Configuration,
+  configurationOf,
+  type Entry,
+  type EntryKind,
+  type LogIndex,
+  type LogPosition,
+  type Message,
+  type NodeId,
+  type ReadProof,
+  type ReadRound,
+  type Role,
+  type SnapshotChunk,
+  type Term,
+  type WriteTimes,
 } from "@raftkv/core/raft";
 import type { Random } from "../../../core/random.ts";
 

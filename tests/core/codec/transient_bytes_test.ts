@@ -1,6 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/internal";
+import { allocateTransientBytes, ByteSlab, ByteWriter, freeIfTransient } from "@raftkv/core/codec";
 
 Deno.test("freeBytes makes all views of the buffer unreadable, and a second call does nothing", () => {
   const bytes = allocateTransientBytes(100).fill(7);

@@ -3,7 +3,7 @@ import {
   backupGroupsForRollback,
   backupsOfPreviousStore,
   storeToRestoreIfOnlyOne,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 
 /** Returns a store with one backup, from `REVISION-CLUSTER` or `REVISION-CLUSTER-STORE`. */
 function storeOf(name: string) {

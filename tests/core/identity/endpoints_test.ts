@@ -7,7 +7,7 @@ import {
   type NodeStoreReport,
   replacementBeganEmpty,
   type StoreIdentity,
-} from "@raftkv/core/identity/internal";
+} from "@raftkv/core/identity";
 
 const OWN = { clusterId: "c", storeId: "own" };
 const ANEW = { clusterId: "c", storeId: "anew" };

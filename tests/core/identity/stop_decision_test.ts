@@ -1,17 +1,17 @@
 // The facts that stop a node, and those that do not.
 
 import { assertEquals } from "@std/assert";
-import { compareStores } from "@raftkv/core/identity/internal";
+import { compareStores } from "@raftkv/core/identity";
 import {
-  ContentsOutvotedError,
   decideWhetherNodeMustStop,
   type IdentityObservation,
   type NodeWithClusterSetting,
   type OwnMembership,
   type QuorumConfirmedMemberList,
-} from "@raftkv/core/internal";
+} from "@raftkv/core/replica";
 import {
   configurationOf,
+  ContentsOutvotedError,
   type LogIndex,
   LogSetBackError,
   type Member,

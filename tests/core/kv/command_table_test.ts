@@ -7,7 +7,7 @@ import type { KeyMutation } from "../../../core/kv/commands/atomic_write.ts";
 import { COMMAND_DEFINITIONS } from "../../../core/kv/commands/command_table.ts";
 import type { CompareTarget, Operation } from "../../../core/kv/commands/operation.ts";
 import type { EtcdCompare, EtcdOperation } from "../../../core/kv/etcd/txn.ts";
-import { entryOf } from "../../../storage/testing/fixtures.ts";
+import { entryOf } from "../../support/storage/fixtures.ts";
 import { LAST_RELEASE_CLUSTER_VERSION } from "../../compat/release.ts";
 
 /** The commands of each released version. These lists never change: a new kind needs a new version. */

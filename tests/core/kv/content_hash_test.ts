@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { runRemainingSteps, VERSIONS, WORK_UNITS_PER_STEP } from "@raftkv/core/internal";
+import { runRemainingSteps, VERSIONS, WORK_UNITS_PER_STEP } from "@raftkv/core";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import type { KvState } from "../../../core/kv/state.ts";

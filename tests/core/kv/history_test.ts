@@ -1,7 +1,14 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
-import { encodeCommand, type Key, KEY_FIRST, KvStateMachine } from "@raftkv/core/kv";
-import type { DeleteOperation, PutOperation, RangeRequest } from "@raftkv/core/kv";
+import {
+  type DeleteOperation,
+  encodeCommand,
+  type Key,
+  KEY_FIRST,
+  KvStateMachine,
+  type PutOperation,
+  type RangeRequest,
+} from "@raftkv/core/kv";
 import fc from "fast-check";
 import { ModelStore } from "../../../sim/history/model_store.ts";
 import { someBound, someWrite } from "./arbitrary_commit.ts";

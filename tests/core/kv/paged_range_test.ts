@@ -1,14 +1,15 @@
 // A range of etcd's API that is read page by page has the result of one that is read whole.
 
 import { assert, assertEquals } from "@std/assert";
-import { createPagedRangeReader, runRemainingSteps } from "@raftkv/core/internal";
 import {
+  createPagedRangeReader,
   type EtcdRange,
   type EtcdReader,
   KvStateMachine,
   readEtcdRange,
   STATE_VERSIONS,
 } from "@raftkv/core/kv";
+import { runRemainingSteps } from "@raftkv/core";
 import fc from "fast-check";
 import { Log } from "./apply.ts";
 import { put, range, txn, under } from "./etcd_commands.ts";

@@ -1,17 +1,19 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { EventHistory, missedEventsIfResumable, runRemainingSteps } from "@raftkv/core/internal";
 import {
   type Command,
+  EventHistory,
   type Key,
   keyAfter,
   type KeyRange,
   KvStateMachine,
+  missedEventsIfResumable,
   type Operation,
   prefixEnd,
   STATE_VERSIONS,
   type WatchScope,
 } from "@raftkv/core/kv";
+import { runRemainingSteps } from "@raftkv/core";
 import {
   CompactedDeletions,
   DELETED_RANGES_MAX,

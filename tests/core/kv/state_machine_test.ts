@@ -5,12 +5,13 @@ import {
   encodeCommand,
   type Key,
   KEY_FIRST,
+  type KvReader,
+  type KvRecord,
   KvStateMachine,
   type Operation,
   type PutOperation,
   type RangeRequest,
 } from "@raftkv/core/kv";
-import type { KvReader, KvRecord } from "@raftkv/core/kv";
 import { pcg32 } from "../../../core/random.ts";
 import { ModelStore } from "../../../sim/history/model_store.ts";
 import { Draw } from "../codec/random_message.ts";

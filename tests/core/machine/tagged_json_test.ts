@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
-import { readState, UnsavableValueError, writeState } from "@raftkv/core/internal";
+import { readState, UnsavableValueError, writeState } from "@raftkv/core/machine";
 
 function copyOf<State>(state: State): State {
   return readState(writeState(state)) as State;

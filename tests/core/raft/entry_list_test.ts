@@ -1,6 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
-import type { Entry, LogIndex, StoredEntry, Term } from "@raftkv/core/raft";
-import { entrySizeBytes } from "@raftkv/core/raft";
+import {
+  type Entry,
+  entrySizeBytes,
+  type LogIndex,
+  type StoredEntry,
+  type Term,
+} from "@raftkv/core/raft";
 import fc from "fast-check";
 import { countLargePayloadBytesByBuffer, EntryList } from "../../../core/raft/log/entry_list.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -1,8 +1,9 @@
 import { assertEquals, assertInstanceOf } from "@std/assert";
-import { APPLIED_VERSION, ContentsOutvotedError, VERSIONS } from "@raftkv/core/internal";
+import { APPLIED_VERSION, VERSIONS } from "@raftkv/core";
 import {
   type ComparisonMessage,
   configurationOf,
+  ContentsOutvotedError,
   type LogIndex,
   type NodeId,
   type Role,

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { AuthTable } from "@raftkv/core/internal";
+import { AuthTable } from "@raftkv/core/kv";
 import { ExpiringTokens } from "../../../server/auth/expiring_tokens.ts";
 import { Guard } from "../../../server/auth/guard.ts";
 import { withStore } from "../../support/client/virtual_store.ts";

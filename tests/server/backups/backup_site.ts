@@ -1,13 +1,12 @@
 // A store, a clock and a disk for the schedule of backups.
 
 import { assert } from "@std/assert";
-import { keyFromText, KvStateMachine } from "@raftkv/core/kv";
+import { keyFromText, KvStateMachine, usedBytesOf } from "@raftkv/core/kv";
 import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import type { DataDirectorySpaceNeeds } from "../../../server/backups/disk_space.ts";
-import { usedBytesOf } from "@raftkv/core/internal";
 import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

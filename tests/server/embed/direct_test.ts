@@ -3,8 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type Kv, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import type { StoreNode } from "@raftkv/server/internal";
-import type { NodeEvent } from "@raftkv/server";
+import type { NodeEvent, StoreNode } from "@raftkv/server";
 import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yield_timer.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -1,7 +1,7 @@
 // The remedies of `raftkv health` and the dashboard serve embedded nodes, too.
 
 import { assertEquals } from "@std/assert";
-import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names/internal";
+import { describeFlagEnvAndOption } from "@raftkv/core/api/setting-names";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 

@@ -1,7 +1,7 @@
 // docs/http.md explains the API, and leaves the lists of routes, parameters and errors to /reference.
 
 import { assert, assertEquals } from "@std/assert";
-import { FAILURES } from "@raftkv/core";
+import { FAILURES } from "@raftkv/core/api";
 import type { OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { read } from "../../support/harness/checkout.ts";

@@ -6,7 +6,7 @@ import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { DirectoryUnusableError } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
-import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
+import { batchOf, entryOf } from "../../support/storage/fixtures.ts";
 import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 import { accountOf, Places } from "./releases.ts";
 

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
-import { appliedVersionOf } from "@raftkv/core/internal";
+import { appliedVersionOf } from "@raftkv/core";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { openStore, readIdentity } from "@raftkv/storage";

@@ -1,6 +1,6 @@
 // The releases of a program with its own state machine, and the places where its nodes run.
 
-import { encodeMachineEntry } from "@raftkv/core/internal";
+import { encodeMachineEntry } from "@raftkv/core/machine";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { defineStateMachine, type OpenOptions } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";

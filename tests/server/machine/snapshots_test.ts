@@ -11,10 +11,10 @@ import {
 } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
 import { DecodeError } from "@raftkv/core/codec";
-import { appliedVersionOf, encodeMachineEntry } from "@raftkv/core/internal";
+import { appliedVersionOf } from "@raftkv/core";
+import { encodeMachineEntry } from "@raftkv/core/machine";
 import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
-import { ProgramMachine } from "@raftkv/server/machine/internal";
-import { DirectoryUnusableError } from "@raftkv/server";
+import { DirectoryUnusableError, ProgramMachine } from "@raftkv/server";
 import { run } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";
 import { entryOf, Places } from "./releases.ts";

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { decodeMachineEntry } from "@raftkv/core/internal";
+import { decodeMachineEntry } from "@raftkv/core/machine";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import { MachineVersionError, RaftKV } from "@raftkv/embed";
 import { until } from "../../support/harness/until.ts";

@@ -1,6 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import type { FailureCode } from "@raftkv/core/api";
-import { ApiError } from "@raftkv/core/api";
+import { ApiError, type FailureCode } from "@raftkv/core/api";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -16,7 +16,7 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { Replica } from "@raftkv/core/replica";
-import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport/internal";
+import type { AuthenticatedDiscoveryMessage } from "@raftkv/transport";
 import { PeerDiscovery } from "../../../server/membership/peer_discovery.ts";
 import { PeerSelector } from "../../../server/membership/peer_connections.ts";
 import { position, snapshot } from "../../support/harness/raft_messages.ts";

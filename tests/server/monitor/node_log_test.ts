@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { LogLevel } from "@raftkv/server";
-import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log/internal";
+import { LEVEL_BY_EVENT, type NodeReport } from "@raftkv/server/log";
 import { NodeEventPrinter } from "../../../cli/commands/cluster/node_log.ts";
 import type { Invocation } from "../../../cli/command.ts";
 import { rowsOf } from "../../docs/tables.ts";

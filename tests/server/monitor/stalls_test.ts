@@ -1,6 +1,6 @@
 import { assertEquals, assertLess } from "@std/assert";
 import type { LogIndex, NodeId } from "@raftkv/core/raft";
-import { describeReport, eventToReport } from "@raftkv/server/log/internal";
+import { describeReport, eventToReport } from "@raftkv/server/log";
 import { StallDetector } from "../../../server/monitor/stalls.ts";
 
 /** Returns the log of a follower whose pending write is reviewed at these times, in seconds. */

@@ -4,9 +4,14 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import type { Client } from "@raftkv/client";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { defineStateMachine } from "@raftkv/embed";
-import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import { startMachine, startNodeOn, systemHost } from "@raftkv/server/internal";
-import { describeReport, eventToReport } from "@raftkv/server/log/internal";
+import {
+  loadNodeConfig,
+  type NodeEvent,
+  startMachine,
+  startNodeOn,
+  systemHost,
+} from "@raftkv/server";
+import { describeReport, eventToReport } from "@raftkv/server/log";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthStartupTasks } from "../../../server/node/auth_tasks.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";

@@ -2,8 +2,12 @@
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
-import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
-import type { StoreNode } from "@raftkv/server/internal";
+import {
+  NotAMemberError,
+  type RunningNode,
+  StateDivergedError,
+  type StoreNode,
+} from "@raftkv/server";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";

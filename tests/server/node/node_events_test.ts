@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { describeReport, eventToReport } from "@raftkv/server/log/internal";
-import { positionOf } from "../../../storage/testing/fixtures.ts";
+import { describeReport, eventToReport } from "@raftkv/server/log";
+import { positionOf } from "../../support/storage/fixtures.ts";
 import {
   explainPeerConnectFailure,
   type NodeEvent,

@@ -2,25 +2,24 @@
 // Its arguments are the subject and an empty directory.
 
 import type { Storage } from "@raftkv/core";
-import { iterateRecoveredEntries } from "@raftkv/core/internal";
-import { KvStateMachine } from "@raftkv/core/kv";
 import {
   configurationOf,
   DEFAULT_FLOW_CONTROL,
   DEFAULT_TIMING,
   type DurableState,
   isCorrupt,
+  iterateRecoveredEntries,
   type NodeId,
 } from "@raftkv/core/raft";
+import { KvStateMachine } from "@raftkv/core/kv";
 import { Replica } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { loadNodeConfig } from "@raftkv/server";
-import { startNodeOn, systemHost } from "@raftkv/server/internal";
+import { loadNodeConfig, startNodeOn, systemHost } from "@raftkv/server";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { ProgramMachine } from "../../../server/machine/program_machine.ts";
 import type { ReplicaLoopParts } from "../../../server/node/node_options.ts";
 import { startMachine } from "../../../server/node/start_machine.ts";
-import { batchOf } from "../../../storage/testing/fixtures.ts";
+import { batchOf } from "../../support/storage/fixtures.ts";
 
 declare const gc: () => void;
 

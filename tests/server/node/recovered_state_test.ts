@@ -7,7 +7,7 @@ import {
   hardStateOf,
   positionOf,
   snapshotPointOf,
-} from "../../../storage/testing/fixtures.ts";
+} from "../../support/storage/fixtures.ts";
 import { checkCorruptionIsRepairable } from "../../../server/node/recovered_state.ts";
 
 const memberOf = (id: string) => ({ id: id as NodeId, url: `http://${id}:8001` });

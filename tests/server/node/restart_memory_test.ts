@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { Entry } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { openStore, readIdentity } from "@raftkv/storage";
-import { batchOf, positionOf } from "../../../storage/testing/fixtures.ts";
+import { batchOf, positionOf } from "../../support/storage/fixtures.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -1,8 +1,7 @@
 // A program that fills the same array for each of its commands.
 
 import { assertEquals } from "@std/assert";
-import { loadNodeConfig } from "@raftkv/server";
-import { startMachine } from "@raftkv/server/internal";
+import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { until } from "../../support/harness/until.ts";
 import { accountOf } from "../machine/releases.ts";
 

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { sleepMsAfterWork } from "@raftkv/storage/internal";
+import { sleepMsAfterWork } from "@raftkv/storage";
 import { createSnapshotPause } from "../../../server/node/snapshot_pause.ts";
 import { hostWithClock } from "../../support/host.ts";
 

@@ -8,7 +8,7 @@ import type { RunningNode } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
 import { Ports } from "../../support/harness/ports.ts";
 import { append, compact, save } from "../../storage/workload.ts";
-import { entriesOf } from "../../../storage/testing/fixtures.ts";
+import { entriesOf } from "../../support/storage/fixtures.ts";
 
 /** Runs `work` with the options of such a node: the first of three members, whose others are down. */
 async function withoutState(

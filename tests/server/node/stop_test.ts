@@ -1,13 +1,14 @@
 // What a program observes when a node stops while it saves a snapshot.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { loadNodeConfig, type RunningNode } from "@raftkv/server";
 import {
+  loadNodeConfig,
   type ReplicaLoopParts,
+  type RunningNode,
   startMachine,
   startNodeOn,
   systemHost,
-} from "@raftkv/server/internal";
+} from "@raftkv/server";
 import { openStore, readIdentity } from "@raftkv/storage";
 import { accountOf } from "../machine/releases.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";

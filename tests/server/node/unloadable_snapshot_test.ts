@@ -3,8 +3,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { defineStateMachine } from "@raftkv/embed";
-import { loadNodeConfig, type NodeEvent, type RunningNode } from "@raftkv/server";
-import { startMachine } from "@raftkv/server/internal";
+import { loadNodeConfig, type NodeEvent, type RunningNode, startMachine } from "@raftkv/server";
 import {
   DirectoryUnusableError,
   openStore,

@@ -1,11 +1,10 @@
 // When a cluster enters a version, and the moment from which a node refuses older releases.
 
 import { assertEquals } from "@std/assert";
-import { LATEST_VERSION } from "@raftkv/core/internal";
+import { LATEST_VERSION } from "@raftkv/core";
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
 import { type Entry, type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
-import { loadNodeConfig } from "@raftkv/server";
-import { systemHost } from "@raftkv/server/internal";
+import { loadNodeConfig, systemHost } from "@raftkv/server";
 import { ProgramMachine } from "../../../server/machine/program_machine.ts";
 import { replicatedProgram } from "../../../server/node/program_api.ts";
 import { startNodeWithMachine } from "../../../server/node/start_node.ts";
@@ -14,7 +13,7 @@ import {
   ClusterVersionGate,
   type ClusterVersionGateOptions,
 } from "../../../server/node/version_gate.ts";
-import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
+import { batchOf, entryOf } from "../../support/storage/fixtures.ts";
 import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -1,7 +1,8 @@
 // The largest things that a node hands out or accepts, against the bounds of those that read them.
 
 import { assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
-import { ApiError, LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import { LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { checkMembersFitInSnapshot } from "../../../server/service/requests/refusals.ts";

@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { LIMITS } from "@raftkv/core";
-import { VALUE_DEPTH_MAX } from "@raftkv/core";
+import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 /** The text of the value as it goes out. */

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertGreaterOrEqual, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { directChannel } from "@raftkv/client/direct/internal";
+import { directChannel } from "@raftkv/client/direct";
 import { type KvU64, openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import type { NodeEvent } from "@raftkv/server";
-import { EventLog, formatLineAsText } from "@raftkv/server/log/internal";
+import { EventLog, formatLineAsText } from "@raftkv/server/log";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { heavy } from "../../support/heavy.ts";

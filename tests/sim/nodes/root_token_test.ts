@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertGreaterOrEqual, assertRejects } from "@std/assert";
 import type { DiffAnswer } from "@raftkv/core/api";
-import { OLDEST_RUNNING_VERSION } from "@raftkv/core/internal";
+import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import { plainClientOf } from "../../../sim/nodes/clients/plain_client.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";

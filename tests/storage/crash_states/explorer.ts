@@ -25,7 +25,7 @@ import {
   openStore,
 } from "@raftkv/storage";
 import { scanSegment } from "../../../storage/wal/segment_scan.ts";
-import { entryOf } from "../../../storage/testing/fixtures.ts";
+import { entryOf } from "../../support/storage/fixtures.ts";
 import {
   append,
   differenceFrom,

@@ -2,7 +2,7 @@
 
 import type { Random } from "@raftkv/core/random";
 import type { Entry, HardState } from "@raftkv/core/raft";
-import { entryOf, hardStateOf } from "../../../storage/testing/fixtures.ts";
+import { entryOf, hardStateOf } from "../../support/storage/fixtures.ts";
 import { append, compact, EMPTY, type Model, receive, save, type Step } from "../workload.ts";
 
 /** Something that happens to a store. */

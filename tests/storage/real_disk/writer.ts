@@ -17,7 +17,7 @@ import {
   hardStateOf,
   slicesOf,
   snapshotPointOf,
-} from "../../../storage/testing/fixtures.ts";
+} from "../../support/storage/fixtures.ts";
 import { IDENTITY } from "../workload.ts";
 import { dyingVfs, parseDeath } from "./dying_vfs.ts";
 

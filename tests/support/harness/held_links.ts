@@ -1,6 +1,6 @@
 // The links between real nodes in this process, whose messages a test can hold back and release.
 
-import { type Host, systemHost } from "@raftkv/server/internal";
+import { type Host, systemHost } from "@raftkv/server";
 import type { PeerSocket } from "@raftkv/transport";
 
 /** The links of the nodes that run on its hosts. Clients reach these nodes as ever. */

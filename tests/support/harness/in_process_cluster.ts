@@ -5,9 +5,11 @@ import {
   loadNodeConfig,
   type NodeEvent,
   type RunningNode,
+  startNodeOn,
   type StartOptions,
+  type StoreNode,
+  systemHost,
 } from "@raftkv/server";
-import { startNodeOn, type StoreNode, systemHost } from "@raftkv/server/internal";
 import {
   parseSubjects,
   writeMissingOrRenewedCredentials,

@@ -1,32 +1,34 @@
 // Short ways to write Raft's messages in a test, and one line for each that a person can read.
 // Positions are pairs `[index, term]`; entries are given by their terms alone.
 
-import type {
-  AppendAccepted,
-  AppendRejected,
-  AppendRequest,
-  Configuration,
-  Entry,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  LogIndex,
-  LogPosition,
-  Message,
-  PreVoteRequest,
-  PreVoteResponse,
-  RaftMessage,
-  ReadRound,
-  ReplicaMessage,
-  SnapshotMeta,
-  SnapshotRequest,
-  SnapshotResponse,
-  Term,
-  TimeoutNow,
-  VoteRequest,
-  VoteResponse,
+import {
+  type AppendAccepted,
+  type AppendRejected,
+  type AppendRequest,
+  type Configuration,
+  configurationOf,
+  type Entry,
+  type HeartbeatRequest,
+  type HeartbeatResponse,
+  isReplicaMessage,
+  type LogIndex,
+  type LogPosition,
+  type Message,
+  type NodeId,
+  type PreVoteRequest,
+  type PreVoteResponse,
+  type RaftMessage,
+  type ReadRound,
+  type ReplicaMessage,
+  type SnapshotMeta,
+  type SnapshotRequest,
+  type SnapshotResponse,
+  type Term,
+  type TimeoutNow,
+  type VoteRequest,
+  type VoteResponse,
 } from "@raftkv/core/raft";
 import { encodeConfiguration } from "@raftkv/core/codec";
-import { configurationOf, isReplicaMessage, type NodeId } from "@raftkv/core/raft";
 
 /** A position as `[index, term]`. */
 export type Pair = readonly [index: number, term: number];

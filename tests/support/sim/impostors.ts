@@ -2,18 +2,19 @@
 
 import { assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
-import { DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
-import type {
-  BatchId,
-  Configuration,
-  Entry,
-  HardState,
-  LogIndex,
-  Message,
-  NodeId,
-  NodeStatus,
-  Role,
-  Term,
+import {
+  type BatchId,
+  type Configuration,
+  DEFAULT_TIMING,
+  type Entry,
+  type HardState,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type NodeStatus,
+  type RaftTiming,
+  type Role,
+  type Term,
 } from "@raftkv/core/raft";
 import { InvariantChecker, type NodeInput, type ObservableNode } from "@raftkv/sim";
 import { encodeMessage } from "@raftkv/core/codec";

@@ -13,11 +13,11 @@ Deno.test("every install command in the docs is covered by the long installation
   assertArrayIncludes(WAYS.flatMap(({ lines }) => lines), shown);
 });
 
-Deno.test("each package has a README with a snippet, and without relative links", () => {
+Deno.test("each package has a README with a snippet or a pointer to other packages, and without relative links", () => {
   for (const { name, folder } of planRelease(readTree(new URL("../../../", import.meta.url)))) {
     const readme = read(`${folder || "tools/release/"}README.md`);
     assertStringIncludes(readme, `# ${name}\n`);
-    assertMatch(readme, /^```(?:ts|sh)/m);
+    assertMatch(readme, /^```(?:ts|sh)|Programs should use/m);
     assertEquals(readme.match(/\]\((?!https:)/g), null, name);
   }
 });

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
+import { prefixesOfNamespace } from "@raftkv/client/namespace";
 import type { Right, RoleJson, TokenJson } from "@raftkv/core/api";
 import { send } from "../api/store.ts";
 import { countWithNoun } from "../format.ts";

@@ -29,7 +29,7 @@ function connectionWithTimeout(nodeTimeoutMs: number): NodeConnection {
 export type Entry = StoredBytes;
 
 /** A write of one key. */
-export interface ConditionalWrite {
+interface ConditionalWrite {
   readonly key: string;
   /** The `modRevision` that the key must have; 0 if it must not exist. */
   readonly expected: number;

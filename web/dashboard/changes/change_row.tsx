@@ -10,7 +10,7 @@ import { useQuery } from "../ui/use_query.ts";
 import { ValueDiff } from "./value_diff.tsx";
 
 /** A changed key, and the two revisions that are compared. */
-export interface ChangeProps {
+interface ChangeProps {
   readonly change: ChangeJson;
   readonly from: number;
   readonly to: number;

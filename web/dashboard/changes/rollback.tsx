@@ -23,7 +23,7 @@ const LISTED_KEYS_MAX = 20;
 const TIME_OR_REVISION_LABELS = { ago: "A time", revision: "A revision" };
 
 /** The prefix to roll back, and the range of revisions to undo. */
-export interface RollbackProps {
+interface RollbackProps {
   readonly prefix: string;
   /** The target revision with which the form is prefilled. */
   readonly to?: number | undefined;

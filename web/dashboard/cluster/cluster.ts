@@ -17,7 +17,7 @@ export interface Member extends NodeStatusJson {
 }
 
 /** How far a member is behind the leader. */
-export interface ReplicationLag {
+interface ReplicationLag {
   /** The number of committed entries that the member has not applied. */
   readonly entries: number;
   /** Estimated time until the member has caught up; null if its lag is not shrinking. */
@@ -43,7 +43,7 @@ export interface Cluster {
 }
 
 /** The responses to the `status` and `members` requests of one poll. */
-export interface PollResponses {
+interface PollResponses {
   readonly status: ClusterStatusAnswer;
   readonly members: MembersAnswer | null;
   readonly atMs: number;

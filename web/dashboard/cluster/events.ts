@@ -2,7 +2,7 @@
 
 import type { EventJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { explainStepDown } from "@raftkv/core/api/step-down/internal";
+import { explainStepDown } from "@raftkv/core/api/step-down";
 import type { Health } from "./health.ts";
 
 /**

@@ -6,7 +6,7 @@ import { countWithNoun } from "../format.ts";
 import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** A change that the user can choose. */
-export interface MemberChange {
+interface MemberChange {
   readonly verb: string;
   readonly consequence: string;
   /**

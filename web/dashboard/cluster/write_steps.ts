@@ -1,7 +1,7 @@
 // The steps of a write on one time line, from the times that the nodes measured.
 
 /** One phase of a write, such as queueing or a disk sync, as a bar of the timing chart. */
-export interface WriteStep {
+interface WriteStep {
   readonly label: string;
   /** The start of the phase, measured from the arrival of the request. */
   readonly startMs: number;

@@ -13,7 +13,7 @@ import { displayNameInFolder } from "./names.ts";
 type KeyOrFolder = FolderJson | FolderAnswer["items"][number];
 
 /** The folders and keys that a `KeyTable` lists. */
-export interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "earliestMs"> {
+interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "earliestMs"> {
   /**
    * The memory use of the whole folder. If set, rows are sorted by memory and show their share of it.
    */

@@ -8,7 +8,7 @@ import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
 
 /** A lease, and the time of the node's wall clock at which it expires. */
-export type ExpiringLease = ResponseOf<"leaseTimeToLive"> & { readonly expiresMs: number };
+type ExpiringLease = ResponseOf<"leaseTimeToLive"> & { readonly expiresMs: number };
 
 /**
  * Loads a lease and keeps it current. Returns undefined while loading, and if the request fails, as

@@ -8,7 +8,7 @@ import {
   type QueueMessage,
   type QueueState,
   readFailedMessagePage,
-} from "@raftkv/denokv/queues/internal";
+} from "@raftkv/denokv/queues";
 import { countWithNoun } from "../format.ts";
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";

@@ -6,7 +6,7 @@ import {
   type FailedMessageSelection,
   retryFailed,
   type RetryOrDiscardOptions,
-} from "@raftkv/denokv/queues/internal";
+} from "@raftkv/denokv/queues";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { useSession } from "../session.ts";
 import { FormDialog } from "../ui/dialog.tsx";

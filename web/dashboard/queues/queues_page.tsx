@@ -1,7 +1,7 @@
 // The page of queues: their backlogs, and the messages of one of them.
 
 import type { JSX } from "preact";
-import { type QueueState, readOldestWaitingMessage } from "@raftkv/denokv/queues/internal";
+import { type QueueState, readOldestWaitingMessage } from "@raftkv/denokv/queues";
 import { useState } from "preact/hooks";
 import { formatDuration, formatInteger } from "../format.ts";
 import { hrefOf } from "../route.ts";

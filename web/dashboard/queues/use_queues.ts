@@ -1,6 +1,6 @@
 // The queues as the node that serves the page has them.
 
-import { listQueues, type QueueState, type QueueStore } from "@raftkv/denokv/queues/internal";
+import { listQueues, type QueueState, type QueueStore } from "@raftkv/denokv/queues";
 import type { TypeOf } from "@raftkv/core/api";
 import { readStale, send } from "../api/store.ts";
 import { useSession } from "../session.ts";
@@ -23,7 +23,7 @@ export const QUEUE_ADAPTER: QueueStore = {
 };
 
 /** The result of one poll of all readable queues. */
-export interface QueuesPollResult {
+interface QueuesPollResult {
   readonly states: readonly QueueState[];
   /** The earliest time for the next poll, as a value of `performance.now()`. */
   readonly nextPollMs: number;

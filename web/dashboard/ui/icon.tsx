@@ -12,7 +12,7 @@ const SVG_PATH_BY_ICON = {
   key: "M5 3h9l5 5v13H5zm4 9h6m-6 4h6",
 } as const;
 
-export type IconName = keyof typeof SVG_PATH_BY_ICON;
+type IconName = keyof typeof SVG_PATH_BY_ICON;
 
 /** Shows an icon. Screen readers skip it, so the text beside it must convey the same meaning. */
 export function Icon({ name }: { readonly name: IconName }): JSX.Element {

@@ -9,10 +9,10 @@ import { useSession } from "../session.ts";
 /**
  * A function that performs a change. A retry after an unknown outcome gets the same idempotency key.
  */
-export type PerformChange = (idempotencyKey: string) => Promise<Commit | undefined>;
+type PerformChange = (idempotencyKey: string) => Promise<Commit | undefined>;
 
 /** The result of `useAction`: runs one change at a time, and displays its progress or error. */
-export interface ActionRunner {
+interface ActionRunner {
   readonly run: (change: PerformChange) => void;
   /**
    * Hides "Repeat safely". Call it when the user edits the form, since a retry would send the old

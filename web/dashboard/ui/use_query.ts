@@ -12,7 +12,7 @@ export interface Query<T> {
 }
 
 /** The values whose change makes `useQuery` load again. */
-export interface QueryInputs {
+interface QueryInputs {
   /** Identifies what is loaded. When it changes, the old result is dropped at once. */
   readonly key?: readonly unknown[];
   /** When this changes, the query reloads, and the old result stays until the new one arrives. */

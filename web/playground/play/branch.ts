@@ -5,7 +5,7 @@ import type { NodeView } from "../record/frame.ts";
 import type { Recording } from "../run/run.ts";
 
 /** The start of a period in which a node keeps its role and term. */
-export interface RolePeriodStart extends Pick<NodeView, "role" | "term"> {
+interface RolePeriodStart extends Pick<NodeView, "role" | "term"> {
   readonly fromMs: number;
 }
 

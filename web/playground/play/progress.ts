@@ -5,7 +5,7 @@ import type { Frame } from "../record/frame.ts";
 import type { PlaygroundSession } from "./link.ts";
 
 /** The user's position in the steps of a scenario. */
-export interface ScenarioProgress {
+interface ScenarioProgress {
   /** Index of the step whose text is shown; -1 for the introduction of a lesson. */
   readonly at: number;
   /** Number of steps that have played to their end. */

@@ -20,7 +20,7 @@ export interface CommandLabelers {
 }
 
 /** The inputs of `viewOf` that cannot be read from the simulated node itself. */
-export interface ViewOptions {
+interface ViewOptions {
   readonly before: NodeView | undefined;
   readonly nowMs: number;
   readonly diskFault: DiskFault | undefined;

@@ -15,7 +15,7 @@ import {
 import { FIGURE_8 } from "./lessons.ts";
 
 /** A bug that the user can inject, and the scenario that demonstrates it. */
-export interface Bug {
+interface Bug {
   /** The rule that the bug takes out, in a few words. */
   readonly title: string;
   readonly rule: RuleId;

@@ -7,7 +7,7 @@ import { isIdleClusterMessage, messageLabelAndName, roleName } from "../record/w
 import { labelOfWrite } from "../run/register.ts";
 
 /** The text labels of a node in the diagram. Each may be empty. */
-export interface NodeCaptions {
+interface NodeCaptions {
   readonly value: string;
   readonly term: string;
   readonly role: string;
@@ -16,7 +16,7 @@ export interface NodeCaptions {
 }
 
 /** The text labels of the client's latest request in the diagram. */
-export interface RequestCaptions {
+interface RequestCaptions {
   /** The label of the arrow: the request until it succeeds, and then the response. */
   readonly message: string;
   /**

@@ -12,7 +12,7 @@ export const NODE_RADIUS = 41;
 /**
  * The positions of the nodes and the client in the diagram, and the SVG view box that contains them.
  */
-export interface Layout {
+interface Layout {
   readonly points: readonly Point[];
   readonly client?: Point;
   readonly viewBox: string;

@@ -4,7 +4,7 @@
 // several operators try at once only one moves it, and a repeated request moves nothing. One
 // request carries many such transactions.
 
-import { batchesOf, type BatchLimits } from "@raftkv/client/bulk/internal";
+import { batchesOf, type BatchLimits } from "@raftkv/client/bulk";
 import type { KeyValueJson } from "@raftkv/core/api";
 import { readFailedMessageEntry, retryableObjectOf } from "./messages.ts";
 import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";

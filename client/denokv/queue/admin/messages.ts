@@ -2,10 +2,7 @@
 
 import type { KeyValueJson } from "@raftkv/core/api";
 import { printValue } from "@raftkv/core/deno-kv";
-import {
-  parseStoredObject,
-  type StoredObjectProperties,
-} from "@raftkv/core/deno-kv/object/internal";
+import { parseStoredObject, type StoredObjectProperties } from "@raftkv/core/deno-kv/object";
 import { UNREADABLE_ERROR_PREFIX } from "../names.ts";
 import {
   dueMessageRange,

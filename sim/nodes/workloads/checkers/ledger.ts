@@ -23,7 +23,7 @@ import type { InvariantKey, Mark } from "../../rules.ts";
 import { BrokenRule, check, isNotApplied } from "./failures.ts";
 
 /** The effect of a write on one key. */
-export interface KeyWriteEffect {
+interface KeyWriteEffect {
   readonly key: string;
   /** The new value. If it is absent, the write deletes the key. */
   readonly value?: Value;
@@ -34,7 +34,7 @@ export interface KeyWriteEffect {
 }
 
 /** A value as a reader saw it: its digest, and the revision that wrote it. */
-export interface ObservedValue {
+interface ObservedValue {
   readonly digest: string;
   readonly revision: number;
   /** The number of writes since the key was created, if the reader's protocol reports that. */
@@ -45,7 +45,7 @@ export interface ObservedValue {
 export type ObservedValuesByKey = ReadonlyMap<string, ObservedValue>;
 
 /** A predicate that selects keys. */
-export type KeyPredicate = (key: string) => boolean;
+type KeyPredicate = (key: string) => boolean;
 
 interface Write {
   /** The digest of the written value; null for a deletion. */

@@ -52,7 +52,7 @@ export interface TimeSpan {
 }
 
 /** One call of a queue listener's handler with a message. */
-export interface Delivery {
+interface Delivery {
   readonly listener: Listener;
   readonly atMs: number;
   /** The last time at which the handler found its abort signal not aborted. */

@@ -18,7 +18,7 @@ import { check } from "./failures.ts";
 import { digestOf, type WriteLedger } from "./ledger.ts";
 
 /** The keys of a watch, and the revision after which its events begin. */
-export interface WatchedKeysAndStart {
+interface WatchedKeysAndStart {
   readonly matches: (key: string) => boolean;
   readonly after: number;
 }

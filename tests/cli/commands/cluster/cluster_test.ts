@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { NODE_SETTINGS, PortTakenError, variableOf } from "@raftkv/server";
-import { describeReport, type NodeReport } from "@raftkv/server/log/internal";
+import { describeReport, type NodeReport } from "@raftkv/server/log";
 import { NODE_CREDENTIAL_FILE_VARIABLES } from "../../../../cli/commands/cluster/child.ts";
 import { parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import type { NodeReport } from "@raftkv/server/log/internal";
+import type { NodeReport } from "@raftkv/server/log";
 import { FirstLeaderWaiter } from "../../../../cli/commands/cluster/first_leader.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 

@@ -1,7 +1,7 @@
 // What `raftkv health` asks and concludes if the nodes name several stores or leaders.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { buildHealthReport, type HealthReport, survey } from "@raftkv/cli/internal";
+import { buildHealthReport, type HealthReport, survey } from "@raftkv/cli";
 import { type Client, KvError } from "@raftkv/client";
 import { withoutSilentNonMembers } from "../../../../cli/commands/health/survey.ts";
 

@@ -3,9 +3,11 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { connect } from "@raftkv/client";
+import { encodeCommand } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
-import { batchOf, entriesOf } from "../../../../storage/testing/fixtures.ts";
+import { put } from "../../../core/kv/apply.ts";
+import { batchOf, entriesOf } from "../../../support/storage/fixtures.ts";
 import { Ports } from "../../../support/harness/ports.ts";
 import { runOrThrow } from "../../../../tools/run.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
@@ -172,7 +174,11 @@ Deno.test("serve prints one error line and exits 1 if the port is in use", async
 async function damagedAt(directory: string, text: string | number): Promise<void> {
   const store = await openStore(directory, { clusterId: "c1", nodeId: "n1" as NodeId });
   for (const first of [1, 3, 5]) {
-    await store.append(batchOf(entriesOf(1, { first, last: first + 1 })));
+    const entries = entriesOf(1, { first, last: first + 1 }).map((entry) => ({
+      ...entry,
+      payload: encodeCommand({ kind: "commit", operations: [put("a", `entry ${entry.index} of`)] }),
+    }));
+    await store.append(batchOf(entries));
   }
   await store.close();
   const [name] = [...Deno.readDirSync(directory)].map(({ name }) => name)

@@ -6,7 +6,7 @@ import { concatBytes } from "@raftkv/core/bytes";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { BackupReader, encodeBackup } from "@raftkv/storage/backup";
 import { checkBackup } from "../../../../cli/commands/snapshot/check_backup.ts";
-import { withFormatVersion } from "../../../../storage/testing/fixtures.ts";
+import { withFormatVersion } from "../../../support/storage/fixtures.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";

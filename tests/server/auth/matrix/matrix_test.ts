@@ -4,13 +4,13 @@ import { assertEquals, assertMatch } from "@std/assert";
 import type { SocketLike } from "@raftkv/client";
 import { isIP } from "node:net";
 import { EtcdClient } from "@raftkv/server/etcd-client";
-import { dialWs } from "@raftkv/transport";
 import {
   CertificateVerifier,
   decodePemCertificates,
+  dialWs,
   loadSignatureLibraries,
   type Role,
-} from "@raftkv/transport/internal";
+} from "@raftkv/transport";
 import { Credentials } from "../../../../server/auth/credentials.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
 import { listen } from "../../../../server/listener/listener.ts";

@@ -11,6 +11,7 @@ import {
   type Envelope,
   type NodeId,
   type PersistBatch,
+  POSITION_ZERO,
   type Term,
 } from "@raftkv/core/raft";
 import {
@@ -95,7 +96,8 @@ export class Player {
     if (recovered.snapshot !== null) this.#restore(machine, recovered.snapshot.last.index);
     const replica = new Replica<number>({
       id,
-      initialConfiguration: configuration,
+      // A leader would append a configuration that lacks its index again.
+      initialConfiguration: { index: POSITION_ZERO.index, ...configuration },
       recovered,
       timing: hasLeases ? { ...DEFAULT_TIMING, leaseDriftMs: 100 } : DEFAULT_TIMING,
       windows: isNarrow

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
-import type { NodeReport } from "@raftkv/server/log/internal";
+import type { NodeReport } from "@raftkv/server/log";
 import { parseReport } from "../../../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../../../cli/exit_code.ts";
 import { nodeCommandLine } from "../../../../cli/program.ts";

@@ -1,6 +1,6 @@
 /**
- * The parts of the configuration for embedded nodes and `raftkv serve`. These names may change in any
- * release. `../internal.ts` would load gRPC, and so delay the start of every program.
+ * The parts of the configuration that embedded nodes and `raftkv serve` read before they load the
+ * server.
  *
  * @module
  */

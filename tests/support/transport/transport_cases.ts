@@ -1,12 +1,14 @@
-/**
- * The contract of a transport, as tests for any implementation.
- *
- * @module
- */
+// The contract of a transport, as tests for any implementation.
 
 import { bytesEqual } from "@raftkv/core/bytes";
-import { invariant, LIMITS } from "@raftkv/core";
-import type { Member, NodeId, Transport, TransportEvents } from "@raftkv/core";
+import {
+  invariant,
+  LIMITS,
+  type Member,
+  type NodeId,
+  type Transport,
+  type TransportEvents,
+} from "@raftkv/core";
 
 /** A node of a network under test. */
 export interface ContractNode {

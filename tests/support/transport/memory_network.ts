@@ -1,12 +1,14 @@
-/**
- * A transport between nodes of one process, without a network.
- *
- * @module
- */
+// A transport between nodes of one process, without a network.
 
-import { invariant, LIMITS } from "@raftkv/core";
-import type { Member, NodeId, Transport, TransportEvents } from "@raftkv/core";
-import { MESH_LIMITS } from "./mesh_limits.ts";
+import {
+  invariant,
+  LIMITS,
+  type Member,
+  type NodeId,
+  type Transport,
+  type TransportEvents,
+} from "@raftkv/core";
+import { MESH_LIMITS } from "../../../transport/mesh_limits.ts";
 
 /** Options of a {@linkcode MemoryHub}. */
 export interface MemoryHubOptions {

@@ -1,14 +1,10 @@
-/**
- * Contract tests for implementations of `Storage`.
- *
- * @module
- */
+// Contract tests for implementations of `Storage`.
 
-import { LOG_CASES } from "./testing/log_cases.ts";
-import { SNAPSHOT_CASES } from "./testing/snapshot_cases.ts";
-import type { StorePlace } from "./testing/fixtures.ts";
+import { LOG_CASES } from "./log_cases.ts";
+import { SNAPSHOT_CASES } from "./snapshot_cases.ts";
+import type { StorePlace } from "./fixtures.ts";
 
-export type { StoreCase, StorePlace } from "./testing/fixtures.ts";
+export type { StoreCase, StorePlace } from "./fixtures.ts";
 
 /** An implementation of `Storage` that the contract tests run against. */
 export interface StoreSubject {

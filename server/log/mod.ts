@@ -1,6 +1,5 @@
 /**
- * The log of a node, for the command line and embedded nodes. It does not load the server, and
- * promises no compatibility.
+ * The log of a node, for the command line and embedded nodes. It does not load the server.
  *
  * @module
  */

@@ -1,6 +1,5 @@
 /**
  * The client's connections in Deno, for the command line and the preload of Deno KV.
- * Any release may change these names.
  *
  * @module
  */

@@ -17,7 +17,7 @@ import {
   type StoreCase,
   type StorePlace,
 } from "./fixtures.ts";
-import { MemoryStore } from "../memory_store.ts";
+import { MemoryStore } from "../../../storage/memory_store.ts";
 
 /** Tests of snapshots. */
 export const SNAPSHOT_CASES: readonly StoreCase[] = [
