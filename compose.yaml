@@ -18,7 +18,7 @@ x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_HEAL: "on"
-  # The variable of --memory-share. An image of an earlier release ignores it.
+  # The variable of --memory-share.
   RAFTKV_MEMORY_SHARE: 1/3
   RAFTKV_SECRET_FILE: /raftkv/secret/cluster
 

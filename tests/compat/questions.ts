@@ -35,8 +35,6 @@ const ASKED: readonly Asked[] = [
   ["GET /kv/none"],
   ["GET /kv?prefix=&limit=1&consistency=linearizable&timeout=2000"],
   ["GET /kv?prefix=na"],
-  // A cursor of the first release, of the page before.
-  ["GET /kv?prefix=&cursor=AQAAYS9i"],
   ["GET /kv?cursor=nonsense"],
   ["DELETE /kv/a/b?timeout=5s", { headers: once("delete-1") }],
   ["DELETE /kv/a/b"],

@@ -42,7 +42,8 @@ Deno.test("the leader's automatic compaction leaves all nodes with the same hist
   assert(kept.size === 1);
   assert([...kept].every((size) => size >= 8 && size <= 11));
   cluster.runFor(700_000);
-  assertEquals([...machines].map((machine) => machine.pastSize), [0, 0, 0]);
+  // An idle store keeps the events of its latest revision, for etcd watches.
+  assertEquals([...machines].map((machine) => machine.pastSize), [1, 1, 1]);
   assertEquals(new Set([...machines].map((machine) => machine.stateHash)).size, 1);
 });
 

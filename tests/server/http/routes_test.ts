@@ -57,7 +57,7 @@ Deno.test("/cluster/status lists every member, reachable or not", async () => {
     leaderId: "n2",
     term: 7,
     clusterVersion: 1,
-    memory: { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" },
+    memory: { usedBytes: 0, historyBytes: 0, leaseBytes: 0, quotaBytes: 2 ** 30, level: "ok" },
     nodes: [
       {
         id: "n1",
