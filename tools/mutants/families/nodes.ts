@@ -28,7 +28,7 @@ export const NODES: readonly Mutant[] = [
     ],
     killer: nodeSeeds(["I16", "I45", "I59"], {
       only: ["lost-disk", "rolling-restart"],
-      plan: ["3 nodes", "healing", "latest version"],
+      plan: ["3 nodes", "healing"],
     }),
   },
   {
@@ -84,7 +84,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "this.#forwarded.onAppliedWithoutIds(term);\nreturn null;",
     killer: nodeSeeds(["I58"], {
       only: ["crash", "move-leader"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
     }),
   },
   {
@@ -95,7 +95,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "return false;",
     killer: nodeSeeds(["I54"], {
       only: ["quota"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
       stormMsMax: 6_000,
     }),
   },
@@ -117,7 +117,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/requests/forwarding_queue.ts",
     anchor: "of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));",
     replacement: "of this.#forwarded.onTermApplied(term)) void request;",
-    killer: nodeSeeds(["I58"], { only: ["crash"], plan: ["5 nodes", "latest version"] }),
+    killer: nodeSeeds(["I58"], { only: ["crash"], plan: ["5 nodes"] }),
   },
   {
     row: "own 210",
@@ -133,7 +133,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/service/watches/revision_feed.ts",
     anchor: "    watch.session.onWoken(watch);\n",
     replacement: "",
-    killer: nodeSeeds(["I27", "I39"], { only: [], plan: ["3 nodes", "latest version"] }),
+    killer: nodeSeeds(["I27", "I39"], { only: [], plan: ["3 nodes"] }),
   },
   {
     row: "own 230",
@@ -141,7 +141,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/kv/apply/compaction.ts",
     anchor: "if (written?.modRevision !== revision)",
     replacement: "if (written === ended)",
-    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history"] }),
   },
   {
     row: "own 231",
@@ -150,7 +150,7 @@ export const NODES: readonly Mutant[] = [
     anchor: "for (const record of page) this.#addPut(record);",
     replacement:
       "for (const record of page) if (record.modRevision > this.#compactRevision) this.#addPut(record);",
-    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history"] }),
   },
   {
     row: "own 232",
@@ -158,7 +158,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/kv/apply/store_commands.ts",
     anchor: "  if (isDue) raiseCompactRevision(state, compactRevision);",
     replacement: "  if (isDue) executeClientCompaction(state, compactRevision);",
-    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history"] }),
   },
   {
     row: "own 212",
@@ -184,7 +184,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "backup.storeId !== null",
     killer: nodeSeeds(["I64", "I59"], {
       only: ["total-loss"],
-      plan: ["1 nodes", "scheduled backups", "latest version"],
+      plan: ["1 nodes", "scheduled backups"],
     }),
   },
   {
@@ -195,7 +195,7 @@ export const NODES: readonly Mutant[] = [
     replacement: 'if (path !== "") return true;',
     killer: nodeSeeds(["I64"], {
       only: ["damaged-backup"],
-      plan: ["1 nodes", "scheduled backups", "latest version"],
+      plan: ["1 nodes", "scheduled backups"],
     }),
   },
   {
@@ -214,7 +214,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "quotaForExistingStore(this.#machine.memory, this.fittingBytes) / 2",
     killer: nodeSeeds(["I54"], {
       only: ["smaller-hosts"],
-      plan: ["1 nodes", "latest version"],
+      plan: ["1 nodes"],
       stormMsMax: 1_000,
     }),
   },
@@ -226,7 +226,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "Math.max(...versions)",
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
     }),
   },
   {
@@ -245,7 +245,7 @@ export const NODES: readonly Mutant[] = [
     replacement: 'return "{}";',
     killer: machineSeeds(["I20", "I22", "I24", "I45", "I61"], {
       only: ["upgrade", "rolling-restart"],
-      plan: ["1 nodes", "latest version"],
+      plan: ["1 nodes"],
     }),
   },
   {
@@ -263,7 +263,7 @@ export const NODES: readonly Mutant[] = [
     ],
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],
-      plan: ["5 nodes", "latest version"],
+      plan: ["5 nodes"],
     }),
   },
   {
@@ -307,7 +307,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "storeId: null,",
     killer: nodeSeeds(["I61", "I69"], {
       only: ["lost-founder"],
-      plan: ["3 nodes", "grown from one", "latest version"],
+      plan: ["3 nodes", "grown from one"],
     }),
   },
   {
@@ -319,7 +319,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "true",
     killer: nodeSeeds(["I70"], {
       only: ["forgotten-volumes"],
-      plan: ["1 nodes", "scheduled backups", "latest version"],
+      plan: ["1 nodes", "scheduled backups"],
       stormMsMax: 6_000,
     }),
   },
@@ -331,7 +331,7 @@ export const NODES: readonly Mutant[] = [
     replacement: 'compareHistories(meta, meta) !== "other"',
     killer: nodeSeeds(["I72"], {
       only: ["old-disk"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["3 nodes"],
       stormMsMax: 1_000,
     }),
   },

@@ -1,6 +1,6 @@
 // Bugs of deadlines, wrong clocks and upgrades.
 
-import type { Mutant } from "../mutant.ts";
+import { type Mutant, nodeSeeds } from "../mutant.ts";
 
 /** All of them. */
 export const TIME: readonly Mutant[] = [
@@ -77,12 +77,7 @@ export const TIME: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: "version >= STATE_VERSIONS.deadlines",
     replacement: "true",
-    killer: {
-      harness: "sim",
-      seeds: 2_000,
-      plan: ["1 node", "upgrade"],
-      rules: ["I52", "I28", "I13", "I23"],
-    },
+    killer: nodeSeeds(["I53"], { only: ["old-directories"], stormMsMax: 500 }),
   },
   {
     row: "own 77",
