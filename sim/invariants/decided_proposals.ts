@@ -53,8 +53,8 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
     this.#runs.delete(id);
   }
 
-  onTold({ id }: ObservableNode, input: NodeInput): void {
-    const run = this.#runOf(id);
+  onTold(node: ObservableNode, input: NodeInput): void {
+    const run = this.#runOf(node.id);
     if (input.kind === "stop") run.isStopping = true;
     if (input.kind === "tick") run.appliedTermAtTick = run.appliedTerm;
     if (input.kind === "installed" && input.ok) {
@@ -68,6 +68,8 @@ export class WritesSurviveLeaderChangeRule implements Partial<SimulationObserver
       term: 0,
       isSkipped: false,
     });
+    // A removed leader may append the write and step down in one cycle.
+    this.onStepped(node);
   }
 
   onStepped(node: ObservableNode): void {
