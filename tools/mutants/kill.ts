@@ -54,8 +54,9 @@ async function killBySearch(
       : { ...options, from: after, seeds: 1 },
     copy,
   );
-  if (sound !== null) return { kind: "wrong", by: `also found in sound code: ${rule}`, after };
-  return { kind: "killed", by: rule, after };
+  if (sound === null) return { kind: "killed", by: rule, after };
+  const by = `in sound code: ${typeof sound === "string" ? sound : sound.rule}`;
+  return { kind: "wrong", by, after };
 }
 
 /** Whether a rule is the one of this name: "I2" is not "I24". */
