@@ -99,7 +99,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { folders, items } = await kv.folder({ prefix: "db/" });
    * ```
-   * @returns The fields of `FolderAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode FolderAnswer}.
    */
   folder(options?: OptionsOf<"folder">): Promise<ResponseOf<"folder">>;
 
@@ -144,7 +144,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { items } = await kv.search({ contains: "postgres", values: true });
    * ```
-   * @returns The fields of `SearchAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode SearchAnswer}.
    */
   search(options: OptionsOf<"search">): Promise<ResponseOf<"search">>;
 
@@ -156,7 +156,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { revisions } = await kv.changes({ prefix: "db/", limit: 10 });
    * ```
-   * @returns The fields of `ChangesAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode ChangesAnswer}.
    */
   changes(options?: OptionsOf<"changes">): Promise<ResponseOf<"changes">>;
 
@@ -168,7 +168,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { changes, count } = await kv.diff({ prefix: "db/", from: 1 });
    * ```
-   * @returns The fields of `DiffAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode DiffAnswer}.
    */
   diff(options: OptionsOf<"diff">): Promise<ResponseOf<"diff">>;
 
@@ -291,7 +291,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { nodeId, sizeBytes } = await kv.takeSnapshot();
    * ```
-   * @returns The fields of `TakenSnapshotAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode TakenSnapshotAnswer}.
    */
   takeSnapshot(options?: RequestOptions): Promise<ResponseOf<"takeSnapshot">>;
 
@@ -317,7 +317,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { compactRevision, permissions } = await kv.describeNode();
    * ```
-   * @returns The fields of `NodeAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode NodeAnswer}.
    */
   describeNode(options?: RequestOptions): Promise<ResponseOf<"node">>;
 
@@ -329,7 +329,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const rate = (await kv.samples()).samples.at(-1)?.requestsPerSecond;
    * ```
-   * @returns The fields of `SamplesAnswer` in `@raftkv/core/api`.
+   * @returns The fields of {@linkcode SamplesAnswer}.
    */
   samples(options?: RequestOptions): Promise<ResponseOf<"samples">>;
 
@@ -458,16 +458,20 @@ export function statelessMethods(requester: Requester): StatelessMethods {
     checkOptionNames(options, REQUEST_OPTIONS);
     return await requester.admin(call, options);
   };
-  const send: Send = (op, fields) =>
-    requester[specOf(op).method === "GET" ? "read" : "write"](callOf(op, fields), {});
+  // The signal ends a bulk operation only between two requests, so that its outcome is known.
+  const sender = ({ timeoutMs, requestId }: BulkOptions = {}): Send => (op, fields) =>
+    requester[specOf(op).method === "GET" ? "read" : "write"](
+      callOf(op, fields),
+      { timeoutMs, requestId } as RequestOptions,
+    );
   return {
     listKeys: (options = {}) =>
       read("range")({ ...options, keysOnly: true } as RequestOptions) as Promise<TypeOf<"KeyPage">>,
     history: read("history"),
     revisionAt: read("revisionAt"),
-    planRollback: (options) => planRollback(send, options),
-    applyRollback: (plan, options) => applyRollback(send, plan, options),
-    deletePrefix: (prefix, options) => deletePrefix(send, prefix, options),
+    planRollback: (options) => planRollback(sender(options), options),
+    applyRollback: (plan, options) => applyRollback(sender(options), plan, options),
+    deletePrefix: (prefix, options) => deletePrefix(sender(options), prefix, options),
     folder: read("folder"),
     sizes: read("sizes"),
     search: read("search"),

@@ -17,7 +17,7 @@ interface InterruptibleBulkChange<T> {
   /** Tells the user how to continue after a stop. */
   readonly advice: string;
   /** Writes the keys, and calls `onProgress` with the total number that are done so far. */
-  readonly work: (options: Required<BulkOptions>) => Promise<T>;
+  readonly work: (options: Required<Pick<BulkOptions, "signal" | "onProgress">>) => Promise<T>;
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
 import type { OptionNames } from "../option_names.ts";
+import type { RequestOptions } from "../request_options.ts";
 
 /** The operations that a rollback or the deletion of a prefix sends. */
 type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
@@ -13,15 +14,20 @@ export type Send = <Name extends BulkOperation>(
   fields: RequestOf<Name>,
 ) => Promise<ResponseOf<Name>>;
 
-/** The abort signal and progress callback of an operation that takes many requests. */
-export interface BulkOptions {
+/** The options of an operation that takes many requests. `timeoutMs` limits each of them. */
+export interface BulkOptions extends Omit<RequestOptions, "signal"> {
   /** Ends the work between two requests. It then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /** Called from time to time with the number of keys processed so far. */
   readonly onProgress?: (keys: number) => void;
 }
 
-export const BULK_OPTIONS: OptionNames<BulkOptions> = { signal: true, onProgress: true };
+export const BULK_OPTIONS: OptionNames<BulkOptions> = {
+  signal: true,
+  timeoutMs: true,
+  requestId: true,
+  onProgress: true,
+};
 
 /** The longest key or range bound that a request may have, in bytes. */
 export const KEY_BYTES_MAX = 2_048;

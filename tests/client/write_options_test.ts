@@ -223,6 +223,40 @@ Deno.test(
   },
 );
 
+Deno.test("the bulk operations give timeoutMs and requestId to each request", heavy, async () => {
+  await using cluster = new InProcessCluster(IN_MEMORY);
+  const { url } = await cluster.start({});
+  const seen = new Set<string | null>();
+  const record: typeof fetch = (input, init) => {
+    const request = new Request(input, init);
+    seen.add(request.headers.get("x-request-id"));
+    return fetch(request);
+  };
+  await using kv = connect({
+    ...PATIENT,
+    endpoints: [url],
+    webSocket: false,
+    discover: false,
+    fetch: record,
+  });
+  const { revision } = await kv.put("a", 1);
+  seen.clear();
+  const options = { timeoutMs: 30_000, requestId: "bulk" };
+  await kv.deletePrefix("a", options);
+  await kv.applyRollback(await kv.planRollback({ prefix: "a", to: revision, ...options }), options);
+  assertEquals([...seen], ["bulk"]);
+  assertEquals((await kv.get("a"))?.value, 1);
+
+  const fail = () => Promise.reject(new TypeError("Connection refused"));
+  await using cutOff = connect({
+    endpoints: [url],
+    webSocket: false,
+    fetch: fail,
+    timeoutMs: Infinity,
+  });
+  await assertRejects(() => cutOff.deletePrefix("a", { timeoutMs: 1 }), KvError);
+});
+
 Deno.test("the node refuses a misspelled field of an administrative change", heavy, async () => {
   await using cluster = new InProcessCluster(IN_MEMORY);
   const { url } = await cluster.start({});
