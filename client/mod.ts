@@ -102,12 +102,17 @@ export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";
 export type { Timers } from "./time/timers.ts";
 export type {
+  AnswerHeader,
   AuthAnswer,
   AuthorJson,
   AuthSettings,
+  ChangeJson,
+  ChangesAnswer,
   ClusterStatusAnswer,
   DeleteAnswer,
+  DiffAnswer,
   FailureCode,
+  FolderAnswer,
   GetAnswer,
   HealthAnswer,
   Json,
@@ -127,8 +132,12 @@ export type {
   Outcome,
   PutAnswer,
   ResponseOf,
+  Right,
   Role,
   RoleBody,
   RoleJson,
+  SamplesAnswer,
+  SearchAnswer,
+  TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";
