@@ -8,6 +8,9 @@ import { countWithNoun } from "../parse/units.ts";
 import { listenForStop } from "../stop_signal.ts";
 import { withProgress } from "../terminal/progress.ts";
 
+/** The means by which a command interrupts a bulk change, and follows its progress. */
+export type BulkControls = Required<Pick<BulkOptions, "signal" | "onProgress">>;
+
 /** A change of many keys. */
 interface InterruptibleBulkChange<T> {
   /** The noun for messages, such as `rollback`. */
@@ -17,7 +20,7 @@ interface InterruptibleBulkChange<T> {
   /** Tells the user how to continue after a stop. */
   readonly advice: string;
   /** Writes the keys, and calls `onProgress` with the total number that are done so far. */
-  readonly work: (options: Required<Pick<BulkOptions, "signal" | "onProgress">>) => Promise<T>;
+  readonly work: (options: BulkControls) => Promise<T>;
 }
 
 /**

@@ -1,13 +1,6 @@
 // `raftkv del`: deletes keys.
 
-import {
-  type BulkOptions,
-  type Client,
-  type Deleted,
-  KvError,
-  remove,
-  removeAll,
-} from "@raftkv/client";
+import { type Client, type Deleted, KvError, remove, removeAll } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -18,7 +11,7 @@ import { warnAndConfirmIfInteractive } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { keyNotFoundFailure } from "./get.ts";
 import { noteWildcard } from "./list.ts";
-import { runInterruptible } from "../bulk/interruptible.ts";
+import { type BulkControls, runInterruptible } from "../bulk/interruptible.ts";
 import { reportChangeAndOfferUndo } from "../bulk/report.ts";
 import type { RollbackArguments } from "../bulk/rollback_line.ts";
 
@@ -239,7 +232,7 @@ async function deleteInBatches(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,
   );
   const advice = `run it again${mayUndo ? ", or undo it with raftkv rollback" : ""}`;
-  const work = async ({ signal, onProgress }: Required<BulkOptions>): Promise<PrefixesDeleted> => {
+  const work = async ({ signal, onProgress }: BulkControls): Promise<PrefixesDeleted> => {
     let deleted = 0;
     let revision = 0;
     const rollbacks: RollbackArguments[] = [];

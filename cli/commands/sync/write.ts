@@ -3,7 +3,6 @@
 // the history of the prefix, or a new plan after the last write.
 
 import {
-  type BulkOptions,
   type Client,
   type Compare,
   KvError,
@@ -16,7 +15,7 @@ import {
 } from "@raftkv/client";
 import { Batch, batchesOf, ROLLBACK_BATCH_LIMITS } from "@raftkv/client/bulk";
 import { LIMITS } from "@raftkv/core";
-import { runInterruptible } from "../../bulk/interruptible.ts";
+import { type BulkControls, runInterruptible } from "../../bulk/interruptible.ts";
 import { catchKvErrorAsNull } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
@@ -119,7 +118,7 @@ export class SyncWriter {
    */
   async #writeRounds(
     rounds: readonly (readonly RollbackChange[])[],
-    { signal, onProgress }: Required<BulkOptions>,
+    { signal, onProgress }: BulkControls,
   ): Promise<number | CommandFailure> {
     let { revision } = this.#plan;
     let done = 0;
