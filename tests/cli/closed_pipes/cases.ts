@@ -281,7 +281,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     changes("token revoke ada", { ...TOKENS, before: ["token create ada --role root"] }),
   ],
   "token list": [reads("token list")],
-  "audit enable": [changes("audit enable ignored", { shownBy: "auth status" })],
+  "audit enable": [changes("audit enable", { shownBy: "auth status" })],
   "audit disable": [changes("audit disable", { shownBy: "auth status", before: ["audit enable"] })],
   "audit log": [async (stage) => {
     const at = await startOnDisk(stage);
