@@ -263,7 +263,12 @@ export const ELECTIONS: readonly Mutant[] = [
     case "pre_vote_request":
       return true;
     case "pre_vote_response":`,
-    killer: { harness: "sim", seeds: 120, rules: ["I46"] },
+    killer: {
+      harness: "test",
+      file: "core/raft/term_check_test.ts",
+      name: "a leader steps down at any response of a later term",
+      why: "after a pre-vote, a voter is so rarely in a later term that few seeds have the case",
+    },
   },
   {
     row: "E-5",
