@@ -107,15 +107,19 @@ export const snapshotCommand: Command = {
           summary: "a name of your choice for the new cluster; use the same one for all members",
         },
         { name: "token", value: "NAME", summary: "same as --cluster-name" },
-        { name: "bump-revision", value: "N", summary: "skip N revisions (default 1000000000)" },
+        {
+          name: "bump-revision",
+          value: "N",
+          summary: "skip at least N revisions, if the hosts' clocks are wrong",
+        },
       ],
       details: [
         "Run it once for each member of the new cluster, with the same FILE, --cluster and " +
         "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
         "cluster has a new id. Each time that you restore a cluster from the same file again, " +
         "use a new --cluster-name.",
-        "If the cluster was restored or recovered since the backup, pass --bump-revision " +
-        "2000000000, plus 1000000000 for each further time. Otherwise fencing tokens repeat.",
+        "The first leader raises the revision to the date in microseconds, so that fencing tokens " +
+        "grow across any number of restores.",
         "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
         "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
         "that were revoked since are valid again.",

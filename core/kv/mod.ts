@@ -218,3 +218,4 @@ export { estimateLiveKeyMemoryBytes } from "./memory/key_memory.ts";
 export { generateStoreId } from "./store_id.ts";
 export { createPagedRangeReader, type PagedRangeResult } from "./etcd/paged_range.ts";
 export { decodeCallerAndCommand } from "./apply/execute.ts";
+export { leapOfRestore, REVISION_LEAP } from "./apply/restored_revision.ts";

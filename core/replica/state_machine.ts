@@ -34,6 +34,12 @@ export interface StateMachine<Result> {
    */
   readonly nextDeadlineMs?: number;
 
+  /**
+   * Whether the state needs commands from `maintenance` before it may serve. Other commands and
+   * linearizable reads wait meanwhile.
+   */
+  readonly isOpening?: boolean;
+
   /** Recognizes retries of a command. If omitted, the leader appends every retry as a new entry. */
   readonly copies?: CommandCopies<Result>;
 
@@ -120,6 +126,8 @@ export interface LeaderTime {
    * theirs.
    */
   readonly quorumTime?: QuorumTime | null;
+  /** Whether the state includes all entries of earlier leaders. */
+  readonly hasAppliedEarlierTerms?: boolean;
   /** The quota that the leader enforces. */
   readonly quotaBytes?: number;
   /** The quotas of all members, ordered by id. */

@@ -9,7 +9,7 @@ import type { Invocation } from "../../command.ts";
 import { credentialPathsOf } from "../../connect/credentials.ts";
 import { createExcludeMatcher } from "../../sources/exclusion.ts";
 import { realPathOrNull } from "../../sources/folder.ts";
-import { REVISION_LEAP } from "../snapshot/new_cluster.ts";
+import { REVISION_LEAP } from "@raftkv/core/kv";
 import type { TargetFolder } from "./plan.ts";
 
 /** Whether a path leads to the root of the file system. */

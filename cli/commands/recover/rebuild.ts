@@ -3,7 +3,7 @@
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
 import { isCustomMachineEntry } from "@raftkv/core/machine";
-import { KvStateMachine } from "@raftkv/core/kv";
+import { KvStateMachine, leapOfRestore } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import {
   configurationOf,
@@ -19,7 +19,7 @@ import {
 import type { InitialData } from "@raftkv/storage/recover";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { newClusterSnapshotPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";
+import { newClusterSnapshotPoint } from "../snapshot/new_cluster.ts";
 
 /** The initial data of the new cluster. */
 export interface RebuiltClusterData {
@@ -54,7 +54,7 @@ export async function buildInitialDataFromStorage(
     if (entry.index > from.index && entry.kind === "command") machine.apply(entry);
   }
   const lastRevision = machine.revision;
-  machine.bumpRevision(REVISION_LEAP);
+  machine.bumpRevision(leapOfRestore(lastRevision));
   const { index, term } = entries.at(-1) ?? from;
   if (index === 0) {
     const message = "Cannot recover from this member: Its log is empty";

@@ -11,6 +11,7 @@ import {
   type SnapshotMeta,
   type SnapshotPoint,
 } from "@raftkv/core/raft";
+import { leapOfRestore } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import type { Vfs } from "@raftkv/storage";
 import { createDataDirectory } from "@raftkv/storage/create";
@@ -24,13 +25,6 @@ import type { LoadedBackup } from "./backup_file.ts";
  */
 const INDEX_LEAP = RESTORED_INDEX_MIN;
 
-/**
- * The amount by which a recovery, and by default a restore, raises the revision. Without it, a
- * watch that had reached a later revision of the old cluster would skip new writes, and a condition
- * on a revision could hold for a different write.
- */
-export const REVISION_LEAP = 1_000_000_000;
-
 /** The options for restoring a backup as the data directory of one member. */
 interface RestoreOptions {
   readonly directory: string;
@@ -39,8 +33,8 @@ interface RestoreOptions {
   readonly members: readonly Member[];
   /** The value of `--cluster-name`; empty if not given. */
   readonly token?: string;
-  /** The value of `--bump-revision`; {@linkcode REVISION_LEAP} if not given. */
-  readonly leap?: number;
+  /** The value of `--bump-revision`. */
+  readonly leap?: number | undefined;
   /** The file system to write to; the real one if not given. */
   readonly vfs?: Vfs;
 }
@@ -48,7 +42,8 @@ interface RestoreOptions {
 /** Raises the revision of a backup's state, and writes that as the data directory of one member. */
 export async function restoreBackup(
   { summary: { digest, header }, machine }: LoadedBackup,
-  { directory, id, members, token = "", leap = REVISION_LEAP, ...disk }: RestoreOptions,
+  { directory, id, members, token = "", leap = leapOfRestore(machine.revision), ...disk }:
+    RestoreOptions,
 ): Promise<{ readonly clusterId: string; readonly meta: SnapshotMeta }> {
   const clusterId = deriveRestoredClusterId({ digest, members, token, leap });
   machine.bumpRevision(leap);

@@ -12,7 +12,8 @@ import {
   type LoadedBackup,
   STALE_BACKUP_WARNING,
 } from "./backup_file.ts";
-import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
+import { restoreBackup } from "./new_cluster.ts";
+import { REVISION_LEAP } from "@raftkv/core/kv";
 import { OpaqueMachineState } from "./saved_machine.ts";
 import { countWithNoun, parseCountFlag } from "../../parse/units.ts";
 
@@ -121,8 +122,8 @@ function parseRestoreFlags(
   if (!members.some((member) => member.id === id)) {
     throw new UsageError(`Cannot use --cluster: The list does not include this node: "${id}"`);
   }
-  const leap = parseCountFlag(flags, "bump-revision", { min: REVISION_LEAP }) ?? REVISION_LEAP;
-  if (leap > REVISION_BUMP_MAX) {
+  const leap = parseCountFlag(flags, "bump-revision", { min: REVISION_LEAP });
+  if (leap !== undefined && leap > REVISION_BUMP_MAX) {
     throw new UsageError(`Cannot use --bump-revision: It is above ${REVISION_BUMP_MAX}`);
   }
   const token = flags.get("cluster-name") ?? flags.get("token") ?? "";

@@ -51,10 +51,7 @@ export class MaintenanceCommandProposer {
       readonly term: Term;
       readonly now: Instant;
       readonly isShortOfRoom?: boolean;
-      readonly members?: () => Pick<
-        LeaderTime,
-        "stateVersion" | "machineVersion" | "quorumTime" | "quotaBytes" | "quotas"
-      >;
+      readonly members?: () => Omit<LeaderTime, "term" | "timeMs" | "isShortOfRoom" | "random">;
     },
   ): void {
     if (monotonicMs < this.#dueMs && !this.#hadWork) return;

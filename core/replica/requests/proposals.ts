@@ -166,6 +166,7 @@ export class Proposals<Result> {
     // The entry that raises the version comes first, so that no new command has an old meaning.
     const isOutdated = appliedVersionOf(this.#machine) < OLDEST_RUNNING_VERSION.state;
     if (isOutdated && origin.kind !== "own") return "hold";
+    if (this.#machine.isOpening === true && origin.kind !== "own") return "hold";
     const { copies } = this.#machine;
     const hash = copies?.hashOf(payload) ?? null;
     const pending = hash === null ? undefined : this.#appended.find(hash);

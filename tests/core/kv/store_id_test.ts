@@ -39,7 +39,7 @@ Deno.test("a store id cannot be overwritten, and is cleared by a restore or a re
 
 Deno.test("from version 9 on, a restored store skips lease ids that may have been granted after its backup", () => {
   const { resumableWatches, logHistory } = STATE_VERSIONS;
-  for (const [version, expected] of [[resumableWatches, 1], [logHistory, 1_001]] as const) {
+  for (const [version, expected] of [[resumableWatches, 1], [logHistory, 1_000_000_001]] as const) {
     const log = new Log();
     const machine = new KvStateMachine();
     log.apply(machine, { kind: "set_version", version });
