@@ -311,11 +311,12 @@ function removeReplacedLearnersAtOnce(
       : { add: [successor], remove: [] }
   );
   const learners = parts.flatMap(({ remove }) => remove);
-  if (learners.length === 0) return { change, expectedIndex };
+  // This node cannot tell who is a learner in a later configuration than its own.
+  if (learners.length === 0 || (expectedIndex ?? index) > index) return { change, expectedIndex };
   const add = parts.flatMap(({ add }) => add);
   return {
     change: { ...change, add, remove: [...change.remove, ...learners] },
-    expectedIndex: Math.min(index, expectedIndex ?? index),
+    expectedIndex: expectedIndex ?? index,
   };
 }
 

@@ -1,6 +1,7 @@
 // I16: A leader promotes a learner only once it has caught up (thesis §4.2.1). The learner has
 // accepted an append of this leader in this term. It has responded within the shortest election
 // timeout. It has acknowledged all but 1,000 entries of the leader's log at most.
+// And it begins a change of the voters only if a majority of the new ones has acknowledged entries to it.
 //
 // A violation:
 // 1. A learner joins with an empty log, 5,000 entries behind.
@@ -46,7 +47,16 @@ export class CaughtUpBeforePromotionRule implements Rule {
     const { id, role, term } = now.status;
     if (role !== "leader" || before.status.role !== "leader" || before.status.term !== term) return;
     const nowMs = this.#nowMs.get(id) ?? -Infinity;
-    for (const voter of now.configuration.voters) {
+    const { voters, votersOutgoing } = now.configuration;
+    const responded = voters.filter((voter) =>
+      voter === id || (this.#responses.of(id, term, voter)?.upTo ?? 0) > 0
+    );
+    invariant(
+      votersOutgoing.length === 0 || 2 * responded.length > voters.length,
+      "I16 configurations: a majority of the new voters has responded",
+      () => ({ leader: id, term, voters, responded }),
+    );
+    for (const voter of voters) {
       if (before.configuration.voters.includes(voter)) continue;
       const responses = this.#responses.of(id, term, voter);
       const lacking = now.configurationIndex - 1 - (responses?.upTo ?? 0);

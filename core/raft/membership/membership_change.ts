@@ -35,7 +35,8 @@ export type ChangeResult =
   | { readonly kind: "appended"; readonly position: LogPosition }
   | {
     readonly kind: "refused";
-    readonly reason: MembershipRefusal | "not_leader" | "handing_over";
+    /** `awaiting_voters` lasts until they respond, and at most for an election timeout. */
+    readonly reason: MembershipRefusal | "not_leader" | "handing_over" | "awaiting_voters";
   };
 
 /**
@@ -82,9 +83,8 @@ export function proposeChange<Token>(
   if (healingReplacesLiveMember(state, role, change)) {
     return { kind: "refused", reason: "already_member" };
   }
-  if (isJoint(next) && !isMajorityResponsive(state, role, next)) {
-    return { kind: "refused", reason: "voters_unreachable" };
-  }
+  const refusal = isJoint(next) ? reasonToDoubtQuorum(state, role, next) : null;
+  if (refusal !== null) return { kind: "refused", reason: refusal };
   // Record each voter's data directory. A node that returned with another one could vote twice in a term.
   const withIds = withNewIncarnations(next, state.incarnations) ?? next;
   const content = { configuration: withIds, proposal: options.proposal };
@@ -179,13 +179,21 @@ function isResponsive(
   return id === state.id || (progress !== undefined && isRecentlyActive(state, progress));
 }
 
-/** Whether a majority of the new voters passes {@linkcode isResponsive}. */
-function isMajorityResponsive(
+/**
+ * Returns null if a majority of the new voters has responded to this leader, and still responds.
+ * Otherwise the joint configuration might never commit, and no later entry either.
+ */
+function reasonToDoubtQuorum(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   { voters }: Configuration,
-): boolean {
-  return voters.filter((id) => isResponsive(state, leader, id)).length >= majorityOf(voters.length);
+): "voters_unreachable" | "awaiting_voters" | null {
+  const majority = majorityOf(voters.length);
+  const responsive = voters.filter((id) => isResponsive(state, leader, id));
+  if (responsive.length < majority) return "voters_unreachable";
+  const hasResponded = (id: NodeId) => id === state.id || leader.progress.get(id)!.matchIndex > 0;
+  // The first response of a healthy voter may still be on its way to a new leader.
+  return responsive.filter(hasResponded).length < majority ? "awaiting_voters" : null;
 }
 
 function isReadyToVote(

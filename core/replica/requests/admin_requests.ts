@@ -88,6 +88,7 @@ export class AdminRequests {
       // A leader refuses changes until it has committed an entry of its term.
       if (body.kind === "change_membership" && this.#appliedTerm < node.term) return "hold";
       const started = startRequest(node, body, proposalIdOf(origin));
+      if (started === "hold") return started;
       if ("completion" in started) this.#started.push({ origin, body, ...started });
       else this.#end(origin, started.result);
     };
@@ -224,7 +225,7 @@ function startRequest(
   node: RaftNode<unknown>,
   request: AdminRequest,
   id: ProposalId,
-): Pick<StartedRequest, "completion"> | { readonly result: AdminResult } {
+): Pick<StartedRequest, "completion"> | { readonly result: AdminResult } | "hold" {
   switch (request.kind) {
     case "change_membership": {
       const result = node.changeMembership(request.change, request.expectedIndex, id);
@@ -232,6 +233,7 @@ function startRequest(
         return { completion: { kind: "entry", position: result.position } };
       }
       const { reason } = result;
+      if (reason === "awaiting_voters") return "hold";
       return reason === "not_leader" || reason === "handing_over"
         ? { result: { kind: "failed", reason: "not_leader" } }
         : { result: { kind: "membership_refused", reason } };

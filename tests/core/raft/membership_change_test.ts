@@ -14,6 +14,7 @@ import {
   append,
   chunk,
   configurationEntry,
+  founders,
   heartbeatAnswer,
   members,
   preVote,
@@ -237,7 +238,7 @@ Deno.test("on restart, the snapshot's configuration applies unless a later log e
 
 // [S-7]
 Deno.test("a follower that installs a snapshot applies its configuration (M11)", () => {
-  const meta = { ...snapshot([9, 2]), configuration: members(5) };
+  const meta = { ...snapshot([9, 2]), configuration: founders(5) };
   const harness = new RaftHarness({ term: 2, log: [1] });
   harness.receive("n2", chunk(2, { meta }));
   harness.node.onChunkStaged(id("n2"), { meta, nextOffsetBytes: meta.sizeBytes });
@@ -363,4 +364,18 @@ Deno.test("promoting a learner records its incarnation id in the same configurat
     undefined,
     "b",
   ]);
+});
+
+// [M-6]
+Deno.test("a new leader counts a voter for a change only once that has responded to it", () => {
+  const elected = () => acknowledge(new RaftHarness({ term: 1 }).becomeLeader().sync(), "n2");
+  const removal = { remove: [id("n2")] };
+  const late = elected();
+  assertEquals(request(late, removal), "awaiting_voters");
+  assertEquals(request(acknowledge(late, "n3"), removal), "appended");
+
+  const dead = elected();
+  for (let waited = 0; waited < 1_500; waited += 100) acknowledge(dead.wait(100), "n2");
+  assertEquals(request(dead, removal), "voters_unreachable");
+  assertEquals(request(elected(), { remove: [id("n3")] }), "appended");
 });

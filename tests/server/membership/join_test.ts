@@ -324,8 +324,10 @@ Deno.test("a node that replaces a learner stays a learner, and one that replaces
     });
     const former = added.members.find(({ url }) => url === site.url("vacant"))!.id;
     const replace = [{ id: former, url: site.url("vacant") }];
-    const outdated = await change(first, { replace, expectedIndex: added.index - 1 });
-    assertEquals(outdated.error?.code, "configuration_changed");
+    for (const expectedIndex of [added.index - 1, added.index + 1_000]) {
+      const refused = await change(first, { replace, expectedIndex });
+      assertEquals(refused.error?.code, "configuration_changed");
+    }
     const second = await site.startAt("b", { join: first.url, replaces: former });
     await inRole(first, second, role);
     const ids = (await members(first)).members.map(({ id }) => id);
