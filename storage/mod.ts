@@ -27,3 +27,4 @@ export { sleepMsAfterWork } from "./snapshot/snapshot_throttle.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";
 export { SAVING_SNAPSHOT_NAME, snapshotName } from "./snapshot/snapshot_header.ts";
 export { BYTES_BETWEEN_SYNCS } from "./snapshot/snapshot_writer.ts";
+export { readHadPeers, writeHadPeers } from "./directory/peer_marker.ts";

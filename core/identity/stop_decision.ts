@@ -52,6 +52,11 @@ export type IdentityObservation =
     surveys: readonly Survey[];
     leaders: readonly LeaderUrlAndClusterId[];
   }
+  /**
+   * An empty node without `--heal on`, which would bootstrap a store alone, was dialled by `peer`,
+   * whose configuration has a member at the node's URL.
+   */
+  | { kind: "former_peer"; peer: Member; url: string }
   /** A running node with an empty log has received a member list from the URL of a listed member. */
   | { kind: "listed_member_response"; own: Roster; member: NodeId; answer: RosterAnswer }
   /**
@@ -137,7 +142,7 @@ interface FenceDecisionCausedByPeer {
 type ExitReason =
   | Extract<
     IdentityObservation,
-    { kind: "earlier_process" | "removed" | "fence_marker" | "failure" }
+    { kind: "former_peer" | "earlier_process" | "removed" | "fence_marker" | "failure" }
   >
   /** A quorum has recorded a different data directory for this node. */
   | { kind: "other_directory" }
@@ -203,6 +208,7 @@ export function decideWhetherNodeMustStop(facts: IdentityObservation): IdentityD
       return isFromSelfOrCopy(facts.answer, facts.own)
         ? exitDecision({ kind: "url_in_use", url: facts.url })
         : continueDecision("no_proof");
+    case "former_peer":
     case "earlier_process":
     case "removed":
     case "fence_marker":

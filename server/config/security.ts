@@ -37,6 +37,8 @@ interface TlsConfig extends TlsFiles {
 export interface SecurityConfig {
   /** The secret that all members share; it may be null only if no other machine can reach the node. */
   readonly secret: string | null;
+  /** Whether the secret was drawn for this start, so that no other node knows it. */
+  readonly isSecretRandom?: boolean;
   /** The file that the secret comes from. */
   readonly secretFile?: NamedFile;
   /** The file of a token with all rights. A node that has one requires authentication. */

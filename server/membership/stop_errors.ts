@@ -95,6 +95,14 @@ export function stopErrorOf({ action, reason }: StopDecision, self: Member): unk
         "The cluster knows it by another data directory. If that one is lost, replace the node by " +
           `a new one with an empty directory: ${replaceMemberCommandLine(self)}`,
       );
+    case "former_peer":
+      return new NotAMemberError(
+        id,
+        `It has no data, but ${reason.peer.id} at ${reason.peer.url} knows a member at ${reason.url}, ` +
+          "and a new store would hide that cluster's data. Start the node on its own directory if " +
+          "that exists, or else with --heal on, so that it rejoins. To begin a new store, stop the " +
+          "other nodes first",
+      );
     case "earlier_process":
       return new RunsTwiceError(id, `${reason.peer} is connected to`);
     case "url_in_use":

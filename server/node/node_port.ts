@@ -27,7 +27,7 @@ export class NodePort {
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
   /**
-   * Accepts the connections of former peers while the node heals, if its settings list no other
+   * Accepts the connections of former peers while the node is empty, if its settings list no other
    * member. It is closed once the node has its identity.
    */
   oldPeers: EmptyNodePeerListener | undefined;

@@ -24,7 +24,8 @@ function entriesAfterSnapshot(recovered: DurableState): Generator<StoredEntry> {
   return iterateRecoveredEntries(recovered, recovered.snapshot?.last.index);
 }
 
-function isConfiguration(entry: StoredEntry): entry is Entry {
+/** Whether a stored entry is an intact configuration. */
+export function isConfiguration(entry: StoredEntry): entry is Entry {
   return entry.kind === "configuration";
 }
 

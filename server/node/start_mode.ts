@@ -2,7 +2,7 @@
 // restart, bootstrap, join or heal. start_node.ts has the other steps of a start.
 
 import { invariant } from "@raftkv/core";
-import { decideWhetherNodeMustStop } from "@raftkv/core/replica";
+import { decideWhetherNodeMustStop, type EmptyNode } from "@raftkv/core/replica";
 import { haveDifferentClusterIds } from "@raftkv/core/identity";
 import { hasName } from "@raftkv/core/raft";
 import {
@@ -60,8 +60,15 @@ type StartMode =
     readonly identity: IdentityWithOrigin;
     readonly owner: NodeIdentity;
   }
-  /** The node bootstraps a new cluster with the members in its settings. */
-  | { readonly kind: "bootstrap"; readonly identity: IdentityWithOrigin }
+  /**
+   * The node bootstraps a new cluster with the members in its settings. With `listensFirst`, it
+   * would be alone, and may be the emptied first node of a cluster that later grew.
+   */
+  | {
+    readonly kind: "bootstrap";
+    readonly identity: IdentityWithOrigin;
+    readonly listensFirst: boolean;
+  }
   /**
    * An existing cluster adds the node as a learner with a random id, and recognizes it by its URL.
    */
@@ -141,7 +148,12 @@ export function chooseStartMode(
   const mayHaveBootstrapped = !isJoining && opensPort && config.port !== 0;
   const isHealing = heals && directory !== null && (members.length > 1 || mayHaveBootstrapped);
   if (!isHealing) checkOwnUrlMatchesList(config, name);
-  if (directory === null || !(isHealing || isJoining)) return { kind: "bootstrap", identity };
+  if (directory === null || !(isHealing || isJoining)) {
+    // Only a node with a configured secret can have had peers on other hosts.
+    const hasSharedSecret = config.secret !== null && config.isSecretRandom !== true;
+    const listensFirst = mayHaveBootstrapped && members.length <= 1 && hasSharedSecret;
+    return { kind: "bootstrap", identity, listensFirst };
+  }
 
   if (!opensPort) throw new TypeError("Cannot join a cluster without a port: Give --listen");
   if (!heals && members.length > 0) {
@@ -163,7 +175,8 @@ export async function obtainIdentity(
       }
       return mode.identity;
     case "bootstrap":
-      checkPortIsFree(start);
+      if (mode.listensFirst) await refuseIfFormerPeerDials(start, mode.identity);
+      else checkPortIsFree(start);
       return mode.identity;
     case "join":
       return await joinAsNewMember(start, mode.directory);
@@ -223,17 +236,11 @@ async function rejoinOrBootstrap(
   start: StartContext,
   { directory, identity }: StartMode & { kind: "heal" },
 ): Promise<IdentityWithOrigin> {
-  const { host, config, credentials } = start;
-  const { nodeId: id, clusterId } = identity;
+  const { host, config } = start;
   const joiner = openPortToJoin(start, { [STARTING_NODE_HEADERS.empty]: "true" });
-  const url = config.url ?? configuredUrlOf(config, id) ??
-    credentials.secured(urlOfAddress(config));
-  const node = { id, url, clusterId };
-  const listed = config.members.filter((member) => member.id !== id);
-  await using oldPeers = listed.length === 0
-    ? new EmptyNodePeerListener({ ...start, node, timing: config.timing })
-    : undefined;
-  joiner.port.oldPeers = oldPeers;
+  const node = emptyNodeOf(start, identity);
+  const listed = config.members.filter((member) => member.id !== node.id);
+  await using oldPeers = listed.length === 0 ? acceptFormerPeers(joiner, node) : undefined;
   await oldPeers?.listen();
   const others = () => oldPeers?.members ?? listed;
   const joined = await healEmptyNodeUnlessNew({ ...joiner, node, others });
@@ -243,12 +250,43 @@ async function rejoinOrBootstrap(
 }
 
 /**
+ * Listens for the former peers of an empty node that would bootstrap a store alone.
+ *
+ * @throws {NotAMemberError} if one dials
+ */
+async function refuseIfFormerPeerDials(start: StartContext, identity: NodeIdentity): Promise<void> {
+  const node = emptyNodeOf(start, identity);
+  const joiner = openPortToJoin(start, { [STARTING_NODE_HEADERS.empty]: "true" });
+  await using oldPeers = acceptFormerPeers(joiner, node);
+  await oldPeers.listen();
+  const [peer] = oldPeers.members;
+  if (peer === undefined) return;
+  const verdict = decideWhetherNodeMustStop({ kind: "former_peer", peer, url: node.url });
+  throwIfDecidedToStop(verdict, node.id);
+}
+
+function emptyNodeOf({ config, credentials }: StartContext, identity: NodeIdentity): EmptyNode {
+  const { nodeId: id, clusterId } = identity;
+  const url = config.url ?? configuredUrlOf(config, id) ??
+    credentials.secured(urlOfAddress(config));
+  return { id, url, clusterId };
+}
+
+function acceptFormerPeers(
+  start: StartContext & { readonly port: NodePort },
+  node: EmptyNode,
+): EmptyNodePeerListener {
+  const { timing } = start.config;
+  return start.port.oldPeers = new EmptyNodePeerListener({ ...start, node, timing });
+}
+
+/**
  * Opens the port before the node asks to be added, so that the cluster never adds a member that
  * cannot serve.
  */
 function openPortToJoin(start: StartContext, headers: Record<string, string>) {
   const { host, port } = start;
-  invariant(port !== null, "only a node with a port joins or heals");
+  invariant(port !== null, "only a node with a port waits for other members");
   const run = host.randomBytes(RUN_ID_BYTES).toHex();
   const listener = port.open({ [STARTING_NODE_HEADERS.run]: run, ...headers });
   const onEvent = (event: NodeEvent) => {

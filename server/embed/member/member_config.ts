@@ -50,24 +50,7 @@ export function memberConfigOf(
       "With mutual TLS, the app needs a certificate too: Pass `clientTls: { cert, key }`";
     throw new ConfigError("--tls-mode", reason);
   }
-  return config;
-}
-
-/**
- * Called for a node that is the only member of its cluster: throws if it was told to join. A node
- * with data ignores `join`, so a copy of the app that once ran alone would silently serve a second
- * store.
- *
- * @throws {ConfigError} if the configuration has `join`
- */
-export function refuseJoinOptionOnSoleMember({ join, dataDirectory }: NodeConfig): void {
-  if (join.length === 0) return;
-  throw new ConfigError(
-    "--join",
-    `The store in "${dataDirectory}" has no other member, and this may be its only copy. To run it, ` +
-      "also after a shrink or a recovery, remove this setting until other members have joined it. " +
-      "To join another store, set --data to a new directory",
-  );
+  return { ...config, isSecretRandom: missing.some(([name]) => name === "secret") };
 }
 
 /**

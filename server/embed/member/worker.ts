@@ -13,7 +13,7 @@ import { SETTINGS } from "../option_names.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
 import type { FlagRewriter } from "../wording.ts";
-import { memberConfigOf, memberUrlForApp, refuseJoinOptionOnSoleMember } from "./member_config.ts";
+import { memberConfigOf, memberUrlForApp } from "./member_config.ts";
 import {
   type MessageFromWorker,
   type MessageToWorker,
@@ -61,7 +61,6 @@ async function startNodeAndHandleMessages(
   let { port } = config;
   const node = await startEmbeddedNode(config, {
     onEvent: (request.takesEvents ? eventSender : logSender)(settings.wording, config),
-    onSoleMember: () => refuseJoinOptionOnSoleMember(config),
     onListening: (chosen) => port = chosen,
   });
   workerScope.onmessage = ({ data }) => {

@@ -136,7 +136,10 @@ export class InProcessCluster implements AsyncDisposable {
     const listen = given.listen ?? this.address(name);
     const flags = { listen, data: this.path(name), ...this.#options.flags, ...given };
     const host = this.#links?.hostOf(name) ?? systemHost;
-    const node = await startNodeOn(host, loadNodeConfig({ flags, env: {}, file: null }), {
+    // The secret is new, so a name that has never run has no former peers to listen for.
+    const isSecretRandom = !this.#lastStarts.has(name);
+    const config = { ...loadNodeConfig({ flags, env: {}, file: null }), isSecretRandom };
+    const node = await startNodeOn(host, config, {
       onEvent: (event) => this.events.push(event),
       signal: AbortSignal.any([signal, this.#ended.signal]),
     });

@@ -55,13 +55,11 @@ Deno.test(
   },
 );
 
-Deno.test("a sole member refuses join before it serves, also after a shrink", heavy, async () => {
+Deno.test("a member that has only run alone refuses join before it serves", heavy, async () => {
   await using members = new Members();
-  const [first, second] = await startPair(members);
-  await second.kv.put("a", 1);
-  await second.kv.changeMembers({ remove: [first.nodeId] });
-  await until("the final members", async () => (await second.kv.members()).members.length === 1);
-  await second.close();
+  const alone = await members.start(1);
+  await alone.kv.put("a", 1);
+  await alone.close();
 
   const events: NodeEvent[] = [];
   const message = await members.refusal(1, {
