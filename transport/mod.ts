@@ -26,7 +26,7 @@ export {
   type WebSocketLike,
 } from "./peer_socket.ts";
 export type { Timers } from "./timers.ts";
-export { type DialTimerOptions, DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
+export { DNS_LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 export type { DiscoveryRoundPlanner } from "./discovery_runner.ts";
 export type { AuthenticatedDiscoveryMessage, DiscoveryMessage } from "./discovery_handshake.ts";
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";

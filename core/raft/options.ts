@@ -54,7 +54,10 @@ export interface RaftOptions {
   readonly id: NodeId;
   /** The id of the node's data directory; absent if directories are never lost. */
   readonly incarnation?: string;
-  /** The configuration before the first entry, unless there is a snapshot. */
+  /**
+   * The configuration before the first entry, unless there is a snapshot. If it has an index, the
+   * cluster counts as founded, and a majority can elect its first leader.
+   */
   readonly initialConfiguration: Configuration;
   /** The state that storage recovered. */
   readonly recovered: DurableState;

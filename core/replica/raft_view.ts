@@ -60,6 +60,11 @@ export class RaftView {
     return this.#node.configuration;
   }
 
+  /** Whether the log is still empty, so that this node needs the vote of every founder. */
+  get isFounding(): boolean {
+    return this.#node.isFounding;
+  }
+
   /** The index of the entry with {@linkcode RaftView.configuration}. */
   get configurationIndex(): LogIndex {
     return this.#node.configurationIndex;

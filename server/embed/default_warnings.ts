@@ -3,7 +3,7 @@
 
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
-import { describeUnreachableVoters } from "@raftkv/server/log";
+import { describeAwaitedFounders, describeUnreachableVoters } from "@raftkv/server/log";
 import type { FlagRewriter } from "./wording.ts";
 
 /**
@@ -98,6 +98,8 @@ function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null
       return `The node cannot reach a majority, so requests fail: ${
         describeUnreachableVoters(event)
       }`;
+    case "awaits_founders":
+      return `The node ${describeAwaitedFounders(event)}`;
     case "has_majority":
       // Whoever has read the warning about the lost majority should learn that the store serves
       // again.

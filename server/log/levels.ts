@@ -39,6 +39,7 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   peer_down: "warn",
   peer_unreachable: "warn",
   no_majority: "warn",
+  awaits_founders: "warn",
   refusing: "warn",
   unprotected: "warn",
   not_reloaded: "warn",

@@ -7,4 +7,9 @@
 export { EventLog, type EventLogOptions, formatLineAsText, type LogLine } from "./event_log.ts";
 export { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
 export { eventToReport, type NodeReport } from "./reports.ts";
-export { describeClockSkew, describeReport, describeUnreachableVoters } from "./sentences.ts";
+export {
+  describeAwaitedFounders,
+  describeClockSkew,
+  describeReport,
+  describeUnreachableVoters,
+} from "./sentences.ts";

@@ -43,7 +43,10 @@ export type NodeReport =
     readonly isTentative?: boolean;
   }
   | WithKindRenamedToEvent<
-    Extract<NodeEvent, { kind: "peer_unreachable" | "no_majority" | "has_majority" }>
+    Extract<
+      NodeEvent,
+      { kind: "peer_unreachable" | "awaits_founders" | "no_majority" | "has_majority" }
+    >
   >
   | WithKindRenamedToEvent<
     Extract<

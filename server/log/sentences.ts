@@ -58,6 +58,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "snapshot_installed":
     case "no_majority":
     case "has_majority":
+    case "awaits_founders":
       return describeClusterEvent(report, node);
     case "stalled":
     case "stall_ended":
@@ -96,6 +97,14 @@ export function describeUnreachableVoters(
   return `no connection to ${voters}; start the missing members, or check their logs and the network`;
 }
 
+/** Says why a node of a new cluster does not serve, and whom it waits for. */
+export function describeAwaitedFounders(
+  founders: Parameters<typeof describeUnreachableVoters>[0],
+): string {
+  return "waits for all initial members, since one may have the cluster's data: " +
+    describeUnreachableVoters(founders);
+}
+
 function describeStalledWait(
   { event, what, peer, waitedMs }: Extract<NodeReport, { event: "stalled" | "stall_ended" }>,
 ): string {
@@ -129,7 +138,7 @@ type ClusterEventName =
     | "contents"
     | "cluster"
     | "snapshot"}_${string}`
-  | `${string}_majority`;
+  | `${string}_${"majority" | "founders"}`;
 
 function describeClusterEvent(
   report: Extract<NodeReport, { event: ClusterEventName }>,
@@ -150,6 +159,8 @@ function describeClusterEvent(
       return `no connection to ${report.peer}: ${report.reason}`;
     case "no_majority":
       return `cannot reach a majority, so requests fail: ${describeUnreachableVoters(report)}`;
+    case "awaits_founders":
+      return describeAwaitedFounders(report);
     case "has_majority":
       return "reaches a majority again";
     case "clock_skew":

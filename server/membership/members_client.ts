@@ -3,12 +3,7 @@
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { QuorumConfirmedMemberList, RosterAnswer } from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
-import {
-  type DialTimerOptions,
-  DNS_LOOKUP_MS_MAX,
-  setDialTimer,
-  UnansweredLookupError,
-} from "@raftkv/transport";
+import { DNS_LOOKUP_MS_MAX, setDialTimer, UnansweredLookupError } from "@raftkv/transport";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -66,10 +61,6 @@ interface MembersRequestOptions extends MembersClientOptions {
   readonly timeoutMs: number;
   /** The longest wait for DNS; `DNS_LOOKUP_MS_MAX` if not given. */
   readonly lookupMsMax?: number;
-  /**
-   * A shorter timeout, which only notifies the caller. The request stays open for a late response.
-   */
-  readonly softTimeout?: Pick<DialTimerOptions, "limitMs" | "onTimeout">;
   /** Whether the other node may respond from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
@@ -123,7 +114,7 @@ async function fetchMembersEndpoint(
   request: MembersRequestOptions,
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
-  const { host, timeoutMs, softTimeout, credentials, signal, isStale = false, body } = request;
+  const { host, timeoutMs, credentials, signal, isStale = false, body } = request;
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
@@ -145,9 +136,6 @@ async function fetchMembersEndpoint(
     }, credentials?.certificates ?? null);
     // The timers must see the lookup that has just begun.
     limits.defer(setDialTimer(timers, { ...lookup, limitMs, onTimeout: () => timeout.abort() }));
-    if (softTimeout !== undefined) {
-      limits.defer(setDialTimer(timers, { ...lookup, ...softTimeout }));
-    }
     const response = await responding;
     return { headers: response.headers, text: await response.text() };
   } catch (error) {

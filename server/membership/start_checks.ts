@@ -82,17 +82,12 @@ function mustAskListedMembers(own: NodeWithClusterSetting): boolean {
 export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckOptions): void {
   const { host: { clock }, timing, signal, onIdentityDecision } = node;
   const ask = async ({ id: member, url }: Member) => {
-    const softTimeout = {
-      limitMs: timing.electionTimeoutMsMin,
-      onTimeout: () => guard.onAnswer(member, null),
-    };
     while (guard.membersToAsk.length > 0) {
       // A member serves a stale read, even without a leader.
       const result = await sendMembersRequest(url, {
         ...node,
         ...UNLIMITED_DNS_WAIT_OPTION,
         timeoutMs: MEMBER_LIST_TIMEOUT_MS,
-        softTimeout,
         isStale: true,
       });
       if (result.kind === "keeps_data") {
@@ -106,7 +101,8 @@ export function pollMembersWhileEmpty(guard: SecondStoreGuard, node: StartCheckO
           }),
         );
       }
-      guard.onAnswer(member, memberListWithSenderOf(result));
+      const answer = memberListWithSenderOf(result);
+      if (answer !== null) guard.onAnswer(member, answer);
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };

@@ -2,7 +2,7 @@
 // the same instant, so some attempts to connect fail in every healthy cluster. One rule tells those
 // from a fault, whatever their reason: a failure is tentative until it has lasted for `FAULT_REPORT_DELAY_MS`.
 
-import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
+import { type Configuration, type Member, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "./node_events.ts";
 
 /**
@@ -23,6 +23,7 @@ interface LinkObserverOptions {
     readonly id: NodeId;
     readonly leaderId: NodeId | null;
     readonly configuration: Configuration;
+    readonly awaitedFounders: readonly Member[];
   };
   /** Whether the transport keeps a link to a node, or tries to. */
   readonly isPeer: (id: NodeId) => boolean;
@@ -64,6 +65,8 @@ export class LinkObserver {
   /** The last time at which the node had links to a majority, or began to have one again. */
   #majorityMs = 0;
   #lacksMajority = false;
+  /** The ids of the founders that the last event has named. */
+  #reportedFounders = "";
   #isStopped = false;
 
   constructor(options: LinkObserverOptions) {
@@ -109,6 +112,7 @@ export class LinkObserver {
     }
     this.#reviewFailures();
     this.#reviewMajority();
+    this.#reviewFounders();
   }
 
   /** Stops the periodic checks, since a stopping node closes its links on purpose. */
@@ -137,6 +141,15 @@ export class LinkObserver {
       const hasLeft = wasPeer && !isPeer(peer);
       if (!hasLeft) onEvent({ kind: "peer_unreachable", peer, reason });
     }
+  }
+
+  #reviewFounders(): void {
+    const { replica: { awaitedFounders }, onEvent } = this.#options;
+    const ids = awaitedFounders.map(({ id }) => id).join();
+    if (ids === "" || ids === this.#reportedFounders || !this.#hasLasted(0)) return;
+    this.#reportedFounders = ids;
+    const unreachable = awaitedFounders.map(({ id, url }) => ({ id, url }));
+    onEvent({ kind: "awaits_founders", unreachable });
   }
 
   #reviewMajority(): void {

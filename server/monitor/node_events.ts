@@ -111,6 +111,14 @@ export type NodeEvent =
     readonly kind: "no_majority";
     readonly unreachable: readonly { readonly id: NodeId; readonly url: string }[];
   }
+  /**
+   * Five seconds after its start, the node's log is empty and it has no connection to these members
+   * of `--cluster`. The first election needs all of them.
+   */
+  | {
+    readonly kind: "awaits_founders";
+    readonly unreachable: readonly { readonly id: NodeId; readonly url: string }[];
+  }
   /** The node is connected to a majority of the voters again, or to their leader. */
   | { readonly kind: "has_majority" }
   /** The clock of a peer is ahead of this node's by `skewMs`, or behind if that is negative. */

@@ -69,9 +69,11 @@ const TIMING: RaftTiming = {
   electionTimeoutMsMax: 2 * ELECTION_TIMEOUT_MS,
 };
 
-const INITIAL_RAFT_CONFIGURATION: Configuration = configurationOf(
-  EXPLORED_NODE_IDS.map((id) => ({ id, url: `sim://${id}` })),
-);
+/** The cluster counts as founded, since a unanimous first election would use up the search's depth. */
+const INITIAL_RAFT_CONFIGURATION: Configuration = {
+  ...configurationOf(EXPLORED_NODE_IDS.map((id) => ({ id, url: `sim://${id}` }))),
+  index: POSITION_ZERO.index,
+};
 
 /** One running node, with its disk and its clock. */
 export class ModelNode {

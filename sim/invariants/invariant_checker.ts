@@ -277,6 +277,11 @@ export class InvariantChecker implements NodeObserver {
     for (const rule of this.#hooks.onCrashed) rule.onCrashed!(id);
   }
 
+  /** Whether any entry is committed. The first one is the configuration of the founders. */
+  get isFounded(): boolean {
+    return this.#globalLog.committedIndex > 0;
+  }
+
   onStarted(node: ObservableNode): void {
     for (const rule of this.#hooks.onStarted) rule.onStarted!(node);
   }

@@ -77,8 +77,7 @@ export function drawPlan(
   return {
     founders,
     joiners: size - founders,
-    // With healing on, empty members that know of the surviving member bootstrap no second store
-    // before a recovery. Runs with `recover` therefore turn healing off more often.
+    // Only without healing do empty members reach an election, so runs with `recover` often lack it.
     heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,

@@ -65,6 +65,7 @@ export const INVARIANT_NAMES = {
   cleanStop: "I93 a clean stop leaves no unfinished snapshot",
   majorityReport: "I94 a node without a majority says so, once",
   recorded: "I95 the data of an earlier release outlives the rise",
+  raise: "I96 a restored store raises its revision before it serves",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
@@ -102,6 +103,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a forgotten volume returns",
   "a member that was restored alone joins again",
   "an emptied founder heals",
+  "an emptied founder hears its peers, and exits",
   "an emptied founder yields",
   "a majority serves beside a stray node",
   "health names two stores",
@@ -134,7 +136,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "an empty store passes the revision of a lost one's backups",
   "a node notices that its data was deleted",
   "a cluster is recovered from one member",
-  "a second store serves until a member with data returns",
+  "empty founders wait for the member with the data",
   "the old directory of a healed member returns in vain",
   "a node exits for an I/O error",
   "a full disk has space again",

@@ -16,6 +16,8 @@
 // 3. That leader never appends the final configuration, which breaks I38.
 //
 // Exceptions:
+// - A cluster that has committed no configuration needs all its founders, so all are in its core.
+//   If it has lost a node, it need not serve.
 // - A member that a pending change removes meanwhile need not serve.
 // - With the `full_disk` fault, the members get more time to serve. A leader whose snapshot did not
 //   fit learns of free space only at its next attempt.
@@ -38,6 +40,9 @@ import { FileStorage } from "../storage/file_storage.ts";
 import { describePlan, memoryQuotaOfNode, type Plan, type PlanLimits, planOf } from "./plan.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
+
+/** The probability that the faults begin before the first election. */
+const FAULTS_BEFORE_FOUNDING_PROBABILITY = 0.25;
 
 /** Share of runs in which all nodes restart once the faults are over. */
 const FINAL_RESTART_PROBABILITY = 0.3;
@@ -162,6 +167,8 @@ class Run<Result> {
     try {
       await this.#injectFaults();
       const core = await this.#heal();
+      const lacksFounder = !this.world.observer.isFounded && this.world.lost.size > 0;
+      if (lacksFounder) return this.#snapshots.violation ?? this.#findUnexplainedHalt();
       await this.#converge(core);
       const violation = this.#check(core);
       return this.#snapshots.violation ?? violation;
@@ -174,6 +181,14 @@ class Run<Result> {
   async #injectFaults(): Promise<void> {
     const { world, marks } = this;
     this.#workload.begin();
+    // Many storms never let all founders meet, and would then test nothing else.
+    if (this.#random() >= FAULTS_BEFORE_FOUNDING_PROBABILITY) {
+      await this.#runUntil(
+        "I38 the founders elect a leader",
+        60_000,
+        () => world.observer.isFounded,
+      );
+    }
     for (const [at, fault] of FAULT_CLASSES.entries()) {
       if (!this.#plan.faults.includes(fault.name)) continue;
       const random = pcg32(16 * this.#plan.seed + 1_000_003 * (at + 1));
@@ -210,7 +225,9 @@ class Run<Result> {
         isUp || world.lost.has(id) || !world.hasStarted(id)
       );
     });
-    const core = drawSurvivingMajority(world, this.#random);
+    const core = world.observer.isFounded
+      ? drawSurvivingMajority(world, this.#random)
+      : new Set(world.nodes.filter(({ isUp }) => isUp).map(({ id }) => id));
     const others = world.nodes.map(({ id }) => id).filter((id) => !core.has(id));
     world.trace.note(`core: ${[...core].join(" ")}`);
     for (const id of others) {

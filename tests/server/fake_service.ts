@@ -63,6 +63,7 @@ export class FakeService implements Services, StoreService, AdminService {
   } as const;
   readonly replica = {
     isShortOfRoom: false,
+    awaitedFounders: [],
     contents: { isCompared: false, agreement: null, difference: null },
     reports: new Map(),
   };

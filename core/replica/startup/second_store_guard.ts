@@ -1,5 +1,4 @@
-// Keeps a node that has lost its data directory from bootstrapping or serving a second store with
-// the same members as the original.
+// Stops a node that has lost its data directory, once another member proves that.
 
 import type { Member } from "../../raft/membership/configuration.ts";
 import type { NodeId } from "../../raft/ids.ts";
@@ -28,23 +27,16 @@ interface SecondStoreGuardOptions {
 }
 
 /**
- * Filters the messages from peers to a replica, so that a node with a lost directory cannot form a
- * second store.
- *
- * A node with an empty log first asks the other members for their member lists. The guard holds
- * back all messages meanwhile, so that the node neither votes nor wins an election. A member that
- * appears later sends its member list in the handshake.
+ * Compares the member lists of other nodes with this node's own, and fences a node that has lost its
+ * directory. Such a node cannot win an election (raft/founding.ts), but would wait for ever without
+ * a word. A node with an empty log asks for the lists, and every peer sends its list in the handshake.
  */
 export class SecondStoreGuard {
   readonly #options: SecondStoreGuardOptions;
-  readonly #awaited: Set<NodeId>;
-  readonly #held: Input[] = [];
   #isFenced = false;
 
-  /** Begins to hold back messages if the node is empty. */
   constructor(options: SecondStoreGuardOptions) {
     this.#options = options;
-    this.#awaited = new Set(this.membersToAsk.map(({ id }) => id));
   }
 
   /** This node's member list, with its own current incarnation. */
@@ -71,37 +63,21 @@ export class SecondStoreGuard {
     return members.filter((member) => member.id !== id);
   }
 
-  /**
-   * Passes a peer's message to the replica. It is held back while member lists are awaited, and
-   * dropped if the node is fenced.
-   */
+  /** Passes a peer's message to the replica, unless the node is fenced. */
   onMessage(input: Input): void {
-    if (this.#isFenced) return;
-    if (this.#awaited.size > 0) this.#held.push(input);
-    else this.#options.push(input);
+    if (!this.#isFenced) this.#options.push(input);
   }
 
-  /**
-   * Handles the member list from the URL of a member that was asked, and may fence the node.
-   * `answer` is null if none came in time.
-   */
-  onAnswer(member: NodeId, answer: RosterAnswer | null): void {
-    const verdict = answer &&
-      decideWhetherNodeMustStop({
-        kind: "listed_member_response",
-        own: this.roster,
-        member,
-        answer,
-      });
-    if (verdict?.action === "fence") return this.fence(verdict.reason);
-    this.#awaited.delete(member);
-    if (this.#awaited.size === 0) this.onWaitOver();
-  }
-
-  /** Stops waiting for member lists, and delivers the messages that were held back. */
-  onWaitOver(): void {
-    this.#awaited.clear();
-    for (const input of this.#held.splice(0)) this.onMessage(input);
+  /** Handles the member list from the URL of a member that was asked, and may fence the node. */
+  onAnswer(member: NodeId, answer: RosterAnswer): void {
+    const own = this.roster;
+    const verdict = decideWhetherNodeMustStop({
+      kind: "listed_member_response",
+      own,
+      member,
+      answer,
+    });
+    if (verdict.action === "fence") this.fence(verdict.reason);
   }
 
   /**

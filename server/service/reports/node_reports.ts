@@ -1,5 +1,6 @@
 // The reports of a node: its health, and the status of its cluster.
 
+import { describeAwaitedFounders } from "../../log/sentences.ts";
 import type {
   ClusterStatusAnswer,
   HealthAnswer,
@@ -32,7 +33,7 @@ export class NodeReports implements ReportService {
   }
 
   health({ needsLeader = true } = {}): HealthAnswer {
-    const { service, replica: { isShortOfRoom } } = this.sources;
+    const { service, replica: { isShortOfRoom, awaitedFounders: unreachable } } = this.sources;
     const { nodeId, clusterId, storeId } = service;
     const { role, leaderId } = service.status();
     const fields = {
@@ -42,6 +43,8 @@ export class NodeReports implements ReportService {
       leaderId,
       ...(storeId === null ? {} : { storeId }),
       ...(isShortOfRoom ? { shortOfRoom: true } : {}),
+      ...(unreachable.length > 0 &&
+        { problem: `The node ${describeAwaitedFounders({ unreachable })}` }),
       ...(service.memory?.level === "full" ? { quotaFull: true } : {}),
     };
     const reason = whyUnavailable(service) ?? (needsLeader ? whyNoWrites(service) : null);

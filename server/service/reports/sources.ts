@@ -11,7 +11,10 @@ import type { ServingNode } from "../services.ts";
 /** The sources of a node's reports. A report leaves out what it has no source for. */
 export interface ReportSources {
   readonly service: ServingNode;
-  readonly replica: Pick<Replica<unknown>, "contents" | "isShortOfRoom" | "reports">;
+  readonly replica: Pick<
+    Replica<unknown>,
+    "contents" | "isShortOfRoom" | "awaitedFounders" | "reports"
+  >;
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
   readonly quota?: OwnQuotaGauges;

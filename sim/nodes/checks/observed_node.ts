@@ -14,7 +14,6 @@
 // that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
-import { findMemberById, isIncarnationMismatch } from "@raftkv/core/identity";
 import {
   type BatchId,
   type Configuration,
@@ -69,8 +68,6 @@ export class ObservedNode implements ObservableNode {
    * for the disk. This counts them down. A message that takes it below zero has waited.
    */
   #immediateCount = 0;
-  /** The peers with which this process has had a link. */
-  readonly #met = new Set<NodeId>();
 
   constructor(
     { world, begun, store }: {
@@ -168,7 +165,6 @@ export class ObservedNode implements ObservableNode {
     const step = replica.step.bind(replica);
     replica.step = (now, input) => {
       this.clock.monotonicMs = now.monotonicMs;
-      if (input.kind === "peer_up") this.#onPeerUp(input.peer, input.incarnation!);
       this.#check((rules) => {
         if (input.kind !== "message") return rules.onTold(this, input);
         const { from, message } = input;
@@ -187,23 +183,6 @@ export class ObservedNode implements ObservableNode {
       });
       return ready;
     };
-  }
-
-  /**
-   * Records that Raft's assumptions are broken if `peer`, an initial member, has lost its data
-   * directory before this node could learn the directory's id. No node can tell such a member from
-   * one that starts late (docs/guarantees.md#assumptions).
-   */
-  #onPeerUp(peer: NodeId, incarnation: string): void {
-    if (this.#met.has(peer)) return;
-    this.#met.add(peer);
-    if (this.#allRules === null || this.#ledger.wasDamaged) return;
-    const { voters, members } = this.#parts.replica.configuration;
-    const isRecorded = findMemberById({ members }, peer)?.incarnation !== undefined;
-    if (isRecorded || !voters.includes(peer) || !voters.includes(this.id)) return;
-    if (!isIncarnationMismatch(this.#store.history.incarnationOf(peer), incarnation)) return;
-    this.#world.note(`${this.id} takes the emptied ${peer} for a founder that starts late`);
-    this.#store.onEmptiedMemberAccepted(incarnation);
   }
 
   #followStateMachine(): void {

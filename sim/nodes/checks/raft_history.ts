@@ -66,14 +66,6 @@ export class SharedInvariantChecker {
   }
 
   /**
-   * Returns the id of the data directory with which a node last started in this store, if it has
-   * started.
-   */
-  incarnationOf(id: NodeId): string | undefined {
-    return this.#nodes.find((node) => node.id === id)?.incarnation;
-  }
-
-  /**
    * Returns the same array for all equal messages of a sender. The checker of I44 compares arrays
    * by identity, but sockets copy them.
    */

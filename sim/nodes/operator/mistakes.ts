@@ -3,8 +3,8 @@
 //
 // I56: A member whose volume returns does not exit while it is still a voter.
 //
-// I68: With `--heal on`, a founder that has lost its data heals, and bootstraps no new store beside
-// peers that serve. A member that was restored alone does not exit.
+// I68: A founder that has lost its data bootstraps no new store beside peers that serve. It heals with
+// `--heal on`, and exits otherwise. A member that was restored alone does not exit.
 //
 // A violation:
 // 1. The first node of a grown cluster loses its disk, while the others serve.
@@ -62,8 +62,6 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
       const { site, prng } = job;
       const backup = await downloadAndCheckBackup(job);
       await site.untilReleased();
-      const isFounded = () => ![...site.members].some(isAwaitingFirstEntries);
-      if (!isFounded()) await job.until("the first entries at each founder", isFounded);
       const machine = job.take("lose");
       if (machine === undefined) return;
       await stopAndDisableNode(job, machine);
@@ -94,7 +92,7 @@ export const SINGLE_MEMBER_MISTAKES: readonly Procedure[] = [
       );
       const founder = job.take("lose", founders);
       if (founder === undefined) return;
-      if (site.plan.heals && prng.chance(0.3)) await wipeFounderAndCheckItHeals(job, founder);
+      if (prng.chance(0.4)) await wipeFounderAmongItsPeers(job, founder);
       else await wipeFounderBehindFirewall(job, founder);
       await troubleshootUntilVoter(job, founder);
     },
@@ -158,16 +156,19 @@ export async function remountVolume(
 
 /**
  * Restarts the node that bootstrapped the cluster on an empty directory, while there are no faults.
- * If its peers serve, it must heal, and not bootstrap a second store.
+ * If its peers serve, it must heal or exit, and not bootstrap a second store.
  */
-async function wipeFounderAndCheckItHeals(job: ProcedureRun, founder: Machine): Promise<void> {
+async function wipeFounderAmongItsPeers(job: ProcedureRun, founder: Machine): Promise<void> {
   const { site, operator } = job;
   const { world } = site;
   await site.holdRunning(async () => {
     await world.until(() => !site.network.mayBeStalled);
     const havePeersServed = await doAllServeLinearizableRead(operator, operator.trusted);
     wipeAndStartWithOldSettings(job, founder);
-    await world.until(() => founder.nodeId !== null, TIME_TO_SERVE_MS_MAX);
+    await world.until(() => founder.nodeId !== null || founder.hasFailed, TIME_TO_SERVE_MS_MAX);
+    if (founder.nodeId === null && founder.hasFailed && !site.plan.heals) {
+      return world.hit("an emptied founder hears its peers, and exits");
+    }
     if (!havePeersServed || founder.nodeId === null) return;
     if (!founder.isStray) return world.hit("an emptied founder heals");
     world.fail("founder", `${founder.name} founds a store beside its peers:\n${site.describe()}`);
@@ -201,13 +202,4 @@ async function wipeFounderBehindFirewall(job: ProcedureRun, founder: Machine): P
   });
   site.network.cuts.delete(firewall);
   if (prng.chance(0.5)) await checkBareMajorityServes(operator, prng);
-}
-
-/**
- * Whether an initial member has not received its first entries yet. It then looks like a member
- * that has lost its data.
- */
-function isAwaitingFirstEntries({ isStray, configuration }: Machine): boolean {
-  if (isStray || configuration === null) return false;
-  return configuration.members.every(({ incarnation }) => incarnation === undefined);
 }

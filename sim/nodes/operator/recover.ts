@@ -1,7 +1,7 @@
 // Follows "A lost majority" in docs/operations.md. The empty nodes start with their old settings.
 //
-// I55: Members that have lost their volumes serve no read while a member with data responds. They
-// exit, or say what they wait for.
+// I55: Members that have lost their volumes elect no leader and serve no read while a member has the
+// data. They exit, or say what they wait for.
 //
 // I60: A stale backup of the survivor is marked as stale, and holds the revision that the survivor
 // had.
@@ -14,8 +14,6 @@
 // Exceptions:
 // - An empty node whose `--cluster` does not name the survivor is not checked. It cannot know of
 //   that member, and keeps running as a separate store.
-// - Without healing, empty nodes may bootstrap a second store while the survivor is down. They must
-//   exit when it returns.
 
 import { buildInitialDataFromStorage } from "@raftkv/cli";
 import { KvStateMachine } from "@raftkv/core/kv";
@@ -53,11 +51,7 @@ export async function loseMajorityAndRecover(job: ProcedureRun): Promise<number>
     machine.hasOldSettings = true;
   }
   if (prng.chance(0.5)) await downloadAndCheckStaleBackup(job, survivor);
-  // Nodes that list the survivor can form a second store only with `--heal off`. Few runs have
-  // that, so most of those try this.
-  if (prng.chance(site.plan.heals ? 0.5 : 0.9)) {
-    await startWhileSurvivorIsDown(job, { survivor, lost });
-  }
+  if (prng.chance(0.7)) await startWhileSurvivorIsDown(job, { survivor, lost });
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await stopAndDisableNode(job, survivor);
   const member = { id: survivor.nodeId!, url: survivor.url };
@@ -131,8 +125,8 @@ function emptyNodesThatListSurvivor(
 }
 
 /**
- * Starts the empty nodes while the only member with data is down. With `--heal on`, they must elect
- * no leader. With `--heal off`, they must exit once that member returns.
+ * Starts the empty nodes while the only member with data is down. They must elect no leader.
+ * With `--heal off`, they must exit once that member returns.
  */
 async function startWhileSurvivorIsDown(
   job: ProcedureRun,
@@ -146,7 +140,7 @@ async function startWhileSurvivorIsDown(
   for (const machine of lost) machine.start();
   await job.pause(2_000, 6_000);
   const founder = empty.find(({ run }) => run?.status?.role === "leader");
-  if (founder !== undefined && plan.heals) {
+  if (founder !== undefined) {
     world.fail("secondStore", `${founder.name} leads, and the member with the data is silent`);
   }
   survivor.start();
@@ -156,7 +150,7 @@ async function startWhileSurvivorIsDown(
     if (await world.until(haveExited, TIME_TO_SERVE_MS_MAX)) return;
     world.fail("secondStore", `Empty nodes run on beside ${survivor.name}:\n${site.describe()}`);
   });
-  if (founder !== undefined) world.hit("a second store serves until a member with data returns");
+  if (empty.length > 1) world.hit("empty founders wait for the member with the data");
 }
 
 /** Checks that the empty nodes serve no read until each has exited or said what it waits for. */

@@ -287,7 +287,7 @@ export class Machine {
   #onEvent(run: NodeRun, event: NodeEvent): void {
     if (!run.process.isAlive) return;
     const { kind, ...fields } = event;
-    const values = event.kind === "no_majority"
+    const values = "unreachable" in event
       ? event.unreachable.map(({ id }) => id)
       : Object.values(fields);
     this.#note(`${kind} ${values.join(" ")}`);

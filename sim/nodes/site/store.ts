@@ -47,7 +47,7 @@ export class Store {
   readonly dismissed = new Set<NodeId | null>();
   /** The highest revision that any node has applied. */
   revision = 0;
-  /** The revision at which the store was restored or recovered; null if it began empty. */
+  /** The revision at which a restored or recovered store opened; null if it began empty. */
   restoredRevision: number | null = null;
   /** The highest term that has had a leader. */
   term = 0;
@@ -64,11 +64,6 @@ export class Store {
   hasTermBegunTwice = false;
   /** The member ids that a node of this store has already used. */
   readonly #claimed = new Set<NodeId>();
-  /**
-   * The ids of the new, empty data directories of initial members that lost their data, and that a
-   * member has mistaken for initial members that are starting late.
-   */
-  readonly #lateFounders = new Set<string | null>();
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
@@ -99,38 +94,28 @@ export class Store {
   }
 
   /**
-   * Whether the committed configuration has recorded this data directory, after a member mistook it
-   * for that of an initial member that is starting late (see `onEmptiedMemberAccepted`).
-   */
-  hasAdopted(incarnation: string | null): boolean {
-    return this.#lateFounders.has(incarnation) &&
-      this.configurations.committed.members.some((member) => member.incarnation === incarnation);
-  }
-
-  /**
-   * Records that a member has mistaken an initial member that lost its data for one that is
-   * starting late. That breaks Raft's assumptions.
-   */
-  onEmptiedMemberAccepted(incarnation: string): void {
-    this.isBreached = true;
-    this.#lateFounders.add(incarnation);
-  }
-
-  /**
    * Records the state of a node after an event. `run` identifies the process, since clones and
    * restarts share an id.
    */
   observe(
-    { id, role, term, revision, appliedIndex }: NodeStatus,
+    { id, role, term, revision }: NodeStatus,
     membership: ObservedConfiguration,
     run: unknown = id,
   ): void {
     this.#claimed.add(id);
     this.revision = Math.max(this.revision, revision);
-    if (appliedIndex >= RESTORED_INDEX_MIN) this.restoredRevision ??= revision;
     if (role === "leader") this.#checkLeader(id, term, run);
     const before = this.configurations.committed;
     if (this.configurations.observe(membership)) this.#checkChange(before);
+  }
+
+  /** Checks that a restored store gets its id only after the raise of its revision (I96). */
+  observeOpening({ id, revision, appliedIndex }: NodeStatus, storeId: string | null): void {
+    if (appliedIndex < RESTORED_INDEX_MIN) return;
+    if (storeId === null) this.restoredRevision = Math.max(this.restoredRevision ?? 0, revision);
+    else if (revision < RAISED_REVISION_MIN) {
+      this.#world.fail("raise", `${id} serves a restored store at revision ${revision}`);
+    }
   }
 
   #checkLeader(id: NodeId, term: number, run: unknown): void {
@@ -154,3 +139,6 @@ export class Store {
     this.#world.fail("place", `${lost} has its data, and the voters are now ${voters.join(", ")}`);
   }
 }
+
+/** A date in microseconds that even the wrong clocks of a run have passed. */
+const RAISED_REVISION_MIN = 1e15;

@@ -321,9 +321,11 @@ export class VirtualCluster {
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
-      if (machine.isStray && this.store.hasAdopted(run.incarnation)) machine.isStray = false;
       if (machine.isStray) this.#strays.add(run);
-      else this.store.observe(status, membership, run);
+      else {
+        this.store.observe(status, membership, run);
+        this.store.observeOpening(status, run.node.service.storeId);
+      }
     }
   }
 }

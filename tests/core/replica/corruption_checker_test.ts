@@ -34,6 +34,9 @@ function clusterWith({ size = 3, bad, down = [], dropRate = 0, seed = 1 }: Setti
     statesMayDiffer: true,
     createMachine: () => bad.includes(starts++) ? new HardOfHearing() : new JournalMachine(),
   });
+  // The first election needs every founder.
+  cluster.runUntilLed();
+  cluster.runFor(100);
   cluster.network.options = { ...cluster.network.options, dropRate };
   for (const id of down) cluster.crash(id);
   return cluster;

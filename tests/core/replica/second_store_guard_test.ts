@@ -31,10 +31,9 @@ function guardOf(directories: string, index: number, { isStateLost = false } = {
   return { guard, effects };
 }
 
-Deno.test("an empty node holds Raft messages until all members are probed, and is fenced if one has a conflicting store", () => {
+Deno.test("an empty node is fenced, and gets no more messages, if a member has a conflicting store", () => {
   const elsewhere = membersOf("abc").map((member) => ({ ...member, url: "http://elsewhere" }));
-  const cases: [RosterAnswer | null, string][] = [
-    [null, "message"],
+  const cases: [RosterAnswer, string][] = [
     [ofN3("???", { index: 0 }), "message"],
     [ofN3("?bc"), "message"],
     [ofN3("Abc"), "message"],
@@ -50,21 +49,10 @@ Deno.test("an empty node holds Raft messages until all members are probed, and i
   ];
   for (const [answer, effect] of cases) {
     const { guard, effects } = guardOf("???", 0);
-    guard.onMessage({ kind: "tick" });
-    guard.onAnswer(N2, null);
-    assertEquals(effects, []);
     guard.onAnswer(N3, answer);
+    guard.onMessage({ kind: "tick" });
     assertEquals(effects, [effect], JSON.stringify(answer));
-    guard.onWaitOver();
-    assertEquals(effects, [effect]);
   }
-});
-
-Deno.test("an unresponsive member delays an empty node's Raft messages until a timeout, but not a node that has data", () => {
-  const [empty, used] = [guardOf("???", 0), guardOf("AB?", 2)];
-  for (const { guard } of [empty, used]) guard.onMessage({ kind: "tick" });
-  empty.guard.onWaitOver();
-  assertEquals([empty.effects, used.effects], [["message"], ["message"]]);
 });
 
 Deno.test("a conflicting membership response fences a node with data only if the responder's incarnation is unknown to it", () => {

@@ -2,11 +2,7 @@
 
 import { assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
-import {
-  electionTimeout,
-  IDS,
-  InProcessCluster,
-} from "../../support/harness/in_process_cluster.ts";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import {
@@ -146,8 +142,7 @@ Deno.test(
     await site.startMember("n1");
     await settled(site, "n1");
     await site.wipe("n2", "n3");
-    const patient = electionTimeout(20_000, 25_000);
-    for (const id of ["n2", "n3"]) await site.startMember(id, { ...patient, heal: "off" });
+    await site.startMembers(["n2", "n3"], { heal: "off" });
     for (const id of ["n2", "n3"]) await untilEnded(site, id, "has the cluster's data");
   },
 );

@@ -40,8 +40,7 @@ Deno.test("a node first started with a missing or mistyped --cluster list joins 
     }
     await third.close();
     const first = await site.startMember("n1");
-    await site.startMember("n3");
-    // Two of three are a majority only if the third is one of them.
+    await site.startMembers(["n2", "n3"]);
     await until("a write to be committed", () => put(first.url, "a"));
     await until("the third to have it", () => has(site.url("n3"), "a"));
   }
@@ -57,7 +56,9 @@ Deno.test(
     await alone.close();
     const first = await site.startMember("n1");
     await site.startMember("n2");
+    const founder = await site.startMember("n3", { data: site.path("founder") });
     await until("the others to have data", () => put(first.url, "theirs"));
+    await founder.close();
     const clusterOf = async (url: string): Promise<string> =>
       (await (await fetch(`${url}/cluster/members?consistency=stale`)).json()).clusterId;
     const theirs = await clusterOf(first.url);
@@ -85,7 +86,8 @@ Deno.test(
     const alone = await site.startAt("n1", { id: "n1" });
     await until("it to take a write", () => put(alone.url, "own"));
     await alone.close();
-    const others = [await site.startMember("n2"), await site.startMember("n3")];
+    const founder = await site.startMember("n1", { data: site.path("founder") });
+    const others = [founder, ...await site.startMembers(["n2", "n3"])];
     for (const { url } of others) await until("the others to have data", () => put(url, "theirs"));
     for (const other of others) await other.close();
     const { finished } = await site.startMember("n1");

@@ -1,12 +1,10 @@
 // Members that come back with empty directories and unchanged settings, with TLS and tokens.
 
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertGreater, assertRejects, assertStringIncludes } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { until } from "../../support/harness/until.ts";
 import { NotAMemberError } from "@raftkv/server";
-import {
-  electionTimeout,
-  IDS,
-  InProcessCluster,
-} from "../../support/harness/in_process_cluster.ts";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import {
   backUp,
@@ -33,9 +31,7 @@ Deno.test(
     await site.wipe("n2", "n3");
     site.events.length = 0;
     await site.startMember("n1");
-    // An empty node waits for the other members for one election timeout.
-    const patient = electionTimeout(20_000, 25_000);
-    for (const id of ["n2", "n3"]) await site.startMember(id, patient);
+    await site.startMembers(["n2", "n3"]);
     for (const id of ["n2", "n3"]) await untilEnded(site, id, RECOVER);
     assertEquals(site.events.filter(({ kind }) => kind === "leader_elected"), []);
     await site.stop("n1");
@@ -51,40 +47,53 @@ Deno.test(
   },
 );
 
-// n2 dials n3 and is dialed by n1, so that both sides of the handshake learn of the loss.
-for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
-  Deno.test(
-    `a store started by wiped nodes shuts down when a member with data returns; recover keeps the ${key} store`,
-    heavy,
-    async () => {
-      await using site = new InProcessCluster(withTls());
-      await foundStore(site, "old", IDS);
-      await site.stop(...IDS);
-      await site.wipe("n1", "n3");
-      await foundStore(site, "new", ["n1", "n3"]);
-      await site.startMember("n2");
-      for (const id of ["n1", "n3"]) await untilEnded(site, id, "n2 has the cluster's data");
-      await untilRefused(site, RECOVER);
-      await site.stop("n2");
-      for (const id of ["n1", "n3"]) {
-        await assertRejects(() => site.startMember(id), NotAMemberError, RECOVER);
-      }
-
-      await recoverAlone(site, chosen);
-      if (chosen !== "n2") {
-        await site.startMember("n2");
-        await untilRefused(site, "wrong_cluster");
-      }
-      const others = IDS.filter((id) => id !== chosen);
-      await site.wipe(...others);
-      for (const id of others) {
-        await site.startAt(id, { join: site.url(chosen), advertise: site.url(id) });
-      }
-      await untilVoters(site, chosen, 3);
-      for (const id of IDS) assertEquals(await keysAt(site, id), [key]);
-    },
-  );
+/** Starts empty members beside one that is down, and checks that they wait for it. */
+async function startWaitingFor(site: InProcessCluster, awaited: string): Promise<void> {
+  const ids = IDS.filter((id) => id !== awaited);
+  await site.startMembers(ids);
+  for (const id of ids) {
+    await until(`${id} to wait for ${awaited} alone`, async () => {
+      const { problem = "" } = await (await site.fetch(id, "/health")).json();
+      return problem.includes(`no connection to ${awaited} at ${site.url(awaited)};`);
+    });
+  }
+  const client = clientOf(site, ids[0]!);
+  // Longer than two election timeouts.
+  const limit = { timeoutMs: 2_000 };
+  const requests = [client.get("old", limit), client.put("new", 1, limit)];
+  const errors = await Promise.all(requests.map((each) => assertRejects(() => each, KvError)));
+  assertEquals(errors.map(({ outcome }) => outcome), ["not_applied", "not_applied"]);
+  const ready = await site.fetch(ids[0]!, "/readyz");
+  await ready.body?.cancel();
+  assertEquals(ready.status, 503);
 }
+
+// n2 dials n3 and is dialed by n1, so that both sides of the handshake learn of the loss.
+Deno.test(
+  "wiped nodes serve nothing while the member with data is down, and exit when it returns",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await foundStore(site, "old", IDS);
+    await site.stop(...IDS);
+    await site.wipe("n1", "n3");
+    await startWaitingFor(site, "n2");
+    await site.startMember("n2");
+    for (const id of ["n1", "n3"]) await untilEnded(site, id, "n2 has the cluster's data");
+    await site.stop("n2");
+    for (const id of ["n1", "n3"]) {
+      await assertRejects(() => site.startMember(id), NotAMemberError, RECOVER);
+    }
+
+    await recoverAlone(site, "n2");
+    await site.wipe("n1", "n3");
+    for (const id of ["n1", "n3"]) {
+      await site.startAt(id, { join: site.url("n2"), advertise: site.url(id) });
+    }
+    await untilVoters(site, "n2", 3);
+    for (const id of IDS) assertEquals(await keysAt(site, id), ["old"]);
+  },
+);
 
 Deno.test(
   "a cluster restored from backup rejects an old member, and a majority that is wiped later exits when the member with the data returns",
@@ -105,24 +114,26 @@ Deno.test(
     await untilVoters(site, "n2", 3);
     await site.stop(...IDS);
     await site.wipe("n1", "n3");
-    await foundStore(site, "new", ["n1", "n3"]);
+    await site.startMembers(["n1", "n3"]);
     await site.startMember("n2");
-    for (const id of ["n1", "n3"]) await untilEnded(site, id, "n2 has the cluster's data");
+    for (const id of ["n1", "n3"]) await untilEnded(site, id, "n2");
   },
 );
 
 Deno.test(
-  "a node with old data cannot shut down a newer store if it has the wrong secret or was removed",
+  "a node with old data cannot shut down a newer store as a member or after its removal",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
     await foundStore(site, "old", IDS);
     await site.stop(...IDS);
+    await Deno.rename(site.path("n2"), site.path("old n2"));
     await site.wipe("n1", "n3");
-    await foundStore(site, "new", ["n1", "n3"]);
-    await using other = new InProcessCluster();
-    await site.startMember("n2", { "secret-file": other.path("secret") });
-    await untilRefused(site, "bad_proof");
+    await foundStore(site, "new", IDS);
+    await site.stop("n2");
+    await site.wipe("n2");
+    await Deno.rename(site.path("old n2"), site.path("n2"));
+    await site.startMember("n2");
     await untilRefused(site, "other_incarnation");
     await site.stop("n2");
     await clientOf(site, "n1").changeMembers({ remove: ["n2"] });
@@ -134,15 +145,47 @@ Deno.test(
 );
 
 Deno.test(
-  "two nodes bootstrap a cluster while the third's port does not respond, and the third joins later",
+  "a new cluster waits for its last founder, and then needs only a majority",
   heavy,
   async () => {
     await using site = new InProcessCluster(withTls());
-    {
-      using _silent = Deno.listen({ hostname: "127.0.0.1", port: site.port("n1") });
-      await foundStore(site, "old", ["n2", "n3"]);
-    }
+    await startWaitingFor(site, "n1");
     await site.startMember("n1");
-    assertEquals(await keysAt(site, "n1"), ["old"]);
+    await clientOf(site, "n2").put("old", 1);
+    await site.stop(...IDS);
+    await site.startMembers(["n2", "n3"]);
+    assertEquals(await keysAt(site, "n3"), ["old"]);
   },
 );
+
+Deno.test("fencing tokens grow across restores of one backup, and a recovery", heavy, async () => {
+  await using site = new InProcessCluster(withTls());
+  await foundStore(site, "old", IDS);
+  const tokens: number[] = [];
+  const takeLock = async () => {
+    // The first read already has the revision from which a watch can go on.
+    const client = clientOf(site, "n1");
+    const { revision } = await client.listPage({ prefix: "" });
+    assertGreater(revision, tokens.at(-1) ?? 0);
+    assertEquals((await client.get("old", { revision }))?.value, 1);
+    await using lock = await client.lock(`lock ${tokens.length}`);
+    tokens.push(lock.token);
+  };
+  for (const savesBackup of [true, false, true, false]) {
+    if (savesBackup) await backUp(site);
+    await takeLock();
+    await site.stop(...IDS);
+    await restoreBackup(site, ...IDS);
+    await site.startMembers(IDS);
+  }
+  await takeLock();
+  await site.stop(...IDS);
+  await recoverAlone(site, "n1");
+  await takeLock();
+
+  // A restart raises nothing, although the node replays its log from the recovered state.
+  const { revision } = await clientOf(site, "n1").put("new", 1);
+  await site.stop("n1");
+  await site.startAt("n1", { advertise: site.url("n1") });
+  assertEquals((await clientOf(site, "n1").put("new", 2)).revision, revision + 1);
+});

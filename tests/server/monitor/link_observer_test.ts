@@ -19,6 +19,7 @@ class Scene {
     id: N1,
     leaderId: null as NodeId | null,
     configuration: configurationOf(membersOf([N1])),
+    awaitedFounders: membersOf([]),
   };
   readonly peers = new Set([N2, N3]);
   readonly #up = new Set<NodeId>();
@@ -131,4 +132,18 @@ Deno.test("both halves of a joint configuration need a majority, and a learner c
   scene.connect(N2);
   scene.connect(N3);
   assertEquals(scene.after(60_000).slice(2), [{ kind: "no_majority", unreachable: [n4!] }]);
+});
+
+Deno.test("a founder names those that it waits for after five seconds, and again only if they change", () => {
+  const scene = new Scene();
+  scene.replica.awaitedFounders = membersOf([N2, N3]);
+  assertEquals(scene.after(4_500), []);
+  assertEquals(scene.after(60_000), [{
+    kind: "awaits_founders",
+    unreachable: membersOf([N2, N3]),
+  }]);
+  scene.replica.awaitedFounders = membersOf([N3]);
+  assertEquals(scene.after(60_000), [{ kind: "awaits_founders", unreachable: membersOf([N3]) }]);
+  scene.replica.awaitedFounders = [];
+  assertEquals(scene.after(60_000), []);
 });

@@ -118,27 +118,12 @@ Deno.test(
     };
     const allowedWith = (third: number | undefined) =>
       until(`the report ${third}`, () => allowed.get([LATER, LATER, third].join()));
-    await Promise.all([start("n1", LATER), start("n2", LATER)]);
-    assertEquals(await allowedWith(undefined), 10);
-    const holding = await start("n3", 10);
+    const [holding] = await Promise.all([start("n3", 10), start("n1", LATER), start("n2", LATER)]);
     assertEquals(await allowedWith(10), 10);
+    allowed.clear();
     await holding.close();
+    assertEquals(await allowedWith(undefined), 10);
     await start("n3", LATER);
     assertEquals(await allowedWith(LATER), LATER);
-  },
-);
-
-Deno.test(
-  "a new cluster with two of three members accepts roles and etcd's writes at once",
-  heavy,
-  async () => {
-    await using site = new InProcessCluster({ security: "none" });
-    const [node] = await site.startMembers(["n1", "n2"]);
-    const client = site.connect(node!);
-    await client.auth.putRole("reader", { read: ["a"] });
-    const body = JSON.stringify({ key: btoa("a"), value: btoa("1") });
-    const response = await site.fetch("n1", "/v3/kv/put", { method: "POST", body });
-    assertEquals(response.status, 200, await response.text());
-    assertEquals([await client.count(), (await client.status()).clusterVersion], [1, 10]);
   },
 );

@@ -2,6 +2,7 @@
 // and completes each batch of the disk.
 
 import {
+  type Configuration,
   DEFAULT_FLOW_CONTROL,
   DEFAULT_TIMING,
   type Entry,
@@ -27,6 +28,8 @@ export interface HarnessOptions {
   readonly id?: string;
   /** Number of voters. */
   readonly size?: number;
+  /** The initial configuration, in place of `size`. */
+  readonly configuration?: Configuration;
   readonly term?: number;
   readonly votedFor?: string;
   /** Terms of the stored entries. */
@@ -65,7 +68,7 @@ export class RaftHarness {
     this.node = new RaftNode({
       id: (options.id ?? "n1") as NodeId,
       ...options.incarnation === undefined ? {} : { incarnation: options.incarnation },
-      initialConfiguration: members(options.size ?? 3),
+      initialConfiguration: options.configuration ?? members(options.size ?? 3),
       recovered: {
         hardState: { term: term as Term, votedFor: votedFor as NodeId | null },
         snapshot: options.snapshot ?? null,

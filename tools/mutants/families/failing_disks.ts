@@ -181,14 +181,14 @@ export const FAILING_DISKS: readonly Mutant[] = [
   },
   {
     row: "own 20",
-    bug: "empty nodes found a second store while a member with data answers",
+    bug: "an emptied node does not stop when a member with data answers",
     file: "core/identity/stop_decision.ts",
     anchor: "  if (isFromMember && provesLoss(",
     replacement: "  if (false && provesLoss(",
     killer: {
       harness: "test",
       file: "core/replica/second_store_guard_test.ts",
-      name: "an empty node holds Raft messages until all members are probed",
+      name: "an empty node is fenced, and gets no more messages",
     },
   },
   {
