@@ -14,7 +14,7 @@ export const certsCommand: Command = defineCommand({
   flags: [
     { name: "client", value: "NAME", summary: "also create a client certificate" },
     { name: "days", value: "N", summary: "days for which certificates are valid (default 825)" },
-    { name: "renew", summary: "replace the certificates of these nodes and clients" },
+    { name: "renew", summary: "replace the keys and certificates of these nodes and clients" },
   ],
   details: [
     "DIR gets a CA (ca.crt, ca.key), the secret of the cluster (secret), a root " +

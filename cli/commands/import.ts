@@ -34,6 +34,7 @@ export const importCommand: Command = defineCommand({
       name: "dry-run",
       summary: "show the first keys, what they would replace, and what would stop the import",
     },
+    { name: "show-values", summary: "with --dry-run, print a file's values, even secret ones" },
     { name: "skip", value: "N", summary: "skip the first N keys" },
     {
       name: "yes",
@@ -84,7 +85,7 @@ export const importCommand: Command = defineCommand({
 
 async function importFileOrServer(
   invocation: Invocation<
-    "dry-run" | "yes",
+    "dry-run" | "show-values" | "yes",
     "database" | "format" | "prefix" | "skip" | EtcdFlagName
   >,
 ): Promise<ExitCode> {
@@ -94,6 +95,9 @@ async function importFileOrServer(
   const prefix = flags.get("prefix") ?? "";
   // An empty prefix, as from an unset shell variable, must not import at the root of the store.
   if (flags.get("prefix") === "") throw new UsageError("Cannot use --prefix: It is empty");
+  if (flags.has("show-values") && !flags.has("dry-run")) {
+    throw new UsageError("Cannot use --show-values without --dry-run");
+  }
   if (isServerUrl(path)) {
     if (prefix !== "") {
       throw new UsageError("Cannot use --prefix with a URL: Export to a file first");

@@ -3,7 +3,7 @@
 import type { RawValue } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
-import { UsageError } from "../failures.ts";
+import { CommandFailure, UsageError } from "../failures.ts";
 import { programAfterDashes } from "../parse/program_line.ts";
 import { countWithNoun } from "../parse/units.ts";
 import { utf8ByteLength } from "../sources/stored_form.ts";
@@ -41,11 +41,13 @@ export const runCommand: Command = defineCommand({
   summary: "Run a program with the keys of a prefix as variables",
   usage: "PREFIX -- PROGRAM ARGUMENTS",
   arity: [2, Infinity],
+  flags: [{ name: "allow-empty", summary: "start PROGRAM even if PREFIX has no keys" }],
   details: [
     "Reads PREFIX once, at one revision, and starts PROGRAM without a shell. Each key becomes an " +
     "environment variable, named by the part of the key after PREFIX. A variable that is already " +
     "set keeps its value. A note lists the keys that are skipped, such as those whose value is " +
-    "null. The command fails if all keys are skipped because PREFIX lacks its last slash.",
+    "null. The command fails if PREFIX has no keys, or if all keys are skipped because PREFIX " +
+    "lacks its last slash.",
     "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
     "variables with the token or the client certificate of raftkv are not passed on.",
     "Signals go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
@@ -58,7 +60,7 @@ export const runCommand: Command = defineCommand({
   run,
 });
 
-async function run(invocation: Invocation, prefix: string): Promise<number> {
+async function run(invocation: Invocation<"allow-empty">, prefix: string): Promise<number> {
   const program = programAfterDashes(invocation, ["PREFIX"]);
   // An empty prefix, as from an unset shell variable, must not mean the whole store.
   if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
@@ -70,7 +72,7 @@ async function run(invocation: Invocation, prefix: string): Promise<number> {
 }
 
 async function readVariables(
-  invocation: Invocation,
+  invocation: Invocation<"allow-empty">,
   prefix: string,
 ): Promise<Record<string, string>> {
   await using client = openCommandClient(invocation);
@@ -85,7 +87,12 @@ async function readVariables(
     const [given, meant] = [prefix, `${prefix}/`].map((each) => formatNameList([each]));
     throw new UsageError(`Cannot use any key of ${given}: The slash is missing; write ${meant}`);
   }
-  const warnings = all.length === 0 ? [`${formatNameList([prefix])} has no keys`] : [];
+  if (all.length === 0 && !invocation.flags.has("allow-empty")) {
+    const message = `Cannot start the program: ${formatNameList([prefix])} has no keys; ` +
+      "check the prefix, or add --allow-empty";
+    throw new CommandFailure(message, { code: "empty_source" });
+  }
+  const warnings: string[] = [];
   const byRefusal = Map.groupBy(all, (setting) => whyVariableIsSkipped(setting, invocation));
   for (const [reason, skipped] of byRefusal) {
     if (reason === null) continue;

@@ -16,6 +16,10 @@ export const syncCommand: Command = defineCommand({
       value: "PATTERN",
       summary: "neither write nor delete names that match, as in .gitignore; may be repeated",
     },
+    {
+      name: "allow-non-atomic",
+      summary: "apply a plan that needs several transactions, which clients may see in parts",
+    },
     { name: "dry-run", summary: "print the plan without applying it" },
     { name: "check", summary: "as --dry-run, but exit with 1 if there is a difference" },
     { name: "show-values", summary: "print the values in the plan, even secret ones" },
@@ -31,7 +35,8 @@ export const syncCommand: Command = defineCommand({
     "it then asks for confirmation. A script needs --yes only to delete. It writes only what " +
     "differs, and never touches locks or keys with a lease.",
     "A plan of up to 128 changes and 1.5 MiB in total is applied in one transaction. A larger " +
-    "plan is not atomic, and deletes last. A source with any error changes nothing.",
+    "plan is refused without --allow-non-atomic. With it, deletions come last. A source with any " +
+    "error changes nothing.",
     "Exit code 0 means that the prefix matched the source at some revision. Skipped keys are not " +
     "compared, and extra keys count only with --delete. The command fails if another writer " +
     "prevents a match.",

@@ -26,7 +26,8 @@ Deno.test(
   needs("bash"),
   () =>
     withNode(async ({ env, kv }) => {
-      await Promise.all([["run", "env/"], ["register", "s/a", "url"]].map(async (words) => {
+      const lines = [["run", "env/", "--allow-empty"], ["register", "s/a", "url"]];
+      await Promise.all(lines.map(async (words) => {
         await using command = start([...words, "--", "bash", "-c", TRAPS], { env });
         await until("the program", () => command.stdout === "ready\n");
         for (const name of ["HUP", "INT"] as const) {

@@ -41,6 +41,7 @@ Deno.test(
         ...RAFTKV,
         name,
         "a",
+        ...name === "run" ? ["--allow-empty"] : [],
         "--node",
         "http://127.0.0.1:8001",
         "--",

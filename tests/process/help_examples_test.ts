@@ -55,6 +55,7 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   await put("/v1/kv/tls.cert", { value: "certificate" });
   await put("/v1/kv/stock%2F7", { value: 5 });
   await put("/v1/kv/config", { value: 1 });
+  await put("/v1/kv/shop%2Fenv%2FPORT", { value: 8080 });
   await put("/v1/kv/cache%2F1", { value: 1 });
   const { revision: last } = await put("/v1/kv/jobs%2F1", { value: 1 });
   const body = JSON.stringify({ ttl: 600, lease: "12" });

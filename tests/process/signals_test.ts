@@ -23,7 +23,7 @@ const ALL = "HUP,INT,QUIT,TERM,USR2,WINCH";
 const OF_HOLDERS = "QUIT,USR2,WINCH";
 
 const COMMANDS = [
-  { line: "run NAME", signals: ALL },
+  { line: "run NAME --allow-empty", signals: ALL },
   { line: "register NAME value --ttl 600", signals: ALL },
   { line: "lock NAME --ttl 600", signals: OF_HOLDERS },
   { line: "elect NAME value --ttl 600", signals: OF_HOLDERS },
@@ -171,9 +171,15 @@ Deno.test(
         MAIN,
         "run",
         "a",
+        "--allow-empty",
         "--",
       ];
-      for (const [line, sign] of [[[...raftkv("run a"), "setsid"], -1], [restricted, 1]] as const) {
+      for (
+        const [line, sign] of [[[...raftkv("run a --allow-empty"), "setsid"], -1], [
+          restricted,
+          1,
+        ]] as const
+      ) {
         await using command = await start(line, { ...env, LD_LIBRARY_PATH: "" });
         Deno.kill(sign * command.pid, "SIGTERM");
         await until("SIGTERM", () => command.stdout.includes("TERM"));

@@ -60,7 +60,7 @@ function parseNodeSubject(text: string): Omit<Subject, "days"> {
  * names of the written and the kept files.
  *
  * @throws {UsageError} if another program created the CA, or a certificate that would be kept has
- * another CA or other hosts; nothing is written then
+ * another CA or other hosts, or a key that would be kept has no certificate; nothing is written then
  */
 export function writeMissingOrRenewedCredentials(
   directory: string,
@@ -90,6 +90,11 @@ export function writeMissingOrRenewedCredentials(
   for (const subject of subjects) {
     const { name } = subject;
     const keeps = !renews && has(`${name}.crt`);
+    if (!renews && !keeps && has(`${name}.key`)) {
+      throw new UsageError(
+        `Cannot keep ${name}.key: ${name}.crt is missing; put it back, or replace the key with --renew`,
+      );
+    }
     const made = issue(authority.key, subject);
     if (keeps && issuerAndAltNames(readCertAndKey(directory, name)) !== issuerAndAltNames(made)) {
       throw new UsageError(

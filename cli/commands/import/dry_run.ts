@@ -23,14 +23,14 @@ const SHOWN_KEY_LENGTH_MAX = 80;
  * warnings, so the result and the exit code do not depend on it.
  */
 export async function dryRun(
-  invocation: Invocation,
+  invocation: Invocation<"show-values">,
   { input: { format, notes, warning, pairs }, skip, signal }: {
     readonly input: Input;
     readonly skip: number;
     readonly signal: AbortSignal;
   },
 ): Promise<ExitCode> {
-  const { output, context: { stdout } } = invocation;
+  const { flags, output, context: { stdout } } = invocation;
   const first: string[] = [];
   const refusals: string[] = [];
   const sizes = new ImportSizeEstimator();
@@ -43,7 +43,9 @@ export async function dryRun(
         continue;
       }
       if (counts.count++ < KEYS_SHOWN) {
-        const line = formatPairForSink({ key: pair.key, raw: pair.value }, stdout);
+        const line = flags.has("show-values")
+          ? formatPairForSink({ key: pair.key, raw: pair.value }, stdout)
+          : printableKey(pair.key);
         first.push(shortened(line, stdout.columns));
       }
       sizes.add(pair);

@@ -28,13 +28,23 @@ const DELETES_FIRST_WARNING =
   "the quota has no room for the new keys beside the old ones, so the " +
   "deletions come first: for a short time, clients see neither the old nor the new keys";
 
+const NOT_ATOMIC_REFUSAL = {
+  reason: "this is too much for one transaction, so it is not atomic; add --allow-non-atomic if " +
+    "clients may see it partly applied",
+  code: "not_atomic",
+};
+
 /**
- * Checks a plan that has changes against the permissions, the quota and the history, and orders its
- * writes.
+ * Checks a plan that has changes against the permissions, the quota, the size of a transaction and
+ * the history, and orders its writes.
  */
 export async function precheckAndOrderWrites(
   plan: SyncPlan,
-  { client, check }: { readonly client: Client; readonly check: UndoCheck },
+  { client, check, allowsNonAtomic }: {
+    readonly client: Client;
+    readonly check: UndoCheck;
+    readonly allowsNonAtomic: boolean;
+  },
 ): Promise<PrecheckAndWriteOrder> {
   const measured = await measureRollback(client, plan.changes);
   const { footprint } = measured;
@@ -50,10 +60,12 @@ export async function precheckAndOrderWrites(
     ? { reason: `the token may not write ${printableKey(forbidden)}`, code: "permission_denied" }
     : check.exceedsQuota(footprint)
     ? { reason: "this would grow the store beyond its quota", code: "storage_full" }
+    : !plan.isAtomic && !allowsNonAtomic
+    ? NOT_ATOMIC_REFUSAL
     : null;
   const warnings = [
     emptyFolderDeletionWarning(plan.source.emptyFolders, deletions),
-    plan.isAtomic ? null : NOT_ATOMIC_WARNING,
+    !plan.isAtomic && allowsNonAtomic ? NOT_ATOMIC_WARNING : null,
     deletesFirst ? DELETES_FIRST_WARNING : null,
     check.quotaWarning(footprint),
     await check.predictHistoryLoss(footprint),

@@ -17,7 +17,7 @@ import { undoRevertsOthersWarning } from "./undo.ts";
 import { SyncWriter } from "./write.ts";
 
 type SyncInvocation = Invocation<
-  "check" | "delete" | "dry-run" | "show-values" | "yes",
+  "allow-non-atomic" | "check" | "delete" | "dry-run" | "show-values" | "yes",
   "exclude" | "format" | "max-delete"
 >;
 
@@ -32,6 +32,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const prediction = plan.changes.length === 0 ? null : await precheckAndOrderWrites(plan, {
     client,
     check: await UndoCheck.begin(invocation, client),
+    allowsNonAtomic: flags.has("allow-non-atomic"),
   });
   const isDry = flags.has("dry-run") || flags.has("check");
   const warnings = [

@@ -232,7 +232,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     const isMade = () => hasRun && existsSync(`${directory}/1`);
     return { line: `pull a/ ${directory} -- reload`, given: { runProgram }, isMade };
   }],
-  "run": [holds("run a/ --")],
+  "run": [holds("run a/ --allow-empty --")],
   "register": [holds("register b 2 --")],
   "status": [reads("status")],
   "health": [

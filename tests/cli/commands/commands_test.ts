@@ -137,7 +137,9 @@ Deno.test("a dry run shows what an import would store, and stores nothing", () =
   against(async (run, cluster) => {
     const rows = Array.from({ length: 12 }, (_, row) => `k${row + 1};${"x".repeat(20 * row)}\n`);
     const files = { "all.csv": rows.join("") };
-    const { code, stdout } = await run(["import", "all.csv", "--dry-run"], { files });
+    const { code, stdout } = await run(["import", "all.csv", "--dry-run", "--show-values"], {
+      files,
+    });
     const lines = stdout.split("\n");
     assertEquals([code, lines[0], lines[1]], [0, "k1 = ", `k2 = ${"x".repeat(20)}`]);
     assert(lines.every((line) => line.length < 80), "each fits the terminal");

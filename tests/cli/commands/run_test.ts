@@ -33,15 +33,22 @@ Deno.test("run passes valid keys to the program as environment variables, and cl
     assertMatch(stderr, /skipped 2 keys whose value .*: env\/BYTES, env\/NUL\n/);
   }));
 
-Deno.test("run exits 2 without a prefix or --, and prints a note if the prefix has no keys", () =>
+Deno.test("run exits 2 without a prefix or --", () =>
   withNode(async ({ command }) => {
     for (const line of ["run -- python app.py", "run env/ app", "run  -- app"]) {
       assertEquals((await command(line)).code, 2, line);
     }
-    const { code, stderr } = await command("run env/ -- app", {
-      runProgram: () => Promise.resolve(0),
-    });
-    assertEquals([code, stderr], [0, "note: env/ has no keys\n"]);
+  }));
+
+Deno.test("run starts no program for a prefix without keys, unless --allow-empty is given", () =>
+  withNode(async ({ command }) => {
+    let starts = 0;
+    const given = { runProgram: () => Promise.resolve(++starts && 42) };
+    const refused = await command("run env/ -- app --allow-empty", given);
+    assertMatch(refused.stderr, /env\/ has no keys; .* --allow-empty/);
+    assertEquals([refused.code, starts], [1, 0]);
+    const { code, stderr } = await command("run env/ --allow-empty -- app", given);
+    assertEquals([code, stderr], [42, ""]);
   }));
 
 Deno.test(
@@ -64,7 +71,7 @@ Deno.test("run exits 2 if the prefix yields no variables only because its traili
     assertEquals(code, 2);
     assertMatch(stderr, /The slash is missing; write app\/env\/ /);
     await kv.put("app/envB", "b");
-    for (const prefix of ["app/env", "app/en", "other"]) {
+    for (const prefix of ["app/env", "app/en", "other --allow-empty"]) {
       assertEquals((await command(`run ${prefix} -- app`, given)).code, 42, prefix);
     }
   }));
@@ -86,5 +93,4 @@ Deno.test("run --json warns of skipped keys that are null or already set in the 
       "skipped 1 key whose variable is already set: env/SET",
     ]);
     assertEquals(variables, { TEXT: "null" });
-    assertEquals(await warningsOf("other/"), ["other/ has no keys"]);
   }));

@@ -31,7 +31,7 @@ async function read(content: Content, format?: Format): Promise<readonly string[
 async function dryRun(args: readonly string[], given: Given): Promise<Ran> {
   let ran: Ran | undefined;
   await withNode(async ({ command }) => {
-    ran = await command(["import", "--dry-run", ...args].join(" "), given);
+    ran = await command(["import", "--dry-run", "--show-values", ...args].join(" "), given);
   });
   return ran!;
 }

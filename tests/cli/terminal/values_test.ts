@@ -68,7 +68,15 @@ Deno.test("commands show the readable parts of binary values on a terminal, and 
       "txn": '{"success": [{"get": {"key": "pod"}}, {"range": {"prefix": "p"}}]}',
       "export": (await command("export")).stdout,
     };
-    for (const line of ["list", "history pod", "diff 1 2", "txn txn", "import export --dry-run"]) {
+    for (
+      const line of [
+        "list",
+        "history pod",
+        "diff 1 2",
+        "txn txn",
+        "import export --dry-run --show-values",
+      ]
+    ) {
       const shown = await command(line, { ...TERMINAL, files });
       assertStringIncludes(shown.stdout, `pod = ${READABLE}`, line);
       const piped = await command(line, { files });

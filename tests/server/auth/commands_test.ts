@@ -237,6 +237,19 @@ Deno.test("raftkv certs keeps existing files, reissues with --renew, and writes 
   });
 });
 
+Deno.test("raftkv certs replaces a key whose certificate is missing only with --renew", async () => {
+  const shell = new Shell();
+  for (const subject of ["own=localhost", "--client own"]) {
+    using files = new TemporaryDirectory();
+    files.write("own.key", "the only copy");
+    const key = () => Deno.readTextFileSync(`${files.path}/own.key`);
+    await shell.fails(`certs ${files.path} ${subject}`, /^2 .*own\.crt is missing.*--renew/);
+    assertEquals([key(), [...Deno.readDirSync(files.path)].length], ["the only copy", 1]);
+    await shell.ok(`certs ${files.path} ${subject} --renew`);
+    assertMatch(key(), /PRIVATE KEY/);
+  }
+});
+
 Deno.test("the CLI connects with a CA and a client certificate, and its errors say which one is missing", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });

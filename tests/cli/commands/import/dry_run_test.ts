@@ -21,12 +21,28 @@ Deno.test("import --prefix prepends a prefix to the keys of a file, and is rejec
     }
   }));
 
+Deno.test("import --dry-run prints values only with --show-values", () =>
+  withNode(async ({ kv, command }) => {
+    const files = { ".env": "PASSWORD=tangerine\n" };
+    for (const isTerminal of [false, true]) {
+      const showsValue = async (flag: string) => {
+        const ran = await command(`import .env --dry-run ${flag}`, { files, isTerminal });
+        assertEquals(ran.code, 0);
+        return (ran.stdout + ran.stderr).includes("tangerine");
+      };
+      for (const flag of ["--yes", "--json"]) assertEquals(await showsValue(flag), false, flag);
+      assertEquals(await showsValue("--show-values"), true);
+    }
+    const { code } = await command("import .env --show-values", { files });
+    assertEquals([code, await kv.count()], [2, 0]);
+  }));
+
 Deno.test("import --dry-run lists on stderr the keys that the real import would overwrite", () =>
   withNode(async ({ kv, command }) => {
     const { revision } = await kv.put("shop/DB_HOST", "production");
     const { code, stdout, stderr } = await command("import .env --prefix shop/ --dry-run", ENV);
     assertEquals([code, stderr], [0, "note: would replace 1 value: shop/DB_HOST\n"]);
-    assertEquals(stdout, "shop/DB_HOST = pg\nshop/DEBUG = 1\nwould store 2 pairs, read as env\n");
+    assertEquals(stdout, "shop/DB_HOST\nshop/DEBUG\nwould store 2 pairs, read as env\n");
     const json = await command("import .env --prefix shop/ --dry-run --json", ENV);
     assertEquals(JSON.parse(json.stdout), { count: 2, leased: 0, format: "env" });
     assertEquals(JSON.parse(json.stderr), { warnings: ["would replace 1 value: shop/DB_HOST"] });

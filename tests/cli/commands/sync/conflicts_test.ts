@@ -23,7 +23,10 @@ for (const [what, write] of Object.entries(WRITES)) {
         await kv.deleteRange({ prefix: "shop/" });
         await kv.put("shop/k0", "v");
         const person = answering("yes", () => write(kv));
-        const { code, stderr } = await command(`sync ${folder.path} shop/ --delete`, person);
+        const { code, stderr } = await command(
+          `sync ${folder.path} shop/ --delete --allow-non-atomic`,
+          person,
+        );
         assertEquals([code, await kv.get("shop/k1") === null], [1, count === 3]);
         assertMatch(stderr, says);
         assertNotMatch(stderr, /roll ?back/);
@@ -49,7 +52,7 @@ Deno.test("concurrent writes to keys that sync does not manage cause no conflict
   withNode(async ({ kv, command }) => {
     for (const count of [3, 200]) {
       using folder = folderOf({ ...manyFiles(count), ".env": "" });
-      const line = `sync ${folder.path} p${count}/`;
+      const line = `sync ${folder.path} p${count}/ --allow-non-atomic`;
       const person = answering("yes", async () => {
         await kv.put(`p${count}/.env`, "theirs");
         await kv.put(`p${count}/alive`, "theirs", { ttl: 600 });
@@ -72,7 +75,7 @@ Deno.test(
       for (const count of [3, 200]) {
         using folder = folderOf(manyFiles(count));
         await kv.put(`p${count}/old`, 1);
-        const line = `sync ${folder.path} p${count}/ --delete`;
+        const line = `sync ${folder.path} p${count}/ --delete --allow-non-atomic`;
         const { code, stdout, stderr } = await command(
           line,
           answering("yes", () => command(`${line} --yes`)),
@@ -86,7 +89,7 @@ Deno.test(
 Deno.test("a large sync deletes only after every put has succeeded", () =>
   withNode(async ({ kv, command }) => {
     using folder = folderOf(manyFiles(200));
-    const line = `sync ${folder.path} shop/ --delete`;
+    const line = `sync ${folder.path} shop/ --delete --allow-non-atomic`;
     await kv.put("shop/a", "old");
     for (const lifetime of [{}, { ttl: 600 }]) {
       const person = answering("yes", () => kv.put("shop/k7", "theirs", lifetime));
@@ -104,7 +107,10 @@ Deno.test("a large sync stops sending batches soon after a conflict", () =>
   withNode(async ({ kv, command }) => {
     const files = { "all.json": JSON.stringify(manyFiles(1_500)) };
     const person = answering("yes", () => kv.put("shop/k0", "theirs"));
-    const { stderr } = await command("sync all.json shop/", { ...person, files });
+    const { stderr } = await command("sync all.json shop/ --allow-non-atomic", {
+      ...person,
+      files,
+    });
     assertMatch(stderr, /1023 of 1500/);
   }));
 

@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { outcomeOf } from "../../../support/harness/in_process_cluster.ts";
 import { withNode } from "../../in_process_node.ts";
-import { folderOf, manyFiles, revisionOf } from "./sources.ts";
+import { answering, folderOf, manyFiles, revisionOf } from "./sources.ts";
 import { heavy } from "../../../support/heavy.ts";
 
 const SMALL_STORE = { "quota-bytes": "4MiB" };
@@ -27,6 +27,26 @@ Deno.test("sync rejects a plan with more deletions than --max-delete, even in a 
     assertEquals([(await sync("--delete --max-delete 2")).code, await kv.count()], [0, 2]);
   }));
 
+Deno.test("sync refuses a plan that is not atomic without --allow-non-atomic, even if confirmed", () =>
+  withNode(async ({ kv, command }) => {
+    using folder = folderOf(manyFiles(129));
+    const line = `sync ${folder.path} shop/`;
+    const review = await command(`${line} --dry-run`);
+    assertEquals([review.code, review.stderr.includes("add --allow-non-atomic")], [0, true]);
+    for (
+      const { code, stderr } of [
+        await command(line),
+        await command(`${line} --yes`),
+        await command(line, answering("yes", () => Promise.resolve())),
+      ]
+    ) {
+      assertMatch(stderr, /Nothing was changed: .* not atomic; add --allow-non-atomic/);
+      assertEquals([code, await kv.count()], [1, 0]);
+    }
+    assertEquals(JSON.parse((await command(`${line} --json`)).stderr).error.code, "not_atomic");
+    assertEquals([(await command(`${line} --allow-non-atomic`)).code, await kv.count()], [0, 129]);
+  }));
+
 Deno.test(
   "sync writes nothing if the plan would exceed the store's quota",
   heavy,
@@ -40,7 +60,10 @@ Deno.test(
 
       // In JSON these are twice as large as the quota allows.
       using escaped = folderOf(manyFiles(9, "\n".repeat(400_000)));
-      assertEquals([(await command(`sync ${escaped.path} shop/`)).code, await kv.count()], [0, 9]);
+      assertEquals([
+        (await command(`sync ${escaped.path} shop/ --allow-non-atomic`)).code,
+        await kv.count(),
+      ], [0, 9]);
     }, SMALL_STORE),
 );
 
@@ -49,7 +72,9 @@ Deno.test("sync deletes first, and says so, if old and new keys together would e
     const value = "x".repeat(400_000);
     for (let at = 0; at < 7; at++) await kv.put(`shop/old${at}`, value);
     using folder = folderOf(manyFiles(7, value));
-    const { code, stderr } = await command(`sync ${folder.path} shop/ --delete --yes`);
+    const { code, stderr } = await command(
+      `sync ${folder.path} shop/ --delete --yes --allow-non-atomic`,
+    );
     assertStringIncludes(stderr, "the deletions come first");
     assertEquals([code, await kv.count({ prefix: "shop/k" }), await kv.count()], [0, 7, 7]);
   }, SMALL_STORE));
@@ -79,6 +104,8 @@ Deno.test("sync deletes no keys if the store would still be too full for its put
     const value = "x".repeat(1_040_000);
     for (let at = 0; await outcomeOf(kv.put(`other/${at}`, value)) === "ok";) at++;
     using folder = folderOf(manyFiles(200));
-    const { code } = await command(`sync ${folder.path} shop/ --delete --yes --timeout 1s`);
+    const { code } = await command(
+      `sync ${folder.path} shop/ --delete --yes --allow-non-atomic --timeout 1s`,
+    );
     assertEquals([code > 0, await kv.count({ prefix: "shop/" })], [true, 1]);
   }, SMALL_STORE));

@@ -91,7 +91,11 @@ class Round {
       const plan = await planSync(goal, { client, stderr: context.stderr });
       if (plan.changes.length === 0) return "equal";
       const check = await UndoCheck.begin(invocation, client);
-      const { phases } = await precheckAndOrderWrites(plan, { client, check });
+      const { phases } = await precheckAndOrderWrites(plan, {
+        client,
+        check,
+        allowsNonAtomic: true,
+      });
       await this.#pause();
       if (isInterrupted) this.#interruptWrites(context);
       return await new SyncWriter(invocation, { client, plan }).write(phases).catch((error) => {

@@ -157,7 +157,7 @@ Deno.test(
         const line = `sync ${folder.path} p${at}/`;
         const before = await revisionOf(kv);
         assertEquals((await command(`${line} --dry-run`)).stderr.includes("not atomic"), !isAtomic);
-        const { code, stderr } = await command(line);
+        const { code, stderr } = await command(isAtomic ? line : `${line} --allow-non-atomic`);
         assertEquals([code, await revisionOf(kv) === before + 1], [0, isAtomic], stderr);
         assertEquals((await command(`${line} --check`)).code, 0);
         await command(`${/to undo this: raftkv (.*)\n$/.exec(stderr)![1]} --yes`);
@@ -176,7 +176,7 @@ Deno.test("sync never overwrites a key that changes while the confirmation promp
       ]] as const
     ) {
       using folder = folderOf(manyFiles(count));
-      const line = `sync ${folder.path} shop/`;
+      const line = `sync ${folder.path} shop/ --allow-non-atomic`;
       assertEquals((await command(line, answering("no", () => Promise.resolve()))).code, 1);
       assertEquals(await kv.count(), 0);
       const { code, stderr } = await command(
@@ -194,7 +194,7 @@ Deno.test("sync's undo keeps keys that other clients wrote while the confirmatio
     for (const count of [1, 200]) {
       using folder = folderOf(manyFiles(count));
       const person = answering("yes", () => kv.put("shop/theirs", count));
-      const { stderr } = await command(`sync ${folder.path} shop/`, person);
+      const { stderr } = await command(`sync ${folder.path} shop/ --allow-non-atomic`, person);
       await command(`${/to undo this: raftkv (.*)\n/.exec(stderr)![1]} --yes`);
       assertEquals(await contentsOf(kv), { "shop/theirs": `${count}` });
     }
@@ -204,7 +204,9 @@ Deno.test("sync needs write access only to its prefix, and --dry-run needs only 
   withToken({ read: ["shop/", "mail/"], write: ["shop/", "mail/k0"] }, async ({ kv, command }) => {
     for (const count of [200, 2]) {
       using folder = folderOf(manyFiles(count));
-      const done = await command(`sync ${folder.path} shop/ --delete --yes --show-values`);
+      const done = await command(
+        `sync ${folder.path} shop/ --delete --yes --show-values --allow-non-atomic`,
+      );
       assertMatch(done.stderr, /to undo this: .*\n$/);
       const review = await command(`sync ${folder.path} mail/ --dry-run`);
       assertEquals([review.code, review.stderr.includes("may not write mail/k1\n")], [0, true]);
