@@ -112,7 +112,7 @@ async function restartAll(changes = {}): Promise<void> {
 /** Restores a scheduled backup as the manual does, but passes it through the volumes. */
 async function restoreAll(): Promise<void> {
   const lines = blocks.find((block) => block.includes("snapshot restore"))!;
-  const [, directory = ""] = /RAFTKV_DATA=(\S+)/.exec(lines) ?? [];
+  const [, directory = ""] = / data=([\w/]+)/.exec(lines) ?? [];
   const { clusterId } = JSON.parse(await raftkv(first, ["status", "--json"]));
   const { path } = await until("a backup of the recovered cluster", async () => {
     const last = JSON.parse(await raftkv(first, ["snapshot", "list", "--json"])).at(-1);

@@ -86,6 +86,7 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
   await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
       -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=https://10.0.0.1:8001|' /etc/raftkv.env"
     ssh root@10.0.0.2 mount --bind /var/lib/raftkv /var/lib/raftkv`);
+  await restoreFailsOnSecondHost(cluster);
   const output = await cluster.follow("docs/backup.md", "< latest.backup");
   const [, last] = /the last revision kept is (\d+), .*later writes may be gone/.exec(output) ?? [];
   assert(last !== undefined, output);
@@ -97,6 +98,22 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     assertStringIncludes(await operate("raftkv token list"), "leaked");
   }
   await removeEarlierStores(cluster);
+}
+
+/** The second host gets a truncated backup, in a shell that goes on after errors. No node starts. */
+async function restoreFailsOnSecondHost(cluster: ManualCluster): Promise<void> {
+  const output = await cluster.follow("docs/backup.md", "< latest.backup", (lines) =>
+    `(set +e
+    ssh() {
+      case "$*" in
+        root@10.0.0.2*"snapshot restore"*) head -c 100 | command ssh "$@" ;;
+        *) command ssh "$@" ;;
+      esac
+    }
+    ${lines}
+    echo "exit code $?")`);
+  assertEquals(output.match(/as node n\d|exit code \d+/g), ["as node n1", "exit code 5"], output);
+  await operate("for n in 1 2 3; do ssh root@10.0.0.$n flock --nonblock /var/log/lock true; done");
 }
 
 /** The backups of the lost store and of the empty one go, on each host, once the new store has its own. */
