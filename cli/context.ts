@@ -82,9 +82,9 @@ export interface CliContext {
    * @param program Its name and arguments.
    * @param options `lost` is given if the program runs under a lock, and is aborted along with
    * `signal` when the lock is lost. Such a program also gets those signals of this process that are
-   * not requests to stop. If it is stopped, the call also stops those of its descendants that it
-   * can find, and waits for them. `onLongWait` is called once with the names of the processes that
-   * are slow to stop.
+   * not requests to stop. If it is stopped or fails, the call also stops those of its descendants
+   * that it can find, and waits for them. `onLongWait` is called once with the names of the
+   * processes that are slow to stop.
    * @returns Its exit code.
    * @throws {CommandFailure} if it cannot be started
    */

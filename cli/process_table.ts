@@ -53,13 +53,24 @@ export function processStat(pid: number | "self"): ProcessStat | null {
   };
 }
 
-/** Returns the visible processes that have not ended. */
-export function liveProcesses(): ProcessStat[] {
+/** Returns this process; null if `/proc` cannot be read, or is that of another PID namespace. */
+export function ownProcessStat(): ProcessStat | null {
+  const own = processStat("self");
+  return own?.pid === Deno.pid ? own : null;
+}
+
+/** Returns the visible processes, including zombies. */
+export function allProcesses(): ProcessStat[] {
   // The `/proc` of another PID namespace has ids that mean other processes here.
-  if (processStat("self")?.pid !== Deno.pid) return [];
+  if (ownProcessStat() === null) return [];
   const entries = tryReadIfAllPermissionsGranted(() => [...Deno.readDirSync("/proc")]) ?? [];
   const pids = entries.map(({ name }) => Number(name)).filter(Number.isInteger);
-  return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
+  return pids.flatMap((pid) => processStat(pid) ?? []);
+}
+
+/** Returns the visible processes that have not ended. */
+export function liveProcesses(): ProcessStat[] {
+  return allProcesses().filter(({ hasEnded }) => !hasEnded);
 }
 
 /**

@@ -1,6 +1,9 @@
 // Finds the descendants of a program, even after their parents have died.
 
-import { liveProcesses, type ProcessStat, processStat, readProcFile } from "../process_table.ts";
+import { allProcesses, type ProcessStat, processStat, readProcFile } from "../process_table.ts";
+
+/** The programs that may run a command in a new session without making it a daemon. */
+export const USER_SWITCHERS: readonly string[] = ["su", "runuser", "sudo"];
 
 /**
  * Returns a unique name for an environment variable that marks the descendants of one program.
@@ -20,33 +23,72 @@ export function processIdentityOf({ pid, startTicks }: ProcessStat): string {
 }
 
 /**
- * Returns a function that lists a program and its descendants, oldest first. It leaves out daemons,
- * which have a session of their own.
- *
- * @param pid The pid of the program. It must have been started in this turn of the event loop, so
- * that the pid cannot have been reused.
- * @param mark The name of an environment variable that was given only to this program.
+ * Lists a program and its descendants. It leaves out daemons, which have a session of their own.
+ * The script of `StepGuard` follows the same rules.
  */
-export function createDescendantLister(pid: number, mark: string): () => ProcessStat[] {
-  const program = processStat(pid);
-  if (program === null) return () => [];
-  const sessions = [processStat("self")?.session, pid];
-  let known = new Set([processIdentityOf(program)]);
-  const isKnownDescendant = (each: ProcessStat) =>
-    known.has(processIdentityOf(each)) ||
-    `\0${readProcFile(each.pid, "environ")}`.includes(`\0${mark}=`);
-  return () => {
-    const candidates = liveProcesses()
-      .filter((each) => sessions.includes(each.session) && each.startTicks >= program.startTicks)
+export class DescendantFinder {
+  readonly #program: ProcessStat | null;
+  readonly #mark: string;
+  readonly #ownSessions: readonly (number | undefined)[];
+  /** The processes of the last list, by `processIdentityOf`. */
+  #known: ReadonlySet<string>;
+  /** The `USER_SWITCHERS` that ran when the stop began, by `processIdentityOf`. */
+  readonly #switchers = new Set<string>();
+  /** The sessions that they have opened. All their processes count as descendants. */
+  #openedSessions = new Set<number>();
+
+  /**
+   * @param pid The pid of the program. It must have been started in this turn of the event loop, so
+   * that the pid cannot have been reused.
+   * @param mark The name of an environment variable that was given only to this program.
+   */
+  constructor(pid: number, mark: string) {
+    this.#program = processStat(pid);
+    this.#mark = mark;
+    this.#ownSessions = [processStat("self")?.session, pid];
+    this.#known = new Set(this.#program === null ? [] : [processIdentityOf(this.#program)]);
+  }
+
+  /**
+   * Returns the processes, oldest first.
+   *
+   * @param beginsStop Whether to include, from now on, the sessions of the `USER_SWITCHERS` that
+   * are running. One that ended earlier or starts later may have been used to start a service.
+   */
+  list({ beginsStop }: { readonly beginsStop: boolean }): ProcessStat[] {
+    const program = this.#program;
+    if (program === null) return [];
+    const all = allProcesses().filter(({ startTicks }) => startTicks >= program.startTicks)
       .sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
-    const found = new Set(candidates.filter(isKnownDescendant));
+    const live = all.filter(({ hasEnded }) => !hasEnded);
+    const children = Map.groupBy(all, ({ parent }) => parent);
+    const members = Map.groupBy(live, ({ session }) => session);
+    const found = new Set(live.filter((each) => this.#isKnownDescendant(each)));
     // `env -i` drops the mark and `sudo` hides it, so children of known processes count too. The
     // loop also visits the processes that it adds to the set.
-    const children = Map.groupBy(candidates, ({ parent }) => parent);
-    for (const parent of found) children.get(parent.pid)?.forEach((child) => found.add(child));
-    known = new Set([...found].map(processIdentityOf));
-    return candidates.filter((each) => found.has(each));
-  };
+    for (const parent of found) {
+      const identity = processIdentityOf(parent);
+      if (beginsStop && USER_SWITCHERS.includes(parent.name)) this.#switchers.add(identity);
+      for (const child of children.get(parent.pid) ?? []) {
+        // The leader may be a zombie, if `su` has got the signal too and passed it on.
+        if (this.#switchers.has(identity) && child.session === child.pid) {
+          this.#openedSessions.add(child.session);
+          members.get(child.session)?.forEach((member) => found.add(member));
+        } else if (!child.hasEnded && this.#ownSessions.includes(child.session)) found.add(child);
+      }
+    }
+    // The id of an empty session can be reused.
+    this.#openedSessions = this.#openedSessions.intersection(members);
+    this.#known = new Set([...found].map(processIdentityOf));
+    return live.filter((each) => found.has(each));
+  }
+
+  #isKnownDescendant(each: ProcessStat): boolean {
+    if (this.#openedSessions.has(each.session)) return true;
+    return this.#ownSessions.includes(each.session) &&
+      (this.#known.has(processIdentityOf(each)) ||
+        `\0${readProcFile(each.pid, "environ")}`.includes(`\0${this.#mark}=`));
+  }
 }
 
 /** Sends a signal to a process, unless its pid has passed to another. */

@@ -3,7 +3,7 @@
 import { pause } from "../pause.ts";
 import { type ProcessStat, processStat } from "../process_table.ts";
 import { onAbort } from "../stop_signal.ts";
-import { createDescendantLister, processIdentityOf, signalIfSameProcess } from "./descendants.ts";
+import { DescendantFinder, processIdentityOf, signalIfSameProcess } from "./descendants.ts";
 import type { ProcessTickClock } from "./start_clock.ts";
 import { SigtermDelayPolicy } from "./stop_delays.ts";
 
@@ -25,6 +25,8 @@ interface StopOptions {
   /** Sends SIGTERM to the program alone. */
   readonly terminate: () => void;
   readonly lost: AbortSignal;
+  /** Whether the program has failed or been killed without a request to stop. */
+  readonly hasFailed: boolean;
   readonly onLongWait: ((processes: readonly string[]) => void) | undefined;
 }
 
@@ -33,7 +35,7 @@ interface StopOptions {
  * together. Where `/proc` cannot be read, only the program itself is stopped.
  */
 export class ChildProcessTree {
-  readonly #listProcesses: () => ProcessStat[];
+  readonly #finder: DescendantFinder;
   readonly #clock: ProcessTickClock;
   readonly #delays = new SigtermDelayPolicy();
   readonly #pid: number;
@@ -50,7 +52,7 @@ export class ChildProcessTree {
   ) {
     this.#pid = child.pid;
     this.#clock = clock;
-    this.#listProcesses = createDescendantLister(child.pid, mark);
+    this.#finder = new DescendantFinder(child.pid, mark);
     child.status.then(() => this.#ended.abort());
   }
 
@@ -58,8 +60,8 @@ export class ChildProcessTree {
    * Lists the program and its descendants, parents first. Later scans still find them after their
    * parents have died.
    */
-  scan(): ProcessStat[] {
-    const processes = this.#listProcesses();
+  scan({ beginsStop = false } = {}): ProcessStat[] {
+    const processes = this.#finder.list({ beginsStop });
     this.#delays.onScan(processes);
     return processes;
   }
@@ -72,7 +74,8 @@ export class ChildProcessTree {
   onSigterm(isForGroup: Promise<boolean>): void {
     const noticedTicks = this.#clock();
     const ownGroup = processStat("self")?.group;
-    const members = this.scan().filter(({ group }) => group === ownGroup);
+    const beginsStop = this.#stopTicks === Infinity;
+    const members = this.scan({ beginsStop }).filter(({ group }) => group === ownGroup);
     this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - SIGNAL_NOTICE_LAG_TICKS);
     this.#groupCheck = isForGroup.then((isForAll) => {
       if (!isForAll) return;
@@ -89,9 +92,10 @@ export class ChildProcessTree {
   }
 
   /** Stops the program, and then the descendants that it leaves behind. Resolves when none is left. */
-  async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
+  async stop({ terminate, lost, hasFailed, onLongWait }: StopOptions): Promise<void> {
+    const beginsStop = this.#stopTicks === Infinity;
     this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - SIGNAL_NOTICE_LAG_TICKS);
-    let processes = this.scan();
+    let processes = this.scan({ beginsStop });
     // If the lock is lost and the scan shows the program, it gets SIGTERM below, with its
     // descendants.
     if (!lost.aborted || !processes.some(({ pid }) => pid === this.#pid)) terminate();
@@ -106,7 +110,7 @@ export class ChildProcessTree {
       await pause(pollMs, ended.aborted ? new AbortController().signal : ended);
       await this.#groupCheck;
       processes = this.scan();
-      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, lost);
+      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, { lost, hasFailed });
       // A suspended process would never act on its signal.
       for (const each of processes) if (each.isSuspended) signalIfSameProcess(each, "SIGCONT");
       emptyScans = ended.aborted && processes.length === 0 ? emptyScans + 1 : 0;
@@ -115,13 +119,18 @@ export class ChildProcessTree {
     clearTimeout(timer);
   }
 
-  #terminateLeftBehind(processes: readonly ProcessStat[], lost: AbortSignal): void {
+  #terminateLeftBehind(
+    processes: readonly ProcessStat[],
+    { lost, hasFailed }: Pick<StopOptions, "lost" | "hasFailed">,
+  ): void {
     const pids = new Set(processes.map(({ pid }) => pid));
     const steps = processes.filter((each) => {
       const mayBeCleanUp = each.startTicks >= this.#stopTicks && pids.has(each.parent);
       return !mayBeCleanUp && !this.#signalled.has(processIdentityOf(each));
     });
-    const times = { nowTicks: this.#clock(), stopTicks: this.#stopTicks };
+    // No signal marks the start of a failed program's clean-up, so any young process may be a
+    // service that is about to call `setsid`.
+    const times = { nowTicks: this.#clock(), stopTicks: hasFailed ? -Infinity : this.#stopTicks };
     const due = lost.aborted ? steps : this.#delays.due(steps, times);
     for (const each of due) this.#terminate(each);
   }

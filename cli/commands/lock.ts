@@ -17,13 +17,13 @@ export const lockCommand: Command = defineCommand({
     "The lock is lost if its key is deleted or overwritten, or if the cluster cannot be " +
     "reached for longer than --ttl. PROGRAM then gets SIGTERM, and the exit code is 1. It is 3 " +
     "if PROGRAM succeeds and the cluster does not confirm the release.",
-    "Ctrl-C, SIGTERM and SIGHUP stop PROGRAM with SIGTERM. The processes that it leaves behind " +
-    "then get SIGTERM, and the lock is released after they have ended. If the lock is lost, all " +
-    "of them get SIGTERM at once. This needs Linux and --allow-all; otherwise only PROGRAM is " +
-    "stopped.",
-    "Some processes can keep running without the lock: any after raftkv gets SIGKILL or Ctrl-Z, " +
-    "a daemon that has called setsid, a process under env -i or sudo whose parent has died, and " +
-    "the background processes of a PROGRAM that exits by itself.",
+    "Ctrl-C, SIGTERM and SIGHUP stop PROGRAM with SIGTERM. If it is stopped, fails or is killed, " +
+    "the processes that it leaves behind get SIGTERM, and the lock is released after they have " +
+    "ended. If the lock is lost or raftkv is killed, all of them get SIGTERM at once. This needs " +
+    "Linux and --allow-all; otherwise only PROGRAM is stopped.",
+    "Some processes can keep running without the lock: any after Ctrl-Z, a daemon that has " +
+    "called setsid, a process under env -i or sudo whose parent has died, and the background " +
+    "processes of a PROGRAM that exits with 0.",
     "If no node responds within --timeout at the start, the command fails. After that it waits " +
     "through outages of the cluster, for as long as --wait allows.",
     "PROGRAM finds the fencing token in RAFTKV_FENCING_TOKEN: a number that is greater for " +

@@ -72,15 +72,20 @@ Deno.test(
   needs(LINUX, "python3", "node"),
   async () => {
     using files = new TemporaryDirectory();
-    await buildCli(files.path);
-    Deno.mkdirSync(`${files.path}/node_modules/deno`, { recursive: true });
-    const finder = `exports.runInstall = () => ${JSON.stringify(Deno.execPath())};`;
-    files.write("node_modules/deno/install_api.cjs", finder);
-    await assertSameTable(["node", `${files.path}/launcher.mjs`], {
+    await assertSameTable(await installLauncher(files), {
       commands: COMMANDS.slice(0, 1),
     });
   },
 );
+
+/** Builds the npm package, and returns the words that start it. */
+async function installLauncher(files: TemporaryDirectory): Promise<string[]> {
+  await buildCli(files.path);
+  Deno.mkdirSync(`${files.path}/node_modules/deno`, { recursive: true });
+  const finder = `exports.runInstall = () => ${JSON.stringify(Deno.execPath())};`;
+  files.write("node_modules/deno/install_api.cjs", finder);
+  return ["node", `${files.path}/launcher.mjs`];
+}
 
 /** Prints each signal, and ends with its standard input. */
 const TRAPS = `for name in HUP INT QUIT TERM ALRM; do trap "echo $name" $name; done
@@ -200,6 +205,25 @@ Deno.test(
         await until("the key", () => command.stdout !== "");
         command.signal("SIGQUIT");
         assertEquals([(await command.ended).code, await kv.count()], [131, 0]);
+      }
+    }),
+);
+
+Deno.test(
+  "[system] a program under lock gets SIGTERM if the npm launcher is killed",
+  needs(LINUX, "bash", "node"),
+  () =>
+    withNode(async ({ env }) => {
+      using files = new TemporaryDirectory();
+      const words = "lock job --ttl 600 --timeout 60s --".split(" ");
+      const line = [...await installLauncher(files), ...words];
+      await using command = await start(line, env);
+      try {
+        command.signal("SIGKILL");
+        await until("SIGTERM", () => command.stdout.includes("TERM"));
+      } finally {
+        await command.input("");
+        await command.ended;
       }
     }),
 );
