@@ -16,7 +16,7 @@ export const DNS_LOOKUP_MS_MAX = 10_000;
 const DNS_CHECKS_PER_TIMEOUT = 4;
 
 /** The time limit of one connection attempt, and the callbacks for it. */
-export interface DialTimerOptions {
+interface DialTimerOptions {
   readonly limitMs: number;
   /** The most time spent waiting for DNS that does not count towards `limitMs`. */
   readonly lookupMsMax: number;
