@@ -62,6 +62,8 @@ export interface CliContext {
   readonly projectDirectory?: string;
   /** Returns an environment variable. */
   env(name: string): string | undefined;
+  /** Returns the names of all environment variables; none without the permission to list them. */
+  envNames?(): readonly string[];
   /**
    * Opens a file for reading.
    *

@@ -32,6 +32,10 @@ export function systemContext(script: string): SystemContext {
     stdout: createOutputSink(Deno.stdout, { isJournal: isSystemdJournalStream(1) }),
     stderr: createOutputSink(Deno.stderr, { isJournal: isSystemdJournalStream(2) }),
     env: readEnvIfPermitted,
+    envNames: () =>
+      Deno.permissions.querySync({ name: "env" }).state === "granted"
+        ? Object.keys(Deno.env.toObject())
+        : [],
     openFile: async (path) => {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };

@@ -89,6 +89,7 @@ function withSinks(context: CliContext, sinks: FailureTolerantStreams["strict"])
       return context.stdin;
     },
     env: (name) => context.env(name),
+    envNames: () => context.envNames?.() ?? [],
     openFile: (path) => context.openFile(path),
     onStop: (...given) => context.onStop(...given),
     onQuit: (...given) => context.onQuit?.(...given),

@@ -7,5 +7,4 @@
 
 export { fieldOf, SettingReader } from "./config_sources.ts";
 export { isWildcardAddress, urlOfAddress } from "./listen_address.ts";
-export { ROOT_TOKEN_SETTING } from "./root_token.ts";
 export { parseSize } from "./size_units.ts";

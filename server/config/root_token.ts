@@ -2,13 +2,11 @@
 
 import type { Setting } from "./config_sources.ts";
 
-/**
- * The root token, limited to characters that fit in an HTTP header. A program that embeds a node
- * may pass it directly; `raftkv serve` reads it from a file.
- */
+/** The root token, limited to characters that fit in an HTTP header. */
 export const ROOT_TOKEN_SETTING: Setting<string> = {
   name: "root-token",
   meaning: "token with all rights; enables authentication",
+  placeholder: "TOKEN",
   expected: "16 to 255 ASCII characters without spaces",
   isSecret: true,
   parse: (text) => /^[!-~]{16,255}$/.test(text) ? text : null,

@@ -14,6 +14,7 @@ import {
   SECRET_CHARACTERS_MIN,
   type TlsFiles,
 } from "./credential_files.ts";
+import { ROOT_TOKEN_SETTING } from "./root_token.ts";
 
 /**
  * The connections that a node with a certificate serves, apart from health probes. `optional`: with
@@ -43,7 +44,7 @@ export interface SecurityConfig {
   readonly secretFile?: NamedFile;
   /** The file of a token with all rights. A node that has one requires authentication. */
   readonly rootTokenFile?: NamedFile;
-  /** The root token itself, which an embedding program may give in place of the file. */
+  /** The root token itself, in place of the file. */
   readonly rootToken?: string;
   /** The settings of TLS, if the node has a certificate. */
   readonly tls?: TlsConfig;
@@ -61,6 +62,7 @@ export const SECURITY_SETTINGS = {
     parse: (text: string) => text.length < SECRET_CHARACTERS_MIN ? null : text,
   },
   secretFile: filePathSetting("secret-file", "file that contains the cluster secret"),
+  rootToken: ROOT_TOKEN_SETTING,
   rootTokenFile: filePathSetting(
     "root-token-file",
     "file with a root token; enables authentication",
@@ -89,9 +91,15 @@ export function readSecurity(reader: SettingReader, node: NodeUrlAndHasPeers): S
     throw new ConfigError(secretFile.source, `${other} also sets a secret`);
   }
   const rootTokenFile = readFilePathSetting(reader, SECURITY_SETTINGS.rootTokenFile);
+  const rootToken = reader.read(SECURITY_SETTINGS.rootToken);
+  if (rootToken !== null && rootTokenFile !== null) {
+    const other = reader.sourceOf(SECURITY_SETTINGS.rootToken);
+    throw new ConfigError(rootTokenFile.source, `${other} also sets a root token`);
+  }
   const tls = readTls(reader, node);
   return {
     ...(secretFile === null ? { secret } : { secret: readSecrets(secretFile)[0]!, secretFile }),
+    ...(rootToken === null ? {} : { rootToken }),
     ...(rootTokenFile === null ? {} : { rootTokenFile }),
     ...(tls === null ? {} : { tls }),
   };

@@ -2,11 +2,11 @@
 
 import { closestString } from "@raftkv/core/closest-string";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
-import { fieldOf, ROOT_TOKEN_SETTING } from "@raftkv/server/config";
+import { fieldOf } from "@raftkv/server/config";
 import type { OpenOptions } from "./options.ts";
 
 /** The settings that a program can give. */
-export const SETTINGS: readonly Setting<unknown>[] = [...NODE_SETTINGS, ROOT_TOKEN_SETTING];
+export const SETTINGS: readonly Setting<unknown>[] = NODE_SETTINGS;
 
 /** The settings whose option has a different name than the flag, by flag name. */
 const IRREGULAR_OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {

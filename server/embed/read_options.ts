@@ -10,7 +10,7 @@ import {
   type Setting,
   variableOf,
 } from "@raftkv/server";
-import { ROOT_TOKEN_SETTING, SettingReader } from "@raftkv/server/config";
+import { SettingReader } from "@raftkv/server/config";
 import {
   formatSettingsEntryName,
   optionNameOfSetting,
@@ -120,15 +120,9 @@ export function collectGivenSettings(
 export function buildNodeConfig(given: GivenSettings): NodeConfig {
   const flags: Record<string, string> = { data: MEMORY };
   for (const [name, { text }] of given) flags[name] = text;
-  // There is no flag for the secret.
-  const env = { [variableOf("secret")]: flags.secret };
-  const config = loadNodeConfig({ flags, env, file: null });
-  const rootToken = given.get(ROOT_TOKEN_SETTING.name);
-  if (rootToken === undefined) return config;
-  if (config.rootTokenFile !== undefined) {
-    throw new ConfigError(config.rootTokenFile.source, "--root-token also sets a root token");
-  }
-  return { ...config, rootToken: rootToken.text };
+  // There are no flags for the secret and the root token.
+  const env = { RAFTKV_SECRET: flags.secret, RAFTKV_ROOT_TOKEN: flags["root-token"] };
+  return loadNodeConfig({ flags, env, file: null });
 }
 
 /** Returns every option or `settings` entry that names a setting, each with its value. */

@@ -47,6 +47,7 @@ export class FlagRewriter {
   ofText(text: string): string {
     return text
       .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
+      .replace(/\bRAFTKV_ROOT_TOKEN\b(?!")/, "--root-token")
       .replace("--heal on", this.#naming.healing)
       .replace(REPLACE_MEMBER_COMMAND_PATTERN, this.#naming.replacing)
       .replace(LEADING_FLAG_PATTERN, (found, lead, flag) => {

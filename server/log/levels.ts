@@ -42,6 +42,7 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   awaits_founders: "warn",
   refusing: "warn",
   unprotected: "warn",
+  unknown_variable: "warn",
   not_reloaded: "warn",
   faulty_credentials: "warn",
   damaged: "error",

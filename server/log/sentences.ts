@@ -65,6 +65,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return describeStalledWait(report);
     case "unprotected":
       return MISSING_PROTECTION_WARNINGS[report.lacks];
+    case "unknown_variable":
+      return `ignores the unknown variable ${report.variable}; did you mean ${report.resembles}?`;
     case "reloaded":
       return `uses the new ${report.what}`;
     case "not_reloaded":

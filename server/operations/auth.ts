@@ -93,7 +93,7 @@ export const configureAuth = storeOperation("configureAuth", {
       if (enabled === false && guard.hasRootToken) {
         throw new ApiError(
           "invalid_argument",
-          "A node with --root-token-file always requires tokens.",
+          "A node with a root token always requires tokens.",
         );
       }
       // If the request turns nothing on, a cluster that has never used tokens or auditing writes

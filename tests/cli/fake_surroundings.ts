@@ -107,6 +107,10 @@ export class FakeSurroundings implements CliContext {
     return this.#given.env?.[name];
   }
 
+  envNames(): readonly string[] {
+    return Object.keys(this.#given.env ?? {});
+  }
+
   giveUpPermissions(): void {
     this.hasGivenUp = true;
   }

@@ -16,7 +16,7 @@ export interface MemberOptions extends OpenOptions<TokenSource> {
   readonly listen?: string;
   /**
    * The source of the `RAFTKV_*` variables, usually `Deno.env`; none are read if not given. These are
-   * the variables of the settings of `raftkv serve`, and `RAFTKV_ROOT_TOKEN`. A variable overrides the
+   * the variables of the settings of `raftkv serve`. A variable overrides the
    * option of the same setting.
    */
   readonly env?: { get(name: string): string | undefined };

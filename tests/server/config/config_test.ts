@@ -80,6 +80,7 @@ Deno.test("for every setting, flags override environment variables, which overri
       files.write("b", `${SECRET} 2`),
       files.write("c", `${SECRET} 3`),
     ],
+    "root-token": ["not a flag", "the-second-root-token", "the-third-root-token"],
     "root-token-file": ["a", "b", "c"],
     "tls-cert": ["a", "b", "c"],
     "tls-key": ["a", "b", "c"],
@@ -115,8 +116,9 @@ Deno.test("for every setting, flags override environment variables, which overri
   };
   assertEquals(Object.keys(values).sort(), NODE_SETTINGS.map(({ name }) => name).sort());
   for (const [name, [flag, variable, field]] of Object.entries(values)) {
+    const isSecret = name === "secret" || name === "root-token";
     const all = {
-      flags: name === "secret" ? {} : { [name]: flag },
+      flags: isSecret ? {} : { [name]: flag },
       env: { [variableOf(name)]: variable },
       file: { [fieldOf(name)]: field },
     };
@@ -134,7 +136,7 @@ Deno.test("for every setting, flags override environment variables, which overri
       JSON.stringify(load({ ...given, flags: { ...rest, ...flags } }));
     const shown = [all, two, one].map(show);
     const alone = [
-      { flags: all.flags, env: name === "secret" ? all.env : {} },
+      { flags: all.flags, env: isSecret ? all.env : {} },
       { env: all.env },
       { file: all.file },
     ].map(show);
@@ -145,7 +147,7 @@ Deno.test("for every setting, flags override environment variables, which overri
           name,
         )
         ? 2
-        : name === "secret"
+        : isSecret
         ? 3
         : 4,
     );

@@ -124,10 +124,7 @@ Deno.test(
       return name === "RAFTKV_ROOT_TOKEN" ? ROOT_TOKEN : undefined;
     };
     await members.start(0, { env: { get } });
-    assertEquals(asked, [
-      ...NODE_SETTINGS.map(({ name }) => variableOf(name)),
-      "RAFTKV_ROOT_TOKEN",
-    ]);
+    assertEquals(asked, NODE_SETTINGS.map(({ name }) => variableOf(name)));
     const url = `${members.urlOf(0)}/v1/kv`;
     assertEquals([await statusOf(url), await statusOf(url, ROOT_TOKEN)], [401, 200]);
   },
