@@ -34,6 +34,8 @@ export const serveCommand: Command = defineCommand({
     "The cluster needs a secret if other machines can connect. Set it in RAFTKV_SECRET, in the " +
     "--config file, or with --secret-file. The secret itself cannot be a flag, because other " +
     "users can read the arguments of a process.",
+    "A node that other machines can reach also requires tokens. Give it a root token, in " +
+    "RAFTKV_ROOT_TOKEN or with --root-token-file, or let anyone in with --allow-unauthenticated.",
   ],
   examples: [
     {

@@ -39,6 +39,11 @@ export class Guard {
    * changes in its log; null when there are none left to apply.
    */
   pendingAuth: AuthReader | null = null;
+  /**
+   * Why this node requires tokens even if authentication is off in its store, as a sentence without
+   * a full stop; null if the store and the root token decide.
+   */
+  tokenRequirement: string | null = null;
   /** Returns the current time, in milliseconds since 1970, against which token expiry is checked. */
   readonly dateMs: () => number;
 
@@ -72,7 +77,13 @@ export class Guard {
 
   /** Whether requests need a token. */
   get isEnforced(): boolean {
-    return this.auth.isEnabled || this.hasRootToken || this.hasPendingAuthChanges;
+    return this.hasPendingAuthChanges || this.auth.isEnabled || !this.isOpen;
+  }
+
+  /** Whether callers need no token, once the node has applied the auth changes in its log. */
+  get isOpen(): boolean {
+    return !(this.pendingAuth ?? this.auth).isEnabled && !this.hasRootToken &&
+      this.tokenRequirement === null;
   }
 
   /**
@@ -139,7 +150,7 @@ export class Guard {
           each.kind === "token" || (each.kind === "right" && each.right === "metrics")
         );
       const source = { auth: this.pendingAuth, leaseKeys: () => [] };
-      const isOpen = !this.pendingAuth.isEnabled && !this.auth.isEnabled && !this.hasRootToken;
+      const isOpen = this.isOpen && !this.auth.isEnabled;
       const isAllowed = isLooking &&
         (isOpen || authorize(source, needed, { credential, nowMs: this.dateMs() }) === null);
       return isAllowed ? null : new ApiError("no_leader");
@@ -149,7 +160,9 @@ export class Guard {
     if (lacking.kind !== "token") {
       return new ApiError("permission_denied", `The token ${describeMissingPermission(lacking)}.`);
     }
-    return new ApiError("unauthenticated", unauthenticatedMessage(credential));
+    const isOwnRule = this.tokenRequirement !== null && !this.auth.isEnabled && !this.hasRootToken;
+    const reason = isOwnRule ? ` ${this.tokenRequirement}.` : "";
+    return new ApiError("unauthenticated", unauthenticatedMessage(credential) + reason);
   }
 }
 

@@ -29,6 +29,11 @@ export class CustomMachineNodeGuard extends Guard {
     this.#credentials = credentials;
   }
 
+  /** Without a secret and a root token, the node accepts a token that anybody can compute. */
+  override get isOpen(): boolean {
+    return this.#credentials.secrets.length === 0 && !this.hasRootToken;
+  }
+
   /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
   hasSecretlessMemberToken({ credential }: Caller): boolean {
     return credential === SECRETLESS_MEMBER_HASH;

@@ -100,7 +100,7 @@ export function forbiddenOriginError(origin: string): ApiError {
 }
 
 /** Returns the name in `NAME:PORT`, as browsers write it. */
-function hostnameOf(host: string): string | null {
+export function hostnameOf(host: string): string | null {
   return URL.parse(`http://${host}`)?.hostname.replace(/\.$/, "") ?? null;
 }
 

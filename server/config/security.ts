@@ -14,6 +14,7 @@ import {
   SECRET_CHARACTERS_MIN,
   type TlsFiles,
 } from "./credential_files.ts";
+import { ALLOW_UNAUTHENTICATED_SETTING } from "./open_access.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
 
 /**
@@ -46,6 +47,11 @@ export interface SecurityConfig {
   readonly rootTokenFile?: NamedFile;
   /** The root token itself, in place of the file. */
   readonly rootToken?: string;
+  /**
+   * If given, the node may serve without tokens beyond loopback. While authentication is off, it
+   * responds under these host names besides its own; `*` stands for all.
+   */
+  readonly allowUnauthenticated?: readonly string[];
   /** The settings of TLS, if the node has a certificate. */
   readonly tls?: TlsConfig;
 }
@@ -67,6 +73,7 @@ export const SECURITY_SETTINGS = {
     "root-token-file",
     "file with a root token; enables authentication",
   ),
+  allowUnauthenticated: ALLOW_UNAUTHENTICATED_SETTING,
   tlsCert: filePathSetting("tls-cert", "certificate of this node, in PEM; turns TLS on"),
   tlsKey: filePathSetting("tls-key", "private key of the certificate"),
   tlsCa: filePathSetting("tls-ca", "CA certificates for verifying peers and clients"),
@@ -96,11 +103,13 @@ export function readSecurity(reader: SettingReader, node: NodeUrlAndHasPeers): S
     const other = reader.sourceOf(SECURITY_SETTINGS.rootToken);
     throw new ConfigError(rootTokenFile.source, `${other} also sets a root token`);
   }
+  const allowUnauthenticated = reader.read(SECURITY_SETTINGS.allowUnauthenticated);
   const tls = readTls(reader, node);
   return {
     ...(secretFile === null ? { secret } : { secret: readSecrets(secretFile)[0]!, secretFile }),
     ...(rootToken === null ? {} : { rootToken }),
     ...(rootTokenFile === null ? {} : { rootTokenFile }),
+    ...(allowUnauthenticated === null ? {} : { allowUnauthenticated }),
     ...(tls === null ? {} : { tls }),
   };
 }

@@ -55,6 +55,12 @@ export interface OpenOptions<Token extends TokenSource = string> {
    * it changes. The program then needs a `token` of its own.
    */
   readonly rootTokenFile?: string;
+  /**
+   * Lets a node that listens beyond loopback serve without tokens. While authentication is off, the
+   * node responds only under its own host names and these: `["localhost"]` adds none, and `["*"]`
+   * allows all. It has no effect on a node with a root token.
+   */
+  readonly allowUnauthenticated?: readonly string[];
   /** The token of this program's own requests, or a function that returns it; `rootToken` if not given. */
   readonly token?: Token;
   /** Called with the reason why a call of this program waits, as `onError` of `connect` is. */

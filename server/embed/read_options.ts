@@ -186,6 +186,7 @@ function describeExpectedValue({ name, expected, isSwitch }: Setting<unknown>): 
 const EXPECTED_TEXT_BY_LIST_SETTING: Readonly<Record<string, string>> = {
   cluster: 'distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }',
   join: 'one or more reachable URLs, as in ["http://10.0.0.1:8001"]',
+  "allow-unauthenticated": 'host names without ports, as in ["localhost"], or ["*"] for all',
   "cors-origin": 'origins, as in ["https://app.example.com"]',
 };
 

@@ -56,7 +56,7 @@ import type { ByteStream, IncomingConnection, ListeningPort } from "../host/host
 import { Admission, type Admit } from "../flow/mod.ts";
 import { FileDescriptorGuard } from "./open_files.ts";
 import { ConnectionReserve, RESERVE_CONNECTIONS_MAX } from "./port_reserve.ts";
-import { isPublicProbePath, mayUseConnectionReserve } from "./urgent_paths.ts";
+import { isHealthPath, isPublicProbePath, mayUseConnectionReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
@@ -246,6 +246,11 @@ class PortListener implements NodeListener {
       request.source = source;
       return request;
     };
+    // With TLS, the browser has compared the host with the certificate.
+    const hostFailureOf = ({ path, headers }: Pick<HttpRequest, "path" | "headers">) => {
+      const failure = isSecure ? null : this.#options.hostFailureOf?.(headers.get("host")) ?? null;
+      return failure === null || isHealthPath(path) ? null : failure;
+    };
     const handle: HttpHandler = (request) => {
       this.#withoutRequest.delete(connection);
       if (admitted.isInReserve) {
@@ -253,9 +258,10 @@ class PortListener implements NodeListener {
         // It closes after this response.
         connection.close();
       }
-      return clientFailure === null || isPublicProbePath(request.path)
+      const failure = clientFailure ?? hostFailureOf(request);
+      return failure === null || isPublicProbePath(request.path)
         ? this.#options.handle(identified(request))
-        : failureResponse(clientFailure);
+        : failureResponse(failure);
     };
     const { onReceived } = this.#connections;
     const options = {
@@ -284,7 +290,7 @@ class PortListener implements NodeListener {
         this.#connections.delete(connection);
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
       } else {
-        const refusal = (isPeer ? peerFailure() : clientFailure) ??
+        const refusal = (isPeer ? peerFailure() : clientFailure ?? hostFailureOf(request)) ??
           upgradeFailure(request, this.#options.origins);
         if (refusal !== null) return await connection.refuse(refusal);
         const upgrade = { request: identified(request), stream, received: connection.rest() };

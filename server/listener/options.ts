@@ -1,5 +1,6 @@
 // Options of the listener.
 
+import type { ApiError } from "@raftkv/core/api";
 import type { PeerSocket } from "@raftkv/transport";
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { GrpcHandler } from "./grpc.ts";
@@ -51,6 +52,11 @@ export interface ListenerOptions {
   readonly onClientSocket: (socket: ClientSocket, request: HttpRequest) => void;
   /** The web pages that may open WebSockets besides the node's own; none if not given. */
   readonly origins?: Origins;
+  /**
+   * Returns the error for a `Host` header that the port does not serve; otherwise null. It is not
+   * asked about health probes, peers, gRPC and connections with TLS.
+   */
+  readonly hostFailureOf?: (host: string | undefined) => ApiError | null;
   readonly limits: ListenerLimits;
   /** The memory budget for which large requests wait before they are read. */
   readonly budget?: ByteBudget;

@@ -10,6 +10,11 @@ export function isPublicProbePath(path: string): boolean {
   return /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/.test(path);
 }
 
+/** Whether a path is that of any health probe, including `/health`. */
+export function isHealthPath(path: string): boolean {
+  return path === "/health" || isPublicProbePath(path);
+}
+
 /**
  * Whether a path is served even when the port is at its connection limit. Health probes, a joining
  * node, `raftkv status` and `raftkv top` use these paths.

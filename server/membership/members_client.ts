@@ -109,6 +109,16 @@ export async function askProcessId(
   return "reason" in response ? response : { run: response.headers.get(STARTING_NODE_HEADERS.run) };
 }
 
+/** Whether the node at `url` is seen to list the current members to a caller without a token. */
+export async function servesWithoutToken(
+  url: string,
+  request: MembersRequestOptions,
+): Promise<boolean> {
+  const response = await fetchMembersEndpoint(url, request, {});
+  return "text" in response &&
+    parseMembersResult(response.text, response.headers).kind === "responded";
+}
+
 async function fetchMembersEndpoint(
   memberUrl: string,
   request: MembersRequestOptions,

@@ -1,5 +1,7 @@
 // The port of a node. A start may open it before there is a node, which then takes it over.
 
+import { HostNames } from "../config/host_names.ts";
+import { ANY_HOST } from "../config/open_access.ts";
 import { Origins } from "../config/origins.ts";
 import { ETCD_ERRORS } from "../etcd/protocol/status.ts";
 import { listenerHandler } from "../http/adapter.ts";
@@ -11,6 +13,7 @@ import { listen } from "../listener/listener.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { EmptyNodePeerListener } from "../membership/empty_node_peer_listener.ts";
+import type { ServingNode } from "../service/services.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodeResources } from "./replicated_machine.ts";
 import type { Node } from "./running_node.ts";
@@ -22,7 +25,10 @@ import type { Node } from "./running_node.ts";
 export class NodePort {
   /** The node, once it runs. */
   node:
-    | Pick<Node<unknown>, "acceptPeer"> & { readonly api: Omit<NodeApi<unknown>, "service"> }
+    | Pick<Node<unknown>, "acceptPeer"> & {
+      readonly api: Omit<NodeApi<unknown>, "service">;
+      readonly service: Pick<ServingNode, "guard" | "members">;
+    }
     | null = null;
   /** Why the start is waiting, as `/health` shows it. */
   problem: string | undefined;
@@ -65,12 +71,18 @@ export class NodePort {
       "/health",
       (c) => c.json({ ...health, reason: "joining", problem: this.problem }, 503),
     );
+    const names = new HostNames(config, origins);
     return listen({
       host,
       address: { host: config.host, port: config.port },
       limits,
       budget,
       origins,
+      hostFailureOf: (host) => {
+        // A starting node serves no data.
+        const service = this.node?.service;
+        return service?.guard.isOpen ? names.denialOf(host, service.members()) : null;
+      },
       dataDirectory,
       credentials,
       onRefusing: (reason) => onEvent({ kind: "refusing", reason }),
@@ -98,9 +110,11 @@ export class NodePort {
  * @param loggedUrl The node's URL in the log, if it is there.
  */
 export function createOriginCheck(
-  { corsOrigins, host, url }: NodeConfig,
+  { corsOrigins, host, url, allowUnauthenticated = [] }: NodeConfig,
   loggedUrl?: string,
 ): Origins {
   const urls = [url, loggedUrl].filter((each) => typeof each === "string");
-  return new Origins(corsOrigins, [host, ...urls.map((each) => new URL(each).host)]);
+  // `*` makes no name the node's own, or every page could write by DNS rebinding.
+  const aliases = allowUnauthenticated.filter((name) => name !== ANY_HOST);
+  return new Origins(corsOrigins, [host, ...aliases, ...urls.map((each) => new URL(each).host)]);
 }

@@ -3,6 +3,7 @@
 
 import type { Instant, Storage } from "@raftkv/core";
 import type { HostJson } from "@raftkv/core/api";
+import type { AuthReader } from "@raftkv/core/kv";
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { Input, Replica, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
@@ -31,6 +32,8 @@ export interface ReplicatedMachine<Result, Api = unknown> {
   readonly isForeign: (command: Entry, log: { readonly hasSnapshot: boolean }) => boolean;
   /** Checks the entries after the restored snapshot, and throws to refuse them. */
   readonly checkLog?: (entries: Iterable<StoredEntry>) => void;
+  /** Returns the auth settings in the state. A machine without them always requires a token. */
+  readonly auth?: () => AuthReader;
   /** Returns the cluster version that an entry sets; 0 if it sets none. */
   readonly versionSetBy: (entry: Entry) => number;
   /** Reads the time for the replica, which includes the timestamp of new entries. */

@@ -52,6 +52,7 @@ export function replicatedStore(
     // The store restores no snapshot of another machine.
     isForeign: ({ payload }, { hasSnapshot }) =>
       !hasSnapshot && decodeCallerAndCommand(payload) === null,
+    auth: () => machine.auth,
     versionSetBy,
     now: nowWithMonotonicTimestamp,
     mayChange: false,

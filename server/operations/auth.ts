@@ -96,6 +96,9 @@ export const configureAuth = storeOperation("configureAuth", {
           "A node with a root token always requires tokens.",
         );
       }
+      if (enabled === false && guard.tokenRequirement !== null) {
+        throw new ApiError("invalid_argument", `${guard.tokenRequirement}.`);
+      }
       // If the request turns nothing on, a cluster that has never used tokens or auditing writes
       // nothing, and so keeps its data format.
       const isNeedless = !guard.auth.isUsed && !enabled && !audit;
@@ -271,7 +274,7 @@ function authChangeCall(
 function authStatusResponse({ service: { guard }, caller }: CallContext): ServiceResponse {
   const token = guard.tokenOf(caller);
   const response: AuthAnswer = {
-    enabled: guard.auth.isEnabled || guard.hasRootToken,
+    enabled: !guard.isOpen,
     audit: guard.auth.isAudited,
     token: token === undefined ? null : tokenJson(token),
   };

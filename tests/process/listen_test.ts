@@ -43,7 +43,10 @@ for (const [listen, page] of Object.entries(ADDRESSES)) {
       });
       const line = [...CONTAINED, SCRIPT, "sh", page, executable, ...args];
       const { code, stdout, stderr } = await run("unshare", line, {
-        env: { RAFTKV_SECRET: "a secret of the members of a cluster" },
+        env: {
+          RAFTKV_SECRET: "a secret of the members of a cluster",
+          RAFTKV_ALLOW_UNAUTHENTICATED: "localhost",
+        },
       });
       assertEquals(code, 0, stderr);
       assertStringIncludes(stdout, "<!doctype html>");

@@ -14,6 +14,8 @@ x-node: &node
 
 x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
+  # No tokens, since the ports are published only on loopback. Add any other name that clients use.
+  RAFTKV_ALLOW_UNAUTHENTICATED: localhost
   RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_HEAL: "on"
   # The variable of --memory-share.

@@ -82,6 +82,7 @@ Deno.test("for every setting, flags override environment variables, which overri
     ],
     "root-token": ["not a flag", "the-second-root-token", "the-third-root-token"],
     "root-token-file": ["a", "b", "c"],
+    "allow-unauthenticated": ["*", "b.test", "c.test,d"],
     "tls-cert": ["a", "b", "c"],
     "tls-key": ["a", "b", "c"],
     "tls-ca": ["a", "b", "c"],

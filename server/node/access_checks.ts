@@ -1,0 +1,82 @@
+// Checks that refuse a start which would expose the store. They tell the operator at once what is
+// wrong. Where they cannot know, the node starts, and its `Guard` still requires tokens.
+
+import { authChangeIn } from "@raftkv/core/kv";
+import {
+  type DurableState,
+  isCorrupt,
+  isStateLost,
+  iterateRecoveredEntries,
+  type Member,
+} from "@raftkv/core/raft";
+import { ConfigError } from "../config/config_sources.ts";
+import { requiresTokensAtAddress } from "../config/open_access.ts";
+import { servesWithoutToken } from "../membership/members_client.ts";
+import type { ReplicatedMachine } from "./replicated_machine.ts";
+import type { DirectoryState, IdentityWithOrigin, StartContext } from "./start_mode.ts";
+
+type MachineAuth = Pick<ReplicatedMachine<unknown>, "auth">;
+
+/**
+ * Checks a node without data, before it creates its directory or is added to a cluster.
+ *
+ * @throws {ConfigError} if it must require tokens, and would found or join a store without them
+ */
+export async function checkAccessOfEmptyNode(
+  start: StartContext,
+  { owner, auth }: Pick<DirectoryState, "owner"> & MachineAuth,
+): Promise<void> {
+  if (owner !== null || auth === undefined || !dependsOnStoreForTokens(start)) return;
+  const { config: { heals, members, dataDirectory }, urls } = start;
+  const mayJoin = urls.length > 0 || (heals === true && dataDirectory !== null);
+  if (!mayJoin) throw openStoreError(start, "the new store would have no authentication");
+  const request = { ...start, timeoutMs: OPEN_CLUSTER_PROBE_TIMEOUT_MS };
+  const others = [...urls, ...members.map(({ url }) => url)];
+  const areOpen = await Promise.all(others.map((url) => servesWithoutToken(url, request)));
+  if (areOpen.includes(true)) throw openStoreError(start, "its cluster has authentication off");
+}
+
+/**
+ * Checks the snapshot, which the machine has restored, and the log after it.
+ *
+ * @throws {ConfigError} if the node must require tokens, and its store has authentication off
+ */
+export function checkAccessOfStore(
+  start: StartContext,
+  { identity, recovered, logged, auth }: MachineAuth & {
+    readonly identity: IdentityWithOrigin;
+    readonly recovered: DurableState;
+    readonly logged: readonly Member[] | null;
+  },
+): void {
+  if (auth === undefined || !dependsOnStoreForTokens(start)) return;
+  // The entry that enabled authentication may be among those that the node has lost or not received.
+  const isCatchingUp = identity.origin !== "founder" &&
+    !logged?.some(({ id }) => id === identity.nodeId);
+  if (isCatchingUp || isStateLost(recovered)) return;
+  const changes = [];
+  for (const entry of iterateRecoveredEntries(recovered, recovered.snapshot?.last.index)) {
+    if (isCorrupt(entry)) return;
+    const change = entry.kind === "command" ? authChangeIn(entry.payload) : null;
+    if (change !== null) changes.push(change);
+  }
+  if (auth().after(changes).isEnabled) return;
+  throw openStoreError(start, "its store has authentication off");
+}
+
+const OPEN_CLUSTER_PROBE_TIMEOUT_MS = 1_000;
+
+/** Whether the node must require tokens, and has no root token with which it would enable them. */
+function dependsOnStoreForTokens({ config, credentials }: StartContext): boolean {
+  return requiresTokensAtAddress(config) && !credentials.hasRootToken;
+}
+
+function openStoreError({ config: { host } }: StartContext, problem: string): ConfigError {
+  return new ConfigError(
+    "--listen",
+    `Other machines can reach ${host}, and ${problem}. Give the node a root token ` +
+      "(RAFTKV_ROOT_TOKEN or --root-token-file), which at once locks out all clients without " +
+      "tokens. Or, to let anyone use the store, set --allow-unauthenticated to the host names " +
+      'under which clients reach it, such as "localhost", or to "*" for all',
+  );
+}
