@@ -38,9 +38,10 @@
  * import { Hono } from "hono";
  * import { RaftKV } from "@raftkv/raftkv";
  *
- * await using kv = await RaftKV.open({ id: "web" });
+ * const rootToken = crypto.randomUUID();
+ * await using kv = await RaftKV.open({ directory: ":memory:", rootToken });
  * const app = new Hono().route("/store", kv.node.app);
- * await app.request("/store/v1/kv/name", { method: "PUT", body: '{"value":"RaftKV"}' });
+ * await app.request("/store/v1/kv", { headers: { authorization: `Bearer ${rootToken}` } });
  * ```
  *
  * @module

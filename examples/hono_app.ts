@@ -16,7 +16,8 @@ import { secureHeaders } from "hono/secure-headers";
 import { RaftKV } from "@raftkv/raftkv";
 
 const password = Deno.env.get("PASSWORD") ?? crypto.randomUUID();
-await using kv = await RaftKV.open();
+// The middleware below asks for the password, so the store needs no tokens of its own.
+await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
 
 const app = new Hono();
 app.use(logger(), secureHeaders(), compress());

@@ -16,6 +16,7 @@ const IRREGULAR_OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>
 
 /** The options of `RaftKV.open` that do not correspond to a setting of the node. */
 const NON_SETTING_OPTIONS: readonly (keyof OpenOptions)[] = [
+  "appProtectsApi",
   "token",
   "timeoutMs",
   "onError",

@@ -61,6 +61,11 @@ export interface OpenOptions<Token extends TokenSource = string> {
    * allows all. It has no effect on a node with a root token.
    */
   readonly allowUnauthenticated?: readonly string[];
+  /**
+   * Whether your app checks the callers of `node.app` and `node.handler()`; false if not given. Without
+   * it, a store can be mounted only with authentication. It has no effect on the node's own port.
+   */
+  readonly appProtectsApi?: boolean;
   /** The token of this program's own requests, or a function that returns it; `rootToken` if not given. */
   readonly token?: Token;
   /** Called with the reason why a call of this program waits, as `onError` of `connect` is. */

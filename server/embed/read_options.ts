@@ -71,7 +71,11 @@ export function nodeSetupFromOptions(
   const { given, wording } = collectGivenSettings(options, { further });
   try {
     const opensPort = given.has("listen") || given.has("cluster");
-    return { config: buildNodeConfig(given), opensPort, wording };
+    return {
+      config: { ...buildNodeConfig(given), ...readMountOption(options) },
+      opensPort,
+      wording,
+    };
   } catch (error) {
     throw wording.ofError(error);
   }
@@ -123,6 +127,16 @@ export function buildNodeConfig(given: GivenSettings): NodeConfig {
   // There are no flags for the secret and the root token.
   const env = { RAFTKV_SECRET: flags.secret, RAFTKV_ROOT_TOKEN: flags["root-token"] };
   return loadNodeConfig({ flags, env, file: null });
+}
+
+function readMountOption(
+  { appProtectsApi = false }: OpenOptions<TokenSource>,
+): Pick<NodeConfig, "appProtectsApi"> {
+  if (typeof appProtectsApi === "boolean") return appProtectsApi ? { appProtectsApi } : {};
+  throw new ConfigError(
+    "appProtectsApi",
+    `Expected true or false: ${inspectValue(appProtectsApi)}`,
+  );
 }
 
 /** Returns every option or `settings` entry that names a setting, each with its value. */

@@ -12,6 +12,8 @@ import { prepare } from "./prepare.ts";
 import type { Runner } from "./runners.ts";
 
 const ROOT = new URL("../../", import.meta.url);
+/** For programs that embed a node. Commands do not get it, since it would enable authentication. */
+const ROOT_TOKEN_ENV = { RAFTKV_ROOT_TOKEN: "the-root-token-of-the-test" };
 const CONFIG = fileURLToPath(new URL("deno.json", ROOT));
 
 /** A `curl` that fails on an error response of the node. */
@@ -90,13 +92,19 @@ export class DocumentsStage implements AsyncDisposable {
       "--allow-all",
       `--config=${CONFIG}`,
     ];
-    return await this.#run(["deno", "run", ...flags, file], { cwd: this.directory }, enough);
+    return await this.#run(["deno", "run", ...flags, file], {
+      cwd: this.directory,
+      env: ROOT_TOKEN_ENV,
+    }, enough);
   }
 
   /** Runs a program in a user's project to its end, or until it has done enough. */
   async launch(text: string, { command, file, env }: Launcher, enough?: Enough): Promise<Ran> {
     await Deno.writeTextFile(file, await this.placed(text));
-    return await this.#run([...command, file], { cwd: dirname(file), env }, enough);
+    return await this.#run([...command, file], {
+      cwd: dirname(file),
+      env: { ...ROOT_TOKEN_ENV, ...env },
+    }, enough);
   }
 
   /** Runs a program in another language to its end, or until it has done enough. */

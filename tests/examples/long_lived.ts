@@ -138,7 +138,7 @@ export const ROWS: readonly Row[] = [
     start(stage, source) {
       const port = stage.reservePort();
       const program = startText(stage, textOf(source).replace("port: 8080", `port: ${port}`));
-      const check = () => untilServed(`${port}/store/v1/kv`, "items");
+      const check = () => untilServed(`${port}/store/readyz`, '"ok"');
       return { programs: [program], check };
     },
   },

@@ -10,6 +10,7 @@ import { LINUX, needs } from "../support/needs.ts";
 import { guideBlock, printed } from "./guestbook_hosts.ts";
 import { beginRequest, isRefusing } from "./slow_request.ts";
 
+const TOKEN = "the-root-token-of-the-test";
 const PROGRAMS = {
   "examples/hono_app.ts": () => read("examples/hono_app.ts"),
   "the guide's mounted API": () => guideBlock("app.route("),
@@ -24,11 +25,13 @@ for (const [name, textOf] of Object.entries(PROGRAMS)) {
       using directory = new TemporaryDirectory();
       const file = directory.write("app.ts", textOf().replaceAll("8080", `${ports.numbers[0]}`));
       const args = ["run", "-qA", "--config", `${CHECKOUT}deno.json`, file];
-      await using program = new Program(Deno.execPath(), args, { env: { PASSWORD: "secret" } });
+      await using program = new Program(Deno.execPath(), args, {
+        env: { PASSWORD: TOKEN, RAFTKV_ROOT_TOKEN: TOKEN },
+      });
       await printed(program, "/store/");
       const url = `http://127.0.0.1:${ports.numbers[0]}/store/v1`;
-      const authorization = name.startsWith("examples") ? "Bearer secret" : "";
-      const headers = authorization === "" ? {} : { authorization };
+      const authorization = `Bearer ${TOKEN}`;
+      const headers = { authorization };
 
       const watch = await fetch(`${url}/watch?prefix=a`, { headers });
       assertEquals(watch.status, 200);
@@ -38,7 +41,7 @@ for (const [name, textOf] of Object.entries(PROGRAMS)) {
       const beginPut = (key: string) =>
         beginRequest(`${url}/kv/${key}`, {
           method: "PUT",
-          headers: authorization === "" ? [] : [`Authorization: ${authorization}`],
+          headers: [`Authorization: ${authorization}`],
           body: '{"value":1}',
         });
       using request = await beginPut("a");

@@ -239,7 +239,7 @@ Deno.test("audit log and snapshot save always use the first endpoint", async () 
 });
 
 Deno.test("member list shows an embedded node without its own listener as a started voter", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   await kv.put("a", 1);
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },

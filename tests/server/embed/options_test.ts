@@ -14,7 +14,7 @@ const SECRET = "a secret of the members";
 
 type SettingOption = Exclude<
   keyof OpenOptions,
-  "token" | "timeoutMs" | "onError" | "onEvent" | "settings"
+  "appProtectsApi" | "token" | "timeoutMs" | "onError" | "onEvent" | "settings"
 >;
 
 /** A value of each option, and the text of its flag. The compiler asks for a row for a new option. */

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
 import { concatBytes } from "@raftkv/core/bytes";
 import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -58,8 +59,12 @@ async function post(url: string, body = "{}", headers = {}) {
 }
 
 Deno.test("a gateway body above the size limit gets an etcd-style error that states the limit", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:" });
+  await using kv = await RaftKV.open({
+    directory: ":memory:",
+    listen: "127.0.0.1:0",
+    appProtectsApi: true,
+  });
+  const { node } = kv;
   const init = { method: "POST", body: " ".repeat(3_145_729) };
   for (const send of [fetch, node.handler()]) {
     const { code, message } = await (await send(new Request(`${node.url}/v3/kv/put`, init))).json();

@@ -11,7 +11,7 @@ import { assertFailure } from "../app_under_test.ts";
 const request = (path: string, init?: RequestInit) => new Request(`http://localhost${path}`, init);
 
 Deno.test("node.handler serves routes under its basePath and returns 404 outside it", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const handler = kv.node.handler({ basePath: "/store" });
   assertEquals((await handler(request("/store/livez"))).status, 200);
   for (const path of ["/livez", "/storeX/livez", "/other/livez", "/store/nothing", "/store"]) {
@@ -21,14 +21,14 @@ Deno.test("node.handler serves routes under its basePath and returns 404 outside
 });
 
 Deno.test("node.handler throws a TypeError for a basePath that is not a plain absolute path", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   for (const basePath of ["store", "http://localhost/store", "/store?a", "/store#a"]) {
     assertThrows(() => kv.node.handler({ basePath }), TypeError, "basePath");
   }
 });
 
 Deno.test("under Deno.serve, node.handler serves the dashboard and records the client's address in the audit", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
   await using server = Deno.serve(options, kv.node.handler({ basePath: "/store" }));
   const url = `http://127.0.0.1:${server.addr.port}/store`;
@@ -61,7 +61,7 @@ Deno.test("a custom state machine's node can be mounted with node.handler, Hono 
 });
 
 Deno.test("mounting node.app preserves the Hono client types of the application's own routes", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const five = new Hono().get("/n", (c) => c.json({ n: 5 })).route("/store", kv.node.app);
   const four = new Hono4().get("/n", (c) => c.json({ n: 4 })).route("/store", kv.node.app);
   const ofFive = await (await hc<typeof five>("/", { fetch: five.request }).n.$get()).json();

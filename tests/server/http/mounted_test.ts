@@ -53,7 +53,7 @@ function mountIn(app: Hono, way: Way, { node }: EmbeddedKv): void {
 }
 
 async function mounted(way: Way, ...middleware: MiddlewareHandler[]) {
-  const kv = await RaftKV.open();
+  const kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const log: string[] = [];
   const app = outerAppOf(way);
   app.use(logger((line) => log.push(line)), secureHeaders(), ...middleware);
@@ -199,7 +199,7 @@ Deno.test("a WebSocket opens when the app is served directly, but fails under Ho
 });
 
 Deno.test("a WebSocket upgrade from a foreign Origin gets 403", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const headers = { upgrade: "websocket", origin: FOREIGN };
   await assertFailure(await kv.node.app.request("/v1/ws", { headers }), 403, "forbidden_origin");
 });
@@ -263,7 +263,7 @@ for (const way of ROUTED) {
 }
 
 Deno.test("mounted at the root, the app leaves unknown paths to the outer application's routes", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const app = new Hono().route("/", kv.node.app).post(
     "/echo",
     async (c) => c.text(await c.req.text()),
@@ -273,7 +273,7 @@ Deno.test("mounted at the root, the app leaves unknown paths to the outer applic
 });
 
 Deno.test("on the node's own listener, PUT and GET use RegExpRouter and return a string body instead of a Response", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const request = { path: "/v1/kv/a", query: "", headers: new Map(), failure: null };
   const body = new TextEncoder().encode('{"value":1}');
   for (const method of ["PUT", "GET"]) {

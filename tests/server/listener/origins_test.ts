@@ -229,7 +229,7 @@ Deno.test("a running node checks the Origin, subprotocol and path of a WebSocket
 });
 
 Deno.test("node.fetch skips the Origin check, while node.app.fetch enforces it", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const put = () =>
     new Request(`${OWN}/kv/a`, { method: "PUT", headers: { origin: OTHER }, body: '{"value":1}' });
   assertEquals((await kv.node.fetch(put())).status, 200);

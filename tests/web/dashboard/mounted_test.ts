@@ -10,7 +10,7 @@ Deno.test(
   "[system] a dashboard mounted under a path prefix reads and writes keys, and requests nothing outside the prefix",
   needs("chromium"),
   async () => {
-    await using kv = await RaftKV.open();
+    await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
     await kv.put("greeting", "hello");
     const outside: string[] = [];
     const app = new Hono().route("/apps/store", kv.node.app).notFound((c) => {
