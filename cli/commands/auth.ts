@@ -46,6 +46,9 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   await using client = openCommandClient(invocation);
   let token: string | undefined;
   if ((await client.auth.status()).token === null) {
+    // Without a token this is always refused. Any reason other than the missing token must end the
+    // command before it creates one.
+    await client.auth.configure({ enabled: true }).catch(rethrowUnlessPermissionDenied);
     const created = await output.track(client.auth.createToken("root", { roles: ["root"] }))
       .catch(rethrowWithRootTokenAdvice);
     ({ token } = created);
@@ -62,6 +65,10 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
     ? output.result({ json: { enabled: true }, text })
     : output.note(text));
   return EXIT.ok;
+}
+
+function rethrowUnlessPermissionDenied(error: unknown): void {
+  if (!(error instanceof KvError) || error.code !== "permission_denied") throw error;
 }
 
 function rethrowWithRootTokenAdvice(error: unknown): never {

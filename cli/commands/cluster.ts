@@ -3,7 +3,9 @@
 import { FirstLeaderWaiter } from "./cluster/first_leader.ts";
 import { ClusterPrinter, formatClusterReadyBanner } from "./cluster/printer.ts";
 import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
+import { addSecretFileToPlan } from "./cluster/secret_file.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
+import { findMisspelledVariables } from "./serve/unknown_variables.ts";
 import { loadNodePathModule } from "../builtins.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
@@ -28,6 +30,8 @@ export const clusterCommand: Command = defineCommand({
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
     "restarted. Ctrl-C stops all nodes; the same command starts them again with their data.",
     "The environment variables of raftkv serve apply to all nodes, such as RAFTKV_ROOT_TOKEN_FILE.",
+    "Unless they set a secret, a new cluster gets a random one in DIR/secret. A node that joins " +
+    "needs it as its --secret-file.",
   ],
   mistakes: {
     arguments: "cluster starts nodes; raftkv status, health and member work on running ones",
@@ -63,6 +67,8 @@ async function cluster(
     const { dropNonMembersFromPlan } = await import("./cluster/existing_members.ts");
     plan = await dropNonMembersFromPlan(plan, invocation);
   }
+  plan = addSecretFileToPlan(plan, (name) => context.env(name));
+  await noteMisspelledVariables(invocation);
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
   await using firstLeader = new FirstLeaderWaiter(nodes, after);
@@ -107,6 +113,16 @@ async function cluster(
     if (!isClean) await Promise.reject(newCommandFailure("killed", "A node had to be killed"));
   }
   return EXIT.ok;
+}
+
+/** The nodes cannot warn of these themselves, since they may not list the environment. */
+async function noteMisspelledVariables({ context, output }: Invocation): Promise<void> {
+  const names = context.envNames?.().filter((name) => name.startsWith("RAFTKV_")) ?? [];
+  if (names.length === 0) return;
+  const { NODE_SETTINGS } = await import("@raftkv/server");
+  for (const { variable, resembles } of findMisspelledVariables(names, NODE_SETTINGS)) {
+    await output.note(`ignoring the unknown variable ${variable}; did you mean ${resembles}?`);
+  }
 }
 
 function after(delayMs: number, callback: () => void): () => void {

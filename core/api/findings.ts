@@ -10,6 +10,7 @@ import { describeAge } from "./backups.ts";
 import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
+import { ADD_SECRET_STEPS } from "./secret_advice.ts";
 import { describeFlagEnvAndOption } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
@@ -29,6 +30,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
       undersizedHostFindings,
       quotaFindings,
       backupFindings,
+      missingSecretFindings,
     ]
       .flatMap((check) => check(status)),
     ...[
@@ -387,6 +389,17 @@ function slowSyncFindings({ host, nodeId }: NodeHostStatus): readonly Finding[] 
     level: "warning",
     problem: `The disk of ${nodeId} takes ${Math.round(host.syncMs)} ms for a sync.`,
     remedy: "Move its data to a faster disk, or move other programs off this disk.",
+  }];
+}
+
+function missingSecretFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  if (!nodes.some(({ host }) => host?.lacksSecret)) return [];
+  return [{
+    kind: "credentials",
+    level: "critical",
+    problem: "The cluster requires tokens but has no secret, so any process on its machine can " +
+      "connect as a member and read all data.",
+    remedy: `${ADD_SECRET_STEPS}.`,
   }];
 }
 

@@ -316,6 +316,8 @@ export interface HostJson extends TypeOf<"Host"> {
   readonly isReachable: boolean;
   /** Which of authentication (`tokens`) and `tls` are not required; empty unless `isReachable`. */
   readonly lacks: readonly ("tokens" | "tls")[];
+  /** True if the node requires tokens and has peers, but no cluster secret; otherwise absent. */
+  readonly lacksSecret?: boolean;
   /** Whether the node's disk is full or nearly full. */
   readonly shortOfRoom: boolean;
   /** The latest measurement of disk space; absent before the first, or without a data directory. */

@@ -105,3 +105,4 @@ export {
   isBackupOverdue,
   type OtherBackupsJson,
 } from "./backups.ts";
+export { ADD_SECRET_STEPS } from "./secret_advice.ts";

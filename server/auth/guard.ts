@@ -16,7 +16,7 @@ import {
 } from "@raftkv/core/kv";
 import { keyToJsonString } from "../json/kv_json.ts";
 import type { Credentials } from "./credentials.ts";
-import { hashToken, TOKEN_PREFIX } from "./tokens.ts";
+import { hashToken, SECRETLESS_MEMBER_HASH, TOKEN_PREFIX } from "./tokens.ts";
 
 /** The tokens that a node knows from its own settings. */
 type BuiltInTokens = Pick<Credentials, "builtInByHash" | "hasRootToken">;
@@ -75,6 +75,16 @@ export class Guard {
     return this.#credentials.hasRootToken;
   }
 
+  /** Whether the node has a cluster secret. Without one, any process can connect as a member. */
+  get hasSecret(): boolean {
+    return !this.#credentials.builtInByHash.has(SECRETLESS_MEMBER_HASH);
+  }
+
+  /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
+  hasSecretlessMemberToken({ credential }: Caller): boolean {
+    return credential === SECRETLESS_MEMBER_HASH;
+  }
+
   /** Whether requests need a token. */
   get isEnforced(): boolean {
     return this.hasPendingAuthChanges || this.auth.isEnabled || !this.isOpen;
@@ -110,7 +120,7 @@ export class Guard {
       this.#hashes.set(token, hash);
     }
     return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
-        token.startsWith(TOKEN_PREFIX)
+        token.startsWith(TOKEN_PREFIX) || hash === SECRETLESS_MEMBER_HASH
       ? hash
       : "";
   }

@@ -5,10 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 import { AuthTable, type Caller, type Permission, VOUCHED } from "@raftkv/core/kv";
 import type { Credentials } from "./credentials.ts";
 import { Guard } from "./guard.ts";
-import { deriveMemberToken, hashToken } from "./tokens.ts";
-
-/** The hash of the member token that nodes without a secret send. Anybody can compute it. */
-const SECRETLESS_MEMBER_HASH = hashToken(deriveMemberToken());
+import { hashToken, SECRETLESS_MEMBER_HASH } from "./tokens.ts";
 
 /**
  * The guard of a node with a custom state machine. It gives all rights to the root token, and to
@@ -31,12 +28,7 @@ export class CustomMachineNodeGuard extends Guard {
 
   /** Without a secret and a root token, the node accepts a token that anybody can compute. */
   override get isOpen(): boolean {
-    return this.#credentials.secrets.length === 0 && !this.hasRootToken;
-  }
-
-  /** Whether the caller has sent the publicly known member token of nodes that have no secret. */
-  hasSecretlessMemberToken({ credential }: Caller): boolean {
-    return credential === SECRETLESS_MEMBER_HASH;
+    return !this.hasSecret && !this.hasRootToken;
   }
 
   /** The `unauthenticated` error for a caller that has neither the root token nor the secret. */

@@ -27,6 +27,9 @@ export function deriveMemberToken(secret = ""): string {
   return `member_${createHmac("sha256", secret).update("raftkv member token").digest("base64url")}`;
 }
 
+/** The hash of the member token that nodes without a secret send. Anybody can compute it. */
+export const SECRETLESS_MEMBER_HASH: string = hashToken(deriveMemberToken());
+
 /** Returns the token in an Authorization header (RFC 6750), or undefined. */
 export function parseBearerToken(header: string | undefined): string | undefined {
   return header === undefined ? undefined : /^bearer +(\S+)$/i.exec(header)?.[1];

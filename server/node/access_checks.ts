@@ -20,13 +20,16 @@ type MachineAuth = Pick<ReplicatedMachine<unknown>, "auth">;
 /**
  * Checks a node without data, before it creates its directory or is added to a cluster.
  *
- * @throws {ConfigError} if it must require tokens, and would found or join a store without them
+ * @throws {ConfigError} if it must require tokens, and would found or join a store without them; or
+ *   if it has a root token and peers, but no secret
  */
 export async function checkAccessOfEmptyNode(
   start: StartContext,
   { owner, auth }: Pick<DirectoryState, "owner"> & MachineAuth,
 ): Promise<void> {
-  if (owner !== null || auth === undefined || !dependsOnStoreForTokens(start)) return;
+  if (owner !== null) return;
+  requireSecretForTokensAndPeers(start);
+  if (auth === undefined || !dependsOnStoreForTokens(start)) return;
   const { config: { heals, members, dataDirectory }, urls } = start;
   const mayJoin = urls.length > 0 || (heals === true && dataDirectory !== null);
   if (!mayJoin) throw openStoreError(start, "the new store would have no authentication");
@@ -62,6 +65,20 @@ export function checkAccessOfStore(
   }
   if (auth().after(changes).isEnabled) return;
   throw openStoreError(start, "its store has authentication off");
+}
+
+/**
+ * A node with data is exempt, because a running cluster cannot get a secret node by node. Its health
+ * report has a critical finding instead.
+ */
+function requireSecretForTokensAndPeers({ config, credentials, urls }: StartContext): void {
+  const hasPeers = config.members.length > 1 || urls.length > 0;
+  if (!hasPeers || !credentials.hasRootToken || credentials.secrets.length > 0) return;
+  throw new ConfigError(
+    config.members.length > 1 ? "--cluster" : "--join",
+    "With a root token and peers, the node needs a cluster secret (RAFTKV_SECRET or --secret-file), " +
+      "or any local process could connect as a member. Give all members the same one",
+  );
 }
 
 const OPEN_CLUSTER_PROBE_TIMEOUT_MS = 1_000;

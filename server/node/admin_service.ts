@@ -1,6 +1,6 @@
 // Serves administrative requests. Each becomes an input of the replica, and ends with its reply.
 
-import { ApiError, type TypeOf } from "@raftkv/core/api";
+import { ADD_SECRET_STEPS, ApiError, type TypeOf } from "@raftkv/core/api";
 import { invariant } from "@raftkv/core";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport";
@@ -69,6 +69,11 @@ export class NodeAdmin<Result> implements AdminService {
     if (change.add.length > 0 && others.length === 0 && first?.incarnation === undefined) {
       const message = "The only member keeps its data in memory and cannot add others.";
       throw new ApiError("change_in_progress", message);
+    }
+    const { guard } = this.#service;
+    if (change.add.length > 0 && !guard.isOpen && !guard.hasSecret) {
+      const message = `A cluster with tokens needs a secret to add a member: ${ADD_SECRET_STEPS}.`;
+      throw new ApiError("invalid_argument", message);
     }
     const reply = await this.#service.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "change_membership",

@@ -131,6 +131,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   "Host.faults": "Problems with the certificates or secret in use, for which others may reject them.",
   "Host.isReachable": "Whether the node listens on more than loopback, so that other machines can reach it.",
   "Host.lacks": "Which of authentication (`tokens`) and `tls` are not required; empty unless `isReachable`.",
+  "Host.lacksSecret": "True if the node requires tokens and has peers, but no cluster secret; otherwise absent.",
   "Host.shortOfRoom": "Whether the node's disk is full or nearly full.",
   "Host.disk": "The latest measurement of disk space; absent before the first, or without a data directory.",
   "Host.process": "The memory use and limits of the node's process.",

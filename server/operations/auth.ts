@@ -1,6 +1,12 @@
 // Operations on tokens, roles and the audit.
 
-import { ApiError, type AuthAnswer, type LastChangeAnswer, RIGHTS } from "@raftkv/core/api";
+import {
+  ADD_SECRET_STEPS,
+  ApiError,
+  type AuthAnswer,
+  type LastChangeAnswer,
+  RIGHTS,
+} from "@raftkv/core/api";
 import {
   type AuthChange,
   type AuthToken,
@@ -85,6 +91,13 @@ export const configureAuth = storeOperation("configureAuth", {
     confirmMs: callOptionsOf(request).timeoutMs,
     precheck: ({ service, caller }) => {
       const { guard } = service;
+      if (enabled === true && guard.isOpen && !guard.hasSecret && service.members().length > 1) {
+        throw new ApiError(
+          "invalid_argument",
+          "Authentication needs a cluster secret, or any local process could connect as a member: " +
+            `${ADD_SECRET_STEPS}.`,
+        );
+      }
       if (enabled === true && guard.checkAsIfEnforced(caller, [TOKENS_PERMISSION]) !== null) {
         const reason =
           'To avoid a lockout, enabling authentication requires a token with the right "tokens".';

@@ -184,7 +184,11 @@ function membershipChangeCall(
     needs: { kind: "right", right: "members" },
     confirmMs: timeoutMs,
     audited: { action: "change_members", ...heal === undefined ? change : { heal } },
-    respond: async (service) => {
+    respond: async (service, caller) => {
+      // Such a node could never connect to the members, and would stay a learner.
+      if (service.guard.hasSecret && service.guard.hasSecretlessMemberToken(caller)) {
+        throw new ApiError("unauthenticated", "The cluster has a secret, and this node has none.");
+      }
       const request = removeReplacedLearnersAtOnce(resolveMemberNames(change, service), {
         service,
         expectedIndex,

@@ -3,6 +3,7 @@
 import { pickModuleLoadingFlags } from "../../loading_flags.ts";
 import { denoArguments } from "../../own_process.ts";
 import { nodeCommandLine } from "../../program.ts";
+import { createSecretFileUnlessPresent } from "./secret_file.ts";
 
 /** The exit status of a process. */
 export interface ExitStatus {
@@ -29,6 +30,8 @@ export interface NodeProcess {
 /** Starts a process that runs `raftkv serve` with `args` and the data in `dataDir`. */
 export type SpawnNode = (node: {
   readonly dataDir: string;
+  /** The file of the cluster secret that `args` name. It is created if it is missing. */
+  readonly secretFile?: string;
   readonly args: readonly string[];
 }) => NodeProcess;
 
@@ -43,12 +46,16 @@ export const NODE_CREDENTIAL_FILE_VARIABLES: readonly string[] = [
 
 /** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
 export function createNodeSpawner(script: string): SpawnNode {
-  return ({ dataDir, args }) => {
+  return ({ dataDir, secretFile, args }) => {
     // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
     const credentialFiles = NODE_CREDENTIAL_FILE_VARIABLES.flatMap((name) =>
       Deno.env.get(name) || []
     );
+    if (secretFile !== undefined) {
+      createSecretFileUnlessPresent(secretFile);
+      credentialFiles.push(secretFile);
+    }
     const loadingFlags = pickModuleLoadingFlags(denoArguments());
     const node = { dataDir, backupDir, credentialFiles, loadingFlags, args };
     const { executable, args: all } = nodeCommandLine(script, node);

@@ -8,6 +8,8 @@ export interface PlannedNode {
   readonly id: string;
   readonly url: string;
   readonly dataDir: string;
+  /** The file of the secret that `raftkv cluster` keeps for its nodes, if it keeps one. */
+  readonly secretFile?: string;
   /** The command line of the node's process, beginning with `serve`. */
   readonly args: readonly string[];
 }

@@ -119,6 +119,9 @@ export function formatClusterReadyBanner(
       "",
     ]),
     `The data is in ${dataDir}.`,
+    ...nodes[0]?.secretFile === undefined
+      ? []
+      : [`A node that joins needs --secret-file ${nodes[0].secretFile}`],
     "Ctrl-C stops the cluster; the same command starts it again.",
     "",
   ].join("\n");

@@ -371,6 +371,8 @@ export const CLUSTER_SHAPES = {
     isReachable: "boolean",
     /** Which of authentication (`tokens`) and `tls` are not required; empty unless `isReachable`. */
     lacks: "Protection[]",
+    /** True if the node requires tokens and has peers, but no cluster secret; otherwise absent. */
+    lacksSecret: "boolean?",
     /** Whether the node's disk is full or nearly full. */
     shortOfRoom: "boolean",
     /** The latest measurement of disk space; absent before the first, or without a data directory. */

@@ -25,6 +25,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...guard.isEnforced ? [] : ["tokens" as const],
     ...requiresTls ? [] : ["tls" as const],
   ];
+  const lacksSecret = !guard.isOpen && !guard.hasSecret && service.members().length > 1;
   return {
     timeMs: host.clock.dateMs(),
     unusable,
@@ -32,6 +33,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     isReachable,
     shortOfRoom: isShortOfRoom,
     lacks: isReachable ? lacks : [],
+    ...lacksSecret ? { lacksSecret } : {},
     process: { residentBytes, residentBytesMax, heapBytes, heapBytesMax },
     ...backups === null ? {} : { backups },
     retention: isShortOfRoom ? { ...node.retention, bytesMax: 0 } : node.retention,
