@@ -62,12 +62,13 @@ async function cluster(
     env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
   checkDataNotLeftInProject(plan.dataDir, context);
-  if (listNodeDirectories(plan.dataDir).length > 0) {
+  const isNew = listNodeDirectories(plan.dataDir).length === 0;
+  if (!isNew) {
     // Loaded when needed: a new cluster and the help start faster without the storage.
     const { dropNonMembersFromPlan } = await import("./cluster/existing_members.ts");
     plan = await dropNonMembersFromPlan(plan, invocation);
   }
-  plan = addSecretFileToPlan(plan, (name) => context.env(name));
+  plan = addSecretFileToPlan(plan, { env: (name) => context.env(name), isNew });
   await noteMisspelledVariables(invocation);
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);

@@ -133,10 +133,8 @@ function readMountOption(
   { appProtectsApi = false }: OpenOptions<TokenSource>,
 ): Pick<NodeConfig, "appProtectsApi"> {
   if (typeof appProtectsApi === "boolean") return appProtectsApi ? { appProtectsApi } : {};
-  throw new ConfigError(
-    "appProtectsApi",
-    `Expected true or false: ${inspectValue(appProtectsApi)}`,
-  );
+  const source = "appProtectsApi";
+  throw new ConfigError(source, `Expected true or false: ${inspectValue(appProtectsApi)}`);
 }
 
 /** Returns every option or `settings` entry that names a setting, each with its value. */

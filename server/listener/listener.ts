@@ -44,6 +44,7 @@ import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
 import type { ListenerOptions, NodeListener } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
+import type { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, type GrpcStream, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler, type HttpRequest } from "./message.ts";
@@ -246,11 +247,6 @@ class PortListener implements NodeListener {
       request.source = source;
       return request;
     };
-    // With TLS, the browser has compared the host with the certificate.
-    const hostFailureOf = ({ path, headers }: Pick<HttpRequest, "path" | "headers">) => {
-      const failure = isSecure ? null : this.#options.hostFailureOf?.(headers.get("host")) ?? null;
-      return failure === null || isHealthPath(path) ? null : failure;
-    };
     const handle: HttpHandler = (request) => {
       this.#withoutRequest.delete(connection);
       if (admitted.isInReserve) {
@@ -258,7 +254,7 @@ class PortListener implements NodeListener {
         // It closes after this response.
         connection.close();
       }
-      const failure = clientFailure ?? hostFailureOf(request);
+      const failure = clientFailure ?? this.#hostFailureOf(request, accepted);
       return failure === null || isPublicProbePath(request.path)
         ? this.#options.handle(identified(request))
         : failureResponse(failure);
@@ -290,8 +286,9 @@ class PortListener implements NodeListener {
         this.#connections.delete(connection);
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
       } else {
-        const refusal = (isPeer ? peerFailure() : clientFailure ?? hostFailureOf(request)) ??
-          upgradeFailure(request, this.#options.origins);
+        const refusal =
+          (isPeer ? peerFailure() : clientFailure ?? this.#hostFailureOf(request, accepted)) ??
+            upgradeFailure(request, this.#options.origins);
         if (refusal !== null) return await connection.refuse(refusal);
         const upgrade = { request: identified(request), stream, received: connection.rest() };
         if (isPeer) this.#acceptPeer(upgrade, admitted);
@@ -305,6 +302,15 @@ class PortListener implements NodeListener {
       this.#connections.delete(connection);
       this.clients.delete(source);
     }
+  }
+
+  /** Checks the `Host` header, unless the browser has compared it with a certificate. */
+  #hostFailureOf(
+    { path, headers }: Pick<HttpRequest, "path" | "headers">,
+    { isSecure }: NegotiatedConnection,
+  ): ApiError | null {
+    const failure = isSecure ? null : this.#options.hostFailureOf?.(headers.get("host")) ?? null;
+    return failure === null || isHealthPath(path) ? null : failure;
   }
 
   /** Returns the handler of one connection's gRPC calls; undefined if the node serves no gRPC. */

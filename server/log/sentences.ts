@@ -64,15 +64,11 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "stall_ended":
       return describeStalledWait(report);
     case "unprotected":
-      return MISSING_PROTECTION_WARNINGS[report.lacks];
     case "unknown_variable":
-      return `ignores the unknown variable ${report.variable}; did you mean ${report.resembles}?`;
     case "reloaded":
-      return `uses the new ${report.what}`;
     case "not_reloaded":
-      return `keeps the old ${report.what}: ${report.reason}`;
     case "faulty_credentials":
-      return report.reason;
+      return describeSettingsReport(report);
     case "request":
     case "applied":
       return formatReportAsKeyValues(report);
@@ -88,6 +84,33 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return `failed: ${report.message}`;
     case "stopped":
       return "stopped";
+  }
+}
+
+function describeSettingsReport(
+  report: Extract<
+    NodeReport,
+    {
+      event:
+        | "unprotected"
+        | "unknown_variable"
+        | "reloaded"
+        | "not_reloaded"
+        | "faulty_credentials";
+    }
+  >,
+): string {
+  switch (report.event) {
+    case "unprotected":
+      return MISSING_PROTECTION_WARNINGS[report.lacks];
+    case "unknown_variable":
+      return `ignores the unknown variable ${report.variable}; did you mean ${report.resembles}?`;
+    case "reloaded":
+      return `uses the new ${report.what}`;
+    case "not_reloaded":
+      return `keeps the old ${report.what}: ${report.reason}`;
+    case "faulty_credentials":
+      return report.reason;
   }
 }
 

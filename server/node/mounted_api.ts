@@ -5,6 +5,8 @@ import type { Guard } from "../auth/guard.ts";
 import { ConfigError } from "../config/config_sources.ts";
 import type { NodeOptions } from "./node_options.ts";
 
+const ROOT_TOKEN_OPTION = "rootToken";
+
 /**
  * Makes the node require tokens from now on, unless its program protects the API.
  *
@@ -21,7 +23,7 @@ export function requireTokensForMountedApi<Result>(
   // A node that has just joined does not know yet whether its cluster has authentication.
   if (guard.isOpen && knownMembers.length === 0) {
     throw new ConfigError(
-      "rootToken",
+      ROOT_TOKEN_OPTION,
       "Cannot mount the API without authentication, since anyone who reaches it could use the " +
         "store: Set `rootToken`, or `appProtectsApi: true` if your app checks the callers itself",
     );

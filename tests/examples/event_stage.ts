@@ -42,7 +42,12 @@ export class EventStage implements AsyncDisposable {
   static async open(): Promise<EventStage> {
     await using owned = new AsyncDisposableStack();
     const directory = owned.use(new TemporaryDirectory());
-    const flags = ["--root-token-file", directory.write("root.token", ROOT_TOKEN)];
+    const flags = [
+      "--root-token-file",
+      directory.write("root.token", ROOT_TOKEN),
+      "--secret-file",
+      directory.write("secret", "a secret of the members"),
+    ];
     const options = { credentials: { token: ROOT_TOKEN }, runtimeFlagsOf: () => ["--allow-all"] };
     const cluster = owned.use(await Cluster.start(flags, options));
     return new EventStage(cluster, { directory, owned: owned.move() });

@@ -100,7 +100,10 @@ Deno.test(
     await using place = new ClusterTask();
     const file = `${place.directory}/file`;
     await Deno.writeTextFile(file, "");
-    await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
+    await assertRefused(
+      place.start({ data: `${file}/data` }),
+      /Cannot write the cluster secret to .*file\/data/,
+    );
   },
 );
 

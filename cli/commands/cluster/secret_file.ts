@@ -4,17 +4,19 @@ import { existsSync } from "@std/fs/exists";
 import { loadNodePathModule } from "../../builtins.ts";
 import type { ReadEnvVariable } from "../../connect/proxies.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
-import { listNodeDirectories } from "./node_directories.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
  * Gives the nodes the file `secret` in the cluster's directory, unless the environment has a secret.
  * A cluster that has run without the file gets none, since it may have members that run elsewhere.
  */
-export function addSecretFileToPlan(plan: ClusterPlan, env: ReadEnvVariable): ClusterPlan {
+export function addSecretFileToPlan(
+  plan: ClusterPlan,
+  { env, isNew }: { readonly env: ReadEnvVariable; readonly isNew: boolean },
+): ClusterPlan {
   if (env("RAFTKV_SECRET") !== undefined || env("RAFTKV_SECRET_FILE") !== undefined) return plan;
   const secretFile = `${plan.dataDir}/secret`;
-  if (listNodeDirectories(plan.dataDir).length > 0 && !existsSync(secretFile)) return plan;
+  if (!isNew && !existsSync(secretFile)) return plan;
   const nodes = plan.nodes.map((node) => ({
     ...node,
     secretFile,

@@ -17,7 +17,7 @@ const CUT_OFF = "n3";
 
 /** The majority deletes keys while the client's node is cut off. No read may return an old value. */
 export async function checkLinearizableReads(transport: Transport): Promise<void> {
-  await using cluster = new InProcessCluster({ security: "none" });
+  await using cluster = new InProcessCluster();
   const links = cluster.interceptLinks();
   cluster.files.write("root.token", ROOT_TOKEN);
   const flags = { ...electionTimeout(300, 600), "root-token-file": cluster.path("root.token") };
@@ -25,6 +25,7 @@ export async function checkLinearizableReads(transport: Transport): Promise<void
     cluster.startMembers(IDS.filter((id) => id !== CUT_OFF), flags),
     openStage(transport, {
       id: CUT_OFF,
+      secretFile: cluster.path("secret"),
       listen: cluster.address(CUT_OFF),
       members: Object.fromEntries(IDS.map((id) => [id, cluster.url(id)])),
     }),

@@ -11,16 +11,16 @@ import { TemporaryDirectory } from "../../../support/harness/temporary_directory
 Deno.test("a local cluster uses its secret file if it is new or has one, unless a variable sets the secret", () => {
   using directory = new TemporaryDirectory();
   const path = `${directory.path}/secret`;
+  let isNew = true;
   const usesFile = (env: Record<string, string> = {}) =>
-    addSecretFileToPlan(planCluster({ data: directory.path }), (name) => env[name])
+    addSecretFileToPlan(planCluster({ data: directory.path }), { env: (name) => env[name], isNew })
       .nodes.every(({ args }) => args.join(" ").endsWith(`--secret-file ${path}`));
   assertEquals(usesFile(), true);
   assertEquals([usesFile({ RAFTKV_SECRET: "s" }), usesFile({ RAFTKV_SECRET_FILE: "f" })], [
     false,
     false,
   ]);
-  Deno.mkdirSync(`${directory.path}/n1`);
-  directory.write("n1/wal-1.log", "");
+  isNew = false;
   assertEquals(usesFile(), false);
   createSecretFileUnlessPresent(path);
   assertEquals(usesFile(), true);
