@@ -146,7 +146,7 @@ Deno.test("GET and HEAD return 304 if If-None-Match matches the current ETag", (
     }
   }));
 
-Deno.test("a request with a foreign Host gets 403 if it has an Origin header, and is served without one", () =>
+Deno.test("a request with a foreign Host gets 403 from an open node, with or without an Origin header", () =>
   withNode(async (url) => {
     const port = Number(new URL(url).port);
     const other = `other.test:${port}`;
@@ -154,10 +154,10 @@ Deno.test("a request with a foreign Host gets 403 if it has an Origin header, an
       const page = head(line, [`Host: ${other}`, `Origin: http://${other}`]);
       const { status, text } = await rawExchange(port, page);
       assertEquals(status, 403, line);
-      assertStringIncludes(text, `--cors-origin http://${other}"`);
+      assertStringIncludes(text, "add it to --allow-unauthenticated");
     }
-    assertEquals((await rawExchange(port, head("GET /kv/a", [`Host: ${other}`]))).status, 200);
+    assertEquals((await rawExchange(port, head("GET /kv/a", [`Host: ${other}`]))).status, 403);
     const own = [`Host: localhost:${port}`, `Origin: http://localhost:${port}`];
     assertEquals((await rawExchange(port, head("DELETE /kv/a", own))).status, 200);
-    assertEquals((await rawExchange(port, head("DELETE /kv/a", [`Host: ${other}`]))).status, 200);
+    assertEquals((await rawExchange(port, head("DELETE /kv/a", [`Host: ${other}`]))).status, 403);
   }));
