@@ -18,7 +18,7 @@
  * ```ts
  * import { RaftKV } from "@raftkv/raftkv";
  *
- * await using kv = await RaftKV.open();
+ * await using kv = await RaftKV.open({ directory: ":memory:" });
  * await kv.put("name", "RaftKV");
  * const found = await kv.get("name");
  * console.log(found?.value); // RaftKV

@@ -71,7 +71,7 @@ const { PORT = "8080", DATA = "", ID = "", LISTEN = "", SECRET = "", MEMBERS } =
 
 await using group = await RaftKV.openMachine(
   machine,
-  MEMBERS === undefined ? {} : {
+  MEMBERS === undefined ? { directory: ":memory:" } : {
     directory: DATA,
     id: ID,
     listen: LISTEN,

@@ -46,7 +46,7 @@ export interface RunningMachine<State, Result, Query, Answer>
  *   apply: (count: number, step: number) => ({ state: count + step, result: count + step }),
  *   query: (count: number) => count,
  * });
- * await using node = await RaftKV.openMachine(counter);
+ * await using node = await RaftKV.openMachine(counter, { directory: ":memory:" });
  * const count = await node.propose(5); // 5
  * ```
  *

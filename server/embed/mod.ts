@@ -4,7 +4,7 @@
  * ```ts
  * import { RaftKV } from "@raftkv/embed";
  *
- * await using kv = await RaftKV.open();
+ * await using kv = await RaftKV.open({ directory: ":memory:" });
  * await kv.put("name", "RaftKV");
  * console.log((await kv.get("name"))?.value); // RaftKV
  * ```

@@ -1,4 +1,4 @@
-// The names under which a program gives settings, and the warning about any other name.
+// The names under which a program gives settings, and the error for any other name.
 
 import { closestString } from "@raftkv/core/closest-string";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
@@ -43,36 +43,31 @@ export function formatSettingsEntryName(name: string): string {
 }
 
 /**
- * Warns on the console about each unknown option. It does not throw for them, because that would
- * break programs that pass an object with further fields.
+ * Throws for an unknown name among the options or in `settings`, whatever its value. Ignoring a
+ * misspelled option could leave the store unprotected.
  *
  * @param further Additional option names that are valid for this call.
- * @throws {ConfigError} if an unknown option looks like a root token or TLS option, unless it is in
- *   `settings`
+ * @throws {ConfigError} if a name is unknown
  */
-export function warnOrThrowOnUnknownOptions(
+export function refuseUnknownOptions(
   options: Pick<OpenOptions, "settings">,
   further: readonly string[],
 ): void {
   const known = [...SETTINGS.map(optionNameOfSetting), ...NON_SETTING_OPTIONS, ...further];
-  for (const name of Object.keys(options)) {
-    if (known.includes(name)) continue;
-    if (SECURITY_OPTION_PATTERN.test(name)) {
-      throw new ConfigError(name, UNKNOWN_SECURITY_OPTION_MESSAGE);
-    }
-    warnOfUnknownOption(name, nearestOption(name, known));
+  const errorOf = (written: string, name: string) => {
+    const nearest = nearestOption(name, known);
+    const advice = nearest === undefined
+      ? "Correct its name, or remove it"
+      : `Did you mean the option \`${nearest}\`?`;
+    return new ConfigError(written, `There is no such option: ${advice}`);
+  };
+  for (const name in options) {
+    if (!known.includes(name)) throw errorOf(name, name);
   }
   const spellings = SETTINGS.flatMap(settingNameSpellingsOf);
   for (const name of Object.keys(options.settings ?? {})) {
-    if (!spellings.includes(name)) {
-      warnOfUnknownOption(formatSettingsEntryName(name), nearestOption(name, known));
-    }
+    if (!spellings.includes(name)) throw errorOf(formatSettingsEntryName(name), name);
   }
-}
-
-function warnOfUnknownOption(written: string, nearest: string | undefined): void {
-  const advice = nearest === undefined ? "" : `: Did you mean the option \`${nearest}\`?`;
-  console.warn(`RaftKV ignores the unknown option \`${written}\`${advice}`);
 }
 
 /**
@@ -83,6 +78,8 @@ function nearestOption(name: string, options: readonly string[]): string | undef
   const optionByWord = new Map([
     ...options.map((option) => [option.toLowerCase(), option] as const),
     ...Object.entries(IRREGULAR_OPTION_NAMES_BY_FLAG),
+    // The name of the argument of `Deno.openKv`.
+    ["path", "directory"],
   ]);
   const words = [...optionByWord.keys()];
   const word = name.toLowerCase().replace(/^raftkv_|[-_]/g, "");
@@ -91,11 +88,3 @@ function nearestOption(name: string, options: readonly string[]): string | undef
     words.find((each) => word.startsWith(each));
   return nearest === undefined ? undefined : optionByWord.get(nearest);
 }
-
-/**
- * Matches option names that look like a root token or TLS option. An unknown one is an error,
- * because ignoring it would leave the store unprotected.
- */
-const SECURITY_OPTION_PATTERN = /^(?:root.?token|tls)/i;
-const UNKNOWN_SECURITY_OPTION_MESSAGE =
-  "There is no such option: Use rootToken or rootTokenFile, and tlsCert, tlsKey, tlsCa and tlsMode";

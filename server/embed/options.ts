@@ -5,13 +5,14 @@ import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
 
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
- * The node reads no environment variable. It ignores an unknown option, with a warning on the
- * console, but refuses one that looks like a root token or TLS option. An unknown name in
- * `settings` only gets the warning.
+ * The node reads no environment variable. An unknown option is a `ConfigError`, also in `settings`.
  */
 export interface OpenOptions<Token extends TokenSource = string> {
-  /** The data directory. If not given, the data is in memory and lost when the node is closed. */
-  readonly directory?: string;
+  /**
+   * The data directory, such as `./data`. With `:memory:`, as for a test, the store begins empty and
+   * its data is lost when the node is closed.
+   */
+  readonly directory: string;
   /**
    * The address to listen on, such as `127.0.0.1:8001`. If not given, a node without `members` opens
    * no port.
@@ -175,8 +176,32 @@ export interface OpenOptions<Token extends TokenSource = string> {
   readonly logLevel?: LogLevel;
   /**
    * Settings as a configuration file has them, `{ heartbeatMs: 50 }`, or by their flags,
-   * `{ "heartbeat-ms": 50 }`. The compiler does not check their names. A setting that is also given
-   * as an option must have the same value.
+   * `{ "heartbeat-ms": 50 }`. A setting that is also given as an option must have the same value.
    */
-  readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
+  readonly settings?: {
+    readonly [Name in SettingName | FlagNameOf<SettingName>]?:
+      | string
+      | number
+      | boolean
+      | readonly string[];
+  };
 }
+
+/**
+ * The names of the settings in camel case.
+ *
+ * @internal
+ */
+type SettingName =
+  | Exclude<keyof OpenOptions, "token" | "timeoutMs" | "onError" | "onEvent" | "settings">
+  | "data"
+  | "cluster";
+
+/**
+ * Turns `heartbeatMs` into `heartbeat-ms`.
+ *
+ * @internal
+ */
+type FlagNameOf<Name extends string> = Name extends `${infer First}${infer Rest}`
+  ? `${First extends Lowercase<First> ? First : `-${Lowercase<First>}`}${FlagNameOf<Rest>}`
+  : "";

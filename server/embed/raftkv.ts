@@ -53,7 +53,8 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    * election is still in progress.
    *
    * @throws {TypeError} if the options are not an object
-   * @throws {ConfigError} if an option is wrong, or two contradict each other
+   * @throws {ConfigError} if `directory` is missing, an option is unknown or wrong, or two contradict
+   *   each other
    * @throws {PortTakenError} if another program uses the port
    * @throws {DirectoryInUseError} if another process or store uses the directory
    * @throws {IdentityMismatchError} if the directory belongs to another node
@@ -66,7 +67,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    * @throws {NotAMemberError} if the node no longer belongs to its cluster
    * @throws {RunsTwiceError} if another process runs on a copy of the directory
    */
-  open(options?: OpenOptions<Token>): Promise<Store>;
+  open(options: OpenOptions<Token>): Promise<Store>;
 
   /**
    * Starts a node of the key-value store, and returns a database with the interface of `Deno.Kv`.
@@ -76,7 +77,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    * @throws {TypeError} if the name of the database is not valid
    * @throws the same errors as {@linkcode Opener.open}
    */
-  openKv(options?: EmbeddedDenoKvOptions<Token>): Promise<EmbeddedDenoKv>;
+  openKv(options: EmbeddedDenoKvOptions<Token>): Promise<EmbeddedDenoKv>;
 
   /**
    * Starts a node of a custom state machine. All members of a cluster must run the same one.
@@ -87,7 +88,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    */
   openMachine<State, Command, Result, Query, Answer>(
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
-    options?: OpenOptions<Token>,
+    options: OpenOptions<Token>,
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>>;
 }
 
@@ -97,19 +98,19 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
  * ```ts
  * import { RaftKV } from "@raftkv/embed";
  *
- * await using kv = await RaftKV.open({ quotaBytes: "64MiB" });
+ * await using kv = await RaftKV.open({ directory: ":memory:", quotaBytes: "64MiB" });
  * await kv.put("name", "RaftKV");
  * ```
  */
 export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
-  async open(options: OpenOptions<TokenSource> = {}): Promise<EmbeddedKv & ConnectedClient> {
+  async open(options: OpenOptions<TokenSource>): Promise<EmbeddedKv & ConnectedClient> {
     return await openClientOnEmbeddedNode(nodeSetupFromOptions(options), connect, {
       ...options,
       isShared: false,
     });
   },
 
-  async openKv(options: EmbeddedDenoKvOptions<TokenSource> = {}): Promise<EmbeddedDenoKv> {
+  async openKv(options: EmbeddedDenoKvOptions<TokenSource>): Promise<EmbeddedDenoKv> {
     const setup = nodeSetupFromOptions(options, ["database"]);
     const { database = "default" } = options;
     checkDatabaseName(database);
@@ -119,7 +120,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
 
   async openMachine<State, Command, Result, Query, Answer>(
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
-    options: OpenOptions<TokenSource> = {},
+    options: OpenOptions<TokenSource>,
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
     const setup = nodeSetupFromOptions(options);
     const { timeoutMs, onEvent } = options;

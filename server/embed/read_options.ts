@@ -14,9 +14,9 @@ import { SettingReader } from "@raftkv/server/config";
 import {
   formatSettingsEntryName,
   optionNameOfSetting,
+  refuseUnknownOptions,
   settingNameSpellingsOf,
   SETTINGS,
-  warnOrThrowOnUnknownOptions,
 } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
 import { FlagRewriter } from "./wording.ts";
@@ -28,6 +28,9 @@ export interface EmbeddedNodeSetup {
   /** Rewords the node's messages to name the program's options instead of command-line flags. */
   readonly wording: FlagRewriter;
 }
+
+/** The options as a program has passed them, which may lack the required ones. */
+type UncheckedOptions = Partial<OpenOptions<TokenSource>>;
 
 /** A setting as the program has given it. */
 interface GivenSetting {
@@ -58,14 +61,15 @@ interface CollectGivenSettingsOptions {
 }
 
 /**
- * Turns a program's options into the configuration of a node, and warns about unknown options.
+ * Turns a program's options into the configuration of a node.
  *
  * @param further Additional option names that are valid for this call.
  * @throws {TypeError} if the options or `settings` are not an object
- * @throws {ConfigError} if a value is invalid, or two contradict each other
+ * @throws {ConfigError} if `directory` is missing, an option is unknown or invalid, or two contradict
+ *   each other
  */
 export function nodeSetupFromOptions(
-  options: OpenOptions<TokenSource>,
+  options: UncheckedOptions = {},
   further: readonly string[] = [],
 ): EmbeddedNodeSetup {
   const { given, wording } = collectGivenSettings(options, { further });
@@ -82,13 +86,13 @@ export function nodeSetupFromOptions(
 }
 
 /**
- * Collects the settings from options and variables, and warns of unknown options.
+ * Collects the settings from options and variables.
  *
  * @throws {TypeError} if the options or `settings` are not an object
- * @throws {ConfigError} if a value is invalid
+ * @throws {ConfigError} if an option is unknown or invalid
  */
 export function collectGivenSettings(
-  options: OpenOptions<TokenSource>,
+  options: UncheckedOptions,
   { further = [], variables = null }: CollectGivenSettingsOptions,
 ): GivenSettingsAndFlagRewriter {
   if (!isRecord(options)) {
@@ -99,7 +103,7 @@ export function collectGivenSettings(
   if (options.settings !== undefined && !isRecord(options.settings)) {
     throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
-  warnOrThrowOnUnknownOptions(options, further);
+  refuseUnknownOptions(options, further);
   const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
   const given = new Map<string, GivenSetting>();
   for (const setting of SETTINGS) {
@@ -119,10 +123,14 @@ export function collectGivenSettings(
 /**
  * Returns the configuration of a node. Errors name the settings by their flags.
  *
- * @throws {ConfigError} if two settings contradict each other
+ * @throws {ConfigError} if the directory is missing, or two settings contradict each other
  */
 export function buildNodeConfig(given: GivenSettings): NodeConfig {
-  const flags: Record<string, string> = { data: MEMORY };
+  if (!given.has("data")) {
+    const remedy = `Give a path, such as "./data", or "${MEMORY}" for a store that keeps nothing`;
+    throw new ConfigError("--data", `Not set: ${remedy}`);
+  }
+  const flags: Record<string, string> = {};
   for (const [name, { text }] of given) flags[name] = text;
   // There are no flags for the secret and the root token.
   const env = { RAFTKV_SECRET: flags.secret, RAFTKV_ROOT_TOKEN: flags["root-token"] };
@@ -139,10 +147,10 @@ function readMountOption(
 
 /** Returns every option or `settings` entry that names a setting, each with its value. */
 function optionEntriesForSetting(
-  options: OpenOptions<TokenSource>,
+  options: UncheckedOptions,
   setting: Setting<unknown>,
 ): [string, unknown][] {
-  const { settings = {} } = options;
+  const settings: Readonly<Record<string, unknown>> = options.settings ?? {};
   const option = optionNameOfSetting(setting);
   const mentions = settingNameSpellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
     .map((name): [string, unknown] => [formatSettingsEntryName(name), settings[name]]);
@@ -151,7 +159,7 @@ function optionEntriesForSetting(
 
 /** Returns the value of a setting; null if it is not given. */
 function readSettingFromOptions(
-  options: OpenOptions<TokenSource>,
+  options: UncheckedOptions,
   setting: Setting<unknown>,
 ): GivenSetting | null {
   let first: GivenSetting | null = null;
@@ -214,7 +222,7 @@ const SECURITY_SETTING_NAME_GROUPS: readonly (readonly string[])[] = [
  * unprotected.
  */
 function refuseUndefinedSecurityOptions(
-  options: OpenOptions<TokenSource>,
+  options: UncheckedOptions,
   given: GivenSettings,
 ): void {
   for (const names of SECURITY_SETTING_NAME_GROUPS) {

@@ -18,7 +18,7 @@ Deno.test(
   heavy,
   async () => {
     const other: typeof own = await copyOf("mod.ts");
-    await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+    await using kv = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
     await assertRejects(() => kv.increment("a", { max: 0 }), other.KvError);
     await kv.put("a", other.rawJson(DIGITS));
     await kv.put("b", [other.rawJson(DIGITS)]);
@@ -43,7 +43,7 @@ Deno.test(
 );
 
 Deno.test("a plain object that imitates a RawValue is stored as ordinary JSON", async () => {
-  await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
   const text = '{"json":"1","raftkv.RawValue":true,"Symbol(raftkv.RawValue)":true}';
   await kv.put("a", JSON.parse(text));
   assertEquals((await kv.get("a"))?.raw.json, text);

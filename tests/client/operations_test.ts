@@ -78,7 +78,7 @@ Deno.test("aborting the signal or closing the client fails a backup stream and c
 });
 
 Deno.test("ifUnchanged with modRevision 0 requires a missing key, for binary and JSON values", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   for (const [key, value] of Object.entries({ bytes: new Uint8Array([255]), json: 1 })) {
     const put = () => outcomeOf(kv.put(key, value, { ifUnchanged: { modRevision: 0 } }));
     assertEquals([await put(), await put()], ["ok", "precondition_failed"]);

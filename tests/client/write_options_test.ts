@@ -196,7 +196,7 @@ Deno.test(
   "an embedded store refuses an unknown option of a write, and ignores one of a read",
   heavy,
   async () => {
-    await using kv = await RaftKV.open(PATIENT);
+    await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
     await assertEachRefused<Namespace>(kv, NAMESPACE_WRITES);
     await kv.put("a", 1);
     const keys = { prefix: "a", ...UNKNOWN };
@@ -215,7 +215,7 @@ Deno.test(
   "ifUnchanged takes a whole entry, and update, which has its own condition, refuses it",
   heavy,
   async () => {
-    await using kv = await RaftKV.open(PATIENT);
+    await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
     await kv.put("a", 1);
     const condition: object = { ifUnchanged: await kv.get("a") };
     await assertRejects(() => kv.update("a", () => 2, condition), TypeError, '"ifUnchanged"');
@@ -280,7 +280,7 @@ Deno.test(
       apply: (count: number, added: number) => ({ state: count + added, result: null }),
       query: (count: number, _: null) => count,
     });
-    await using machine = await RaftKV.openMachine(counter, PATIENT);
+    await using machine = await RaftKV.openMachine(counter, { directory: ":memory:", ...PATIENT });
     await assertRejects(() => machine.propose(1, UNKNOWN), TypeError, UNKNOWN_MESSAGE);
     assertEquals(await machine.query(null, UNKNOWN), 0);
   },
@@ -288,7 +288,7 @@ Deno.test(
 
 Deno.test("the writes of Deno KV ignore an unknown option, as Deno's own do", heavy, async () => {
   using reference = await Deno.openKv(":memory:");
-  await using subject = await RaftKV.openKv(PATIENT);
+  await using subject = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
   for (const kv of [reference, subject as unknown as Deno.Kv]) {
     const results = [
       await kv.set(["a"], 1, UNKNOWN),

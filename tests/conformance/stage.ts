@@ -43,7 +43,10 @@ export interface Stage extends AsyncDisposable {
 }
 
 /** Starts a node and its clients. */
-export async function openStage(transport: Transport, options: OpenOptions = {}): Promise<Stage> {
+export async function openStage(
+  transport: Transport,
+  options: Partial<OpenOptions> = {},
+): Promise<Stage> {
   // Adapters add to this stack until the stage ends, so it cannot be moved itself.
   const owned = new AsyncDisposableStack();
   await using untilOpen = new AsyncDisposableStack();

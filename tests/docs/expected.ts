@@ -98,9 +98,9 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "client/README.md", has: "connect(", prints: /^postgres\.internal\n$/ },
   { document: "client/denokv/README.md", has: "openKv(", prints: /^Alice\n$/ },
   { document: "sim/README.md", has: "new Cluster(", prints: /^true\n$/ },
-  { document: "server/embed/README.md", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
-  { document: "tools/release/README.md", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
-  { document: "mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
+  { document: "server/embed/README.md", has: "kv.put(", prints: /^RaftKV\n$/ },
+  { document: "tools/release/README.md", has: "kv.put(", prints: /^RaftKV\n$/ },
+  { document: "mod.ts", has: "kv.put(", prints: /^RaftKV\n$/ },
   {
     document: "mod.ts",
     has: "lock.token",
@@ -116,7 +116,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "client/watch/mirror.ts", has: "kv.mirror(", prints: /^20\n$/ },
   { document: "client/wire/raw_json.ts", has: "account.raw", leaves: "copy" },
   { document: "client/txn/txn.ts", has: "claimed.succeeded", leaves: "jobs/7/owner" },
-  { document: "server/embed/mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
+  { document: "server/embed/mod.ts", has: "kv.put(", prints: /^RaftKV\n$/ },
   { document: "server/embed/member/mod.ts", has: "startMember(", prints: /^RaftKV$/m },
 ];
 

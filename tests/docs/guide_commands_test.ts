@@ -346,7 +346,11 @@ async function askMachine(stage: DocumentsStage): Promise<void> {
     query: (state) => state,
   });
   const rootToken = crypto.randomUUID();
-  await using group = await RaftKV.openMachine(machine, { listen: "127.0.0.1:0", rootToken });
+  await using group = await RaftKV.openMachine(machine, {
+    directory: ":memory:",
+    listen: "127.0.0.1:0",
+    rootToken,
+  });
   await group.propose(null);
   const status = placed(HERE.machine, { "http://10.0.0.1:8001": group.node.url });
   assertMatch(await run(stage, `ROOT_TOKEN=${rootToken}`, status), /n1 .* leader/);

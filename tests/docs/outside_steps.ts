@@ -25,7 +25,7 @@ export const DENO_RUN: readonly string[] = ["deno", "run", "--quiet", "--allow-a
 
 const APP_TEST = `import { RaftKV } from "@raftkv/raftkv";
 Deno.test("an embedded node and the preload", async () => {
-  await using embedded = await RaftKV.open();
+  await using embedded = await RaftKV.open({ directory: ":memory:" });
   using kv = await Deno.openKv();
   await kv.set(["tested"], (await embedded.put("a", "b")).version);
 });

@@ -15,7 +15,7 @@ const MIB = 2 ** 20;
 const KEYS = 200;
 
 Deno.test("the default quotas and key counts in docs/sizing.md match quotaWithin and measured key sizes", async () => {
-  await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
   const usedBytes = async () => {
     const { memory } = await (await kv.node.fetch(new Request(`${kv.node.url}/cluster/status`)))
       .json();

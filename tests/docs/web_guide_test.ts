@@ -42,7 +42,11 @@ Deno.test(
     project.write("app.mjs", APP);
 
     for (const [program, ...flags] of [["node"], [Deno.execPath(), "run", "-A"]] as const) {
-      await using kv = await RaftKV.open({ listen: "127.0.0.1:0", timeoutMs: 60_000 });
+      await using kv = await RaftKV.open({
+        directory: ":memory:",
+        listen: "127.0.0.1:0",
+        timeoutMs: 60_000,
+      });
       const options = { cwd: project.path, env: { RAFTKV_ENDPOINTS: kv.node.url } };
       await kv.put("flags/dark", true);
       assertEquals(JSON.parse(await runOrThrow(program, [...flags, "app.mjs"], options)), {

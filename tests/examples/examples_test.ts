@@ -36,7 +36,7 @@ class Stage implements AsyncDisposable {
   }
 
   static async open(): Promise<Stage> {
-    return new Stage(await RaftKV.open({ listen: "127.0.0.1:0" }));
+    return new Stage(await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" }));
   }
 
   /** Starts an example. */

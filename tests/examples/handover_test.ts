@@ -46,7 +46,7 @@ Deno.test(
   "the coordination guide's election program resigns on SIGTERM even while a write awaits its response",
   heavy,
   async () => {
-    await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
+    await using kv = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
     using relay = new LossyRelay(
       kv.node.url,
       async () => await kv.get("scheduler/last-tick") !== null,

@@ -140,7 +140,7 @@ function settings(): readonly Part[] {
 }
 
 async function metrics(): Promise<readonly Part[]> {
-  const options = { listen: "127.0.0.1:0", rootToken: crypto.randomUUID() };
+  const options = { directory: ":memory:", listen: "127.0.0.1:0", rootToken: crypto.randomUUID() };
   const definition = defineStateMachine({
     initial: () => 0,
     apply: (state) => ({ state, result: null }),

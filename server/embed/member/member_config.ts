@@ -5,10 +5,7 @@ import { ConfigError, type NodeConfig } from "@raftkv/server";
 import { isWildcardAddress, urlOfAddress } from "@raftkv/server/config";
 import { buildNodeConfig, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 
-/**
- * The settings that a member must be given, with the error text for each. They have no default,
- * because the defaults of `raftkv serve` and `RaftKV.open` differ.
- */
+/** The settings that a member must be given, with the error text for each. */
 const REQUIRED_SETTING_MESSAGES = {
   data: 'A member needs a data directory, such as "./data"',
   listen: 'A member needs an address to listen on, such as "127.0.0.1:8091"',

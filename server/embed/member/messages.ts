@@ -6,7 +6,7 @@ import type { OpenOptions } from "../options.ts";
 /** The request to start the node. */
 export interface StartRequest {
   readonly kind: "start";
-  readonly options: OpenOptions;
+  readonly options: Partial<OpenOptions>;
   /** The values of the `RAFTKV_*` environment variables; null if the app has not passed `env`. */
   readonly variables: Readonly<Record<string, string | undefined>> | null;
   readonly hasClientCertificate: boolean;

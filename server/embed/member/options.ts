@@ -9,7 +9,7 @@ import type { OpenOptions } from "../options.ts";
  * member without a secret or a root token uses a random one, which no other program knows. To share
  * a cluster with others, it needs both.
  */
-export interface MemberOptions extends OpenOptions<TokenSource> {
+export interface MemberOptions extends Omit<OpenOptions<TokenSource>, "directory"> {
   /** The data directory. It is required, unless `env` has `RAFTKV_DATA`. */
   readonly directory?: string;
   /** The address to listen on, such as `127.0.0.1:8091`. It is required, unless `env` has `RAFTKV_LISTEN`. */
@@ -42,7 +42,7 @@ export interface MemberOptions extends OpenOptions<TokenSource> {
  *
  * @throws {TypeError} if the options are no object, or one cannot be copied to another thread
  */
-export function optionsForThread(options: MemberOptions): OpenOptions {
+export function optionsForThread(options: MemberOptions): Partial<OpenOptions> {
   if (typeof options !== "object" || options === null) {
     throw new TypeError(
       'Expected options, such as { directory: "./data", listen: "127.0.0.1:8091" }',

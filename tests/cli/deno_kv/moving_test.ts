@@ -35,7 +35,12 @@ async function stage() {
   const stack = new AsyncDisposableStack();
   const { path } = stack.use(new TemporaryDirectory());
   const kv = stack.use(
-    await RaftKV.openKv({ listen: "127.0.0.1:0", database: "app", timeoutMs: 60_000 }),
+    await RaftKV.openKv({
+      directory: ":memory:",
+      listen: "127.0.0.1:0",
+      database: "app",
+      timeoutMs: 60_000,
+    }),
   );
   let context: WithFiles;
   return {
@@ -59,7 +64,7 @@ async function stage() {
 
 /** Starts a server that demands the headers and limits of Deno's, and has a second token for data. */
 async function otherServer(onData = () => {}) {
-  const kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  const kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
     const path = new URL(request.url).pathname;
     const given = ["authorization", "x-denokv-version", "x-denokv-database-id"].map((name) =>
@@ -277,7 +282,7 @@ Deno.test("export --deno-kv writes nothing if a value is too large or the target
 
 Deno.test("a failed Deno KV import counts skipped, stored and unknown-outcome keys separately", async () => {
   await using there = await interruptingServer(() => {});
-  await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
   let writes = 0;
   await using relay = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },

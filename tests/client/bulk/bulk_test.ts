@@ -35,7 +35,7 @@ const numbered = (prefix: string, length: number) =>
   Array.from({ length }, (_, at) => prefix + `${at}`.padStart(5, "0"));
 
 Deno.test("applyRollback restores exact values, and a second rollback undoes the first", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const lease = await kv.lease({ ttl: 600 });
   await kv.put("p/digits", rawJson('{"b":12345678901234567890,"a":1.0}'));
   await kv.put("p/bytes", Uint8Array.of(0, 255));
@@ -63,7 +63,7 @@ Deno.test("applyRollback restores exact values, and a second rollback undoes the
 });
 
 Deno.test("a rollback skips and lists locks, keys of ended leases and keys changed after planning", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const [early, late] = [await kv.lease({ ttl: 600 }), await kv.lease({ ttl: 600 })];
   const lock = await kv.lock("old");
   await kv.put("early", 1, { lease: early });
@@ -92,7 +92,7 @@ Deno.test("a rollback skips and lists locks, keys of ended leases and keys chang
 });
 
 Deno.test("a rollback changes a currently leased key only with includeLeased", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const lease = await kv.lease({ ttl: 600 });
   await kv.put("freed", "old", { lease });
   const to = await fill(kv, ["late", "overwritten"]);
@@ -128,7 +128,7 @@ Deno.test("a rollback changes a currently leased key only with includeLeased", a
 });
 
 Deno.test("a resumed rollback writes the remaining keys and keeps other clients' later writes", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const to = await fill(kv, numbered("k/", 1_100));
   await kv.deleteRange({ prefix: "k/" });
   const plan = await kv.planRollback({ prefix: "k/", to });
@@ -152,7 +152,7 @@ Deno.test(
   "a rollback restores entries at the size limits, and skips larger entries as too_large",
   heavy,
   async () => {
-    await using kv = await RaftKV.open();
+    await using kv = await RaftKV.open({ directory: ":memory:" });
     const { keyBytesMax, valueBytesMax } = LIMITS;
     const bytes = (size: number) => new RawValue(`"${new Uint8Array(size).toBase64()}"`, "base64");
     const text = (part: string, count: number) => rawJson(JSON.stringify(part.repeat(count)));
@@ -181,7 +181,7 @@ Deno.test(
   "deletePrefix uses one transaction if the keys fit, and batches otherwise",
   heavy,
   async () => {
-    await using kv = await RaftKV.open();
+    await using kv = await RaftKV.open({ directory: ":memory:" });
     const long = numbered(`long/${"x".repeat(2_000)}`, 600);
     await fill(kv, ["few/a", "few/b", "many", "many0", ...numbered("many/", 4_100), ...long]);
     const few = await kv.deletePrefix("few/");
@@ -197,7 +197,7 @@ Deno.test(
 );
 
 Deno.test("history pages through one key's versions, with timestamps that revisionAt maps back to revisions", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   await until("times", async () => (await kv.status()).clusterVersion === STATE_VERSIONS.latest);
   const first = await kv.put("k", rawJson("12345678901234567890"));
   await kv.put("k1", 1);

@@ -5,7 +5,7 @@ import { type Kv, SchemaError, type WatchEvent } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import * as z from "zod";
 
-const PATIENT = { timeoutMs: 60_000 };
+const PATIENT = { directory: ":memory:", timeoutMs: 60_000 };
 
 /** Returns a collection of the ports `a` to `d`, of which `a` and `c` are invalid. */
 async function portsOf(kv: Kv) {

@@ -103,7 +103,12 @@ Deno.test("RaftKV.open accepts a token function and an onError callback", async 
   const rootToken = "0123456789abcdef0123";
   const tokens = ["outdated", rootToken];
   const { promise: reported, resolve: onError } = Promise.withResolvers<Error>();
-  await using kv = await RaftKV.open({ rootToken, token: () => tokens.shift()!, onError });
+  await using kv = await RaftKV.open({
+    directory: ":memory:",
+    rootToken,
+    token: () => tokens.shift()!,
+    onError,
+  });
   await kv.put("a", 1);
   const waiting = kv.register("a", 2).catch(() => {});
   assertStringIncludes((await reported).message, 'Cannot register "a"');

@@ -35,7 +35,7 @@ async function onDisk(): Promise<Kv> {
 const TRANSPORTS: Readonly<Record<string, { open(): Promise<Kv>; readonly sockets: number }>> = {
   "over HTTP": { open: () => remote({ webSocket: false }), sockets: 0 },
   "over a WebSocket": { open: () => remote({ webSocket: counted }), sockets: 1 },
-  "embedded in memory": { open: () => RaftKV.open(), sockets: 0 },
+  "embedded in memory": { open: () => RaftKV.open({ directory: ":memory:" }), sockets: 0 },
   "embedded on disk": { open: onDisk, sockets: 0 },
 };
 

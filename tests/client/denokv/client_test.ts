@@ -222,7 +222,7 @@ onBothTransports(
 onBothTransports(
   "an atomic write that is retried after a lost response is applied once",
   async (transport) => {
-    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
     let writes = 0;
     await using kv = await transport.openClient(store, {
       discover: true,

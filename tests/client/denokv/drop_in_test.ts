@@ -13,7 +13,7 @@ import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { slow } from "../../support/needs.ts";
 
-const PATIENT = { timeoutMs: 60_000 };
+const PATIENT = { directory: ":memory:", timeoutMs: 60_000 };
 
 Deno.test("the objects are instances of Deno's classes, and an operation prints as Deno's does", async () => {
   using local = await Deno.openKv(":memory:");

@@ -10,7 +10,7 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
 
-const NODE = { listen: "127.0.0.1:0", timeoutMs: 600_000 };
+const NODE = { directory: ":memory:", listen: "127.0.0.1:0", timeoutMs: 600_000 };
 
 /** Records the connections of WebSockets in `sockets`. `fetch` does not call `Deno.connect`. */
 const PRELUDE = `

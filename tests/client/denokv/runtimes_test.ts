@@ -48,7 +48,7 @@ Deno.test(
     await using build = new Program(Deno.execPath(), bundle);
     assertEquals((await build.ended).code, 0, build.stderr);
     directory.write("copy.mjs", COPY);
-    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
     const { url } = store.node;
     using original = await openRemote(url);
     await fillWithSamples(original);

@@ -12,7 +12,7 @@ import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { heavy } from "../../support/heavy.ts";
 import { denoSocketOpener } from "@raftkv/client/runtime";
 
-const NODE = { listen: "127.0.0.1:0", timeoutMs: 600_000 };
+const NODE = { directory: ":memory:", listen: "127.0.0.1:0", timeoutMs: 600_000 };
 
 /** Opens a database. `edit` sees each frame of the node, and breaks the socket by returning null. */
 async function clientOf(url: string, edit = (frame: string): string | null => frame) {

@@ -18,7 +18,11 @@ Deno.test(
       }
       return Response.json({});
     });
-    await using store = await RaftKV.open({ listen: "127.0.0.1:0", timeoutMs: 600_000 });
+    await using store = await RaftKV.open({
+      directory: ":memory:",
+      listen: "127.0.0.1:0",
+      timeoutMs: 600_000,
+    });
     const script = `import "@raftkv/denokv/preload";
     const tracer = Deno.telemetry.tracerProvider.getTracer("app");
     await Promise.all([1, 2].map((key) => tracer.startActiveSpan("handler", async (span) => {

@@ -16,7 +16,7 @@ import { InterceptedSocket, messagesOf, pathOf } from "./intercepted_socket.ts";
 /** The ways in which a test opens its databases. */
 export interface Transport {
   /** Starts a node, and opens a database of it. Closing the database stops the node. */
-  openStore(options: EmbeddedDenoKvOptions): Promise<EmbeddedDenoKv>;
+  openStore(options: Partial<EmbeddedDenoKvOptions>): Promise<EmbeddedDenoKv>;
   /** Opens another client of a store, whose requests pass `intercept`. */
   openClient(store: Pick<EmbeddedDenoKv, "node">, options?: InterceptOptions): Promise<DenoKv>;
   /** Opens a client of any node. */
@@ -41,7 +41,7 @@ export function variantsOf(name: string, body: TransportTest): [plain: Variant, 
 
 /** A store's own handle calls its node directly, and all other clients use HTTP. */
 const WITHOUT_SOCKETS: Transport = {
-  openStore: (options) => RaftKV.openKv(options),
+  openStore: (options) => RaftKV.openKv({ directory: ":memory:", ...options }),
   openClient: (store, options) => openKv(optionsOf(store, options)),
   openKv,
 };
@@ -58,8 +58,8 @@ class SocketTransport implements Transport {
   /** The number of the test's reads and writes that were sent on a socket. */
   calls = 0;
 
-  async openStore(options: EmbeddedDenoKvOptions): Promise<EmbeddedDenoKv> {
-    const own = await RaftKV.openKv({ listen: "127.0.0.1:0", ...options });
+  async openStore(options: Partial<EmbeddedDenoKvOptions>): Promise<EmbeddedDenoKv> {
+    const own = await RaftKV.openKv({ directory: ":memory:", listen: "127.0.0.1:0", ...options });
     const { node } = own;
     const { database = "default", timeoutMs = 60_000 } = options;
     const onClose = async () => await own.close();

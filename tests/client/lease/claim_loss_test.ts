@@ -51,7 +51,11 @@ Deno.test(
   "a lost lock or leadership aborts its signal with the cause: embedded, over HTTP and over a WebSocket",
   heavy,
   async () => {
-    await using store = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
+    await using store = await RaftKV.open({
+      directory: ":memory:",
+      ...PATIENT,
+      listen: "127.0.0.1:0",
+    });
     const endpoints = [store.node.url];
     await using http = connect({ ...PATIENT, endpoints, webSocket: false });
     await using socket = connect({ ...PATIENT, endpoints });
@@ -72,7 +76,7 @@ Deno.test(
 );
 
 Deno.test("ClaimLostError distinguishes a revoked lease from a deleted or overwritten lock key", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   for (const [kind, steal] of THEFTS) {
     const time = new VirtualTime();
     await using kv = clientAt(store, { time });
@@ -84,7 +88,7 @@ Deno.test("ClaimLostError distinguishes a revoked lease from a deleted or overwr
 });
 
 Deno.test("an elected leader that updates its election key's value does not lose the leadership", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const leader = await kv.elect("a", LONG);
   await kv.update(leader.key, () => "moved");
   await kv.delete(leader.key);
@@ -92,7 +96,7 @@ Deno.test("an elected leader that updates its election key's value does not lose
 });
 
 Deno.test("a lock holder detects a deletion of its key that was compacted before its watch began", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const time = new VirtualTime();
   await using kv = clientAt(store, { time });
   const lock = await kv.lock("a", LONG);
@@ -104,7 +108,7 @@ Deno.test("a lock holder detects a deletion of its key that was compacted before
 });
 
 Deno.test("a lock holder without a working watch detects the loss at its next lease renewal", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const time = new VirtualTime();
   await using kv = clientAt(store, { time, intercept: noWatches });
   const lock = await kv.lock("a", LONG);
@@ -114,7 +118,7 @@ Deno.test("a lock holder without a working watch detects the loss at its next le
 });
 
 Deno.test("after a process pause past the TTL, a lock's signal is aborted before any timer has run", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   let nowMs = 0;
   await using kv = clientOf(store, { timers: { nowMs: () => nowMs, after: () => () => {} } });
   const lock = await kv.lock("a", LONG);
@@ -123,7 +127,7 @@ Deno.test("after a process pause past the TTL, a lock's signal is aborted before
 });
 
 Deno.test("a briefly held lock opens no watch, and many held locks share a prefix watch", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   for (const [mayShare, expected] of [[true, 3], [false, 10]] as const) {
     const time = new VirtualTime();
     let watches = 0;
@@ -150,7 +154,7 @@ Deno.test("a briefly held lock opens no watch, and many held locks share a prefi
 });
 
 Deno.test("withLock and release({ confirm: true }) reject if the lock was lost without a watch noticing", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await using kv = clientOf(store, { intercept: noWatches });
   for (const [kind, steal] of THEFTS) {
     const work = () => kv.withLock("a", ({ key }) => steal(store, key), LONG);
@@ -163,7 +167,7 @@ Deno.test("withLock and release({ confirm: true }) reject if the lock was lost w
 });
 
 Deno.test("withLock rejects if the store does not confirm the release", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await using kv = clientOf(store, {
     intercept: (url, send) => /leases\/\d+\?/.test(url) ? refusal("permission_denied") : send(),
   });
@@ -172,7 +176,7 @@ Deno.test("withLock rejects if the store does not confirm the release", async ()
 });
 
 Deno.test("releasing a lock twice, or retrying after a lost response, does not report the lock as lost", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   let revocations = 0;
   await using kv = clientOf(store, {
     intercept: async (url, send) => {
@@ -189,7 +193,7 @@ Deno.test("releasing a lock twice, or retrying after a lost response, does not r
 });
 
 Deno.test("a lock waiter whose key is overwritten rejoins the queue and gets the lock", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const first = await kv.lock("a", LONG);
   const waiting = kv.lock("a", LONG);
   await until("the second place", async () => await kv.count(LOCKS) === 2);

@@ -23,7 +23,7 @@ function clientOf(
 }
 
 Deno.test("update keeps a key's lease unless it is given a new ttl", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await using lease = await kv.lease(LONG);
   for (const expiry of [LONG, { lease }]) {
     const before = await kv.put("a", 1, expiry);
@@ -36,7 +36,7 @@ Deno.test("update keeps a key's lease unless it is given a new ttl", async () =>
 });
 
 Deno.test("100 concurrent updates of one key all succeed in fewer than 400 attempts", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await using other = clientOf(kv);
   let attempts = 0;
   await Promise.all(Array.from(
@@ -48,7 +48,7 @@ Deno.test("100 concurrent updates of one key all succeed in fewer than 400 attem
 });
 
 Deno.test("an update callback can await another update of the same key without deadlock", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await kv.update("n", async (found) => {
     if (found === null) await kv.update("n", () => 1);
     return Number(found?.value ?? 0) + 1;
@@ -57,7 +57,7 @@ Deno.test("an update callback can await another update of the same key without d
 });
 
 Deno.test("exactly one of several concurrent tryLock calls succeeds, and the others leave no lease behind", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const tries = await Promise.all([1, 2, 3].map(() => kv.tryLock("a", LONG)));
   const [lock, ...others] = tries.filter((each) => each !== null);
   assertEquals([others, await Array.fromAsync(kv.leases()).then((ids) => ids.length)], [[], 1]);
@@ -69,14 +69,14 @@ Deno.test("exactly one of several concurrent tryLock calls succeeds, and the oth
 });
 
 Deno.test("withLock releases its lock, whether the callback returns or throws", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   assertEquals(await kv.withLock("a", () => kv.count(LOCKS), LONG), 1);
   await assertRejects(() => kv.withLock("a", () => Promise.reject(new Error("no"))), Error, "no");
   assertEquals(await kv.count(LOCKS), 0);
 });
 
 Deno.test("close aborts a held lock's signal, then releases the lock and cancels waiting lock calls", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   await using _taken = await store.lock("b", LONG);
   const order: string[] = [];
   const kv = clientOf(store, (url, send) => {
@@ -92,7 +92,7 @@ Deno.test("close aborts a held lock's signal, then releases the lock and cancels
 });
 
 Deno.test("close frees a lock whose release is still in flight", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const kv = clientOf(store);
   const lock = await kv.lock("a", LONG);
   await Promise.allSettled([lock.release(), kv.close()]);
@@ -100,7 +100,7 @@ Deno.test("close frees a lock whose release is still in flight", async () => {
 });
 
 Deno.test("close does not release a lock while its withLock callback is running", async () => {
-  await using store = await RaftKV.open(PATIENT);
+  await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const kv = clientOf(store);
   const closing = kv.withLock("a", async ({ signal }) => {
     await kv.close();
@@ -112,7 +112,7 @@ Deno.test("close does not release a lock while its withLock callback is running"
 
 Deno.test("close does not release a lock if a write made while holding it has an unknown outcome", async () => {
   for (const [isUnder, left] of [[true, 1], [false, 0]] as const) {
-    await using store = await RaftKV.open(PATIENT);
+    await using store = await RaftKV.open({ directory: ":memory:", ...PATIENT });
     const kv = clientOf(
       store,
       (url, send) => url.includes("/kv/lost") ? Promise.reject(new TypeError("Reset")) : send(),
@@ -128,7 +128,7 @@ Deno.test("close does not release a lock if a write made while holding it has an
 });
 
 Deno.test("increment returns a bigint, and its result can still be serialized by Response.json", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const alone = await kv.increment("n", { delta: 2n ** 60n });
   const txn = await kv.txn().then(increment("n")).commit();
   assertEquals(alone.value, 2n ** 60n);

@@ -12,7 +12,7 @@ const QUEUE = "raftkv/elections/cron/";
 const next = async (leaders: ReturnType<Client["observe"]>) => (await leaders.next()).value;
 
 Deno.test("observe yields each election leader and each change of its value, but no waiting candidate", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const stop = new AbortController();
   const leaders = kv.observe("cron", { signal: stop.signal });
   assertEquals(await next(leaders), null);

@@ -44,7 +44,7 @@ function loseResponse(program: VirtualProgram, wanted: string): void {
 }
 
 Deno.test("an embedded node keeps a key until its registration is closed", async () => {
-  await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
   {
     await using registration = await kv.register(KEY, { port: 80 });
     const { value, lease } = (await kv.get(registration.key))!;

@@ -118,7 +118,8 @@ for (const seed of [1, 2, 3]) {
     heavy,
     async () => {
       await using owned = new AsyncDisposableStack();
-      const open = async () => owned.use(await RaftKV.open({ timeoutMs: 60_000 }));
+      const open = async () =>
+        owned.use(await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 }));
       const shared = await open();
       for (const name of NAMES) await shared.put(name, "outside");
       const pairs = await Array.fromAsync(

@@ -5,7 +5,7 @@ import { connect, KvError, put, removeAll, when } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { withStore } from "../../support/client/virtual_store.ts";
 
-const open = () => RaftKV.open({ timeoutMs: 60_000 });
+const open = () => RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
 
 Deno.test("namespace() rejects invalid names, has no admin methods, and closes with its client", async () => {
   await using kv = await open();
@@ -61,7 +61,12 @@ Deno.test("no cursor, lease, extra option or nested transaction reaches keys out
 
 Deno.test("error messages of a namespace show keys without its prefix", async () => {
   const rootToken = "0123456789abcdef0123456789abcdef";
-  await using root = await RaftKV.open({ rootToken, listen: "127.0.0.1:0", timeoutMs: 60_000 });
+  await using root = await RaftKV.open({
+    directory: ":memory:",
+    rootToken,
+    listen: "127.0.0.1:0",
+    timeoutMs: 60_000,
+  });
   const own = root.namespace("shop");
   const twice = own.txn().then(put("shop/a", 1), put("shop/a", 2));
   await assertRejects(() => twice.commit(), KvError, 'the key "shop/a" twice');

@@ -24,7 +24,9 @@ async function twoStores(transport: "HTTP" | "WebSocket") {
   const ports = stack.use(new Ports());
   const open = async (port: number) => {
     const members = { n1: `http://127.0.0.1:${ports.numbers[2]}` };
-    const store = stack.use(await RaftKV.open({ id: "n1", members, listen: `127.0.0.1:${port}` }));
+    const store = stack.use(
+      await RaftKV.open({ directory: ":memory:", id: "n1", members, listen: `127.0.0.1:${port}` }),
+    );
     await until("the id of the store", async () => (await store.status()).storeId !== undefined);
     return Object.assign(store, { host: `127.0.0.1:${port}` });
   };

@@ -12,8 +12,10 @@ const PROXY = "http://proxy.test";
 /** Two clusters, and a proxy that leads to the blue one. */
 async function twoClusters() {
   const stack = new AsyncDisposableStack();
-  const blue = stack.use(await RaftKV.open({ listen: "127.0.0.1:0" }));
-  const green = stack.use(await RaftKV.open({ id: "green", listen: "127.0.0.1:0" }));
+  const blue = stack.use(await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" }));
+  const green = stack.use(
+    await RaftKV.open({ directory: ":memory:", id: "green", listen: "127.0.0.1:0" }),
+  );
   const state = { target: blue.node.url, skippedMs: 0, hasListed: false };
   const send: Fetch = async (url, init) => {
     const response = await fetch(url.replace(PROXY, state.target), init);

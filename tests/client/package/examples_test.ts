@@ -16,7 +16,7 @@ const AsyncFunction = (async () => {}).constructor;
 
 /** Runs an example on a new store until it ends or prints: a watch would never end. */
 async function run(example: string): Promise<void> {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const { url } = kv.node;
   const fetch: client.Fetch = (url, init) => kv.node.fetch(new Request(url, init));
   await using db = await openKv({ endpoints: [url], fetch, discover: false });

@@ -14,7 +14,7 @@ Deno.test(
   slow,
   async () => {
     using directory = new TemporaryDirectory();
-    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
     const remote = `{ endpoints: ["${store.node.url}"], timeoutMs: 60_000 }`;
     const embedded = JSON.stringify({ directory: directory.path, timeoutMs: 60_000 });
     const script = `
@@ -22,7 +22,7 @@ Deno.test(
     for (const db of [await openKv(${remote}), await RaftKV.openKv(${embedded})]) {
       await db.set(["a"], 1, { expireIn: 3.6e6 });
     }
-    const stores = [connect(${remote}), await RaftKV.open({ timeoutMs: 60_000 })];
+    const stores = [connect(${remote}), await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 })];
     const locks = await Promise.all(stores.map((kv) => kv.lock("a")));
     await ${LATER};
     await Promise.all(locks.map((lock) => lock.release()));

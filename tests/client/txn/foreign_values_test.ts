@@ -5,7 +5,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { put, when } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 
-const PATIENT = { timeoutMs: 60_000 };
+const PATIENT = { directory: ":memory:", timeoutMs: 60_000 };
 
 Deno.test("a Uint8Array from another JavaScript realm is stored and compared as bytes", async () => {
   await using kv = await RaftKV.open(PATIENT);

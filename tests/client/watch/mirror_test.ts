@@ -30,7 +30,7 @@ function valuesOf<T>(mirror: Mirror<T>): Record<string, T> {
 }
 
 Deno.test("a mirror of an embedded store has immutable states, with keys in the store's order", async () => {
-  await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
   await kv.put("shop/\u{1F600}", 1);
   await kv.put("shopping", 2);
   const { revision } = await kv.put("shop/big", rawJson("9007199254740993"));
@@ -308,7 +308,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
 
 for (const slowPart of ["copy", "reader"]) {
   Deno.test(`a mirror with a backlog of changes yields to timers after each slow ${slowPart} step`, async () => {
-    await using store = await RaftKV.open({ timeoutMs: 60_000 });
+    await using store = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
     await store.put("db/quiet", 0);
     // Only the slow part takes time, and only a timer ends a stall.
     let [nowMs, steps, stepsMax] = [0, 0, 0];

@@ -5,7 +5,7 @@ import { FakeCluster } from "../../support/client/fake_cluster.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 Deno.test("a loop over a watch ends when its client is closed, and nothing is thrown", async () => {
-  const kv = await RaftKV.open();
+  const kv = await RaftKV.open({ directory: ":memory:" });
   const loop = async () => {
     for await (const _ of kv.watch({ prefix: "a/" }));
     return "ended";
@@ -17,7 +17,7 @@ Deno.test("a loop over a watch ends when its client is closed, and nothing is th
 });
 
 Deno.test("return() ends a watch even while next() is pending", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const watch = kv.watch({ prefix: "a/" });
   const next = watch.next();
   await watch.return();
@@ -29,7 +29,7 @@ const anything: StandardSchema<unknown, unknown> = {
 };
 
 Deno.test("a collection's watch starts when it is called, and can resume after one of its events", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const things = kv.collection("things/", anything);
   const events = things.watch();
   await kv.txn().then(...["a", "b"].map((name) => ({
@@ -115,7 +115,7 @@ Deno.test("a write waits until the client's earlier watch() call has been establ
 });
 
 Deno.test("a watch with both after and revision rejects with a TypeError", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const events = kv.watch({ after: { revision: 1 }, revision: 2 });
   await assertRejects(() => events.next(), TypeError);
 });

@@ -172,7 +172,7 @@ const THROWING = `
     resolve();
     throw new Error(text);
   };
-  await using kv = await RaftKV.open({ quotaBytes: "1MiB", timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({ directory: ":memory:", quotaBytes: "1MiB", timeoutMs: 60_000 });
   const timer = setInterval(() => {}, 1_000);
   for (let at = 0; at < 100; at++) await kv.put(String(at), "x".repeat(9_000));
   await warned;

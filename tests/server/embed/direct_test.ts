@@ -9,8 +9,8 @@ import { EMBEDDED_BUSY_MS_MAX, EventLoopYielder } from "../../../server/flow/yie
 const PATIENT = { timeoutMs: 60_000 };
 
 Deno.test("embedded get and put bypass HTTP and copy values, so mutating a buffer does not affect the store", async () => {
-  await using kv = await RaftKV.open(PATIENT);
-  await using database = await RaftKV.openKv(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
+  await using database = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
   const paths: string[] = [];
   for (const { node } of [kv, database]) {
     const fetch = node.fetch.bind(node);
@@ -61,6 +61,7 @@ Deno.test("direct embedded calls give the same results, errors and request logs 
       ]);
     };
     await using own = await RaftKV.open({
+      directory: ":memory:",
       ...PATIENT,
       onEvent,
       settings: { "log-level": "debug" },
@@ -81,7 +82,12 @@ Deno.test("direct embedded calls give the same results, errors and request logs 
 Deno.test("an embedded client is limited to its token's permissions and fails once the token is revoked", async () => {
   const rootToken = "r".repeat(40);
   let token = "none yet";
-  await using kv = await RaftKV.open({ ...PATIENT, rootToken, token: () => token });
+  await using kv = await RaftKV.open({
+    directory: ":memory:",
+    ...PATIENT,
+    rootToken,
+    token: () => token,
+  });
   const fetch = (url: string, init: RequestInit) => kv.node.fetch(new Request(url, init));
   await using root = connect({ ...PATIENT, endpoints: [kv.node.url], fetch, token: rootToken });
   await root.auth.putRole("reader", { read: ["a"] });
@@ -93,7 +99,7 @@ Deno.test("an embedded client is limited to its token's permissions and fails on
 });
 
 Deno.test("a busy loop of embedded reads does not starve requests on the node's port", async () => {
-  await using kv = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT, listen: "127.0.0.1:0" });
   await using other = connect({ ...PATIENT, endpoints: [kv.node.url] });
   const writing = other.put("a", 1);
   while (await kv.get("a", { consistency: "stale" }) === null);
@@ -125,7 +131,7 @@ Deno.test("EventLoopYielder pauses a caller only if it has stayed busy without y
 });
 
 Deno.test("a direct call may have 64 KiB only if it is the first write in its handle's queue", async () => {
-  await using kv = await RaftKV.open(PATIENT);
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT });
   const { sendDirect } = (kv.node as StoreNode).api;
   const common = { token: undefined, store: {} };
   const put = (bytes: number) => {

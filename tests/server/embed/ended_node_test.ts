@@ -25,7 +25,7 @@ Deno.test("after the data directory is removed, requests and watches fail with t
 });
 
 Deno.test("reads and queue listeners of RaftKV.openKv fail once its node is closed", async () => {
-  await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
   await kv.set(["name"], "kept");
   const listening = assertRejects(() => kv.listenQueue(() => {}), KvError, "The node is closed");
   await kv.node.close();

@@ -47,11 +47,14 @@ Deno.test("each exported error's name property is its class name, or the name fr
 });
 
 Deno.test("propose on a closed state machine rejects with the exported ApiError", async () => {
-  const machine = await root.RaftKV.openMachine(root.defineStateMachine({
-    initial: () => 0,
-    apply: (sum, amount: number) => ({ state: sum + amount, result: null }),
-    query: (sum) => sum,
-  }));
+  const machine = await root.RaftKV.openMachine(
+    root.defineStateMachine({
+      initial: () => 0,
+      apply: (sum, amount: number) => ({ state: sum + amount, result: null }),
+      query: (sum) => sum,
+    }),
+    { directory: ":memory:" },
+  );
   await machine.close();
   assertInstanceOf(await assertRejects(() => machine.propose(1)), root.ApiError);
 });

@@ -18,17 +18,17 @@ function freezeTimers(): Disposable {
   return { [Symbol.dispose]: () => void Object.assign(globalThis, { setTimeout }) };
 }
 
-Deno.test("RaftKV.open() resolves under fake timers, and the store has its id", async () => {
+Deno.test("RaftKV.open resolves under fake timers, and the store has its id", async () => {
   using _timers = freezeTimers();
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const health = await kv.node.fetch(new Request(`${kv.node.url}/health`));
   assertExists(health.headers.get("raftkv-store"));
   assertEquals((await kv.put("a", 1)).version, 1);
 });
 
-Deno.test("RaftKV.openKv() resolves under fake timers", async () => {
+Deno.test("RaftKV.openKv resolves under fake timers", async () => {
   using _timers = freezeTimers();
-  await using kv = await RaftKV.openKv();
+  await using kv = await RaftKV.openKv({ directory: ":memory:" });
   assertEquals((await kv.set(["a"], 1)).ok, true);
 });
 

@@ -14,7 +14,7 @@ Deno.test(
     using root = new TemporaryDirectory();
     using ports = new Ports();
     await using nodes = new AsyncDisposableStack();
-    const open = async (host: number, options: OpenOptions) =>
+    const open = async (host: number, options: Partial<OpenOptions>) =>
       nodes.use(
         await RaftKV.open({ ...options, directory: `${root.path}/${host}`, timeoutMs: 60_000 }),
       );

@@ -35,7 +35,7 @@ async function countInSlices(entries: AsyncIterable<unknown>): Promise<[all: num
 // The batches of the second size take the Hono app, and those of the third come from it in pieces.
 for (const valueBytes of [100, 1_000, 4_000]) {
   Deno.test(`an embedded Deno KV list of ${valueBytes}-byte values yields its entries outside the scheduler's time slices`, async () => {
-    await using kv = await RaftKV.openKv(PATIENT);
+    await using kv = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
     for (let batch = 0; batch < 3; batch++) {
       const write = kv.atomic();
       for (let at = 0; at < 100; at++) write.set(["a", batch, at], "x".repeat(valueBytes));
@@ -46,7 +46,7 @@ for (const valueBytes of [100, 1_000, 4_000]) {
 }
 
 Deno.test("a busy loop of large embedded reads lets a request on the node's port through within 30 reads", async () => {
-  await using kv = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
+  await using kv = await RaftKV.open({ directory: ":memory:", ...PATIENT, listen: "127.0.0.1:0" });
   await using other = connect({ ...PATIENT, endpoints: [kv.node.url] });
   await kv.put("long", "x".repeat(5_000));
   await other.get("long");

@@ -65,21 +65,22 @@ const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], 
   logLevel: ["debug", "debug"],
 };
 
-/** Returns the warnings of reading options. */
-function warningsOf(options: object): string[] {
-  const { warn } = console;
-  const warnings: string[] = [];
-  console.warn = (text) => warnings.push(text);
-  try {
-    nodeSetupFromOptions(options);
-    return warnings;
-  } finally {
-    console.warn = warn;
-  }
-}
+const IN_MEMORY = { directory: ":memory:" };
+const MACHINE = defineStateMachine({
+  initial: () => 0,
+  apply: (state) => ({ state, result: null }),
+  query: (state) => state,
+});
+/** The functions that open a node, as a program without types calls them. */
+const OPENERS: readonly ((options?: unknown) => Promise<unknown>)[] = [
+  (options) => RaftKV.open(options as OpenOptions),
+  (options) => RaftKV.openKv(options as OpenOptions),
+  (options) => RaftKV.openMachine(MACHINE, options as OpenOptions),
+];
 
 function refusalOf(options: object): string {
-  const { message, source } = assertThrows(() => nodeSetupFromOptions(options), ConfigError);
+  const read = () => nodeSetupFromOptions({ ...IN_MEMORY, ...options });
+  const { message, source } = assertThrows(read, ConfigError);
   assert(message.startsWith(`${source}: `), message);
   return message;
 }
@@ -115,7 +116,6 @@ Deno.test("each option gives the same config as its flag, whether passed directl
       ]
     ) {
       assertEquals(nodeSetupFromOptions(options).config, expected, name);
-      assertEquals(warningsOf(options), [], name);
     }
   }
 });
@@ -125,7 +125,7 @@ Deno.test("the cluster secret can be given as secret, settings.secret or secretF
   const secretFile = `${directory.path}/secret`;
   Deno.writeTextFileSync(secretFile, SECRET);
   for (const options of [{ secret: SECRET }, { settings: { secret: SECRET } }, { secretFile }]) {
-    assertEquals(nodeSetupFromOptions(options).config.secret, SECRET);
+    assertEquals(nodeSetupFromOptions({ ...IN_MEMORY, ...options }).config.secret, SECRET);
   }
 });
 
@@ -137,7 +137,12 @@ Deno.test(
     const rootTokenFile = `${directory.path}/token`;
     Deno.writeTextFileSync(rootTokenFile, TOKEN);
     for (const options of [{ rootToken: TOKEN }, { settings: { rootTokenFile }, token: TOKEN }]) {
-      await using kv = await RaftKV.open({ ...options, listen: "127.0.0.1:0", timeoutMs: 60_000 });
+      await using kv = await RaftKV.open({
+        ...IN_MEMORY,
+        ...options,
+        listen: "127.0.0.1:0",
+        timeoutMs: 60_000,
+      });
       await kv.put("name", "own");
       await using stranger = connect({ endpoints: [kv.node.url], timeoutMs: 60_000 });
       assertEquals(
@@ -152,8 +157,8 @@ Deno.test(
 
 Deno.test("heal: false and an empty corsOrigin list give the default configuration", () => {
   assertEquals(
-    nodeSetupFromOptions({ heal: false, corsOrigin: [] }).config,
-    nodeSetupFromOptions({}).config,
+    nodeSetupFromOptions({ ...IN_MEMORY, heal: false, corsOrigin: [] }).config,
+    nodeSetupFromOptions(IN_MEMORY).config,
   );
 });
 
@@ -165,16 +170,8 @@ Deno.test("settings.data is the directory, and settings.listen opens a port", ()
 });
 
 Deno.test("RaftKV.open, openKv and openMachine throw a TypeError for a path instead of an options object", async () => {
-  const machine = defineStateMachine({
-    initial: () => 0,
-    apply: (state) => ({ state, result: null }),
-    query: (state) => state,
-  });
   for (const path of ["./data", new URL("file:///data"), ["./data"], null]) {
-    const options = path as OpenOptions;
-    await assertRejects(() => RaftKV.open(options), TypeError, "{ directory: ");
-    await assertRejects(() => RaftKV.openKv(options), TypeError, "{ directory: ");
-    await assertRejects(() => RaftKV.openMachine(machine, options), TypeError, "{ directory: ");
+    for (const open of OPENERS) await assertRejects(() => open(path), TypeError, "{ directory: ");
     assertThrows(() => nodeSetupFromOptions({ settings: path } as object), TypeError, "`settings`");
   }
 });
@@ -235,26 +232,58 @@ Deno.test("a ConfigError names the option as the caller spelled it and does not 
   for (const [options, message] of refusals) assertEquals(refusalOf(options), message);
 });
 
-Deno.test("RaftKV.open rejects misspelled root token and TLS options instead of ignoring them", async () => {
-  for (const name of ["roottoken", "root_token", "tls", "tlsCertificate"]) {
-    await assertRejects(
-      () => RaftKV.open({ [name]: "x" }),
-      ConfigError,
-      `${name}: There is no such`,
-    );
+Deno.test("RaftKV.open, openKv and openMachine require a directory, and name both remedies", async () => {
+  const message =
+    'directory: Not set: Give a path, such as "./data", or ":memory:" for a store that keeps nothing';
+  for (const open of OPENERS) {
+    for (const options of [undefined, {}, { directory: undefined }, { settings: { id: "a" } }]) {
+      await assertRejects(() => open(options), ConfigError, message);
+    }
+    await assertRejects(() => open({ directory: "" }), ConfigError, "directory: Expected");
   }
 });
 
-Deno.test("an unknown option prints a warning that suggests the closest valid option", () => {
-  const ignored = "RaftKV ignores the unknown option";
-  assertEquals(warningsOf({ colour: 1, settings: { "root-token-flie": "f" } }), [
-    `${ignored} \`colour\``,
-    `${ignored} \`settings["root-token-flie"]\`: Did you mean the option \`rootTokenFile\`?`,
-  ]);
+Deno.test("RaftKV.open, openKv and openMachine refuse an unknown option before they create the directory", async () => {
+  using parent = new TemporaryDirectory();
+  const directory = `${parent.path}/data`;
+  for (const open of OPENERS) {
+    for (
+      const name of ["roottoken", "root_token", "tls", "tlsCertificate", "authToken", "colour"]
+    ) {
+      for (const unknown of [{ [name]: TOKEN }, { [name]: undefined }]) {
+        for (const options of [{ directory, ...unknown }, { directory, settings: unknown }]) {
+          const error = await assertRejects(() => open(options), ConfigError);
+          assert(error.message.includes(`${name}: There is no such option`), error.message);
+          assert(!error.message.includes(TOKEN), error.message);
+        }
+      }
+    }
+  }
+  assertEquals([...Deno.readDirSync(parent.path)], []);
+});
+
+Deno.test("the types require a directory, and know the names in settings", async () => {
+  // @ts-expect-error The directory is missing.
+  await assertRejects(() => RaftKV.open({}), ConfigError);
+  // @ts-expect-error The options are missing.
+  await assertRejects(() => RaftKV.openKv(), ConfigError);
+  // @ts-expect-error The name is misspelled.
+  const misspelled: OpenOptions = { ...IN_MEMORY, settings: { roottoken: TOKEN } };
+  await assertRejects(() => RaftKV.open(misspelled), ConfigError);
+});
+
+Deno.test("the error for an unknown option suggests the closest valid one", () => {
+  const unknown = "There is no such option";
+  assertEquals(refusalOf({ colour: 1 }), `colour: ${unknown}: Correct its name, or remove it`);
+  assertEquals(
+    refusalOf({ settings: { "root-token-flie": "f" } }),
+    `settings["root-token-flie"]: ${unknown}: Did you mean the option \`rootTokenFile\`?`,
+  );
   const nearest = {
     data: "directory",
     dataDir: "directory",
     dir: "directory",
+    path: "directory",
     cluster: "members",
     "heartbeat-ms": "heartbeatMs",
     RAFTKV_SECRET: "secret",
@@ -262,8 +291,7 @@ Deno.test("an unknown option prints a warning that suggests the closest valid op
     onevent: "onEvent",
   };
   for (const [name, option] of Object.entries(nearest)) {
-    const warning = `${ignored} \`${name}\`: Did you mean the option \`${option}\`?`;
-    assertEquals(warningsOf({ [name]: "x" }), [warning]);
+    const message = `${name}: ${unknown}: Did you mean the option \`${option}\`?`;
+    assertEquals(refusalOf({ [name]: "x" }), message);
   }
-  assertEquals(warningsOf({ token: TOKEN, timeoutMs: 1, onEvent: () => {} }), []);
 });

@@ -20,7 +20,7 @@ Deno.test("RaftKV.open keeps written data when the same directory is reopened", 
 });
 
 Deno.test("an embedded node with the listen option also serves remote clients", async () => {
-  await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
+  await using kv = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
   await using other = connect({ endpoints: [kv.node.url] });
   await other.put("from", "elsewhere");
   assertEquals((await kv.get("from"))?.value, "elsewhere");
@@ -79,8 +79,16 @@ Deno.test("three embedded nodes in one process form a cluster that survives clos
 });
 
 Deno.test("RaftKV.open rejects invalid options with a ConfigError that names the option", async () => {
-  await assertRejects(() => RaftKV.open({ id: "not an id" }), ConfigError, "id: Expected");
-  await assertRejects(() => RaftKV.open({ listen: "0.0.0.0:0" }), ConfigError, "secret");
+  await assertRejects(
+    () => RaftKV.open({ directory: ":memory:", id: "not an id" }),
+    ConfigError,
+    "id: Expected",
+  );
+  await assertRejects(
+    () => RaftKV.open({ directory: ":memory:", listen: "0.0.0.0:0" }),
+    ConfigError,
+    "secret",
+  );
 });
 
 Deno.test("RaftKV.openKv calls in one process share a directory's store until the last handle is closed", async () => {

@@ -7,7 +7,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 Deno.test("closing an embedded node while its scheduler is throttled leaks no timer", {
   sanitizeOps: true,
 }, async () => {
-  await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({ directory: ":memory:", timeoutMs: 60_000 });
   assertEquals((await kv.put("a", 1)).version, 1);
   await systemHost.scheduler.pause();
   // This slice overdraws the budget, so the longest rest follows it.

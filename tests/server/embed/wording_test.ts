@@ -23,7 +23,11 @@ Deno.test("a fenced embedded node's advice names options instead of flags, but k
 
 Deno.test("a startup error of RaftKV.open names the option in its message, source and stack", async () => {
   using directory = new TemporaryDirectory();
-  const open = () => RaftKV.open({ settings: { rootTokenFile: `${directory.path}/missing` } });
+  const open = () =>
+    RaftKV.open({
+      directory: ":memory:",
+      settings: { rootTokenFile: `${directory.path}/missing` },
+    });
   const error = await assertRejects(open, ConfigError, "settings.rootTokenFile: Cannot read");
   assertEquals(error.source, "settings.rootTokenFile");
   assertStringIncludes(error.stack ?? "", error.message);
@@ -32,7 +36,11 @@ Deno.test("a startup error of RaftKV.open names the option in its message, sourc
 });
 
 Deno.test("an embedded quota_exceeded error names the quotaBytes option instead of the flag", async () => {
-  await using kv = await RaftKV.open({ quotaBytes: "1MiB", timeoutMs: 60_000 });
+  await using kv = await RaftKV.open({
+    directory: ":memory:",
+    quotaBytes: "1MiB",
+    timeoutMs: 60_000,
+  });
   const fill = async () => {
     for (let at = 0; at < 10; at++) await kv.put(`${at}`, "x".repeat(500_000));
   };

@@ -15,7 +15,7 @@ import type { FlagRewriter } from "../../../server/embed/wording.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 
-const PATIENT = { timeoutMs: 600_000 };
+const PATIENT = { directory: ":memory:", timeoutMs: 600_000 };
 const FOLDERS = ["a", "b"] as const;
 const NAMES = ["x", "y"] as const;
 const KEYS = FOLDERS.flatMap((folder) => NAMES.map((name) => [folder, name] as const));

@@ -15,7 +15,7 @@ const UNASKED = { "etcd-unasked-progress": "on" };
 
 async function startStore(settings: Record<string, number | string>) {
   const owned = new AsyncDisposableStack();
-  const kv = await RaftKV.open({ listen: "127.0.0.1:0", settings });
+  const kv = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0", settings });
   owned.defer(() => kv.close());
   const grpc = owned.use(new GrpcClient(kv.node.url!));
   /** Writes a key many times, and returns the last revision. */

@@ -9,7 +9,7 @@ import { heavy } from "../../support/heavy.ts";
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
 
 async function startStore(settings = {}) {
-  const kv = await RaftKV.open({ listen: "127.0.0.1:0", settings });
+  const kv = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0", settings });
   const grpc = new GrpcClient(kv.node.url!);
   const close = async () => {
     await grpc[Symbol.asyncDispose]();

@@ -46,7 +46,7 @@ Deno.test("a custom state machine's node can be mounted with node.handler, Hono 
     apply: (state) => ({ state, result: state }),
     query: (state) => state,
   });
-  await using machine = await RaftKV.openMachine(counter);
+  await using machine = await RaftKV.openMachine(counter, { directory: ":memory:" });
   const { node } = machine;
   const handlers = [
     node.handler({ basePath: "/counter" }),

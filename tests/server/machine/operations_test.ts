@@ -70,7 +70,10 @@ Deno.test("operator routes need the root token or cluster secret, while health p
 });
 
 Deno.test("without a root token or secret, operator routes are refused, except /cluster/members for peers", async () => {
-  await using group = await RaftKV.openMachine(seats, { listen: "127.0.0.1:0" });
+  await using group = await RaftKV.openMachine(seats, {
+    directory: ":memory:",
+    listen: "127.0.0.1:0",
+  });
   const { url } = group.node;
   const token = deriveMemberToken();
   assertEquals(await openRoutes(fetch, { url }), []);

@@ -17,7 +17,7 @@ const tally = defineStateMachine({
 });
 
 Deno.test("a command's result is copied at apply time and round-trips to a follower", async () => {
-  await using group = await RaftKV.openMachine(tally);
+  await using group = await RaftKV.openMachine(tally, { directory: ":memory:" });
   const results = await Promise.all([1, 2].map((number) => group.propose(number)));
   assertEquals(results, [{ seen: new Set([1]) }, { seen: new Set([1, 2]) }]);
   const leader = tally.create();
@@ -28,7 +28,7 @@ Deno.test("a command's result is copied at apply time and round-trips to a follo
 });
 
 Deno.test("an unencodable result after an in-place state change gives a TypeError, not a refusal", async () => {
-  await using group = await RaftKV.openMachine(tally);
+  await using group = await RaftKV.openMachine(tally, { directory: ":memory:" });
   await assertRejects(() => group.propose(-1), TypeError, "have taken effect");
   assertEquals(await group.query(), 1);
 });
@@ -41,7 +41,9 @@ function throwerOf(thrown: unknown) {
 }
 
 Deno.test("apply throwing a value with no string form refuses the command and does not crash the node", async () => {
-  await using group = await RaftKV.openMachine(throwerOf({ toString: 1 }));
+  await using group = await RaftKV.openMachine(throwerOf({ toString: 1 }), {
+    directory: ":memory:",
+  });
   await assertRejects(() => group.propose(null), CommandRefused, "without a text");
   assertEquals(await group.query(), 0);
 });
@@ -60,11 +62,14 @@ Deno.test("the state hash includes a refusal's message only before cluster versi
 });
 
 Deno.test("an unencodable result after mutating part of the old state gives a TypeError, not a refusal", async () => {
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: () => ({ list: [0] }),
-    apply: ({ list }, item: number) => ({ state: { list }, result: BigInt(list.push(item)) }),
-    query: ({ list }) => list,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: () => ({ list: [0] }),
+      apply: ({ list }, item: number) => ({ state: { list }, result: BigInt(list.push(item)) }),
+      query: ({ list }) => list,
+    }),
+    { directory: ":memory:" },
+  );
   await assertRejects(() => group.propose(1), TypeError, "have taken effect");
   assertEquals(await group.query(), [0, 1]);
 });
@@ -82,11 +87,14 @@ Deno.test("on a single node, propose returns a deep copy of the result that keep
   }
   const initial = () => new Map([["a", new Set([new Ticket(), new Date(1), new URL("a:b")])]]);
   const kept = initial();
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: () => null,
-    apply: () => ({ state: null, result: { kept, secret: new Secret() } }),
-    query: () => null,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: () => null,
+      apply: () => ({ state: null, result: { kept, secret: new Secret() } }),
+      query: () => null,
+    }),
+    { directory: ":memory:" },
+  );
   const result = await group.propose(null);
   assertEquals([Deno.inspect(result.kept), result.secret.read()], [Deno.inspect(kept), 7]);
   const [ticket] = result.kept.get("a")!;
@@ -115,11 +123,14 @@ Deno.test("leader and follower return equal copies of a result, before and after
 });
 
 Deno.test("propose rejects a command whose content JSON would drop (Set, Map, RegExp) and accepts others", async () => {
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: (): unknown[] => [],
-    apply: (all, command: unknown) => ({ state: [...all, command], result: null }),
-    query: (all) => all,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: (): unknown[] => [],
+      apply: (all, command: unknown) => ({ state: [...all, command], result: null }),
+      query: (all) => all,
+    }),
+    { directory: ":memory:" },
+  );
   for (const part of [new Set([1]), new Map(), new ArrayBuffer(1), /a/, new Error("a")]) {
     await assertRejects(() => group.propose(part), TypeError, "JSON would empty");
     await assertRejects(() => group.propose([{ part }]), TypeError, 'at "part"');
@@ -137,11 +148,14 @@ Deno.test("on a single node, a result keeps the fields that its class stores in 
       amounts.set(this, amount);
     }
   }
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: () => null,
-    apply: (state, amount: number) => ({ state, result: new Price(amount) }),
-    query: () => null,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: () => null,
+      apply: (state, amount: number) => ({ state, result: new Price(amount) }),
+      query: () => null,
+    }),
+    { directory: ":memory:" },
+  );
   assertEquals(amounts.get(await group.propose(7)), 7);
 });
 
@@ -150,11 +164,14 @@ Deno.test("on a single node, a frozen result is returned by identity unless it h
     constructor(readonly detail: unknown) {}
   }
   const results = [Object.freeze(new Verdict("booked")), Object.freeze(new Verdict([1]))];
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: () => null,
-    apply: (state, index: number) => ({ state, result: results[index] }),
-    query: () => null,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: () => null,
+      apply: (state, index: number) => ({ state, result: results[index] }),
+      query: () => null,
+    }),
+    { directory: ":memory:" },
+  );
   assertStrictEquals(await group.propose(0), results[0]);
   assertEquals((await group.propose(1))!.detail === results[1]!.detail, false);
 });
@@ -166,11 +183,14 @@ Deno.test("propose rejects a command object that has only private fields", async
       return this.#size;
     }
   }
-  await using group = await RaftKV.openMachine(defineStateMachine({
-    initial: () => 0,
-    apply: (sum, { size }: Step) => ({ state: sum + size, result: null }),
-    query: (sum) => sum,
-  }));
+  await using group = await RaftKV.openMachine(
+    defineStateMachine({
+      initial: () => 0,
+      apply: (sum, { size }: Step) => ({ state: sum + size, result: null }),
+      query: (sum) => sum,
+    }),
+    { directory: ":memory:" },
+  );
   await assertRejects(() => group.propose(new Step()), TypeError, "JSON would empty the Step");
   assertEquals(await group.query(), 0);
 });

@@ -21,7 +21,7 @@ import { connect } from "../ws_client.ts";
 
 const MIB = 2 ** 20;
 const VALUE = "v".repeat(16_000);
-const SMALL = { listen: "127.0.0.1:0", settings: { "quota-bytes": MIB } };
+const SMALL = { directory: ":memory:", listen: "127.0.0.1:0", settings: { "quota-bytes": MIB } };
 
 /** Sends twice the quota at once. Returns the number of stored keys. */
 async function fill(kv: EmbeddedKv): Promise<number> {
@@ -146,7 +146,7 @@ Deno.test("a full single-node store reopened with a larger quota accepts writes 
 
 Deno.test("history-revisions-max and history-bytes-max each trigger automatic compaction", async () => {
   for (const settings of [{ "history-revisions-max": 2 }, { "history-bytes-max": 40_000 }]) {
-    await using kv = await RaftKV.open({ settings });
+    await using kv = await RaftKV.open({ directory: ":memory:", settings });
     for (let at = 0; at < 10; at++) await kv.put("hot", VALUE);
     await until("a compaction", async () => (await kv.status()).memory!.historyBytes <= 40_000);
   }

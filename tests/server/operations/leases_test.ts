@@ -84,7 +84,7 @@ Deno.test("invalid lease ids and TTLs are rejected", async () => {
 });
 
 Deno.test("a lease's remaining TTL decreases even when there are no writes", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const lease = await kv.lease({ ttl: 3_600 });
   await until("the time to fall", async () => (await kv.leaseTime(lease.id))!.ttl < 3_599.9);
 });

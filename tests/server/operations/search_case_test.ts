@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
 
 Deno.test("search ignores case only with ignoreCase, and matches across the key prefix only with wholeKey", async () => {
-  await using kv = await RaftKV.open();
+  await using kv = await RaftKV.open({ directory: ":memory:" });
   const values = { "users/DB_HOST": 1, "users/77": `${"É".repeat(300)} ZOË ΟΔΟΣ Да`, "users0": 1 };
   for (const [key, value] of Object.entries(values)) await kv.put(key, value);
   const find = async (contains: string, options: object) =>

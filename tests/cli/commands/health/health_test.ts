@@ -14,6 +14,7 @@ import { heavy } from "../../../support/heavy.ts";
 
 Deno.test("health reports a full memory quota instead of ok, and exits 1 only with --fail-on", async () => {
   await using kv = await RaftKV.open({
+    directory: ":memory:",
     listen: "127.0.0.1:0",
     settings: { "quota-bytes": 2 ** 20 },
   });

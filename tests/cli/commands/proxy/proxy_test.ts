@@ -32,7 +32,7 @@ async function runProxy(flags: readonly string[], env = {}) {
 
 /** Starts a node whose responses to writes pass through a function. */
 async function tamperedNode(onWrite: (response: Response) => Response | Promise<Response>) {
-  const kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  const kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
     const isWrite = request.url.includes(WRITE);
     const response = await kv.node.fetch(request);
@@ -125,7 +125,7 @@ Deno.test("the proxy forwards the client's token over TLS and never substitutes 
 });
 
 Deno.test("the proxy advertises its own URL as the endpoint, and rejects cross-origin requests and other routes", async () => {
-  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+  await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
   await using proxy = await runProxy(["--node", store.node.url]);
   for (const version of [1, 3]) {
     const { text } = await proxy.post("/deno/app", { body: `{"supportedVersions":[${version}]}` });
@@ -147,7 +147,7 @@ Deno.test("the proxy advertises its own URL as the endpoint, and rejects cross-o
 });
 
 Deno.test("cancelling a watch through the proxy also ends the watch on the node", async () => {
-  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+  await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
   await using proxy = await runProxy(["--node", store.node.url]);
   using kv = await openRemote(proxy.url);
   const watches = async () => {

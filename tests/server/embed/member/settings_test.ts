@@ -14,7 +14,7 @@ type Variables = Readonly<Record<string, string>>;
 
 const PLACE = { directory: "data", listen: "127.0.0.1:8091" };
 
-function configOf(options: OpenOptions, variables: Variables | null = null) {
+function configOf(options: Partial<OpenOptions>, variables: Variables | null = null) {
   const settings = collectGivenSettings(options, { variables });
   try {
     return memberConfigOf(settings, { hasClientCertificate: false });
@@ -23,7 +23,7 @@ function configOf(options: OpenOptions, variables: Variables | null = null) {
   }
 }
 
-function refusalOf(options: OpenOptions, variables: Variables | null = null): string {
+function refusalOf(options: Partial<OpenOptions>, variables: Variables | null = null): string {
   try {
     return `accepted: ${configOf(options, variables).host}`;
   } catch (error) {
@@ -57,7 +57,7 @@ Deno.test("each member without credentials gets its own random ones", () => {
 
 Deno.test("an error in the settings of a member names the option or variable of the user", () => {
   const join = "http://a.test:1";
-  const refusals: readonly [OpenOptions, Variables | null, string][] = [
+  const refusals: readonly [Partial<OpenOptions>, Variables | null, string][] = [
     [{ listen: "1" }, null, "directory: A member needs a data directory"],
     [{ directory: "d" }, null, "listen: A member needs an address"],
     [{ listen: "1" }, {}, "RAFTKV_DATA: A member needs a data directory"],
@@ -100,7 +100,7 @@ Deno.test("an error in the settings of a member names the option or variable of 
 
 Deno.test("the app dials loopback for an unspecified address, and the advertised URL only with TLS", () => {
   const tls = { tlsCert: "c", tlsKey: "k" };
-  const cases: readonly [OpenOptions, url: string, endpoint: string][] = [
+  const cases: readonly [Partial<OpenOptions>, url: string, endpoint: string][] = [
     [{ listen: "10.0.0.1:1" }, "https://proxy.test", "http://10.0.0.1:7"],
     [{ listen: "0.0.0.0:1" }, "http://a.test:9", "http://127.0.0.1:7"],
     [{ listen: "[::]:1" }, "http://a.test:9", "http://[::1]:7"],
@@ -134,6 +134,14 @@ Deno.test("an invalid variable rejects startMember, and creates no directory", h
   await using members = new Members();
   const message = await members.refusal(0, { env: envOf({ RAFTKV_QUOTA_BYTES: "much" }) });
   assertStringIncludes(message, "RAFTKV_QUOTA_BYTES: Expected");
+  assertEquals(existsSync(members.directoryOf(0)), false);
+});
+
+Deno.test("an unknown option rejects startMember, and creates no directory", heavy, async () => {
+  await using members = new Members();
+  for (const options of [{ authToken: "x" }, { settings: { roottoken: "x" } }]) {
+    assertStringIncludes(await members.refusal(0, options as object), "There is no such option");
+  }
   assertEquals(existsSync(members.directoryOf(0)), false);
 });
 
