@@ -43,7 +43,8 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   /**
    * Whether to ask the cluster for its other members; true if not given. A member is used only
    * after it has responded, so unreachable URLs do not delay requests. In Deno, the client skips
-   * members for which the program has no permission.
+   * members for which the program has no permission. If all endpoints are `https`, it skips members
+   * with an `http` URL.
    */
   readonly discover?: boolean;
   /**

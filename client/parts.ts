@@ -13,6 +13,7 @@ import { Requester, type RequesterContext } from "./request/requester.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { createClientTransport } from "./runtime/transport.ts";
 import { systemTimers, type Timers } from "./time/timers.ts";
+import { keepsTls } from "./wire/endpoint_url.ts";
 
 /** The components that every kind of client needs to reach a cluster, from {@linkcode createRequestStack}. */
 interface ClientRequestStack {
@@ -45,6 +46,7 @@ export function createRequestStack(
   const random = options.random ?? Math.random;
   const timers = options.timers ?? systemTimers;
   const endpoints = new EndpointPicker(options.endpoints, random);
+  const given = endpoints.urls;
   const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
   const token = new AccessToken(options.token, timers);
   const reporter = createRetryErrorReporter(timers, options.onError);
@@ -70,7 +72,7 @@ export function createRequestStack(
   const discovery: Discovery = new Discovery({
     ...shared,
     isLearning,
-    mayReach: transport.mayReach,
+    mayReach: (url) => keepsTls(given, url) && transport.mayReach(url),
   });
   const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder, alarms };
   return {

@@ -1,6 +1,7 @@
 // `raftkv top`: shows which clients cause the load.
 
 import { type ConnectedClient, KvError } from "@raftkv/client";
+import { keepsTls } from "@raftkv/client/runtime";
 import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
@@ -68,10 +69,12 @@ async function top(invocation: Invocation): Promise<ExitCode> {
 async function askNodes(invocation: Invocation): Promise<readonly NodeResult<CountsAndMembers>[]> {
   const given = await requestEach(invocation, fetchLoadsAndMembers);
   if (invocation.flags.get("node") !== undefined) return given;
+  const endpoints = given.map(({ endpoint }) => endpoint);
   const urls = new Set(
-    membersWithoutCounts(given).map(({ url }) => url).filter((url) => /^https?:/.test(url)),
+    membersWithoutCounts(given).map(({ url }) => url)
+      .filter((url) => /^https?:/.test(url) && keepsTls(endpoints, url)),
   );
-  for (const { endpoint } of given) urls.delete(endpoint.replace(/\/$/, ""));
+  for (const endpoint of endpoints) urls.delete(endpoint.replace(/\/$/, ""));
   return [...given, ...await requestEach(invocation, fetchLoadsAndMembers, { urls: [...urls] })];
 }
 

@@ -1,5 +1,6 @@
 // Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
 
+import { keepsTls } from "@raftkv/client/runtime";
 import { HttpClientsByOrigin } from "../connect/client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { credentialsOf } from "../connect/credentials.ts";
@@ -64,6 +65,9 @@ export class KvConnectServerTransport implements KvConnectTransport {
       this.#access = await this.#exchangeMetadata();
     }
     const { endpoint, headers } = this.#access;
+    if (!keepsTls([this.#url], endpoint)) {
+      throw this.#failure(`It names the endpoint ${endpoint}, which has no TLS`);
+    }
     return await this.#post(`${endpoint}/${path}`, { headers, body: message as BodyInit });
   }
 

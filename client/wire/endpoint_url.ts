@@ -22,3 +22,15 @@ export function tryParseEndpoint(text: string): string | null {
   if (url.protocol !== "http:" && url.protocol !== "https:") return null;
   return (url.origin + url.pathname).replace(/([^/])\/+$/, "$1");
 }
+
+/**
+ * Whether a program that was given `endpoints` may use a URL that a server names. If all of them are
+ * `https`, the URL must be too, or the token and the data would travel in clear text.
+ */
+export function keepsTls(endpoints: readonly string[], url: string): boolean {
+  return isHttps(url) || !endpoints.every(isHttps);
+}
+
+function isHttps(url: string): boolean {
+  return /^\s*https:/i.test(url);
+}

@@ -1,6 +1,7 @@
 // Collects the health and status of the nodes for `raftkv health`.
 
 import { type Client, KvError } from "@raftkv/client";
+import { keepsTls } from "@raftkv/client/runtime";
 import {
   advertisedUrlOrEndpointOf,
   groupNodesByRivalLeader,
@@ -53,7 +54,8 @@ export async function survey(
   const given = await requestEach(endpoints, fetchHealthAndStatus);
   const probe = (client: Client) =>
     fetchHealthAndStatus(client, { timeoutMs: UNREACHABLE_PROBE_MS_MAX });
-  const found = respondingNodeViews(await requestEach(unreachableUrlsNotYetAsked(given), probe));
+  const others = unreachableUrlsNotYetAsked(given).filter((url) => keepsTls(endpoints, url));
+  const found = respondingNodeViews(await requestEach(others, probe));
   const views = [...respondingNodeViews(given), ...found];
   const opposed = groupNodesByRivalLeader(views).flat(2);
   const rivals = views.filter((view) =>

@@ -192,3 +192,27 @@ Deno.test("a write whose response was lost is not retried once the cluster id ha
   assertEquals([error.outcome, cluster.applied.length], ["unknown", 2]);
   await kv.close();
 });
+
+Deno.test("a client whose endpoints are all https discovers no http URL", async () => {
+  const [secure, other, plain] = ["https://n1.test", "https://n2.test", "http://n3.test"];
+  for (
+    const [endpoints, expected] of [
+      [[secure], [secure, other]],
+      [["HTTPS://n1.test/"], [secure, other]],
+      [[secure, plain], [plain, secure, other]],
+      [[plain], [plain, secure, other]],
+    ] as const
+  ) {
+    const cluster = new FakeCluster();
+    cluster.nodes.forEach((node, at) => node.url = [secure, other, plain][at]!);
+    cluster.leader = "n3";
+    const { time, kv } = connected({ endpoints, fetch: cluster.fetch });
+    for (let request = 0; request < 5; request++) {
+      await time.run(kv.put("x", request));
+      await pause(time, 1_000);
+    }
+    const dialed = new Set(cluster.arrivals.map(({ node }) => node.url));
+    assertEquals([...dialed].toSorted(), [...expected]);
+    await time.run(kv.close());
+  }
+});

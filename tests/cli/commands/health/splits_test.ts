@@ -129,3 +129,13 @@ Deno.test("withoutSilentNonMembers drops an unresponsive endpoint only if every 
   );
   assertEquals(isKept, [false, true, true, true]);
 });
+
+Deno.test("health with only https endpoints asks no unreachable member at an http URL", async () => {
+  const asked: string[] = [];
+  await survey(["https://proxy.test"], (urls, request) => {
+    asked.push(...urls);
+    const client = clientOf("n2", { misses: ["n1"] });
+    return Promise.all(urls.map(async (endpoint) => ({ endpoint, ...await request(client) })));
+  });
+  assertEquals(asked, ["https://proxy.test"]);
+});
