@@ -75,6 +75,7 @@ export interface CliContext {
    * listener. While it listens, the debugger that Deno opens at SIGUSR1 is closed again.
    *
    * @param options `isServer`: whether the program is a server. As a daemon, a server outlives SIGHUP.
+   *   On Linux with the permission for FFI, a server ignores SIGUSR1 from then on.
    */
   onStop(stop: (reason: StopReason) => void, options?: { readonly isServer?: boolean }): () => void;
   /**

@@ -3,6 +3,7 @@
 import { Supervisor } from "./child/supervisor.ts";
 import { createNodeSpawner } from "./commands/cluster/child.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
+import { openLibc, SIG_IGN } from "./libc.ts";
 import { lacksControllingTerminal, signalsIgnoredAtStart } from "./own_process.ts";
 
 /** The environment of a real process. */
@@ -154,6 +155,7 @@ function createOnStop({ keepsRunning }: { readonly keepsRunning: boolean }): Cli
       return () => Deno.removeSignalListener(signal, listener);
     });
     listeners.push(closeDebuggerOnSigusr1());
+    if (isServer) ignoreSigusr1IfPermitted();
     return () => listeners.forEach((unlisten) => unlisten());
   };
 }
@@ -170,6 +172,22 @@ function closeDebuggerOnSigusr1(): () => void {
   const listener = () => [0, 1_000].forEach((delayMs) => setTimeout(close, delayMs));
   Deno.addSignalListener("SIGUSR1", listener);
   return () => Deno.removeSignalListener("SIGUSR1", listener);
+}
+
+/** The number of SIGUSR1 on Linux, for x86 and ARM. */
+const SIGUSR1 = 10;
+
+/**
+ * Ignores SIGUSR1 for the rest of the process, so that Deno never opens its debugger. The signal must
+ * already have a listener: Deno installs its handler with the first one, and would undo this call.
+ */
+function ignoreSigusr1IfPermitted(): void {
+  if (Deno.build.os !== "linux") return;
+  // Without this query, Deno might prompt for the permission.
+  if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return;
+  const libc = openLibc();
+  libc?.symbols.signal(SIGUSR1, SIG_IGN);
+  libc?.close();
 }
 
 /**

@@ -2,10 +2,10 @@
 // started it directly. It also inherits an ignored SIGHUP or SIGQUIT.
 
 import { CommandFailure, reasonOf } from "../failures.ts";
+import { openLibc, SIG_IGN } from "../libc.ts";
 import { IGNORABLE_SIGNAL_NUMBERS, signalsIgnoredAtStart } from "../own_process.ts";
 import type { RunChildOptions } from "../supervise.ts";
 
-const SIG_IGN = 1n;
 /** More than the size of `struct sigaction` on any processor. */
 const SIGACTION_STRUCT_BYTES = 256;
 
@@ -90,16 +90,4 @@ function reignoreSignalsUntilDisposed(): Disposable | null {
     undo.defer(() => sigaction(number, action, null));
   }
   return undo;
-}
-
-/** Returns null if Deno cannot load libraries, as when it is linked statically. */
-function openLibc() {
-  try {
-    return Deno.dlopen("libc.so.6", {
-      signal: { parameters: ["i32", "usize"], result: "usize" },
-      sigaction: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
-    });
-  } catch {
-    return null;
-  }
 }

@@ -15,12 +15,12 @@ const IN_OWN_NETWORK = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "
 const RAFTKV = [Deno.execPath(), "run", "--allow-all", MAIN];
 
 Deno.test(
-  "[system] serve, watch, run and lock close the Deno inspector port that SIGUSR1 opens",
+  "[system] serve without FFI, watch, run and lock close the Deno inspector port that SIGUSR1 opens",
   NEEDS,
   async () => {
     const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
     const { executable, args } = nodeCommandLine(MAIN, { dataDir: ".", args: serve });
-    const line = [executable, ...args.filter((arg) => arg !== "--quiet")];
+    const line = [executable, ...args.filter((arg) => arg !== "--quiet" && arg !== "--allow-ffi")];
     await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
     await until("it to lead", () => node.stdout.includes("leads in term"));
     await assertClosesDebugger(node);
@@ -69,6 +69,33 @@ Deno.test(
     await assertStops(proxy);
   },
 );
+
+Deno.test(
+  "[system] serve ignores SIGUSR1, also with the permissions of a node of raftkv cluster",
+  NEEDS,
+  async () => {
+    const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
+    const { executable, args } = nodeCommandLine(MAIN, { dataDir: ".", args: serve });
+    for (
+      const line of [[...RAFTKV, ...serve], [
+        executable,
+        ...args.filter((arg) => arg !== "--quiet"),
+      ]]
+    ) {
+      await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
+      await until("it to lead", () => node.stdout.includes("leads in term"));
+      assertEquals(await ignoresSigusr1(node), true);
+      node.signal("SIGUSR1");
+      await assertStops(node);
+      assertEquals(node.stderr.includes("Debugger"), false);
+    }
+  },
+);
+
+async function ignoresSigusr1({ pid }: Program): Promise<boolean> {
+  const [, mask] = /^SigIgn:\s*(\w+)/m.exec(await Deno.readTextFile(`/proc/${pid}/status`))!;
+  return (BigInt(`0x${mask}`) & 1n << 9n) !== 0n;
+}
 
 async function assertClosesDebugger(program: Program): Promise<void> {
   // Deno listens for the signal only after half a second.
