@@ -22,6 +22,7 @@ import { listenerRequestOf, rawPathAndQueryOf } from "./adapter.ts";
 import type { ApiEnv, ApiErrorHandler, ApiHandler, StorelessApiContext } from "./context.ts";
 import { mountPathOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
+import { bytesOfUsedBody } from "./used_body.ts";
 
 /** Middleware that responds by setting `c.res`. */
 type InnerMiddleware = (c: Context<ApiEnv<ServingNode>>, next: Next) => Promise<void>;
@@ -244,9 +245,9 @@ async function* requestBodyChunks(c: StorelessApiContext): AsyncGenerator<Uint8A
     req.raw.body?.cancel().catch(() => {});
     throw new ApiError("body_too_large");
   }
+  if (req.raw.bodyUsed) return yield await bytesOfUsedBody(req);
   try {
-    // If other middleware has already read the body, Hono has cached it.
-    yield* req.raw.bodyUsed ? [new Uint8Array(await req.arrayBuffer())] : req.raw.body ?? [];
+    yield* req.raw.body ?? [];
   } catch {
     throw new ApiError("invalid_body", "The body ended early.");
   }

@@ -262,6 +262,79 @@ for (const way of ROUTED) {
   });
 }
 
+/** Puts raw bytes, and returns the stored ones, or the message of the refusal. */
+async function putBytes(
+  { kv, url }: Awaited<ReturnType<typeof mounted>>,
+  bytes: Uint8Array<ArrayBuffer>,
+  { isChunked = false } = {},
+): Promise<Uint8Array | string> {
+  await kv.delete("raw");
+  const type = "application/octet-stream";
+  const body = isChunked ? ReadableStream.from([bytes]) : bytes;
+  const put = await fetch(`${url}/v1/kv/raw`, {
+    method: "PUT",
+    body,
+    headers: { "content-type": type },
+  });
+  const text = await put.text();
+  if (put.ok) return await (await fetch(`${url}/v1/kv/raw`, { headers: { accept: type } })).bytes();
+  assertEquals([put.status, await kv.get("raw")], [400, null]);
+  return text;
+}
+
+const NOT_UTF8 = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0xff, 0x00);
+/** A cut character, whose replacement has the same length. */
+const CUT_CHARACTER = Uint8Array.of(0xf0, 0x90, 0x80);
+const BYTE_ORDER_MARK = Uint8Array.of(0xef, 0xbb, 0xbf, 0x61);
+const READ_FIRST = "must call c.req.arrayBuffer()";
+
+Deno.test("under Hono 4, a body whose bytes a middleware has lost by reading text is refused", async () => {
+  await using site = await mounted("Hono 4", async (c, next) => {
+    await c.req.text();
+    await c.req.arrayBuffer();
+    await next();
+  });
+  for (const bytes of [NOT_UTF8, CUT_CHARACTER, BYTE_ORDER_MARK]) {
+    for (const isChunked of [false, true]) {
+      assertStringIncludes(`${await putBytes(site, bytes, { isChunked })}`, READ_FIRST);
+    }
+  }
+  const text = new TextEncoder().encode("café");
+  assertEquals(await putBytes(site, text), text);
+});
+
+for (const way of ROUTED) {
+  Deno.test(`when mounted via ${way}, bytes stay intact if a middleware reads them before the text`, async () => {
+    await using site = await mounted(way, async (c, next) => {
+      await c.req.arrayBuffer();
+      await c.req.text();
+      await next();
+    });
+    for (const bytes of [NOT_UTF8, CUT_CHARACTER, BYTE_ORDER_MARK]) {
+      assertEquals(await putBytes(site, bytes, { isChunked: true }), bytes);
+    }
+  });
+
+  Deno.test(`when mounted via ${way}, JSON of unknown length passes a middleware that reads text`, async () => {
+    await using site = await mounted(way, async (c, next) => {
+      await c.req.text();
+      await next();
+    });
+    const body = ReadableStream.from([new TextEncoder().encode('{"value":"café"}')]);
+    const headers = { "content-type": "application/json" };
+    assertEquals(await statusOf(fetch(`${site.url}/kv/a`, { method: "PUT", body, headers })), 200);
+    assertEquals((await site.kv.get("a"))?.value, "café");
+  });
+
+  Deno.test(`when mounted via ${way}, a body that a middleware has taken from the raw request is refused`, async () => {
+    await using site = await mounted(way, async (c, next) => {
+      if (c.req.method === "PUT") await c.req.raw.text();
+      await next();
+    });
+    assertStringIncludes(`${await putBytes(site, NOT_UTF8)}`, READ_FIRST);
+  });
+}
+
 Deno.test("mounted at the root, the app leaves unknown paths to the outer application's routes", async () => {
   await using kv = await RaftKV.open({ directory: ":memory:", appProtectsApi: true });
   const app = new Hono().route("/", kv.node.app).post(
