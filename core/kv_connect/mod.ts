@@ -26,5 +26,5 @@ export {
   type WatchOutput,
 } from "./messages.ts";
 export type { MessageCodec } from "./protobuf.ts";
-export { isRepeatable, lateFailureOf } from "./retries.ts";
+export { lateFailureOf } from "./retries.ts";
 export { decodeTuple, encodePart, type KeyPart } from "./tuple.ts";

@@ -2,20 +2,8 @@
 // sends the headers before it starts a write therefore never gets that write twice.
 
 import type { Outcome } from "../api/failures.ts";
-import { MUTATION_TYPE, STATUS } from "./constants.ts";
-import { ATOMIC_WRITE_OUTPUT, type AtomicWrite } from "./messages.ts";
-
-/**
- * Whether a write is safe to retry: a second execution gives the same status and leaves the same
- * values. That holds if it has no checks, sums or versionstamped keys.
- */
-export function isRepeatable({ checks = [], mutations = [] }: AtomicWrite): boolean {
-  const { sum, setVersionstampedKey } = MUTATION_TYPE;
-  return checks.length === 0 &&
-    mutations.every(({ mutationType }) =>
-      mutationType !== sum && mutationType !== setVersionstampedKey
-    );
-}
+import { STATUS } from "./constants.ts";
+import { ATOMIC_WRITE_OUTPUT } from "./messages.ts";
 
 /**
  * Returns the response body for a write that fails after the response headers were sent. It holds

@@ -2,7 +2,7 @@
 
 import { Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
-import { ATOMIC_WRITE_OUTPUT, isRepeatable, lateFailureOf, WATCH } from "@raftkv/core/kv-connect";
+import { ATOMIC_WRITE_OUTPUT, lateFailureOf, WATCH } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
@@ -67,7 +67,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   post(OPERATIONS.atomicWrite.path, (c) => serveAtomicWrite(c, callOf(c), writes));
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
-    const { command } = await runSteps(
+    const command = await runSteps(
       decodeWriteToStoreCommand(call.database, c.get("raftkv").body),
       call.node.service.host,
     );
@@ -184,7 +184,7 @@ async function serveAtomicWrite(
   call: DatabaseCall,
   writes: AtomicWrites,
 ): Promise<Response> {
-  const { write, command } = await runSteps(
+  const command = await runSteps(
     decodeWriteToStoreCommand(call.database, c.get("raftkv").body),
     call.node.service.host,
   );
@@ -194,12 +194,10 @@ async function serveAtomicWrite(
     : parsedOrThrow("Idempotency-Key", idempotencyKey.safeParse(key));
   const send = listenerRequestOf(c.req.raw)?.sendHead;
   let isHeadSent = false;
-  const sendHead = send === undefined || once !== undefined || isRepeatable(write)
-    ? undefined
-    : () => {
-      isHeadSent = true;
-      return send({ status: 200, headers: { "content-type": PROTOBUF_REPLY_OPTIONS.type } });
-    };
+  const sendHead = send === undefined || once !== undefined ? undefined : () => {
+    isHeadSent = true;
+    return send({ status: 200, headers: { "content-type": PROTOBUF_REPLY_OPTIONS.type } });
+  };
   try {
     const named = once === undefined ? command : { ...command, once };
     const output = await writes.write(call, named, { sendHead });

@@ -2,9 +2,9 @@
 //
 // Between this node and the leader, the node gives a write a sequence number in a session, and
 // retries it until it knows the result. Between client and node there is no such number, and Deno's
-// client retries a request until it has received the response headers. A write that would do harm
-// if it were applied twice is therefore proposed only once the client has those headers. If the
-// node dies after that, the program gets an error instead of a second write.
+// client retries a request until it has received the response headers. A repeated write could undo a
+// later one, so a write is proposed only once the client has those headers. If the node dies after
+// that, the program gets an error instead of a second write.
 
 import { ApiError } from "@raftkv/core/api";
 import {
@@ -59,7 +59,8 @@ export class AtomicWrites {
    * Serves an `atomic_write`.
    *
    * @param options `sendHead` sends the response headers early, which stops the client from
-   *   retrying. It is undefined if retries do no harm, or if the headers cannot be sent early.
+   *   retrying. It is undefined if the write has an idempotency key, or if the headers cannot be
+   *   sent early.
    * @throws {ApiError} whose `outcome` says whether the write may have been applied
    */
   async write(

@@ -93,7 +93,7 @@ export function denoKvOperations(
       needs: { kind: "token" },
       async respond({ host }, caller) {
         const call = { node, database, caller, connection, timeoutMs, isDenoClient: false };
-        const { command } = await runSteps(decodeWriteToStoreCommand(database, message), host);
+        const command = await runSteps(decodeWriteToStoreCommand(database, message), host);
         const named = { ...command, ...requestKeyOf(request) };
         const output = await writes.write(call, named, { sendHead: undefined });
         return base64MessageResponse(ATOMIC_WRITE_OUTPUT.encode(output));

@@ -3,12 +3,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import type { AtomicWriteCommand } from "@raftkv/core/kv";
-import {
-  ATOMIC_WRITE,
-  type AtomicWrite,
-  type MessageCodec,
-  SNAPSHOT_READ,
-} from "@raftkv/core/kv-connect";
+import { ATOMIC_WRITE, type MessageCodec, SNAPSHOT_READ } from "@raftkv/core/kv-connect";
 import { type Steps, workUnitsForBytes } from "../steps.ts";
 import type { Database } from "./database.ts";
 import { type RequestedRange, translateReadRanges } from "./snapshot_read.ts";
@@ -30,13 +25,12 @@ export function* decodeReadToStoreRanges(
   return yield* translateReadRanges({ database }, yield* parseMessage(SNAPSHOT_READ, body));
 }
 
-/** Decodes an `AtomicWrite` message, and returns it together with the store command that it becomes. */
+/** Decodes an `AtomicWrite` message into the store command that it becomes. */
 export function* decodeWriteToStoreCommand(
   database: Database,
   body: Uint8Array,
-): Steps<{ readonly write: AtomicWrite; readonly command: AtomicWriteCommand }> {
-  const write = yield* parseMessage(ATOMIC_WRITE, body);
-  return { write, command: yield* commandOf(database, write) };
+): Steps<AtomicWriteCommand> {
+  return yield* commandOf(database, yield* parseMessage(ATOMIC_WRITE, body));
 }
 
 /**

@@ -13,13 +13,7 @@ import {
   type DatabaseMetadata,
   type KvConnectClient,
 } from "@raftkv/client/kv-connect";
-import {
-  ATOMIC_WRITE,
-  isRepeatable,
-  lateFailureOf,
-  type MessageCodec,
-  SNAPSHOT_READ,
-} from "@raftkv/core/kv-connect";
+import { lateFailureOf, type MessageCodec, SNAPSHOT_READ } from "@raftkv/core/kv-connect";
 import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
 
@@ -107,9 +101,8 @@ export class Forwarder {
   }
 
   /**
-   * Forwards a write. If applying it twice would do harm, the proxy sends the response headers to
-   * the program before it forwards the write, so that the program does not retry after a broken
-   * connection.
+   * Forwards a write. The proxy first sends the response headers to the program, so that the
+   * program does not repeat the write after a broken connection.
    */
   async #write(
     client: KvConnectClient,
@@ -119,8 +112,7 @@ export class Forwarder {
       readonly sendHead: HttpRequest["sendHead"];
     },
   ): Promise<HttpResponse> {
-    const isHeadFirst = sendHead !== undefined &&
-      !isRepeatable(decodeOrNull(ATOMIC_WRITE, message) ?? {});
+    const isHeadFirst = sendHead !== undefined;
     if (isHeadFirst) {
       await client.dryRun(database, message);
       await sendHead(okResponse("x-protobuf", null));

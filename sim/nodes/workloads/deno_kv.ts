@@ -30,7 +30,6 @@ export const DENO_KV_WORKLOAD: Workload = {
         ledger,
         draw,
         valueBytesMax: LIMITS.valueBytesMax,
-        mayRepeat: false,
       });
     },
   }),
@@ -41,8 +40,6 @@ interface WatchWriteListOptions {
   readonly ledger: WriteLedger;
   readonly draw: RandomDataSource;
   readonly valueBytesMax: number;
-  /** Whether the client may retry a write that has no check, so that it takes effect twice. */
-  readonly mayRepeat: boolean;
 }
 
 /**
@@ -51,7 +48,7 @@ interface WatchWriteListOptions {
  */
 export async function runWatchWriteListStep(
   kv: DenoKv,
-  { ledger, draw, ...client }: WatchWriteListOptions,
+  { ledger, draw, valueBytesMax }: WatchWriteListOptions,
 ): Promise<void> {
   const length = draw.chance(0.03) ? draw.limit(1_000) : draw.pick([1, 2, 20]);
   const folder = `${length}-${draw.between(1, 2)}`;
@@ -69,11 +66,10 @@ export async function runWatchWriteListStep(
     const isChecked = draw.chance(0.5);
     const atomic = isChecked ? kv.atomic().check(seen) : kv.atomic();
     const changes = Array.from({ length }, (_, index) => {
-      const value = drawValue(draw, Math.floor(client.valueBytesMax / length));
+      const value = drawValue(draw, Math.floor(valueBytesMax / length));
       atomic.set([folder, `${index}`], value);
       return { key: storeKeyOf([folder, `${index}`]), value };
     });
-    if (client.mayRepeat && !isChecked) ledger.allowRepetitions(changes);
     const revision = await ledger.write(changes, async () => {
       const result = await atomic.commit();
       return result.ok ? revisionOf(result) : null;

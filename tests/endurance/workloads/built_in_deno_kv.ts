@@ -25,7 +25,7 @@ export const BUILT_IN_DENO_KV: Workload = {
       using kv = await Deno.openKv(`${draw.pick(connect.endpoints)}/deno/data`)
         .catch((error) => Promise.reject(noResponseFailure(error)));
       const valueBytesMax = BUILT_IN_VALUE_BYTES_MAX;
-      await runWatchWriteListStep(kv as DenoKv, { ledger, draw, valueBytesMax, mayRepeat: true })
+      await runWatchWriteListStep(kv as DenoKv, { ledger, draw, valueBytesMax })
         .catch(
           (error) => {
             const isBroken = !(error instanceof AssertionError || error instanceof BrokenRule) &&

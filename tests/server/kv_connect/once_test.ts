@@ -38,7 +38,7 @@ async function relay(
 
 for (const way of ["node", "proxy"]) {
   Deno.test(
-    `when a ${way}'s response is lost, a sum or checked write fails without a retry, while a plain set is retried`,
+    `when a ${way}'s response is lost, a sum, a checked write and a plain set each fail without a retry`,
     heavy,
     async () => {
       await using site = new InProcessCluster();
@@ -59,8 +59,8 @@ for (const way of ["node", "proxy"]) {
       await assertRejects(() =>
         kv.atomic().check({ key: ["checked"], versionstamp: null }).set(["checked"], 1).commit()
       );
-      await kv.set(["plain"], 1);
-      assertEquals(await Promise.all(["sum", "checked", "plain"].map(versionOf)), [1, 1, 2]);
+      await assertRejects(() => kv.set(["plain"], 1));
+      assertEquals(await Promise.all(["sum", "checked", "plain"].map(versionOf)), [1, 1, 1]);
     },
   );
 }

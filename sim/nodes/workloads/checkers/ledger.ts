@@ -118,18 +118,6 @@ export class WriteLedger {
   }
 
   /**
-   * Allows the next write of these changes to take effect several times, since Deno's own client
-   * may repeat it.
-   */
-  allowRepetitions(changes: readonly KeyWriteEffect[]): void {
-    // `checkSeen` ties a write to a revision only if no other write explains the value.
-    // Two equal writes of unknown outcome are therefore never tied, and can explain any number of
-    // repetitions.
-    for (const change of [...changes, ...changes]) this.#open(change);
-    for (const { key } of changes) this.#historyOf(key).versionMax = Infinity;
-  }
-
-  /**
    * Calls `send`, and records the write and its outcome. `send` returns the write's revision, or
    * null if the write changed nothing.
    */
