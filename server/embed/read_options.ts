@@ -138,7 +138,7 @@ export function buildNodeConfig(given: GivenSettings): NodeConfig {
 }
 
 function readMountOption(
-  { appProtectsApi = false }: OpenOptions<TokenSource>,
+  { appProtectsApi = false }: Partial<OpenOptions<TokenSource>>,
 ): Pick<NodeConfig, "appProtectsApi"> {
   if (typeof appProtectsApi === "boolean") return appProtectsApi ? { appProtectsApi } : {};
   const source = "appProtectsApi";

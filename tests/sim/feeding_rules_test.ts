@@ -33,12 +33,13 @@ Deno.test("the invariant checker rejects a leader that stays leader after its re
 
 /** n1 has committed an entry of its own, and makes n4 a voter after `before`. */
 function promote(scene: Scene, before: (scene: Scene, n4: Impostor) => void, behind = 0): void {
-  const { n1, n2 } = scene;
+  const { n1, n2, n3 } = scene;
   const n4 = scene.join("n4");
   scene.write(n1, [3]).write(n2, [3]).lead(n1);
   const joined = { ...members(4), voters: members(3).voters, learners: [n4.id] };
   n1.configuration = joined;
-  scene.step(n1, { commitIndex: 1 });
+  scene.step(n1, { commitIndex: 1 }).write(n3, [3]);
+  for (const voter of [n2, n3]) scene.receive(n1, voter, accepted(3, 1));
   before(scene, n4);
   n1.configuration = { ...joined, voters: members(4).voters, votersOutgoing: joined.voters };
   n1.configurationIndex = 2 + behind;

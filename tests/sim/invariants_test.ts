@@ -343,6 +343,7 @@ Deno.test("the invariant checker accepts a valid run with elections, commits, a 
     votersOutgoing: members(3).voters,
   };
   scene.write(n3, [3, 4]).write(n2, [3, 4]).lead(n3, 2);
+  for (const voter of [n1, n2]) scene.receive(n3, voter, accepted(4, 1));
   n3.configuration = joint;
   n3.configurationIndex = 3;
   scene.step(n3);

@@ -4,13 +4,7 @@ import { assertEquals } from "@std/assert";
 import { decodeConfiguration, encodeConfiguration } from "@raftkv/core/codec";
 import type { LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { type HarnessOptions, RaftHarness } from "../../support/harness/raft_harness.ts";
-import {
-  accepted,
-  chunk,
-  founders,
-  members,
-  snapshot,
-} from "../../support/harness/raft_messages.ts";
+import { accepted, chunk, members, snapshot } from "../../support/harness/raft_messages.ts";
 
 const INDEXED: SnapshotMeta = {
   ...snapshot([8, 1]),
@@ -51,8 +45,7 @@ Deno.test("a configuration keeps its index through a restart and a received snap
 // [M-12]
 Deno.test("a leader stores the index in the configuration only once all members support that field", () => {
   let isRead = false;
-  const unindexed = { ...snapshot([8, 1]), configuration: founders(3) };
-  const harness = leader({ snapshot: unindexed, indexesConfigurations: () => isRead });
+  const harness = leader({ snapshot: snapshot([8, 1]), indexesConfigurations: () => isRead });
   assertEquals(addLearner(harness, 8), "appended");
   assertEquals(indexesOf(harness), [10, undefined]);
   isRead = true;

@@ -3,10 +3,10 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { RaftHarness } from "../../support/harness/raft_harness.ts";
-import { founders, preVote, vote } from "../../support/harness/raft_messages.ts";
+import { members, preVote, vote } from "../../support/harness/raft_messages.ts";
 
 function preCandidate(log: readonly number[] = []): RaftHarness {
-  const harness = new RaftHarness({ term: 1, log, configuration: founders(3) });
+  const harness = new RaftHarness({ term: 1, log, configuration: members(3) });
   for (const peer of ["n2", "n3"]) harness.node.onPeerUp(peer as NodeId, `directory of ${peer}`);
   return harness.wait(2_000);
 }

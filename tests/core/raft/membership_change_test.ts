@@ -14,7 +14,6 @@ import {
   append,
   chunk,
   configurationEntry,
-  founders,
   heartbeatAnswer,
   members,
   preVote,
@@ -238,7 +237,7 @@ Deno.test("on restart, the snapshot's configuration applies unless a later log e
 
 // [S-7]
 Deno.test("a follower that installs a snapshot applies its configuration (M11)", () => {
-  const meta = { ...snapshot([9, 2]), configuration: founders(5) };
+  const meta = { ...snapshot([9, 2]), configuration: members(5) };
   const harness = new RaftHarness({ term: 2, log: [1] });
   harness.receive("n2", chunk(2, { meta }));
   harness.node.onChunkStaged(id("n2"), { meta, nextOffsetBytes: meta.sizeBytes });

@@ -145,13 +145,14 @@ Deno.test(
         alone.start();
         assert(await site.world.until(() => journal.count("no_majority") > 0, 10_000));
         const names = others.map(({ id, url }) => `${id} at ${url}`).join(", ");
-        assertMatch(journal.warnings.at(-1)!, new RegExp(`cannot reach a majority.* ${names};`));
+        assertMatch(journal.warnings.at(-2)!, new RegExp(`cannot reach a majority.* ${names};`));
+        assertMatch(journal.warnings.at(-1)!, new RegExp(`all initial members.* ${names};`));
         await site.world.sleep(30_000);
         // The highest id dials nobody.
         const failures = journal.warnings.filter((line) =>
           /^WARN +n1 no connection to n[23]: /.test(line)
         );
-        assertEquals([failures.length, journal.warnings.length], at === 0 ? [2, 3] : [0, 1]);
+        assertEquals([failures.length, journal.warnings.length], at === 0 ? [2, 4] : [0, 2]);
         threeOf(site)[1].start();
         await site.world.sleep(QUIET_MS);
         assertEquals([journal.count("no_majority"), journal.count("has_majority")], [1, 1]);

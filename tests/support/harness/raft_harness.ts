@@ -28,7 +28,7 @@ export interface HarnessOptions {
   readonly id?: string;
   /** Number of voters. */
   readonly size?: number;
-  /** The initial configuration, in place of `size`. */
+  /** The initial configuration. By default, the cluster has `size` voters and counts as founded. */
   readonly configuration?: Configuration;
   readonly term?: number;
   readonly votedFor?: string;
@@ -68,7 +68,8 @@ export class RaftHarness {
     this.node = new RaftNode({
       id: (options.id ?? "n1") as NodeId,
       ...options.incarnation === undefined ? {} : { incarnation: options.incarnation },
-      initialConfiguration: options.configuration ?? members(options.size ?? 3),
+      initialConfiguration: options.configuration ??
+        { ...members(options.size ?? 3), index: POSITION_ZERO.index },
       recovered: {
         hardState: { term: term as Term, votedFor: votedFor as NodeId | null },
         snapshot: options.snapshot ?? null,

@@ -15,7 +15,6 @@ import {
   type LogPosition,
   type Message,
   type NodeId,
-  POSITION_ZERO,
   type PreVoteRequest,
   type PreVoteResponse,
   type RaftMessage,
@@ -56,19 +55,14 @@ export function configurationEntry(at: Pair, configuration: Configuration): Entr
   return { ...position(at), kind: "configuration", timeMs: 0, payload };
 }
 
-/** The founders n1 to n`size`, each with a vote. */
-export function founders(size: number): Configuration {
+/** The members n1 to n`size`, each with a vote. */
+export function members(size: number) {
   return configurationOf(
     Array.from(
       { length: size },
       (_, at) => ({ id: `n${at + 1}` as NodeId, url: `sim://n${at + 1}` }),
     ),
   );
-}
-
-/** The same members in a cluster that counts as founded, so that a majority can elect a leader. */
-export function members(size: number): Configuration {
-  return { ...founders(size), index: POSITION_ZERO.index };
 }
 
 /** A snapshot of a cluster of three that ends at `last`. */

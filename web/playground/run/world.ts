@@ -5,6 +5,7 @@ import {
   configurationOf,
   DEFAULT_FLOW_CONTROL,
   type NodeId,
+  POSITION_ZERO,
   type RaftTiming,
   type Term,
 } from "@raftkv/core/raft";
@@ -52,7 +53,11 @@ export class World {
     { voters, learners = [], term = 0, isOneByOne, snapshotLogBytesMin = 1_000 }:
       ScenarioClusterSetup,
   ) {
-    const all = configurationOf(([...voters, ...learners] as NodeId[]).map(memberOf));
+    // With an index, the cluster counts as founded, so that a majority wins even the first election.
+    const all = {
+      ...configurationOf(([...voters, ...learners] as NodeId[]).map(memberOf)),
+      index: POSITION_ZERO.index,
+    };
     this.cluster = new BaseCluster<unknown>({
       seed: 1,
       createMachine: () => new Register(),
