@@ -31,7 +31,8 @@ export type VersionName =
   | "machineVersions"
   | "resumableWatches"
   | "logHistory"
-  | "contentHashes";
+  | "contentHashes"
+  | "safeRetries";
 
 /**
  * All state versions, oldest first. From `deadlines` on, a cluster enters each by applying a
@@ -73,6 +74,11 @@ export const VERSIONS: Readonly<Record<VersionName, StateAndPeerVersion>> = {
    * unchanged.
    */
   contentHashes: { state: 10, peer: 11 },
+  /**
+   * The store drops responses before idempotency keys, and limits each session to half of the memory
+   * of all. A custom state machine keeps its state if `apply` returns none.
+   */
+  safeRetries: { state: 11, peer: 12 },
 };
 
 /**

@@ -63,6 +63,7 @@ export type FailureCode =
   | "method_not_allowed"
   | "session_expired"
   | "idempotency_key_reused"
+  | "response_dropped"
   | "lease_exists"
   | "lease_full"
   | "not_an_integer"
@@ -160,6 +161,13 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
     422,
     "The Idempotency-Key was already used for a different request.",
   ),
+  response_dropped: {
+    status: 409,
+    retryable: false,
+    outcome: "unknown",
+    meaning:
+      "A write with this Idempotency-Key was executed, but the store no longer has its response.",
+  },
   lease_exists: nonRetryableRow(409, "A lease with this id already exists."),
   lease_full: nonRetryableRow(409, "The lease would exceed 4,096 keys or 524,288 bytes of keys."),
   not_an_integer: nonRetryableRow(409, "The value to increment is not a 64-bit integer in JSON."),

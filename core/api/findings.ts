@@ -29,6 +29,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
       clockSkewFindings,
       undersizedHostFindings,
       quotaFindings,
+      forgottenKeyFindings,
       backupFindings,
       missingSecretFindings,
     ]
@@ -311,6 +312,20 @@ function quotaFindings({ memory, nodes, since }: ClusterStatusAnswer): readonly 
         describeMembersLimitingQuota(nodes, memory.quotaBytes)
       }.`,
     ...since?.memory && { since: since.memory },
+  }];
+}
+
+function forgottenKeyFindings(
+  { idempotencyKeyKeptMs: keptMs }: ClusterStatusAnswer,
+): readonly Finding[] {
+  if (keptMs === undefined) return [];
+  return [{
+    kind: "quota",
+    level: "warning",
+    problem: `The store has forgotten an Idempotency-Key after only ${describeAge(keptMs)}, so a ` +
+      "later retry would be applied again.",
+    remedy: "Let the busiest writers use sessions: see docs/http.md#idempotent-writes. Below a " +
+      `quota of 256 MiB, a larger ${describeFlagEnvAndOption("--quota-bytes")} also helps.`,
   }];
 }
 

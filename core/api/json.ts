@@ -420,6 +420,8 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
   readonly backups?: TypeOf<"Backups">;
   /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
   readonly expiringTokens?: TypeOf<"ExpiringTokens">;
+  /** The age of the last idempotency key forgotten within a minute; absent after 10 minutes. */
+  readonly idempotencyKeyKeptMs?: number;
   /** When this node began to lack a leader, memory or disk space; absent if it lacks none. */
   readonly since?: {
     /**

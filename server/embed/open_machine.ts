@@ -23,10 +23,10 @@ export interface MachineQueryOptions extends MachineCallOptions {
 }
 
 /**
- * Thrown by `propose` if the state machine's `apply` threw for the command, or returned nothing. It
- * is also thrown for a result that is not JSON, if the state is a primitive, which `apply` cannot
- * have changed in place. That happens on every node alike. The command has no effect, unless
- * `apply` had already changed the state in place: such changes are not undone.
+ * Thrown by `propose` if the state machine's `apply` threw for the command. It is also thrown for a
+ * result that is not JSON, if the state is a primitive, which `apply` cannot have changed in place.
+ * That happens on every node alike. The command has no effect, unless `apply` had already changed the
+ * state in place: such changes are not undone.
  */
 export class CommandRefused extends Error {
   /** Always `CommandRefused`. */
@@ -50,11 +50,11 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
   /**
    * Replicates a command, applies it on all nodes, and resolves to its result.
    *
-   * @throws {CommandRefused} if `apply` threw or returned nothing; the state has not changed,
-   *   unless `apply` changed it in place first
+   * @throws {CommandRefused} if `apply` threw; the state has not changed, unless `apply` changed
+   *   it in place first
    * @throws {TypeError} if an option is unknown, or JSON would turn a part of the command, such as
-   *   a `Set`, into `{}` (the command is then not proposed); or if `apply` returned a result that is
-   *   not JSON, and may have changed the state in place
+   *   a `Set`, into `{}` (the command is then not proposed); or if `apply` returned no state, or a
+   *   result that is not JSON, and may have changed the state in place
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
    */
@@ -108,6 +108,12 @@ export async function openMachine<State, Command, Result, Query, Answer>(
       const outcome = await run(call, proposed);
       if (outcome.kind === "applied") return outcome.result;
       if (outcome.mayHaveChanged !== true) throw new CommandRefused(outcome.message);
+      if (outcome.lacksState === true) {
+        throw new TypeError(
+          `Cannot complete the command: ${outcome.message}, and any changes that it made to the ` +
+            "state in place have taken effect. Return { state, result } from apply, without a promise",
+        );
+      }
       throw new TypeError(
         "The result of apply is not JSON, and its changes to the state in place have taken effect: " +
           outcome.message,

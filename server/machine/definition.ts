@@ -68,6 +68,11 @@ export type MachineResult<Result> =
      * committed, so that `apply` was never called for it.
      */
     readonly isSuperseded?: true;
-    /** Whether `apply` returned a result that is not JSON, and may have changed the old state in place. */
+    /**
+     * Set if `apply` returned no state, or a result that is not JSON, and may have changed the old
+     * state in place.
+     */
     readonly mayHaveChanged?: true;
+    /** Set if `apply` returned no state, or a promise. The machine keeps its previous state object. */
+    readonly lacksState?: true;
   };

@@ -5,11 +5,12 @@
 // raises both with one command, once every member has reported them. Only the rise to the oldest
 // running cluster version waits for no report.
 //
-// A mistake in the program's functions can lose the state. The entry has its usual effect even then, since
-// all members must agree on it. But from then on only the log holds the state, so the instance
-// neither writes nor accepts a snapshot.
+// From cluster version 11 on, an `apply` that returns no state is refused, and the state stays. An older
+// entry loses the state instead, since all members and releases must agree on its effect. From then on
+// only the log holds the state, so the instance neither writes nor accepts a snapshot. The same holds
+// once `snapshot` has returned something other than bytes.
 
-import { APPLIED_VERSION, invariant } from "@raftkv/core";
+import { APPLIED_VERSION, invariant, VERSIONS } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
   createMachineSnapshotRestorer,
@@ -115,8 +116,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   /**
-   * Describes the first mistake in the program's functions that has lost the state, such as an
-   * `apply` that returned a promise; null if there was none. It is never cleared.
+   * Describes the first mistake in the program's functions that has lost the state, such as a
+   * `snapshot` that returned a string; null if there was none. It is never cleared.
    */
   get loss(): string | null {
     return this.#loss;
@@ -311,13 +312,18 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     try {
       const command = parseJsonOrThrow(json) as Command;
       const returned = this.#definition.apply(this.#state, command, context);
+      const mistake = describeStateLosingReturn(returned, this.#state);
+      if (mistake !== null && this.#head.clusterVersion >= VERSIONS.safeRetries.state) {
+        this.#hasExecuted = true;
+        const message = `apply returned ${mistake}`;
+        return { kind: "refused", message, mayHaveChanged: true, lacksState: true };
+      }
       if (returned === undefined || returned === null) return refusalOfNullishReturn(returned);
       const { state, result } = returned;
       // A new state may share its parts with the old one.
       mayHaveChanged = typeof this.#state === "object" && this.#state !== null;
       // Throws for a result that JSON cannot express, before it could stop every node.
       JSON.stringify({ kind: "applied", result });
-      const mistake = describeStateLosingReturn(returned, this.#state);
       if (mistake !== null) {
         this.#noteLoss(`apply returned ${mistake} at log index ${context.index}`);
       }
@@ -418,8 +424,9 @@ const SUPERSEDED_VERSION_REFUSAL: MachineResult<never> = {
 const SNAPSHOT_AND_RESTORE_ADVICE = "Define both snapshot and restore";
 
 /**
- * The refusal for an `apply` that returned null or undefined. Before cluster version 7, the message
- * is part of the state hash, so it repeats the exact words of the V8 error that old releases got.
+ * The refusal for an `apply` that returned null or undefined before cluster version 11. Before version
+ * 7, the message is part of the state hash, so it repeats the exact words of the V8 error that
+ * old releases got.
  */
 function refusalOfNullishReturn(returned: null | undefined): MachineResult<never> {
   const message =

@@ -2,7 +2,7 @@
 // `deno run` checks no types.
 
 /**
- * Checks the return value of a program's `apply`. If using it loses the state, describes what was
+ * Checks the return value of a program's `apply`. If using it would lose the state, describes what was
  * returned, as in "a promise"; otherwise returns null.
  */
 export function describeStateLosingReturn(returned: unknown, stateBefore: unknown): string | null {
@@ -12,7 +12,7 @@ export function describeStateLosingReturn(returned: unknown, stateBefore: unknow
   const hadState = stateBefore !== undefined && stateBefore !== null;
   // Without `state`, only a bare result or an empty object is harmless. Any other value may be the
   // first state, returned without its `{ state }` wrapper.
-  const isOnlyResult = typeof returned === "object" &&
+  const isOnlyResult = typeof returned === "object" && returned !== null &&
     ("result" in fields || Object.keys(fields).length === 0);
   return !hadState && isOnlyResult ? null : "no state";
 }

@@ -91,7 +91,16 @@ function createStoreApi(options: StoreServiceOptions): NodeApi<CommandResult> {
     quota: service.memory,
     socketWatches: sockets.watchCount,
   });
-  const reports = new NodeReports({ service, replica, node, store, quota, tokens, backups });
+  const reports = new NodeReports({
+    service,
+    replica,
+    node,
+    store,
+    quota,
+    tokens,
+    idempotencyKeys: machine,
+    backups,
+  });
   const services = { service, admin, reports };
   const { app, sockets, direct, atomicWrites, etcd } = createProtocolHandlers(services, options);
   const drainWrites = () => {

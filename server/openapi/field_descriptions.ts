@@ -50,6 +50,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   "status.response.backups": "The state of scheduled backups; absent if no connected member has `--backup-dir`.",
   "status.response.since": "When this node began to lack a leader, memory or disk space; absent if it lacks none.",
   "status.response.expiringTokens": "Tokens with at most 10% of their life and a week left; absent if none or auth is off.",
+  "status.response.idempotencyKeyKeptMs": "The age of the last idempotency key forgotten within a minute; absent after 10 minutes.",
   "moveLeader.body.member": "The id of the new leader; by default the nearest voter whose log is up to date.",
   "changeMembers.body.add": "The nodes to add. Each starts as a learner.",
   "changeMembers.body.replace": "Members to replace. A voter leaves once its successor has caught up, a learner at once.",

@@ -128,7 +128,12 @@ export function requestSchema<
 /** The failures of every operation that has a field of this name. */
 const FAILURES_BY_FIELD_NAME: Readonly<Record<string, readonly FailureCode[]>> = {
   key: ["invalid_key"],
-  idempotencyKey: ["invalid_session", "session_expired", "idempotency_key_reused"],
+  idempotencyKey: [
+    "invalid_session",
+    "session_expired",
+    "idempotency_key_reused",
+    "response_dropped",
+  ],
   maxStaleness: ["too_stale"],
   minRevision: ["revision_not_reached"],
 };

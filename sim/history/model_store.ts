@@ -239,14 +239,22 @@ export class ModelStore {
     if (once === undefined) return this.#execute(command);
     const request = { command, owner: this.auth.isEnabled ? credential : null, atMs: this.nowMs };
     const earlier = this.#memory.recall(once, request);
-    const isDropped = result?.kind === "refused" && result.reason === "session_expired";
-    if (isDropped && "session" in once && this.#memory.mayHaveDropped) return result;
-    if (earlier !== null) return earlier;
+    // The model cannot predict evictions, so it follows the real store wherever one is allowed.
+    const reason = result?.kind === "refused" ? result.reason : null;
+    const mayBeDropped = "session" in once
+      ? reason === "session_expired" && this.#memory.mayHaveDropped
+      : reason === "response_dropped" && this.#version >= STATE_VERSIONS.safeRetries &&
+        this.#memory.mayHaveDroppedResponse(once.idempotencyKey);
+    if (mayBeDropped) return result!;
+    const isRecognized = reason === "idempotency_key_reused" || "replayed" in (result ?? {});
+    const isForgotten = !isRecognized && "idempotencyKey" in once &&
+      this.#memory.mayHaveForgotten(once.idempotencyKey);
+    if (earlier !== null && !isForgotten) return earlier;
     const answer = this.#execute(command);
     // A `compacted` refusal is not cached: compaction is permanent, so a retry is refused again
     // anyway. Every other result is cached.
     const isLasting = answer.kind !== "refused" || answer.reason !== "compacted";
-    if (isLasting) this.#memory.remember(once, { ...request, answer });
+    if (isLasting) this.#memory.remember(once, { ...request, answer }, this.#version);
     return answer;
   }
 

@@ -9,6 +9,7 @@ import {
   encodeResult,
   type RequestKey,
   type SessionRef,
+  STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { isSame } from "./kv_operation.ts";
 
@@ -27,15 +28,20 @@ interface ReferenceSession {
 }
 
 /**
- * Upper bounds of the bytes that the real store counts for a session, and for a cached response in
- * addition to its encoded result.
+ * Upper bounds of the bytes that the real store counts for a session, for a key in addition to its
+ * length, and for a cached response in addition to its encoded result.
  */
-const CACHE_OVERHEAD_BYTES_MAX = { session: 2_048, reply: 512 };
+const CACHE_OVERHEAD_BYTES_MAX = { session: 2_048, reply: 512, key: 128 };
 
 /** The sessions, idempotency keys and cached responses of the model store. */
 export class ModelResponseCache {
   readonly #sessions = new Map<number, ReferenceSession>();
-  readonly #keys = new Map<string, CachedWrite>();
+  /** Each key has the value that `#keyBytes` had before it. */
+  readonly #keys = new Map<string, CachedWrite & { readonly keyBytesBefore: number }>();
+  /** An upper bound of the memory that all idempotency keys and their responses have used so far. */
+  #keyAndResponseBytes = 0;
+  /** The part of that memory that can evict older keys: from version 11 on, not the responses. */
+  #keyBytes = 0;
   /** An upper bound of the memory that all sessions have used so far, in bytes. */
   #sessionBytes = 0;
   #quotaBytes = Infinity;
@@ -46,6 +52,21 @@ export class ModelResponseCache {
    */
   get mayHaveDropped(): boolean {
     return this.#sessionBytes > this.#quotaBytes / 16;
+  }
+
+  /** Whether the real store may have dropped the response of this idempotency key, and kept the key. */
+  mayHaveDroppedResponse(key: string): boolean {
+    return this.#keys.has(key) && this.#keyAndResponseBytes > this.#keyBudgetBytes;
+  }
+
+  /** Whether this idempotency key and the later ones need so much memory that it may be forgotten. */
+  mayHaveForgotten(key: string): boolean {
+    const before = this.#keys.get(key)?.keyBytesBefore ?? Infinity;
+    return this.#keyBytes - before > this.#keyBudgetBytes * 7 / 8;
+  }
+
+  get #keyBudgetBytes(): number {
+    return Math.min(LIMITS.idempotencyBytesMax, this.#quotaBytes / 8);
   }
 
   /** Notes a member's quota. Only the smallest quota so far is kept. */
@@ -77,14 +98,18 @@ export class ModelResponseCache {
     return { ...kept.answer, replayed: true } as CommandResult;
   }
 
-  /** Caches the response to a command that was executed. */
-  remember(once: RequestKey, kept: CachedWrite): void {
+  /** Caches the response to a command that was executed at this version of the state. */
+  remember(once: RequestKey, kept: CachedWrite, version: number): void {
+    const responseBytes = CACHE_OVERHEAD_BYTES_MAX.reply + encodeResult(kept.answer).length;
     if (!("session" in once)) {
-      this.#keys.set(once.idempotencyKey, kept);
+      this.#keys.set(once.idempotencyKey, { ...kept, keyBytesBefore: this.#keyBytes });
+      const keyBytes = CACHE_OVERHEAD_BYTES_MAX.key + once.idempotencyKey.length;
+      this.#keyAndResponseBytes += keyBytes + responseBytes;
+      this.#keyBytes += keyBytes + (version < STATE_VERSIONS.safeRetries ? responseBytes : 0);
       return;
     }
     const session = this.#sessions.get(once.session)!;
-    this.#sessionBytes += CACHE_OVERHEAD_BYTES_MAX.reply + encodeResult(kept.answer).length;
+    this.#sessionBytes += responseBytes;
     session.answers.set(once.sequence, kept);
     session.highest = Math.max(session.highest, once.sequence);
   }

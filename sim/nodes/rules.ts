@@ -92,6 +92,7 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a majority serves although a voter's log lacks another",
   "a node reports that its majority is back",
   "a rolling restart ends",
+  "the cluster version is raised",
   "a member heals",
   "a member is replaced",
   "a member is added",
@@ -171,6 +172,7 @@ export const KV_NODE_COVERAGE_MARKS = [
 export const CUSTOM_MACHINE_COVERAGE_MARKS = [
   "a bare majority serves",
   "a rolling restart ends",
+  "the cluster version is raised",
   "a member heals",
   "a member is replaced",
   "a member is added",

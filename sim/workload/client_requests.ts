@@ -331,6 +331,7 @@ export const QUOTA_REFUSAL_MARK = "a full store refused a write";
 /** The refusals of a retry that do not reveal whether an earlier attempt took effect. */
 const INCONCLUSIVE_REFUSALS: ReadonlySet<RefusalReason> = new Set([
   "session_expired",
+  "response_dropped",
   "unauthenticated",
   "permission_denied",
 ]);

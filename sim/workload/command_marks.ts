@@ -30,6 +30,7 @@ const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
 const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   session_expired: "any",
   idempotency_key_reused: "any",
+  response_dropped: "any",
   compacted: "any",
   future_revision: "any",
   not_an_integer: "any",

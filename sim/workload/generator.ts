@@ -102,6 +102,25 @@ export const FILL_STORE_ACTION: Action = {
   },
 };
 
+/**
+ * An extra action for runs with a small quota. It sends a request again after another one, when their
+ * two responses may not both fit the store's memory for responses.
+ */
+export const CROWD_OUT_RESPONSE_ACTION: Action = {
+  weight: 10,
+  happen(client) {
+    const key = randomHotOrColdKey(client.random);
+    const putAndGet = (): Operation[] => {
+      const value = client.filledValue(Math.ceil(1_000 + client.random() * 4_000));
+      return [{ kind: "put", key, value, encoding: "bytes" }, { kind: "get", key }];
+    };
+    client.txn({ operations: putAndGet() }, () => {
+      const first = client.sharedState.lastRetryable;
+      client.txn({ operations: putAndGet() }, () => client.sendCopy(first));
+    });
+  },
+};
+
 /** Returns the actions of a run that leaves some kinds of requests out. */
 export function actionsWithout(kinds: readonly KvRequest["kind"][]): readonly Action[] {
   const unused = kinds.map((kind) => ACTIONS[kind]);

@@ -38,8 +38,8 @@ export interface SharedClientKnowledge {
   /** The credentials of the tokens that were created. Some of them may no longer be valid. */
   readonly credentials: string[];
   /**
-   * The last committed request that is safe to send again, because it has a session number or an
-   * idempotency key.
+   * The last committed request with a session number or an idempotency key. A copy of it counts as a
+   * request of its own, so it may be sent even if the store may have forgotten the key.
    */
   lastRetryable: Command | null;
 }
@@ -189,16 +189,13 @@ export class KvClient {
   }
 
   /**
-   * Sends `sharedState.lastRetryable` again, whichever client sent it first. The copy gets a new
-   * random caller. Does nothing in a run without callers.
+   * Sends a committed request again, whichever client sent it first. The copy gets a new random
+   * caller. Does nothing in a run without callers.
    */
-  sendCopy(): void {
-    const { lastRetryable } = this.sharedState;
+  sendCopy(request: Command | null = this.sharedState.lastRetryable): void {
     // Without callers, the copy would have the same bytes as the original, and the log recorder
     // could not tell their entries apart.
-    if (lastRetryable !== null && this.#options.hasCaller) {
-      this.ask(lastRetryable, { isCopy: true });
-    }
+    if (request !== null && this.#options.hasCaller) this.ask(request, { isCopy: true });
   }
 
   /**
@@ -274,9 +271,7 @@ export class KvClient {
     if (result.kind === "lease_granted") sharedState.leases.push(result.lease);
     if (result.kind !== "committed") return;
     if (this.sizes.isHeavy) this.sizes.spend(encodeResult(result).length);
-    if (request.kind !== "read" && this.#options.requests.mayRepeat(request)) {
-      sharedState.lastRetryable = request;
-    }
+    if ("once" in request && request.once !== undefined) sharedState.lastRetryable = request;
     this.#learnFrom(result.results);
   }
 

@@ -42,6 +42,7 @@ import {
 import {
   type Action,
   actionsWithout,
+  CROWD_OUT_RESPONSE_ACTION,
   FILL_STORE_ACTION,
   performRandomAction,
   randomWatchScope,
@@ -141,9 +142,12 @@ class KvWorkload implements Workload {
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
     const unused = OPTIONAL_REQUEST_GROUPS.filter(() => random() < 0.5).flat();
-    const actions = [...actionsWithout(unused), ...isTight ? [FILL_STORE_ACTION] : []];
+    const actions = [
+      ...actionsWithout(unused),
+      ...isTight ? [FILL_STORE_ACTION, CROWD_OUT_RESPONSE_ACTION] : [],
+    ];
     this.#actions = isHeavy ? withRandomlyBoostedWeights(actions, random) : actions;
-    const hasCaller = !unused.includes("auth");
+    const hasCaller = isTight || !unused.includes("auth");
     const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
     const logRecorder = this.#logRecorder = new LogRecorder(world, [ENCODED_PROBE_PUT]);
     this.#requests = new ClientRequestDispatcher({

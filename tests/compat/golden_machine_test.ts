@@ -74,9 +74,11 @@ class Journal extends AsyncDisposableStack {
   /** Checks the state of members, before and after further commands through the first. */
   async assertServing(members: readonly Member[]): Promise<void> {
     for (const member of members) assertEquals(await member.query(), this.lines);
-    for (const refusal of ["throw", "return nothing"] as const) {
-      await assertRejects(() => members[0]!.propose({ name: "further", refusal }), CommandRefused);
-    }
+    const refused = (refusal: "throw" | "return nothing") =>
+      members[0]!.propose({ name: "further", refusal });
+    await assertRejects(() => refused("throw"), CommandRefused);
+    // The class of this error depends on the cluster version, which may be about to rise.
+    await assertRejects(() => refused("return nothing"), Error, "apply");
     const receipt = await members[0]!.propose({ name: "further" });
     assertEquals(receipt.version, this.#versions.at(-1));
     this.lines.push(lineOf(receipt));

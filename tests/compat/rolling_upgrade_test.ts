@@ -1,6 +1,12 @@
 // A cluster that changes between the last release and today's code, node by node, while clients of both write.
 
-import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
+import {
+  assertEquals,
+  assertGreater,
+  assertLessOrEqual,
+  assertMatch,
+  assertNotEquals,
+} from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../support/harness/processes/cluster.ts";
@@ -41,6 +47,12 @@ Deno.test(
   () => withRelease(LAST_RELEASE, ({ main }) => downgrade(main)),
 );
 
+Deno.test(
+  "[system] a cluster at the latest version refuses the last release, and names the remedy",
+  needs(historyOf(LAST_RELEASE)),
+  () => withRelease(LAST_RELEASE, ({ main }) => refuse(main)),
+);
+
 async function upgrade(main: string): Promise<void> {
   await using cluster = await Cluster.start(SMALL_LOG, { main });
   await using writers = await startWriters(cluster, main);
@@ -67,6 +79,30 @@ async function upgrade(main: string): Promise<void> {
   await assertNoWriteLost(cluster, writers);
   await second.stop();
   await database.set(["a"], 1);
+}
+
+async function refuse(main: string): Promise<void> {
+  await using cluster = await Cluster.start([]);
+  // The node with the lower id dials.
+  const [node, peer] = cluster.nodes as [ServedNode, ServedNode];
+  for (const each of cluster.nodes) {
+    await until("the latest version", async () => await versionAt(each) === STATE_VERSIONS.latest);
+  }
+  await node.stop();
+  node.main = main;
+  node.start();
+  const { code, said } = await node.ended();
+  assertNotEquals(code, 0);
+  assertMatch(said, /Its format is 11, the newest known here is 10/);
+
+  // Without the data, the release starts, and gets no link.
+  await Deno.remove(node.dataDir, { recursive: true });
+  node.start();
+  await peer.report(
+    "the remedy",
+    (report) => "reason" in report && `${report.reason}`.includes("upgrade the older one"),
+  );
+  await node.ended();
 }
 
 async function upgradeHeld(main: string): Promise<void> {
@@ -112,6 +148,7 @@ async function downgrade(main: string): Promise<void> {
   ]);
   await using writers = await startWriters(cluster, main);
   const [leader, first, second] = await leaderFirst(cluster);
+  assertEquals(await versionAt(leader), LAST_RELEASE_CLUSTER_VERSION);
   // The release opens today's directories. The first two members also get a snapshot of today's code.
   for (const node of [first, second, leader]) await beAway(node, { cluster, main });
   await assertNoWriteLost(cluster, writers);

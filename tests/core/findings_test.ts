@@ -73,6 +73,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     { expiringTokens: { count: 2, leftMs: 5_000, names: ["a", "b"] } },
     /^token warning The first of 2 tokens expires in 5 s: a, b\./,
   ],
+  [{ idempotencyKeyKeptMs: 5_000 }, /^quota warning .* Idempotency-Key after only 5 s.* sessions/],
   [withHost({ unusable: ["secret"] }), /^credentials warning n2 cannot use its new secret/],
   [withHost({ faults: ["It is odd"] }), /^credentials warning n2 reports: It is odd\./],
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],

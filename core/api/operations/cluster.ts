@@ -84,6 +84,8 @@ export const CLUSTER_OPERATIONS = {
       since: "Onsets?",
       /** Tokens with at most 10% of their life and a week left; absent if none or auth is off. */
       expiringTokens: "ExpiringTokens?",
+      /** The age of the last idempotency key forgotten within a minute; absent after 10 minutes. */
+      idempotencyKeyKeptMs: "integer?",
     },
   },
   comparison: {

@@ -99,6 +99,8 @@ function executeOrReplayCached(
       return { ...cached.result, replayed: true };
     case "expired":
       return refusedResult("session_expired");
+    case "dropped":
+      return refusedResult("response_dropped");
     case "reused":
       return refusedResult("idempotency_key_reused");
     case "fresh": {

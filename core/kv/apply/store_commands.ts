@@ -2,7 +2,12 @@
 // the leader's maintenance.
 
 import type { AuthChange } from "../auth/auth_change.ts";
-import type { SetQuotasCommand, SetStoreIdCommand, SetTimeCommand } from "../commands/command.ts";
+import type {
+  SetQuotasCommand,
+  SetStoreIdCommand,
+  SetTimeCommand,
+  SetVersionCommand,
+} from "../commands/command.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";
 import { smallestQuotaOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
@@ -85,6 +90,13 @@ export function changeAuth(state: KvState, change: AuthChange): CommandResult | 
   return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
 }
 
+/** Raises the version of the state, and fits the cached replies to the limits that begin with it. */
+export function setVersion(state: KvState, { version }: SetVersionCommand): CommandResult {
+  raiseVersion(state, version);
+  if (version >= STATE_VERSIONS.safeRetries) trimReplies(state);
+  return { kind: "maintained", revision: state.revision };
+}
+
 /** Raises the version of the state to `version`, unless it is already at least that. */
 export function raiseVersion(state: KvState, version: number): void {
   state.version = Math.max(state.version, version);
@@ -98,12 +110,14 @@ export function raiseVersion(state: KvState, version: number): void {
  * 3, which has no such budget.
  */
 export function currentReplyBudget({ version, quotas }: KvState): ReplyBudget | null {
-  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestQuotaOf(quotas));
+  return version < STATE_VERSIONS.deadlines
+    ? null
+    : replyBudgetOf(smallestQuotaOf(quotas), version);
 }
 
 function trimReplies(state: KvState): void {
   const budget = currentReplyBudget(state);
   if (budget === null) return;
-  state.sessions.trim(budget);
-  state.idempotency.trim(budget);
+  state.sessions.fit(budget);
+  state.idempotency.trim(budget, state.clock.nowMs);
 }

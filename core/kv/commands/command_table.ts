@@ -31,6 +31,7 @@ import {
   setDateAndDeleteExpiredKeys,
   setQuotasAndTrimReplies,
   setStoreId,
+  setVersion,
 } from "../apply/store_commands.ts";
 import { executeTxn } from "../apply/txn.ts";
 import { readAuthChange, writeAuthChange } from "../auth/auth_change.ts";
@@ -216,10 +217,7 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
     growthBytes: () => 0,
     cost: payloadCopyCostOnly,
     isQuick: () => true,
-    apply: (state, { version }) => {
-      raiseVersion(state, version);
-      return { kind: "maintained", revision: state.revision };
-    },
+    apply: setVersion,
   },
   set_time: {
     tag: 11,

@@ -129,6 +129,8 @@ export interface Refused extends Replayable {
  * - `session_expired`: the session is unknown or expired, or the result of the sequence is no longer
  *   cached. The request may have taken effect earlier.
  * - `idempotency_key_reused`: the key, or the session's sequence number, belongs to another request.
+ * - `response_dropped`: a request with this idempotency key was executed, but its result is no
+ *   longer cached.
  * - `malformed`: the payload is not a valid command, or its kind needs a later state version.
  * - `compacted`: the revision is already compacted.
  * - `future_revision`: the revision is newer than the store's.
@@ -156,6 +158,7 @@ export type RefusalReason =
   | "lease_full"
   | "key_not_found"
   | "idempotency_key_reused"
+  | "response_dropped"
   | "unauthenticated"
   | "permission_denied"
   | "role_not_found"
@@ -203,6 +206,7 @@ function refusalDependsOnState(reason: RefusalReason): boolean {
     case "malformed":
     case "session_expired":
     case "idempotency_key_reused":
+    case "response_dropped":
       return false;
     // These are decided before the cache is consulted, or arise from commands that have no request
     // key.
@@ -374,4 +378,5 @@ const REFUSAL_REASON_TAGS = new EnumCodec<RefusalReason>({
   token_exists: 16,
   auth_full: 17,
   key_not_found: 18,
+  response_dropped: 19,
 });

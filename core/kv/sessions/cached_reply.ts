@@ -64,6 +64,8 @@ export type ReplyLookup =
   | { readonly kind: "fresh" }
   /** The table has dropped the result, if there was one. */
   | { readonly kind: "expired" }
+  /** The request with this idempotency key was executed, but the table has dropped its result. */
+  | { readonly kind: "dropped" }
   /** The key belongs to another request. */
   | { readonly kind: "reused" };
 
@@ -131,6 +133,29 @@ export function readCachedReply(reader: ByteReader): CachedReply {
   if (result.replayed !== undefined) return reader.fail("Cached result is marked as replayed");
   return { digest, owner, result };
 }
+
+/**
+ * Writes a reply that may be missing into a snapshot. Null means that it was dropped, and undefined
+ * that its request was not executed.
+ */
+export function writeReplySlot(writer: ByteWriter, encoded: EncodedReply | null | undefined): void {
+  if (encoded === undefined) return writer.flag(false);
+  if (encoded === null) return writer.u8(DROPPED_REPLY_TAG);
+  writer.flag(true);
+  writeCachedReply(writer, encoded);
+}
+
+/** Reads what {@linkcode writeReplySlot} wrote. */
+export function readReplySlot(reader: ByteReader): CachedReply | null | undefined {
+  if (reader.skip(DROPPED_REPLY_TAG)) return null;
+  return reader.flag() ? readCachedReply(reader) : undefined;
+}
+
+/**
+ * The first byte of a slot whose request was executed, but whose reply was dropped. Other slots begin
+ * with 0 or 1. Used from version 3 on.
+ */
+const DROPPED_REPLY_TAG = 2;
 
 /**
  * A marker byte that says that the caller's credential follows in an encoded reply. No encoded

@@ -14,11 +14,10 @@ import {
   encodedReplyMemoryBytes,
   encodeReply,
   matchCachedReply,
-  readCachedReply,
   replyKeyAndValueBytesOf,
   type ReplyLookup,
   type RequestToDeduplicate,
-  writeCachedReply,
+  writeReplySlot,
 } from "./cached_reply.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 import type { ReplyBudget } from "./reply_budget.ts";
@@ -125,17 +124,33 @@ export class SessionTable {
   ): void {
     const session = this.#sessions.get(id)!;
     const { contentBytes, memoryBytes } = session;
-    storeReply(session, encodeSessionReply(sequence, reply));
+    const kept = encodeSessionReply(sequence, reply);
+    const isTooLarge = budget?.dropsRepliesFirst &&
+      HEAP_OVERHEAD_BYTES_BY_ITEM.session + replyMemoryBytes(kept) > budget.sessionBytes;
+    storeReply(session, isTooLarge ? { ...kept, encoded: null } : kept);
     advanceSequence(session, sequence);
     if (budget !== null) dropRepliesOverBudget(session, budget.sessionBytes, sequence);
     this.#contentBytes += session.contentBytes - contentBytes;
     this.#memoryBytes += session.memoryBytes - memoryBytes;
     if (budget === null) this.#trimContent(session);
-    else this.trim(budget);
+    else this.#trim(budget);
+  }
+
+  /** Fits the table to a budget that may be smaller than the last, in linear time. */
+  fit(budget: ReplyBudget): void {
+    for (const known of budget.dropsRepliesFirst ? this.#sessions.values() : []) {
+      const { memoryBytes } = known;
+      if (memoryBytes <= budget.sessionBytes) continue;
+      const session = this.#writable(known);
+      dropRepliesOverBudget(session, budget.sessionBytes, null);
+      this.#sessions.set(session.id, session);
+      this.#memoryBytes += session.memoryBytes - memoryBytes;
+    }
+    this.#trim(budget);
   }
 
   /** Drops the least recently used sessions until the others fit a budget. The last used one stays. */
-  trim({ sessionsBytes }: ReplyBudget): void {
+  #trim({ sessionsBytes }: ReplyBudget): void {
     while (this.#memoryBytes > sessionsBytes && this.size > 1) {
       this.#forget(this.#sessions.values().next().value!);
     }
@@ -186,10 +201,15 @@ export class SessionTable {
     this.#memoryBytes -= session.memoryBytes;
   }
 
-  #markUsed(known: Session, clockMs: number): Session {
-    const session = known.owner === this.#owner
+  /** Returns the session, or a copy if a snapshot may share it. */
+  #writable(known: Session): Session {
+    return known.owner === this.#owner
       ? known
       : { ...known, owner: this.#owner, replies: known.replies.slice() };
+  }
+
+  #markUsed(known: Session, clockMs: number): Session {
+    const session = this.#writable(known);
     session.lastUsedMs = clockMs;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
@@ -225,7 +245,7 @@ export class SessionTableSnapshot {
       sequence <= session.highestSequence;
       sequence++
     ) {
-      yield (writer) => writeReply(writer, findReplyBySequence(session, sequence));
+      yield (writer) => writeReplySlot(writer, findReplyBySequence(session, sequence)?.encoded);
     }
   }
 }
@@ -236,25 +256,6 @@ export class SessionTableSnapshot {
  */
 export function readSessionHead(reader: ByteReader): SessionWithoutReplies {
   return { id: reader.varint(), lastUsedMs: reader.varint(), highestSequence: reader.varint() };
-}
-
-/**
- * In a snapshot, the first byte of a session's reply slot if the request was executed but its reply
- * was dropped. Other slots begin with 0 or 1. Used from version 3 on.
- */
-const DROPPED_REPLY_TAG = 2;
-
-function writeReply(writer: ByteWriter, reply: SessionReply | undefined): void {
-  if (reply === undefined) return writer.flag(false);
-  if (reply.encoded === null) return writer.u8(DROPPED_REPLY_TAG);
-  writer.flag(true);
-  writeCachedReply(writer, reply.encoded);
-}
-
-/** Reads a reply. Returns null if it was dropped, and undefined if its request was not executed. */
-export function readSessionReply(reader: ByteReader): CachedReply | null | undefined {
-  if (reader.skip(DROPPED_REPLY_TAG)) return null;
-  return reader.flag() ? readCachedReply(reader) : undefined;
 }
 
 function emptySession(
@@ -305,7 +306,7 @@ function advanceSequence(session: Session, sequence: number): void {
 }
 
 /** Drops the oldest replies, except that of `newest`, until a session has at most `bytesMax`. */
-function dropRepliesOverBudget(session: Session, bytesMax: number, newest: number): void {
+function dropRepliesOverBudget(session: Session, bytesMax: number, newest: number | null): void {
   for (
     let sequence = oldestUnexpiredSequence(session);
     sequence <= session.highestSequence;

@@ -12,8 +12,9 @@ import { readDeletedRange } from "../mvcc/compacted_deletions.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { readRecord, STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { partitionPoint } from "../records/sorted.ts";
-import { readCachedReply } from "../sessions/cached_reply.ts";
-import { oldestUnexpiredSequence, readSessionHead, readSessionReply } from "../sessions/session.ts";
+import { readCachedReply, readReplySlot } from "../sessions/cached_reply.ts";
+import { oldestUnexpiredSequence, readSessionHead } from "../sessions/session.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import {
   readRevisionTimeMark,
   type SectionName,
@@ -133,7 +134,7 @@ export class SectionReader {
   }
 
   #readReply(reader: ByteReader): void {
-    const reply = readSessionReply(reader);
+    const reply = readReplySlot(reader);
     if (reply !== undefined) this.#builder?.addSessionReply(this.#replies, reply);
     this.#replies.sequence++;
   }
@@ -141,7 +142,10 @@ export class SectionReader {
   #readIdempotencyKey(reader: ByteReader): void {
     const key = readIdempotencyKey(reader);
     const atMs = reader.varint();
-    const reply = readCachedReply(reader);
+    const reply = this.#head.version >= STATE_VERSIONS.safeRetries
+      ? readReplySlot(reader)
+      : readCachedReply(reader);
+    if (reply === undefined) return reader.fail("Idempotency key has no executed request");
     if (atMs > this.#head.clock.nowMs) {
       reader.fail("Idempotency key was used after the snapshot's time");
     }

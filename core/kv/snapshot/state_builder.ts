@@ -38,7 +38,10 @@ export class StateBuilder {
     this.#state.sessions.restoreReply(request, reply);
   }
 
-  addIdempotencyKey(key: string, { atMs, reply }: { atMs: number; reply: CachedReply }): void {
+  addIdempotencyKey(
+    key: string,
+    { atMs, reply }: { atMs: number; reply: CachedReply | null },
+  ): void {
     this.#state.idempotency.restore(key, reply, atMs);
   }
 

@@ -421,6 +421,7 @@ function failureOfRefusal({ reason, revision = 0 }: Refused): Error {
       return new ApiError(reason, `The store is at revision ${revision}.`);
     case "session_expired":
     case "idempotency_key_reused":
+    case "response_dropped":
     case "not_an_integer":
     case "out_of_range":
     case "range_too_large":

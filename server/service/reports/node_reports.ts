@@ -81,6 +81,7 @@ export class NodeReports implements ReportService {
       ...(backups === null ? {} : { backups }),
       ...(Object.keys(since).length === 0 ? {} : { since }),
       ...this.#expiringTokens(mayListTokens),
+      ...this.#earlyKeyEviction(),
     };
   }
 
@@ -106,6 +107,14 @@ export class NodeReports implements ReportService {
       ? tokens.slice(0, EXPIRING_TOKEN_NAMES_MAX).map(({ name }) => name)
       : [];
     return { expiringTokens: { count: tokens.length, leftMs: tokens[0]!.leftMs, names } };
+  }
+
+  #earlyKeyEviction(): Pick<ClusterStatusAnswer, "idempotencyKeyKeptMs"> {
+    const { service, idempotencyKeys } = this.sources;
+    const last = idempotencyKeys?.lastEarlyKeyEviction ?? null;
+    if (last === null) return {};
+    const isRecent = service.host.clock.dateMs() - last.dateMs < EARLY_KEY_EVICTION_REPORT_MS;
+    return isRecent ? { idempotencyKeyKeptMs: Math.round(last.keptMs) } : {};
   }
 
   #nodeStatus({ member: { id, url }, status }: MemberStatus): NodeStatusJson {
@@ -162,3 +171,6 @@ function whyNoWrites(service: ServingNode): string | null {
   if (service.servingLeaderId === null) return "disk_stalled";
   return service.monitor.stalls.commit.isStalled ? "no_commits" : null;
 }
+
+/** How long the status shows that an idempotency key was evicted early. */
+const EARLY_KEY_EVICTION_REPORT_MS = 600_000;

@@ -1,7 +1,7 @@
 // The parts of a node that its reports read. They are all created before the reports are.
 
 import type { BackupDirectoryJson, BackupsJson, MemoryJson } from "@raftkv/core/api";
-import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
+import type { KvStateMachine, MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { CredentialsStatus } from "../../auth/credentials.ts";
@@ -19,6 +19,7 @@ export interface ReportSources {
   readonly store?: () => StoreGauges;
   readonly quota?: OwnQuotaGauges;
   readonly tokens?: Pick<ExpiringTokens, "list">;
+  readonly idempotencyKeys?: Pick<KvStateMachine, "lastEarlyKeyEviction">;
   /** The state of the node's scheduled backups; null if it writes none. */
   readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
 }

@@ -9,7 +9,8 @@
 // - Version 3 doubles the fee, and mutates the state in place.
 //
 // Every release has a deliberate bug until it is corrected: after a refund, `apply` returns no
-// state. The next payment then starts from an empty state.
+// state. Runs with refunds are held at cluster version 10, where the next payment then starts from an
+// empty state.
 
 import {
   type Applied,

@@ -8,6 +8,7 @@
 //
 // A stray is a node whose data directory does not belong to the current store.
 
+import { OLDEST_RUNNING_VERSION } from "@raftkv/core";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import type { ReplicaLoopParts } from "@raftkv/server";
 import { StoredFiles } from "@raftkv/sim";
@@ -340,6 +341,9 @@ function sharedFlags(plan: Plan): Flags {
     ...plan.historyRevisions === null
       ? {}
       : { "history-revisions-max": `${plan.historyRevisions}` },
+    ...plan.versionHold === "never"
+      ? {}
+      : { "cluster-version-max": `${OLDEST_RUNNING_VERSION.state}` },
     ...plan.hasBackups ? BACKUP_FLAGS : {},
   };
 }

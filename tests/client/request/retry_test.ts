@@ -57,6 +57,7 @@ const SPECIAL: Partial<Record<FailureCode, readonly [Decided, Decided, Decided]>
   not_taken_over: ["retry", "retry", "retry"],
   voters_unreachable: ["retry", "retry", "retry"],
   request_timeout: ["retry", "retry", "retry"],
+  response_dropped: ["give_up", "unknown", "unknown"],
   internal: ["give_up", "unknown", "unknown"],
 };
 

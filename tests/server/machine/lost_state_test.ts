@@ -1,12 +1,19 @@
-// A program whose `apply` or `snapshot` loses the state: its node keeps the log, and says so.
+// A program whose `apply` or `snapshot` loses the state: its node keeps the log, and says so. From
+// cluster version 11 on, `apply` cannot lose it.
 
-import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import type { AnyProgramMachine } from "../../../server/machine/program_machine.ts";
 import { until } from "../../support/harness/until.ts";
-import { entryOf, Places, SECRET, shellAt } from "./releases.ts";
+import { entryOf, Places, SECRET, shellAt, versionEntryOf } from "./releases.ts";
 
 /** Returns a list of words. `mistakes` replace its functions, without a check of their types. */
 function listOf(mistakes: object = {}) {
@@ -47,16 +54,17 @@ const MISTAKES = {
 };
 
 for (const [reason, mistakes] of Object.entries(MISTAKES)) {
-  Deno.test(`after ${reason}, the node reports it, writes no snapshot, and recovers by log replay on restart`, async () => {
+  Deno.test(`after ${reason} at cluster version 10, the node reports it, writes no snapshot, and recovers by log replay on restart`, async () => {
     await using places = new Places();
     const shell = shellAt(places.urlOf(0));
+    const held = { ...places.listening(), clusterVersionMax: 10 };
     {
-      await using group = await RaftKV.openMachine(listOf(), places.listening());
+      await using group = await RaftKV.openMachine(listOf(), held);
       await group.propose("saved");
     }
     const snapshots = places.filesOf("snapshot");
     {
-      await using group = await RaftKV.openMachine(listOf(mistakes), places.listening());
+      await using group = await RaftKV.openMachine(listOf(mistakes), held);
       await group.propose("slip");
       await until("the report", () => places.errors.length > 0);
       await group.propose("later");
@@ -72,6 +80,55 @@ for (const [reason, mistakes] of Object.entries(MISTAKES)) {
     assertEquals(await takeSnapshot(group.node.url), 200);
   });
 }
+
+const STATELESS_RETURNS: Readonly<Record<string, () => unknown>> = {
+  "only a result": () => ({ result: 1 }),
+  "a result that is not JSON, without a state": () => ({ result: 1n }),
+  "a bare state": () => ["other"],
+  "a number": () => 5,
+  "undefined": () => undefined,
+  "null": () => null,
+  "a promise": () => Promise.reject(new Error("Late")),
+  "a promise as the state": () => ({ state: Promise.resolve([]), result: 1 }),
+};
+
+Deno.test("an apply that returns no state keeps the state object, and its call rejects as one that may have changed it", async () => {
+  await using places = new Places();
+  const names = Object.keys(STATELESS_RETURNS);
+  const list = listOf({
+    apply(words: string[], word: string) {
+      words.push(word);
+      return (STATELESS_RETURNS[word] ?? (() => ({ state: words, result: null })))();
+    },
+  });
+  {
+    await using group = await RaftKV.openMachine(list, places.listening());
+    for (const name of names) {
+      await assertRejects(() => group.propose(name), TypeError, "Return { state, result }");
+    }
+    await group.propose("later");
+    assertEquals(await takeSnapshot(group.node.url), 200);
+  }
+  await using group = await RaftKV.openMachine(list, places.listening());
+  assertEquals([await group.query(), places.errors], [[...names, "later"], []]);
+});
+
+Deno.test("at cluster version 11, a missing state is refused for any kind of state, but a stateless machine may return only a result", () => {
+  const outcomeOf = (state: unknown, returned: unknown) => {
+    const defined = listOf({ initial: () => state, apply: () => returned });
+    const machine = defined.create() as AnyProgramMachine;
+    machine.apply(versionEntryOf(11));
+    const result = machine.apply(entryOf(defined.encode("")));
+    const forwarded = machine.decodeResult(machine.encodeResult(result));
+    assertEquals([machine.state, machine.loss], [state, null]);
+    return forwarded.kind === "refused" && forwarded.mayHaveChanged && forwarded.lacksState
+      ? "lacks state"
+      : forwarded.kind;
+  };
+  for (const state of [0, [1]]) assertEquals(outcomeOf(state, { result: 1 }), "lacks state");
+  assertEquals(outcomeOf(undefined, null), "lacks state");
+  assertEquals(outcomeOf(undefined, { result: 1 }), "applied");
+});
 
 async function takeSnapshot(url: string): Promise<number> {
   const headers = { authorization: `Bearer ${SECRET}` };

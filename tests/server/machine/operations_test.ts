@@ -158,7 +158,7 @@ Deno.test("snapshot restore keeps the cluster version of an old machine backup, 
   assertEquals([appliedVersionOf(restored), restored.state], [1, 90]);
   await using group = await RaftKV.openMachine(account, options);
   await group.propose(10);
-  assertEquals(JSON.parse((await shell("status --json")).stdout).clusterVersion, 10);
+  assertEquals(JSON.parse((await shell("status --json")).stdout).clusterVersion, 11);
 });
 
 Deno.test("snapshot save fails and names the offending value if the state cannot be serialized", async () => {

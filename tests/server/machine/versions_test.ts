@@ -69,7 +69,7 @@ Deno.test(
     assertEquals([await groups[1]!.propose(1), await versions()], [1, [10, 1]]);
     groups.push(await open(2));
     await until("machine version 2", () => groups.every(({ version }) => version === 2));
-    assertEquals([await groups[2]!.propose(1), await versions()], [2, [10, 2]]);
+    assertEquals([await groups[2]!.propose(1), await versions()], [2, [11, 2]]);
   },
 );
 

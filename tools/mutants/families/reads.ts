@@ -171,6 +171,15 @@ export const READS: readonly Mutant[] = [
     },
   },
   {
+    row: "own 520",
+    bug: "an idempotency key is forgotten with its response",
+    file: "core/kv/sessions/idempotency.ts",
+    anchor: "    const bare = { ...kept, encoded: null };\n",
+    replacement:
+      "    if (kept.encoded !== null) return this.#forget(kept);\n    const bare = kept;\n",
+    killer: { harness: "sim", seeds: 60, plan: ["tight"], rules: ["I22"] },
+  },
+  {
     row: "own 307",
     bug: "a request of an expired session is executed",
     file: "core/kv/apply/execute.ts",
