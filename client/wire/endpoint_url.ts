@@ -28,9 +28,6 @@ export function tryParseEndpoint(text: string): string | null {
  * `https`, the URL must be too, or the token and the data would travel in clear text.
  */
 export function keepsTls(endpoints: readonly string[], url: string): boolean {
+  const isHttps = (each: string) => /^\s*https:/i.test(each);
   return isHttps(url) || !endpoints.every(isHttps);
-}
-
-function isHttps(url: string): boolean {
-  return /^\s*https:/i.test(url);
 }

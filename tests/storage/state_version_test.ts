@@ -67,9 +67,9 @@ Deno.test("a newer segment version throws UnsupportedFormatError and a corrupt o
   const name = segmentsOn(vfs).at(-1)!;
   const bytes = vfs.readFile(PATH, name);
   vfs.beforeOperation = ({ kind }) => assert(false, kind);
-  vfs.writeFile(PATH, { name, bytes: withFormatVersion(11, bytes) });
-  await assertRejects(() => open(vfs), UnsupportedFormatError, "11, the newest known here is 10");
-  for (const version of [1, 2, 12]) {
+  vfs.writeFile(PATH, { name, bytes: withFormatVersion(12, bytes) });
+  await assertRejects(() => open(vfs), UnsupportedFormatError, "12, the newest known here is 11");
+  for (const version of [1, 2, 13]) {
     vfs.writeFile(PATH, { name, bytes: bytes.with(8, version) });
     await assertRejects(() => open(vfs), LostLogError, "which the checksum contradicts");
   }

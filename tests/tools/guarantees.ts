@@ -41,7 +41,8 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   ],
   "Guarantees": [["I38", "a node links only with members that its log names"]],
   "Data loss is detected": [
-    ["I55", "empty members go on as a second store"],
+    ["I55", "a majority of empty members elects a leader"],
+    ["I68", "an emptied first node without healing does not listen"],
     ["I56", "a member believes the member list of any node"],
   ],
   "Stale reads": [["I57", "a stale read needs a majority"]],
@@ -50,7 +51,8 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
     ["test", "any token may read any range of etcd's API"],
   ],
   "Retries": [["I22", "a caller gets the kept reply of another"]],
-  "With an `Idempotency-Key` of your own, a late retry takes effect again": [
+  "With an `Idempotency-Key` of your own, a retry is never applied while the store has the key": [
+    ["I22", "an idempotency key is forgotten with its response"],
     ["test", "an idempotency key is kept for ever"],
   ],
   "With a session, a late retry fails": [
@@ -74,6 +76,7 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
     ["I57", "a node without a record takes the state of its start"],
     ["test", "a clean stop leaves the record of up to a second before"],
   ],
+  "Revisions after a restore": [["I96", "a restored store serves at the revision of its backup"]],
   "Ordered": [["I27", "a watch that catches up gets the revisions"]],
   "Unique": [["I27", "a watch that reconnects repeats"]],
   "Reliable": [["I27", "a watch resumes from before a compacted put"]],

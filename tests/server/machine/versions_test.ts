@@ -64,9 +64,9 @@ Deno.test(
       return [status.clusterVersion, status.machineVersion];
     };
     assertEquals(await old.propose(1), 1);
+    await until("cluster version 11", async () => (await versions())[0] === 11);
     await old.close();
-    await until("cluster version 10", async () => (await versions())[0] === 10);
-    assertEquals([await groups[1]!.propose(1), await versions()], [1, [10, 1]]);
+    assertEquals([await groups[1]!.propose(1), await versions()], [1, [11, 1]]);
     groups.push(await open(2));
     await until("machine version 2", () => groups.every(({ version }) => version === 2));
     assertEquals([await groups[2]!.propose(1), await versions()], [2, [11, 2]]);

@@ -41,7 +41,7 @@ Deno.test("a single node serves requests until it is interrupted or terminated, 
     assertEquals(await code, 0);
     assertMatch(
       surroundings.stdout.text,
-      /Z INFO {2}n1 n1 leads in term 1\n.* cluster version is 10\n\d{4}-\S+Z INFO {2}n1 stopped\n$/,
+      /Z INFO {2}n1 n1 leads in term 1\n.* cluster version is 11\n\d{4}-\S+Z INFO {2}n1 stopped\n$/,
     );
     assertEquals(surroundings.isListening, false);
   }
