@@ -138,6 +138,9 @@ async function askBeyondStore(subject: Subject): Promise<void> {
     }
   }
   for (const call of calls) await (await subject.send(call)).body?.cancel();
+  // The store drops a response only under a quota, which this one lacks.
+  subject.app.service.result = { kind: "refused", reason: "response_dropped" };
+  for (const call of calls) await (await subject.send(call)).body?.cancel();
 }
 
 Deno.test(
