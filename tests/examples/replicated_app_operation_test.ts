@@ -1,6 +1,6 @@
 // Follows "Operate it" of the embedding guide with examples/replicated_app, while visitors sign it.
 
-import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assertEquals, assertNotMatch } from "@std/assert";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Project } from "../support/harness/install/project.ts";
 import { LINUX, needs } from "../support/needs.ts";
@@ -33,7 +33,7 @@ Deno.test(
       "a copy on an empty directory is ready only when it votes": () => operator.deployEmpty(),
       "TLS is added one copy at a time": () => operator.addTls(),
       "RAFTKV_REPLACES leaves three voters": () => operator.replaceHost(),
-      "the last copy of a shrunk cluster runs without RAFTKV_JOIN": () => operator.shrink(),
+      "the last copy of a shrunk cluster restarts with unchanged settings": () => operator.shrink(),
       "a restored copy has every acknowledged note": () => operator.restore(),
     };
     for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
@@ -117,10 +117,7 @@ class Operator {
       assertEquals((await this.#hosts.copies.get(host)!.ended).code, 1);
     }
     await this.#stop(1);
-    const refused = this.#hosts.run(1, joiningWithTls(1), tlsOf(1));
-    assertEquals((await refused.ended).code, 1);
-    assertMatch(refused.stderr, /RAFTKV_JOIN: .* remove this setting/);
-    await this.#start(1, FIRST, tlsOf(1));
+    await this.#start(1, joiningWithTls(1), tlsOf(1));
   }
 
   async restore(): Promise<void> {
