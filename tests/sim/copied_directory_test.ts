@@ -56,6 +56,8 @@ Deno.test(
   () => {
     const subject = cluster();
     const [leader, member, other] = led(subject);
+    // Nodes with empty logs would elect nobody.
+    subject.runFor(1_000);
     const setBack = subject.node(member).disk.copy();
     subject.crash(other);
     write(subject, leader, "acknowledged");

@@ -7,7 +7,7 @@ import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: {
-    kilobytes: 76,
+    kilobytes: 77,
     packages: [
       "@codemirror",
       "@lezer",

@@ -21,7 +21,7 @@ await serveNames((query, port) => {
   if (silent !== undefined) return Infinity;
   return query.includes("slow-") ? 5_000 : 0;
 });
-await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:8001" });
+await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:8001", allowUnauthenticated: ["*"] });
 await Promise.all(RUNTIMES.map(async ({ name, command, args, lookups, lookupsMax }) => {
   const program = new Program(command, [...args, script]);
   await until(`the program in ${name}`, () => program.stdout !== "" || program.hasEnded);

@@ -12,6 +12,7 @@ interface Scene {
   readonly leader: ServedNode;
   readonly follower: ServedNode;
 }
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 const PUTS = 'raftkv_server_requests_total{method="PUT",route="/v1/kv/{key}",code="200"}';
 
@@ -19,7 +20,10 @@ Deno.test(
   "[system] metrics, health probes and logs reflect the state of a running cluster",
   slow,
   async (test) => {
-    await using cluster = await Cluster.startSteady(["--log-level", "debug"]);
+    using files = new TemporaryDirectory();
+    const secret = files.write("secret", crypto.randomUUID());
+    const flags = ["--log-level", "debug", "--secret-file", secret];
+    await using cluster = await Cluster.startSteady(flags, { credentials: files.path });
     const leader = await cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader)!;
     const step = (name: string, run: (scene: Scene) => Promise<void>) =>
