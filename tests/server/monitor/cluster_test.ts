@@ -23,7 +23,9 @@ Deno.test(
     using files = new TemporaryDirectory();
     const secret = files.write("secret", crypto.randomUUID());
     const flags = ["--log-level", "debug", "--secret-file", secret];
-    await using cluster = await Cluster.startSteady(flags, { credentials: files.path });
+    await using cluster = await Cluster.startSteady(flags, {
+      runtimeFlagsOf: () => [`--allow-read=${files.path}`],
+    });
     const leader = await cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader)!;
     const step = (name: string, run: (scene: Scene) => Promise<void>) =>
