@@ -325,7 +325,9 @@ export class VirtualCluster {
       if (machine.isStray) this.#strays.add(run);
       else {
         this.store.observe(status, membership, run);
-        this.store.observeOpening(status, run.node.service.storeId);
+        const { storeId, machineVersion } = run.node.service;
+        // A program's own state machine has no locks, and its revision is not raised.
+        if (machineVersion === undefined) this.store.observeOpening(status, storeId);
       }
     }
   }
