@@ -5,9 +5,6 @@ import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
 import { fieldOf } from "@raftkv/server/config";
 import type { OpenOptions } from "./options.ts";
 
-/** The settings that a program can give. */
-export const SETTINGS: readonly Setting<unknown>[] = NODE_SETTINGS;
-
 /** The settings whose option has a different name than the flag, by flag name. */
 const IRREGULAR_OPTION_NAMES_BY_FLAG: Readonly<Record<string, keyof OpenOptions>> = {
   data: "directory",
@@ -53,7 +50,7 @@ export function refuseUnknownOptions(
   options: Pick<OpenOptions, "settings">,
   further: readonly string[],
 ): void {
-  const known = [...SETTINGS.map(optionNameOfSetting), ...NON_SETTING_OPTIONS, ...further];
+  const known = [...NODE_SETTINGS.map(optionNameOfSetting), ...NON_SETTING_OPTIONS, ...further];
   const errorOf = (written: string, name: string) => {
     const nearest = nearestOption(name, known);
     const advice = nearest === undefined
@@ -64,7 +61,7 @@ export function refuseUnknownOptions(
   for (const name in options) {
     if (!known.includes(name)) throw errorOf(name, name);
   }
-  const spellings = SETTINGS.flatMap(settingNameSpellingsOf);
+  const spellings = NODE_SETTINGS.flatMap(settingNameSpellingsOf);
   for (const name of Object.keys(options.settings ?? {})) {
     if (!spellings.includes(name)) throw errorOf(formatSettingsEntryName(name), name);
   }

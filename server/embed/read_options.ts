@@ -6,6 +6,7 @@ import {
   ConfigError,
   loadNodeConfig,
   MEMORY,
+  NODE_SETTINGS,
   type NodeConfig,
   type Setting,
   variableOf,
@@ -16,7 +17,6 @@ import {
   optionNameOfSetting,
   refuseUnknownOptions,
   settingNameSpellingsOf,
-  SETTINGS,
 } from "./option_names.ts";
 import type { OpenOptions } from "./options.ts";
 import { FlagRewriter } from "./wording.ts";
@@ -104,9 +104,9 @@ export function collectGivenSettings(
     throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
   refuseUnknownOptions(options, further);
-  const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, SETTINGS);
+  const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, NODE_SETTINGS);
   const given = new Map<string, GivenSetting>();
-  for (const setting of SETTINGS) {
+  for (const setting of NODE_SETTINGS) {
     const option = readSettingFromOptions(options, setting);
     const source = variableOf(setting.name);
     const found = reader.read(setting) === null ? option : { source, text: variables![source]! };
@@ -227,7 +227,7 @@ function refuseUndefinedSecurityOptions(
 ): void {
   for (const names of SECURITY_SETTING_NAME_GROUPS) {
     if (names.some((name) => given.has(name))) continue;
-    const settings = SETTINGS.filter(({ name }) => names.includes(name));
+    const settings = NODE_SETTINGS.filter(({ name }) => names.includes(name));
     const [mention] = settings.flatMap((setting) => optionEntriesForSetting(options, setting));
     if (mention === undefined) continue;
     const reason = "It is undefined: Give a value, or leave the option out to run without it";

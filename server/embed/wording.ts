@@ -2,8 +2,8 @@
 // may name a flag pass through here on their way to an embedding program, and then name the
 // program's options or variables.
 
-import { type NodeEvent, variableOf } from "@raftkv/server";
-import { optionNameOfSetting, SETTINGS } from "./option_names.ts";
+import { NODE_SETTINGS, type NodeEvent, variableOf } from "@raftkv/server";
+import { optionNameOfSetting } from "./option_names.ts";
 
 /** The fields of errors and events that hold a message, or the source of a setting. */
 const REWORDED_FIELD_NAMES = ["message", "source", "reason", "problem"];
@@ -39,7 +39,9 @@ export class FlagRewriter {
   /** @param written The names under which the program has given settings, by their flags. */
   constructor(written: ReadonlyMap<string, string>, naming: SettingNamingStyle = "options") {
     this.#naming = FLAG_REWORDINGS_AS_OPTION_OR_ENV[naming];
-    const names = SETTINGS.map((setting) => [setting.name, this.#naming.nameOf(setting)] as const);
+    const names = NODE_SETTINGS.map((setting) =>
+      [setting.name, this.#naming.nameOf(setting)] as const
+    );
     this.#names = new Map([...names, ...written]);
   }
 

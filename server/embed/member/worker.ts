@@ -1,6 +1,7 @@
 // The main module of the member's thread. It runs one node, and reports to the app's thread.
 
 import {
+  NODE_SETTINGS,
   type NodeConfig,
   type NodeEvent,
   startEmbeddedNode,
@@ -9,7 +10,6 @@ import {
 } from "@raftkv/server";
 import { readChain } from "@raftkv/server/credentials";
 import { EventLog, formatLineAsText } from "@raftkv/server/log";
-import { SETTINGS } from "../option_names.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
 import { DIRECTORY_IN_USE_ADVICE, rethrowerWithInUseAdvice } from "../directory_in_use.ts";
 import type { FlagRewriter } from "../wording.ts";
@@ -36,7 +36,7 @@ workerScope.onmessage = ({ data }) => {
 };
 workerScope.postMessage({
   kind: "loaded",
-  variables: SETTINGS.map(({ name }) => variableOf(name)),
+  variables: NODE_SETTINGS.map(({ name }) => variableOf(name)),
 });
 
 /** Runs the node until it has ended. */

@@ -1,10 +1,10 @@
 // The options of an embedded node: their values, their spellings and their mistakes.
 
+import { ConfigError, loadNodeConfig, NODE_SETTINGS } from "@raftkv/server";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
-import { ConfigError, loadNodeConfig } from "@raftkv/server";
-import { optionNameOfSetting, SETTINGS } from "../../../server/embed/option_names.ts";
+import { optionNameOfSetting } from "../../../server/embed/option_names.ts";
 import { nodeSetupFromOptions } from "../../../server/embed/read_options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -86,7 +86,7 @@ function refusalOf(options: object): string {
 }
 
 Deno.test("node settings and typed OpenOptions fields correspond one to one", () => {
-  assertEquals(Object.keys(SAMPLES).toSorted(), SETTINGS.map(optionNameOfSetting).toSorted());
+  assertEquals(Object.keys(SAMPLES).toSorted(), NODE_SETTINGS.map(optionNameOfSetting).toSorted());
 });
 
 Deno.test("each option gives the same config as its flag, whether passed directly or in settings in kebab or camel case", () => {
@@ -98,7 +98,7 @@ Deno.test("each option gives the same config as its flag, whether passed directl
     "tls-ca": "ca.crt",
   };
   // The next tests give these three, which are no flags or read a file.
-  const flagged = SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
+  const flagged = NODE_SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
   for (const setting of flagged) {
     const { name } = setting;
     const option = optionNameOfSetting(setting) as SettingOption;
