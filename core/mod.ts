@@ -1,5 +1,5 @@
 /**
- * What all parts of RaftKV share: limits, versions, small utilities, and the interfaces to storage
+ * The basis of all packages of RaftKV: limits, versions, small utilities, and the interfaces to storage
  * and transport.
  *
  * @module

@@ -458,7 +458,7 @@ export interface HealthAnswer extends ResponseOf<"health"> {
   readonly leaderId: string | null;
   /** Why the node is unavailable, such as `no_leader`, `disk_stalled` or `no_commits`. */
   readonly reason?: string;
-  /** What keeps the node from joining, or the members that a new cluster waits for. */
+  /** The reason why the node cannot join, or the members that a new cluster waits for. */
   readonly problem?: string;
   /** True if the node's disk is full or nearly so, and writes may be refused; else absent. */
   readonly shortOfRoom?: boolean;

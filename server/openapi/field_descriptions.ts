@@ -66,7 +66,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   "health.response.role": "The node's Raft role in its current term.",
   "health.response.leaderId": "The id of the leader that the node follows; null if it knows of none.",
   "health.response.reason": "Why the node is unavailable, such as `no_leader`, `disk_stalled` or `no_commits`.",
-  "health.response.problem": "What keeps the node from joining, or the members that a new cluster waits for.",
+  "health.response.problem": "The reason why the node cannot join, or the members that a new cluster waits for.",
   "health.response.shortOfRoom": "True if the node's disk is full or nearly so, and writes may be refused; else absent.",
   "health.response.quotaFull": "True if the store has reached its memory quota and refuses to grow; absent otherwise.",
   "health.response.health": "The same as `status`, in the form that etcd's clients read: the string `true` or `false`.",

@@ -150,7 +150,7 @@ export interface Services<Service = StoreService> {
 }
 
 /**
- * What request handling and reports need from a node with any state machine: permission checks,
+ * A node with any state machine, as request handling and reports use it: permission checks,
  * memory limits, and the facts for response headers, status and metrics.
  */
 export interface ServingNode {
