@@ -67,8 +67,8 @@ Deno.test(
     assertEquals(renewed, ["raftkv-1", "data-raftkv-1"]);
 
     // Each step ends when the pods are there again.
-    for (const step of blockWith(" recover ").split(/(?<=delete pod .*)\n/)) {
-      await run(step);
+    for (const [step] of blockWith(" recover ").matchAll(/restart .*/g)) {
+      await run(`${blockWith("restart()")}\n${step}`);
       await objects();
     }
     assertEquals(await run("kubectl diff -f deploy/kubernetes.yaml"), "");

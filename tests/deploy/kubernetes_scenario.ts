@@ -90,18 +90,32 @@ async function healSecond(): Promise<void> {
   assertEquals(await raftkv(second, ["get", "name", "--raw"]), "RaftKV");
 }
 
-/** Follows the manual's `set env` and `exec`. */
+/** Follows the manual's `restart` and `pod`. */
 async function recoverFirst(): Promise<void> {
   const lines = blocks.find((block) => block.includes(" recover "))!;
-  const [, name = "", value = ""] = /(RAFTKV_\w+)=(\S+)/.exec(lines) ?? [];
   for (const host of [second, third]) await loseVolume(host);
   await until("advice", () => pods.get(third)!.log.includes("raftkv recover"));
-  await restartAll({ [name]: value });
-  await until("an idle pod", () => /^paused/m.test(pods.get(first)!.log));
-  await raftkv(first, /raftkv\.js (recover .*)/.exec(lines)![1]!.split(" "));
+  await pauseAll(lines);
+  const directory = (await evaluate(first, lines)).trim();
+  const [, command = ""] = /raftkv\.js (recover .*)/.exec(lines) ?? [];
+  await raftkv(first, command.replace('"$data"', directory).split(" "));
   await restartAll();
   for (const host of hosts) await untilReady(host);
   assertEquals(await raftkv(third, ["get", "name", "--raw"]), "RaftKV");
+}
+
+async function pauseAll(lines: string): Promise<void> {
+  const [, name = "", value = ""] = /restart (RAFTKV_\w+)=(\S+)/.exec(lines) ?? [];
+  await restartAll({ [name]: value });
+  for (const host of hosts) await until("an idle pod", () => /^paused/m.test(pods.get(host)!.log));
+}
+
+/** Runs the program that a recipe gives to `deno eval`. */
+async function evaluate(host: string, lines: string): Promise<string> {
+  const [, program = ""] = / eval "([^"]+)"/.exec(lines) ?? [];
+  const { code, output } = await pods.get(host)!.exec(["deno", "eval", program]);
+  assertEquals(code, 0, output);
+  return output;
 }
 
 async function restartAll(changes = {}): Promise<void> {
@@ -112,18 +126,19 @@ async function restartAll(changes = {}): Promise<void> {
 /** Restores a scheduled backup as the manual does, but passes it through the volumes. */
 async function restoreAll(): Promise<void> {
   const lines = blocks.find((block) => block.includes("snapshot restore"))!;
-  const [, directory = ""] = / data=([\w/]+)/.exec(lines) ?? [];
   const { clusterId } = JSON.parse(await raftkv(first, ["status", "--json"]));
   const { path } = await until("a backup of the recovered cluster", async () => {
     const last = JSON.parse(await raftkv(first, ["snapshot", "list", "--json"])).at(-1);
     return last.clusterId === clusterId && last;
   });
+  await pauseAll(lines);
   for (const host of hosts) {
+    await evaluate(host, lines);
     const file = path.replace("/raftkv/backups", `${first}-backups`);
     await shell(`install -m 644 ${file} ${host}/latest`, volumes);
-    await raftkv(host, ["snapshot", "restore", "/raftkv/data/latest", "--data", directory]);
+    await raftkv(host, ["snapshot", "restore", "/raftkv/data/latest"]);
   }
-  await restartAll({ RAFTKV_DATA: directory });
+  await restartAll();
   for (const host of hosts) await untilReady(host);
   assertEquals(await raftkv(second, ["get", "name", "--raw"]), "RaftKV");
 }

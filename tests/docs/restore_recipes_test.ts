@@ -2,7 +2,7 @@
 // does. Shell functions replace the programs that would reach a node. tests/deploy runs the recipe
 // for hosts on real nodes.
 
-import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { existsSync, readdirSync } from "node:fs";
 import { run } from "../../tools/run.ts";
 import { withNode } from "../cli/in_process_node.ts";
@@ -32,8 +32,14 @@ const STAND_INS = `
   ssh() { echo "$*" >> calls; [[ $* != root@10.0.0.\${FAILING#n}*"snapshot restore"* ]]; }
   ready() { :; }
   date() { echo $$; }
-  pod() { [ "n$(($1 + 1))" != "$FAILING" ]; }
-  kubectl() { echo "$*" >> calls; }`;
+  pod() {
+    local id=n$(($1 + 1)) program=(deno "\${@:2}")
+    [ "$2" = eval ] || program=(raftkv "\${@:4}")
+    RAFTKV_ID=$id RAFTKV_DATA=data/$id \\
+      RAFTKV_CLUSTER=n1=http://n1:8001,n2=http://n2:8001,n3=http://n3:8001 "\${program[@]}"
+  }
+  paused() { :; }
+  restart() { echo "$1" >> calls; }`;
 
 /** Returns a folder with a backup, and the data directories of three nodes. */
 async function prepareFolder(): Promise<TemporaryDirectory> {
@@ -54,9 +60,13 @@ async function prepareFolder(): Promise<TemporaryDirectory> {
 /** Runs the recipe of a section. Returns the calls of the stand-ins. */
 async function follow(
   [document, heading]: readonly [string, string],
-  { folder, failing }: { readonly folder: TemporaryDirectory; readonly failing?: string },
+  { folder, failing, command = "snapshot restore" }: {
+    readonly folder: TemporaryDirectory;
+    readonly failing?: string;
+    readonly command?: string;
+  },
 ): Promise<string> {
-  const recipe = readBlocks(document, heading).find((block) => block.includes("snapshot restore"));
+  const recipe = readBlocks(document, heading).find((block) => block.includes(command));
   folder.write("calls", "");
   const { code, stderr } = await run("bash", ["-c", `${STAND_INS}\n${recipe}`], {
     cwd: folder.path,
@@ -129,12 +139,21 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the restore recipe for Kubernetes restarts no pod if the restore fails in any",
+  "[system] the recipes for Kubernetes keep the data directory, and leave the pods paused after a failure",
   needs("bash"),
   async () => {
     using folder = await prepareFolder();
     const section = ["docs/containers.md", "Kubernetes"] as const;
-    for (const failing of NODES) assertEquals(await follow(section, { folder, failing }), "");
-    assertMatch(await follow(section, { folder }), /RAFTKV_DATA=\S+restored-\d+\n.* delete pod /);
+    const recovery = { folder, failing: "n1", command: " recover " };
+    assertEquals(await follow(section, recovery), "RAFTKV_PAUSE=on\n");
+    assertEquals(await follow(section, { folder, failing: "n2" }), "RAFTKV_PAUSE=on\n");
+    assertEquals(await follow(section, { folder }), "RAFTKV_PAUSE=on\nRAFTKV_PAUSE-\n");
+    assertEquals(oldFilesIn(folder), NODES.map((node) => `${node}/before-…/old.wal`));
+    assertRestored(folder);
+    const recovered = await follow(section, { folder, command: " recover " });
+    assertEquals(recovered, "RAFTKV_PAUSE=on\nRAFTKV_PAUSE-\n");
+
+    folder.write("latest.backup", "not a backup");
+    assertEquals(await follow(section, { folder, failing: "all" }), "");
   },
 );
