@@ -159,6 +159,8 @@ export interface MemoryLimit {
    * state.
    */
   readonly pendingBytes: number;
+  /** The total length of the commands that `pendingBytes` is reserved for. Default: `pendingBytes`. */
+  readonly pendingPayloadBytes?: number;
 }
 
 /**

@@ -74,6 +74,19 @@ export function splitCaller(
   return { caller, encoded: reader.raw(reader.remainingBytes) };
 }
 
+/**
+ * Returns the position of the command in the payload of an entry, without decoding the caller.
+ *
+ * @throws {DecodeError} if the payload ends within the caller
+ */
+export function commandOffsetIn(payload: Uint8Array): number {
+  if (payload[0] !== PAYLOAD_VERSION_WITH_CALLER) return 0;
+  const reader = new ByteReader(payload);
+  reader.u8();
+  for (let field = 0; field < 3; field++) reader.bytes();
+  return reader.offsetBytes;
+}
+
 /** Maximum length of each field of a caller: credential, address and request id. */
 export const CALLER_FIELD_BYTES_MAX = 255;
 

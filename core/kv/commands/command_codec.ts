@@ -7,9 +7,16 @@
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { ByteSlab } from "../../codec/byte_slab.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
+import { DecodeError } from "../../codec/decode_error.ts";
 import { LIMITS } from "../../limits.ts";
 import type { AuthChange } from "../auth/auth_change.ts";
-import { type Caller, callerBytesMaxOf, splitCaller, writeCaller } from "../auth/caller.ts";
+import {
+  type Caller,
+  callerBytesMaxOf,
+  commandOffsetIn,
+  splitCaller,
+  writeCaller,
+} from "../auth/caller.ts";
 import type { EtcdOperation } from "../etcd/txn.ts";
 import { atomicWriteBytes } from "./atomic_write.ts";
 import { type AuthCommand, type Command, requestKeyOf, type SetQuotasCommand } from "./command.ts";
@@ -81,6 +88,16 @@ export function authChangeIn(payload: Uint8Array): AuthChange | null {
   return encoded[1] === COMMAND_DEFINITIONS.auth.tag
     ? (decodeCommand(encoded) as AuthCommand).change
     : null;
+}
+
+/** Whether the payload of a log entry has the tag of an etcd transaction. The command is not decoded. */
+export function isEtcdTxn(payload: Uint8Array): boolean {
+  try {
+    return payload[commandOffsetIn(payload) + 1] === COMMAND_DEFINITIONS.etcd_txn.tag;
+  } catch (error) {
+    if (error instanceof DecodeError) return false;
+    throw error;
+  }
 }
 
 /**

@@ -52,8 +52,8 @@ export function permissionsOf(command: Command): readonly Permission[] {
  * Returns an upper bound of the memory that a command adds to the state. It is 0 for every command
  * that a client needs in order to delete keys, so that a full store accepts them. Sessions and
  * cached replies do not count because they have their own budget, nor tokens because their number
- * is limited. The history that deletions and puts with `ignoreValue` add is not fully counted
- * either, since compaction frees it.
+ * is limited. Nor does the history that deletions add, since compaction frees it. The values that
+ * puts with `ignoreValue` copy depend on the store, so admission adds them.
  */
 export function growthBytesOf(command: Command): number {
   return commandDefinitionOf(command).growthBytes(command);

@@ -3,15 +3,17 @@
 
 import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
 import { decodeCallerAndCommand, isDuplicateOrExpired } from "../apply/execute.ts";
+import { isEtcdTxn } from "../commands/command_codec.ts";
 import { growthBytesOf } from "../commands/command_traits.ts";
 import type { KvState } from "../state.ts";
-import { GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
+import { copiedValueBytesOf, GROWTH_PER_PAYLOAD_BYTE } from "./growth.ts";
 import { liveBytesOf, liveHeadroomBytesOf } from "./quota.ts";
 import { memoryUsageOf } from "./usage.ts";
 
 /**
  * Admission skips decoding a command if the free memory would hold this many commands of its
- * length, even at their worst-case growth.
+ * length, even at their worst-case growth. An etcd transaction is always decoded, because it can
+ * copy stored values of any size.
  */
 const SKIP_DECODING_HEADROOM_FACTOR = 64;
 
@@ -25,17 +27,20 @@ const SKIP_DECODING_HEADROOM_FACTOR = 64;
 export function checkMemoryAdmission(
   state: KvState,
   payload: Uint8Array,
-  { quotaBytes, pendingBytes }: MemoryLimit,
+  { quotaBytes, pendingBytes, pendingPayloadBytes = pendingBytes }: MemoryLimit,
 ): Admission {
   const usage = memoryUsageOf(state);
   const freeBytes = liveHeadroomBytesOf(usage, quotaBytes);
   const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
   const roughBytes = payload.length * GROWTH_PER_PAYLOAD_BYTE;
-  if (roughBytes * SKIP_DECODING_HEADROOM_FACTOR < leftBytes) return roughBytes;
+  const hasAmpleRoom = roughBytes * SKIP_DECODING_HEADROOM_FACTOR < leftBytes;
+  if (hasAmpleRoom && !isEtcdTxn(payload)) return roughBytes;
   const command = decodeCallerAndCommand(payload)?.command;
-  const growthBytes = command === undefined ? 0 : growthBytesOf(command);
-  if (command === undefined || growthBytes === 0 || leftBytes > 0) return growthBytes;
+  if (command === undefined) return 0;
+  const growthBytes = growthBytesOf(command) +
+    (command.kind === "etcd_txn" ? copiedValueBytesOf(state, command, { pendingPayloadBytes }) : 0);
+  if (growthBytes === 0 || leftBytes > 0) return growthBytes;
   if (isDuplicateOrExpired(state, command)) return 0;
   return freeBytes > 0 ? "wait" : "refuse";
 }

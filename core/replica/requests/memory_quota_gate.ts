@@ -17,8 +17,12 @@ export class MemoryQuotaGate {
   /** The last entry that the log had when this node began to lead. */
   #inheritedIndex: LogIndex = INDEX_ZERO;
   /** The bytes reserved for each client command that this leader has appended but not applied. */
-  readonly #pending = new PendingMap<LogIndex, { readonly growthBytes: number }>();
+  readonly #pending = new PendingMap<
+    LogIndex,
+    { readonly growthBytes: number; readonly payloadBytes: number }
+  >();
   #pendingBytes = 0;
+  #pendingPayloadBytes = 0;
 
   /** @param own This node's memory quota. It is read at each use, since it may change. */
   constructor(machine: StateMachine<unknown>, own: Pick<Reporting, "quotaBytes"> = {}) {
@@ -38,6 +42,7 @@ export class MemoryQuotaGate {
     this.#inheritedIndex = lastIndex;
     for (const [index] of this.#pending.entries()) this.#pending.take(index);
     this.#pendingBytes = 0;
+    this.#pendingPayloadBytes = 0;
   }
 
   /** Decides whether a client's command is admitted, must wait, or is refused for lack of memory. */
@@ -46,19 +51,26 @@ export class MemoryQuotaGate {
     if (quotaBytes === Infinity || this.#machine.admit === undefined) return 0;
     // The entries of earlier leaders have no reservation, and one may be a copy of this command.
     if (this.#appliedIndex < this.#inheritedIndex) return "wait";
-    return this.#machine.admit(payload, { quotaBytes, pendingBytes: this.#pendingBytes });
+    return this.#machine.admit(payload, {
+      quotaBytes,
+      pendingBytes: this.#pendingBytes,
+      pendingPayloadBytes: this.#pendingPayloadBytes,
+    });
   }
 
   /** Reserves memory for an admitted command. */
-  onAppended(index: LogIndex, growthBytes: number): void {
+  onAppended(index: LogIndex, growthBytes: number, payloadBytes: number): void {
     if (growthBytes === 0) return;
-    this.#pending.set(index, { growthBytes });
+    this.#pending.set(index, { growthBytes, payloadBytes });
+    this.#pendingPayloadBytes += payloadBytes;
     this.#pendingBytes += growthBytes;
   }
 
   /** Ends the reservation of an entry, which now counts in the state. */
   onApplied(index: LogIndex): void {
     this.#appliedIndex = index;
-    this.#pendingBytes -= this.#pending.take(index)?.growthBytes ?? 0;
+    const reserved = this.#pending.take(index);
+    this.#pendingBytes -= reserved?.growthBytes ?? 0;
+    this.#pendingPayloadBytes -= reserved?.payloadBytes ?? 0;
   }
 }

@@ -192,7 +192,7 @@ export class Proposals<Result> {
       origin.kind !== "peer" || origin.term === term,
       "a leader appends a forwarded request only in the term that the request names",
     );
-    this.#memory.onAppended(index, admission);
+    this.#memory.onAppended(index, admission, payload.length);
     this.#appended.add(proposed.position, request, hash);
     if (origin.kind === "own" || origin.tracedFromMs === null) return;
     this.#timings.begin(index, { arrivedAtMs: origin.tracedFromMs, nowMs });
