@@ -3,6 +3,7 @@
 import type { BackedUpStateMachine } from "../backups/directory.ts";
 import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
+import { snapshotLogBytesMinOf } from "../config/config.ts";
 import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
@@ -16,7 +17,10 @@ export function createScheduledBackups<Result>(
   const dataNeeds = (): DataDirectorySpaceNeeds | null =>
     config.dataDirectory === null ? null : {
       directory: config.dataDirectory,
-      boundBytes: worstCaseDiskBytes(config, service.stateBytes),
+      boundBytes: worstCaseDiskBytes(
+        { snapshotLogBytesMin: snapshotLogBytesMinOf(config) },
+        service.stateBytes,
+      ),
       isFull: replica.isShortOfRoom,
     };
   const backedUp: BackedUpStateMachine = {

@@ -4,6 +4,7 @@ import type { Instant, Random } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { DEFERRING_FLOW_CONTROL } from "@raftkv/core/raft";
 import { Replica } from "@raftkv/core/replica";
+import { snapshotLogBytesMinOf } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
 import { hostStatusOf } from "../service/reports/host_status.ts";
 import type { ReportSources } from "../service/reports/sources.ts";
@@ -37,7 +38,7 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
     initialConfiguration: parts.initialConfiguration,
     recovered: store.recovered,
     lastApplied: store.lastApplied ?? null,
-    snapshotLogBytesMin: config.snapshotLogBytesMin,
+    snapshotLogBytesMin: snapshotLogBytesMinOf(config),
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
       get quotaBytes() {

@@ -1,5 +1,10 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { loadNodeConfig, NODE_SETTINGS, type NodeConfig } from "../../../server/config/config.ts";
+import {
+  loadNodeConfig,
+  NODE_SETTINGS,
+  type NodeConfig,
+  snapshotLogBytesMinOf,
+} from "../../../server/config/config.ts";
 import {
   ConfigError,
   type ConfigSources,
@@ -46,7 +51,6 @@ Deno.test("the default configuration is a single node that listens on 127.0.0.1:
     replaces: null,
     secret: null,
     timing: { heartbeatMs: 100, electionTimeoutMsMin: 1_000, electionTimeoutMsMax: 2_000 },
-    snapshotLogBytesMin: 67_108_864,
     limits: LISTENER_LIMITS,
     corsOrigins: [],
     etcdTxnOpsMax: 128,
@@ -273,9 +277,12 @@ Deno.test("the help of a size setting gives its default with a unit, in a form t
     return placeholder === "SIZE" && text !== undefined ? [[name, text] as const] : [];
   });
   assertEquals(defaults.map(([, text]) => text), ["64MiB", "256MiB", "64KiB", "1536KiB"]);
-  const { historyBytesMax, ...others } = load({ flags: Object.fromEntries(defaults) });
+  const { historyBytesMax, snapshotLogBytesMin, ...others } = load({
+    flags: Object.fromEntries(defaults),
+  });
   assertEquals(others, load({}));
   assertEquals(historyBytesMax, 2 ** 28);
+  assertEquals(snapshotLogBytesMin, snapshotLogBytesMinOf(others));
 });
 
 Deno.test("--listen accepts a host name, a bracketed IPv6 address or a bare port", () => {

@@ -12,7 +12,11 @@ import { KvError } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { planCluster } from "../../../cli/commands/cluster/plan.ts";
-import { fitToMemory, loadNodeConfig } from "../../../server/config/config.ts";
+import {
+  fitToMemory,
+  loadNodeConfig,
+  snapshotLogBytesMinOf,
+} from "../../../server/config/config.ts";
 import { withSockets } from "../../client/denokv/transports.ts";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
@@ -39,23 +43,29 @@ async function send(kv: EmbeddedKv, path: string, init?: RequestInit): Promise<[
   return [response.status, await response.text()];
 }
 
-Deno.test("fitToMemory derives the default quota from memory and heap, and lowers the snapshot threshold with it", () => {
-  const fitted = (memoryMiB: number, heapMiB: number, flags = {}) => {
-    const config = loadNodeConfig({ flags, env: {}, file: null });
-    const { quotaBytes, snapshotLogBytesMin } = fitToMemory(config, {
-      memoryBytes: memoryMiB * MIB,
-      heapBytes: heapMiB * MIB,
-    });
-    return [quotaBytes! / MIB, snapshotLogBytesMin / MIB];
-  };
-  assertEquals(fitted(1_024, 4_096), [134, 33.5]);
-  assertEquals(fitted(65_536, 4_096), [1_322, 64]);
-  assertEquals(fitted(65_536, 54), [8, 8]);
-  assertEquals(fitted(65_536, 4_096, { "memory-bytes": "512MiB" }), [32, 8]);
-  assertEquals(
-    fitted(512, 54, { "quota-bytes": `${99 * MIB}`, "snapshot-log-bytes-min": `${80 * MIB}` }),
-    [99, 80],
-  );
+/** Returns the quota and the size of the log between snapshots, in MiB. */
+function fitted(memoryMiB: number, heapMiB: number, flags = {}): number[] {
+  const limits = { memoryBytes: memoryMiB * MIB, heapBytes: heapMiB * MIB };
+  const config = fitToMemory(loadNodeConfig({ flags, env: {}, file: null }), limits);
+  return [config.quotaBytes! / MIB, snapshotLogBytesMinOf(config) / MIB];
+}
+
+Deno.test("fitToMemory derives the default quota from memory and heap, which lowers the snapshot threshold of a node without a directory", () => {
+  const data = ":memory:";
+  assertEquals(fitted(1_024, 4_096), [134, 64]);
+  assertEquals(fitted(1_024, 4_096, { data }), [134, 33.5]);
+  assertEquals(fitted(65_536, 4_096, { data }), [1_322, 64]);
+  assertEquals(fitted(65_536, 54, { data }), [8, 8]);
+  assertEquals(fitted(65_536, 4_096, { data, "memory-bytes": "512MiB" }), [32, 8]);
+});
+
+Deno.test("an explicit snapshot threshold is never lowered, even if it equals the default", () => {
+  for (const data of [":memory:", "data"]) {
+    for (const mib of [64, 80]) {
+      const flags = { data, "quota-bytes": "32MiB", "snapshot-log-bytes-min": `${mib}MiB` };
+      assertEquals(fitted(512, 54, flags), [32, mib]);
+    }
+  }
 });
 
 Deno.test("planCluster divides the memory equally among the nodes of a local cluster", () => {
