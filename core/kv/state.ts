@@ -10,7 +10,7 @@ import { ArenaCompactor } from "./mvcc/arena_compactor.ts";
 import { History } from "./mvcc/history.ts";
 import { IdempotencyTable } from "./sessions/idempotency.ts";
 import { type Key, KEY_FIRST } from "./records/key.ts";
-import { LeaseTable } from "./leases/lease.ts";
+import { LeaseTable } from "./leases/lease_table.ts";
 import { RecordTable } from "./mvcc/record_table.ts";
 import { RevisionTimes } from "./mvcc/revision_times.ts";
 import { SessionTable } from "./sessions/session.ts";

@@ -57,7 +57,7 @@ export function kvMethods(
         const lease = await store.read(
           call,
           { needs: EMPTY_LIST },
-          () => store.machine.lease(put.lease),
+          () => store.machine.leaseTerm(put.lease),
         );
         throw lease === null ? new ApiError("lease_not_found") : thrown;
       }

@@ -53,7 +53,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethodNam
       const needs = { kind: "lease", mode: "read", lease } as const;
       return store.read(call, { needs }, () => {
         const header = store.header();
-        const found = store.machine.lease(lease);
+        const found = store.machine.leaseTerm(lease);
         if (found === null) return { header, id, ttl: -1 };
         // The store's clock advances only when an entry is applied, so subtract the time since the
         // last one.
@@ -63,7 +63,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethodNam
           id,
           ttl,
           grantedTtl: ttlSecondsRoundedUp(found.ttlMs),
-          keys: keys ? found.keys : [],
+          keys: keys ? store.machine.leaseKeys(lease) : [],
         };
       });
     },

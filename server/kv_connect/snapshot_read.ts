@@ -12,7 +12,7 @@ import {
   STATUS,
 } from "@raftkv/core/kv-connect";
 import { ApiError } from "@raftkv/core/api";
-import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
+import type { KeyRange, KvReader, KvRecord, KvView, RangeRequest } from "@raftkv/core/kv";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry, versionstampOf } from "./entries.ts";
 import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
@@ -110,8 +110,8 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   valueBytesMax = 0;
   readonly #call: DatabaseCall;
   readonly #wanted: readonly RequestedRange[];
-  #reader: KvReader;
-  #view: KvReader | undefined;
+  #reader: KvReader | KvView;
+  #view: KvView | undefined;
   /**
    * The expiry time of each lease, as the first pass saw it. It is cached because a later write may
    * end the lease.

@@ -2,14 +2,14 @@
 // taken the last one, from a view that does not change. However large the range is, one slice is in
 // memory, and other requests are served between two slices.
 
-import type { Key, KvReader, KvRecord, RangePage, RangeRequest } from "@raftkv/core/kv";
+import type { Key, KvRecord, KvView, RangePage, RangeRequest } from "@raftkv/core/kv";
 import { itemJsonParts } from "../json/kv_json.ts";
 import { type Steps, WORK_UNITS_PER_STEP } from "../steps.ts";
 
 /** A range at a revision, to be read in slices. */
 export interface RangeInImmutableView {
   /** The view, which does not change. */
-  readonly view: KvReader;
+  readonly view: KvView;
   readonly range: RangeRequest & { readonly revision: number };
 }
 

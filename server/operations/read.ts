@@ -272,7 +272,10 @@ async function countResponse(
  *
  * @throws {ApiError} `compacted` or `future_revision`
  */
-export function requireReadableRevision(reader: KvReader, requested: number | undefined): number {
+export function requireReadableRevision(
+  reader: Pick<KvReader, "revision" | "compactRevision">,
+  requested: number | undefined,
+): number {
   const { revision, compactRevision } = reader;
   if (requested === undefined) return revision;
   if (requested > revision) {

@@ -49,9 +49,8 @@ export function applyLeaseCommand(
 export function expireLeasesWithoutDeadline(state: KvState): void {
   const { leases, clock } = state;
   for (let steps = 0; steps < EXPIRIES_PER_ENTRY_MAX;) {
-    const lease = leases.first();
-    if (lease === undefined || lease.expiresMs > clock.nowMs) return;
-    steps += 1 + deleteLeasesAndTheirKeys(state, [lease]);
+    if (leases.nextExpiryMs > clock.nowMs) return;
+    steps += 1 + deleteLeasesAndTheirKeys(state, [leases.first()!]);
   }
 }
 

@@ -162,7 +162,7 @@ export const COMMAND_DEFINITIONS: CommandDefinitions<Command> = {
     read: (reader, requestKey) => ({ kind: "lease_revoke", ...requestKey, lease: reader.varint() }),
     permissions: leasePermissionsOf,
     growthBytes: () => 0,
-    cost: ({ lease }, { store, copyCost }) => copyCost + (store.lease(lease)?.keys.length ?? 0),
+    cost: ({ lease }, { store, copyCost }) => copyCost + store.leaseKeyCount(lease),
     isQuick: () => true,
     apply: applyLeaseCommand,
   },

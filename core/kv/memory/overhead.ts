@@ -16,9 +16,12 @@ export const HEAP_OVERHEAD_BYTES_BY_ITEM = {
   version: 48,
   /** A revision in the change log. */
   revision: 8,
-  lease: 88,
-  /** The counter of attached key bytes that is kept for each lease that a client was granted. */
+  /** A lease. This figure and the next two are generous: see `LeaseTable.heapBytes`. */
+  lease: 224,
+  /** The counters of attached keys that are kept for each lease that a client was granted. */
   leaseCount: 48,
+  /** A key that is attached to a lease. */
+  leaseKey: 128,
   author: 144,
   /** A role or token. */
   authItem: 288,

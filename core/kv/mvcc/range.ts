@@ -6,7 +6,7 @@ import type { HistoryReader } from "./history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
 import { type KeyChange, lastChangeOf } from "./key_change.ts";
 import type { RevisionTimesReader } from "./revision_times.ts";
-import type { LeaseReader } from "../leases/lease.ts";
+import type { LeaseTable } from "../leases/lease_table.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { TreeReader } from "../records/tree.ts";
@@ -40,6 +40,9 @@ export interface KvReader {
   /** Returns a lease with its remaining time and keys, or null if it does not exist. */
   lease(id: number): LeaseTime | null;
 
+  /** Returns the number of keys that are attached to a lease. */
+  leaseKeyCount(id: number): number;
+
   /** Returns at most `limit` lease ids greater than `after`, in order. */
   leaseIds(after: number, limit: number): readonly number[];
 
@@ -48,7 +51,7 @@ export interface KvReader {
 }
 
 /** An immutable view of the store at one revision, including its history. */
-export interface KvView extends KvReader {
+export interface KvView extends Omit<KvReader, "lease" | "leaseKeyCount" | "leaseIds"> {
   /** The wall-clock times at which the readable revisions were written, from state version 4 on. */
   readonly times: RevisionTimesReader;
 
@@ -120,7 +123,11 @@ export interface ReadableKvState {
   readonly compactRevision: number;
   readonly records: TreeReader<StoredRecord>;
   readonly history: HistoryReader;
-  readonly leases: LeaseReader;
+}
+
+/** The parts of the state that reads of leases use. */
+interface LeasesAndClock {
+  readonly leases: LeaseTable;
   readonly clock: { readonly nowMs: number; readonly dateMs: number };
 }
 
@@ -136,8 +143,6 @@ export function createKvView(source: ReadableKvState, times: RevisionTimesReader
     get: (key, at, slab) => readKeyAt(source, key, { revision: at ?? revision, slab }),
     range: (request) => readRange(source, request),
     count: ({ start, end }) => records.count(start, end),
-    lease: (id) => readLeaseTtlAndKeys(source, id),
-    leaseIds: (after, limit) => source.leases.ids(after, limit),
     view: () => reader,
   };
   return reader;
@@ -158,14 +163,14 @@ export function readKeyAt(
 }
 
 /** Returns a lease with its remaining time by the state's clock. */
-export function readLeaseTtlAndKeys(source: ReadableKvState, id: number): LeaseTime | null {
+export function readLeaseTtlAndKeys(source: LeasesAndClock, id: number): LeaseTime | null {
   const term = readLeaseTtl(source, id);
   return term && { id, ...term, keys: source.leases.keysOf(id) };
 }
 
 /** Returns a lease's time to live and remaining time, without its keys. Null if it does not exist. */
 export function readLeaseTtl(
-  { leases, clock }: ReadableKvState,
+  { leases, clock }: LeasesAndClock,
   id: number,
 ): Pick<LeaseTime, "ttlMs" | "leftMs"> | null {
   const lease = leases.get(id);

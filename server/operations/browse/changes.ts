@@ -7,7 +7,7 @@ import {
   CompactedFailure,
   type DiffAnswer,
 } from "@raftkv/core/api";
-import type { Key, KeyRange, KvReader, KvView } from "@raftkv/core/kv";
+import type { Key, KeyRange, KvView } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
 import { keyOfEvent } from "../watch_message.ts";
 import type { Scan } from "./scan.ts";
@@ -82,7 +82,7 @@ export function revisionWithTime(
 }
 
 function modRevisionsBeforeAndAfter(
-  view: KvReader,
+  view: KvView,
   key: Key,
   { from, to }: RevisionInterval,
 ): ChangeJson {

@@ -8,6 +8,7 @@ import {
   type Operation,
   withCaller,
 } from "@raftkv/core/kv";
+import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { LIST_ALL, usedBytesOf } from "./sizes.ts";
 
@@ -16,6 +17,8 @@ export interface Measured {
   readonly name: string;
   readonly counted: readonly [applied: number, restored: number];
   readonly real: readonly [applied: number, restored: number];
+  /** How much more the leases of the applied store count than they take by their own estimate. */
+  readonly leaseSurplus: number;
 }
 
 declare function gc(): void;
@@ -101,7 +104,7 @@ function realBytes(): number {
 /** The stores under measurement. Nothing else refers to them. */
 const stores: KvStateMachine[] = [];
 
-function fill(load: readonly Iterable<Command>[]): Measured["counted"] {
+function fill(load: readonly Iterable<Command>[]): Pick<Measured, "counted" | "leaseSurplus"> {
   const [machine, log] = [new KvStateMachine(), new Log()];
   log.timeMs = Date.UTC(2030, 0);
   log.apply(machine, { kind: "set_version", version: 3 });
@@ -112,16 +115,20 @@ function fill(load: readonly Iterable<Command>[]): Measured["counted"] {
   }
   const copy = restored(snapshotBytes(machine));
   stores.push(copy, machine);
-  return [usedBytesOf(machine), usedBytesOf(copy)];
+  const { memoryBytes, heapBytes } = machine[HISTORY].state.leases;
+  return {
+    counted: [usedBytesOf(machine), usedBytesOf(copy)],
+    leaseSurplus: memoryBytes - heapBytes,
+  };
 }
 
 for (const [name, load] of Object.entries(LOADS)) {
-  const counted = fill(load());
+  const figures = fill(load());
   const [both, one, none] = [2, 1, 0].map((kept) => {
     stores.length = kept;
     return realBytes();
   });
   console.log(
-    JSON.stringify({ name, counted, real: [both! - one!, one! - none!] } satisfies Measured),
+    JSON.stringify({ name, ...figures, real: [both! - one!, one! - none!] } satisfies Measured),
   );
 }

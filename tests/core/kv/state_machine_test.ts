@@ -5,9 +5,9 @@ import {
   encodeCommand,
   type Key,
   KEY_FIRST,
-  type KvReader,
   type KvRecord,
   KvStateMachine,
+  type KvView,
   type Operation,
   type PutOperation,
   type RangeRequest,
@@ -107,7 +107,7 @@ Deno.test("a view keeps reading its own revision after later writes", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 500; i++) log.commit(machine, put(`k${i}`, "old"));
-  const view: KvReader = machine.view();
+  const view: KvView = machine.view();
   for (let i = 0; i < 500; i += 2) log.commit(machine, put(`k${i}`, "new"), del(`k${i + 1}`));
   assertEquals(view.revision, 501);
   assertEquals(view.size, 500);

@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { type Key, prefixEnd } from "@raftkv/core/kv";
 import fc from "fast-check";
 import { GrantedKeys } from "../../../core/kv/auth/granted_keys.ts";
-import { LeaseTable } from "../../../core/kv/leases/lease.ts";
+import { LeaseTable } from "../../../core/kv/leases/lease_table.ts";
 
 const key = fc.string({ unit: fc.constantFrom(..."\0ab\xfe\xff"), maxLength: 3 }) as fc.Arbitrary<
   Key

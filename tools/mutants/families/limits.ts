@@ -87,4 +87,40 @@ export const LIMITS: readonly Mutant[] = [
     replacement: 'onSwept(key: Key): void {\n    if (key !== "") return;',
     killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I13"] },
   },
+  {
+    row: "own 560",
+    bug: "admission does not decode an etcd transaction while there is room",
+    file: "core/kv/memory/admission.ts",
+    anchor: "hasAmpleRoom && !isEtcdTxn(payload)",
+    replacement: "hasAmpleRoom",
+    killer: {
+      harness: "test",
+      file: "core/kv/admission_test.ts",
+      name: "puts with ignoreValue exceed the quota by at most one transaction",
+    },
+  },
+  {
+    row: "own 561",
+    bug: "a put with ignoreValue counts the stored value, although a larger one is pending",
+    file: "core/kv/memory/growth.ts",
+    anchor: "storedBytes + pendingPayloadBytes",
+    replacement: "storedBytes",
+    killer: {
+      harness: "test",
+      file: "core/kv/admission_test.ts",
+      name: "a put with ignoreValue reserves room for a value that is still pending",
+    },
+  },
+  {
+    row: "own 562",
+    bug: "a renewal changes a page of leases that a snapshot still reads",
+    file: "core/kv/rows/row_table.ts",
+    anchor: "this.#writablePage().setCell(",
+    replacement: "this.#pages[this.#index]!.setCell(",
+    killer: {
+      harness: "test",
+      file: "core/kv/lease_table_test.ts",
+      name: "the table of leases agrees with a plain model",
+    },
+  },
 ];
