@@ -142,7 +142,7 @@ export class LeaseTable implements LeaseReader {
   /** Attaches a key to a lease. */
   attach(id: number, key: Key): void {
     if (this.#keys.seek(id, key)) return;
-    this.#keys.insert([id], key);
+    this.#keys.insert([id], { key });
     this.#countKey(id, key, 1);
   }
 

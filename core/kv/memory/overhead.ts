@@ -22,7 +22,8 @@ export const HEAP_OVERHEAD_BYTES_BY_ITEM = {
   leaseCount: 48,
   /** A key that is attached to a lease. */
   leaseKey: 128,
-  author: 144,
+  /** The author of a key. This figure is generous too: see `AuthorTable.heapBytes`. */
+  author: 200,
   /** A role or token. */
   authItem: 288,
   session: 1_536,

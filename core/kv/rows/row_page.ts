@@ -1,4 +1,4 @@
-// A page of a `RowTable`: rows of numbers, and optionally a key for each, packed in one buffer.
+// A page of a `RowTable`: rows of numbers, and optionally a key and a value for each, packed in one buffer.
 
 import { copyBinaryString, toBinaryString } from "../../codec/byte_string.ts";
 import type { Key } from "../records/key.ts";
@@ -9,6 +9,11 @@ export interface RowLayout {
   readonly columns: number;
   /** Whether each row also has a key. */
   readonly hasKeys?: boolean;
+  /**
+   * Whether each key is followed by a value, a binary string. It counts as part of the key in sizes
+   * and offsets, but not in the order of the rows.
+   */
+  readonly hasValues?: boolean;
 }
 
 /** The room of a page, or what it needs. */
@@ -26,15 +31,20 @@ export class RowPage {
   size = 0;
   /** Whether a view refers to the page, which then must not change. */
   isShared = false;
-  /** The numbers of each row. With keys, one more follows them: the end of its key in `#keys`. */
+  /** The numbers of each row, then the size of its value and the end of its key, if it has those. */
   readonly #cells: Float64Array;
   /** The keys in the order of their rows, without gaps. */
   readonly #keys: Uint8Array;
   readonly #width: number;
   readonly #hasKeys: boolean;
+  readonly #hasValues: boolean;
 
-  constructor({ columns, hasKeys = false }: RowLayout, { rows, keyBytes }: PageRoom) {
-    this.#width = hasKeys ? columns + 1 : columns;
+  constructor(
+    { columns, hasKeys = false, hasValues = false }: RowLayout,
+    { rows, keyBytes }: PageRoom,
+  ) {
+    this.#width = columns + Number(hasValues) + Number(hasKeys);
+    this.#hasValues = hasValues;
     this.#hasKeys = hasKeys;
     const cellBytes = rows * this.#width * Float64Array.BYTES_PER_ELEMENT;
     const buffer = new ArrayBuffer(cellBytes + keyBytes);
@@ -78,7 +88,20 @@ export class RowPage {
   }
 
   key(row: number): Key {
-    return toBinaryString(this.#keys, this.keyOffset(row), this.keyOffset(row + 1)) as Key;
+    return toBinaryString(this.#keys, this.keyOffset(row), this.#valueOffset(row)) as Key;
+  }
+
+  value(row: number): string {
+    return toBinaryString(this.#keys, this.#valueOffset(row), this.keyOffset(row + 1));
+  }
+
+  valueBytes(row: number): number {
+    return this.#hasValues ? this.#cells[(row + 1) * this.#width - 2]! | 0 : 0;
+  }
+
+  /** Replaces a row's value by one of the same size. */
+  setValue(row: number, value: string): void {
+    copyBinaryString(value, this.#keys, { offset: this.#valueOffset(row) });
   }
 
   /**
@@ -91,7 +114,7 @@ export class RowPage {
     if (typeof second === "number") return this.cell(row, 1) - second;
     const keys = this.#keys;
     const start = this.keyOffset(row);
-    const length = this.keyOffset(row + 1) - start;
+    const length = this.#valueOffset(row) - start;
     for (let i = 0, end = Math.min(length, second.length); i < end; i++) {
       const difference = keys[start + i]! - second.charCodeAt(i);
       if (difference !== 0) return difference;
@@ -100,19 +123,26 @@ export class RowPage {
   }
 
   /** Inserts a row before `row`. */
-  insert(row: number, numbers: readonly number[], key: Key): void {
+  insert(
+    row: number,
+    numbers: readonly number[],
+    { key, value }: { key: Key; value: string },
+  ): void {
+    const bytes = key.length + value.length;
     const at = row * this.#width;
     const offset = this.keyOffset(row);
     if (row < this.size) {
-      if (this.#hasKeys) this.#keys.copyWithin(offset + key.length, offset, this.keyBytes);
+      if (this.#hasKeys) this.#keys.copyWithin(offset + bytes, offset, this.keyBytes);
       this.#cells.copyWithin(at + this.#width, at, this.size * this.#width);
     }
     this.size++;
     for (let i = 0; i < numbers.length; i++) this.#cells[at + i] = numbers[i]!;
     if (!this.#hasKeys) return;
-    this.#cells[at + numbers.length] = offset;
+    if (this.#hasValues) this.#cells[at + numbers.length] = value.length;
+    this.#cells[at + this.#width - 1] = offset;
     copyBinaryString(key, this.#keys, { offset });
-    this.#shiftKeyEnds(row, key.length);
+    this.#shiftKeyEnds(row, bytes);
+    this.setValue(row, value);
   }
 
   /** Deletes the rows from `from` to before `to`. */
@@ -134,6 +164,10 @@ export class RowPage {
     if (this.#hasKeys) this.#keys.set(source.#keys.subarray(start, source.keyOffset(to)), keyBytes);
     this.size += to - from;
     this.#shiftKeyEnds(size, keyBytes - start);
+  }
+
+  #valueOffset(row: number): number {
+    return this.keyOffset(row + 1) - this.valueBytes(row);
   }
 
   #shiftKeyEnds(fromRow: number, bytes: number): void {

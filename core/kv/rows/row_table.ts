@@ -1,5 +1,6 @@
-// An ordered table of rows of numbers, optionally with a key each. The rows are packed in pages
-// outside the heap, so the garbage collector sees a few objects for each page and none for a row.
+// An ordered table of rows of numbers, optionally with a key and a value each. The rows are packed
+// in pages outside the heap, so the garbage collector sees a few objects for each page and none for a
+// row.
 
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { type RowLayout, RowPage } from "./row_page.ts";
@@ -97,15 +98,32 @@ export class RowTable {
     this.#writablePage().setCell(this.#row, column, value);
   }
 
+  /** Returns the value of the row at the cursor. */
+  value(): string {
+    return this.#pages[this.#index]!.value(this.#row);
+  }
+
+  /** Returns the size of the value of the row at the cursor. */
+  valueBytes(): number {
+    return this.#pages[this.#index]!.valueBytes(this.#row);
+  }
+
+  /** Replaces the value of the row at the cursor by one of the same size. */
+  setValue(value: string): void {
+    this.#writablePage().setValue(this.#row, value);
+  }
+
   /** Inserts a row at the position at which `seek` has just found none. */
-  insert(numbers: readonly number[], key: Key = KEY_FIRST): void {
+  insert(
+    numbers: readonly number[],
+    { key = KEY_FIRST, value = "" }: { key?: Key; value?: string } = {},
+  ): void {
     if (this.#pages.length === 0) this.#replace(0, 0, [this.#emptyPage()]);
+    const bytes = key.length + value.length;
     let page = this.#pages[this.#index]!;
-    if (page.size > 1 && !fitsInPage(page.size + 1, page.keyBytes + key.length)) {
-      page = this.#split();
-    }
-    if (page.isShared || !page.hasRoomFor(key.length)) page = this.#grow(key.length);
-    page.insert(this.#row, numbers, key);
+    if (page.size > 1 && !fitsInPage(page.size + 1, page.keyBytes + bytes)) page = this.#split();
+    if (page.isShared || !page.hasRoomFor(bytes)) page = this.#grow(bytes);
+    page.insert(this.#row, numbers, { key, value });
     this.#size++;
   }
 

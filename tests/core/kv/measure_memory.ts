@@ -17,8 +17,8 @@ export interface Measured {
   readonly name: string;
   readonly counted: readonly [applied: number, restored: number];
   readonly real: readonly [applied: number, restored: number];
-  /** How much more the leases of the applied store count than they take by their own estimate. */
-  readonly leaseSurplus: number;
+  /** How much more the leases and authors of the applied store count than they take by their own estimate. */
+  readonly surplus: number;
 }
 
 declare function gc(): void;
@@ -104,7 +104,7 @@ function realBytes(): number {
 /** The stores under measurement. Nothing else refers to them. */
 const stores: KvStateMachine[] = [];
 
-function fill(load: readonly Iterable<Command>[]): Pick<Measured, "counted" | "leaseSurplus"> {
+function fill(load: readonly Iterable<Command>[]): Pick<Measured, "counted" | "surplus"> {
   const [machine, log] = [new KvStateMachine(), new Log()];
   log.timeMs = Date.UTC(2030, 0);
   log.apply(machine, { kind: "set_version", version: 3 });
@@ -115,10 +115,10 @@ function fill(load: readonly Iterable<Command>[]): Pick<Measured, "counted" | "l
   }
   const copy = restored(snapshotBytes(machine));
   stores.push(copy, machine);
-  const { memoryBytes, heapBytes } = machine[HISTORY].state.leases;
+  const { leases, auth: { authors } } = machine[HISTORY].state;
   return {
     counted: [usedBytesOf(machine), usedBytesOf(copy)],
-    leaseSurplus: memoryBytes - heapBytes,
+    surplus: leases.memoryBytes - leases.heapBytes + authors.memoryBytes - authors.heapBytes,
   };
 }
 

@@ -32,7 +32,7 @@ function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
 }
 
 Deno.test(
-  "each part of the store is accounted at between one and two times its measured memory, and leases at more",
+  "each part of the store is accounted at between one and two times its measured memory, and leases and authors at more",
   heavy,
   async () => {
     const args = [
@@ -45,12 +45,12 @@ Deno.test(
       .output();
     assert(success);
     for (const line of new TextDecoder().decode(stdout).trim().split("\n")) {
-      const { counted, real, leaseSurplus }: Measured = JSON.parse(line);
+      const { counted, real, surplus }: Measured = JSON.parse(line);
       assertEquals(counted[0], counted[1], line);
       // The unused end of the arena's last block does not count, and the engine frees code meanwhile.
       const noiseBytes = 512 * 1_024;
       assertLessOrEqual(Math.max(...real), counted[0] + noiseBytes, line);
-      assertLessOrEqual(counted[0] - leaseSurplus, 2 * Math.max(...real) + noiseBytes, line);
+      assertLessOrEqual(counted[0] - surplus, 2 * Math.max(...real) + noiseBytes, line);
     }
   },
 );
