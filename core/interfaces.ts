@@ -63,6 +63,12 @@ export interface Storage {
    */
   reclaimRoom(): Promise<boolean>;
 
+  /**
+   * Frees the reserved disk space for another write that a start needs. Returns whether there was
+   * any.
+   */
+  releaseRoom?(): Promise<boolean>;
+
   /** Removes entries up to and including `through`; some may stay. */
   compact(through: LogIndex): Promise<void>;
 

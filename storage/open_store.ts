@@ -181,20 +181,16 @@ export async function openStoreInLockedDirectory(
   const { pause = pauseFor, reserveBytes: sizeBytes = 0 } = options;
   const { nowMs = () => performance.now(), randomBytes = systemRandomBytes } = options;
   const identity: NodeIdentity = { clusterId, nodeId };
-  const start = await retryWithoutReserveIfFull(
+  // No closure in this function may refer to `recovered`. The closures share one scope, and the
+  // store keeps some of them, so the recovered entries would never be garbage collected.
+  const { wal, recovered, snapshots, lastApplied } = await retryWithoutReserveIfFull(
     directory,
-    () => recoverDirectory(directory, { ...options, identity, segmentBytesMax }),
+    () => openLog(directory, { ...options, identity, segmentBytesMax }),
   );
-  const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
-  const { recovered, snapshots, lastApplied } = start;
-  // No closure in this function may refer to `start` or `recovered`. The closures share one scope,
-  // and the store keeps some of them, so the recovered log would never be garbage collected.
-  const newBase = start.replacesLog ? recovered.base : null;
-  const reserve = await closeOnFailure(wal, async () => {
-    // The snapshot replaces the log, so the next segment starts after it.
-    if (newBase !== null) await wal.reset(newBase);
-    return await ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0), randomBytes });
-  });
+  const reserve = await closeOnFailure(
+    wal,
+    () => ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0), randomBytes }),
+  );
   return new FileStore({
     directory,
     lock,
@@ -230,6 +226,16 @@ async function retryWithoutReserveIfFull<T>(
 interface RecoveryOptions extends StoreOptions {
   readonly identity: NodeIdentity;
   readonly segmentBytesMax: number;
+}
+
+/** Makes all writes that log and snapshots need at a start. It can be repeated after a failure. */
+async function openLog(directory: Directory, options: RecoveryOptions) {
+  const { identity, segmentBytesMax } = options;
+  const start = await recoverDirectory(directory, options);
+  const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
+  // The snapshot replaces the log, so the next segment starts after it.
+  if (start.replacesLog) await closeOnFailure(wal, () => wal.reset(start.recovered.base));
+  return { ...start, wal };
 }
 
 async function recoverDirectory(

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { pcg32 } from "@raftkv/core/random";
-import { openStore } from "@raftkv/storage";
+import { openStore, snapshotName } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import {
   batchOf,
@@ -170,3 +170,26 @@ Deno.test(
     }
   },
 );
+
+Deno.test("a start on a full disk releases the reserve to finish an interrupted installation", async () => {
+  const donor = new MemoryVfs();
+  const ahead = await openOn(donor);
+  await ahead.saveSnapshot(snapshotPointOf(9, 1), slicesOf(fakeSnapshotBytes(9)));
+  await ahead.close();
+  const vfs = new MemoryVfs();
+  await (await openWithReserve(vfs)).close();
+  const name = snapshotName(snapshotPointOf(9, 1).last.index);
+  vfs.writeFile(PATH, { name, bytes: donor.readFile(PATH, name) });
+  vfs.capacityBytes = vfs.usedBytes;
+  const store = await openWithReserve(vfs);
+  assertEquals([store.recovered.base.index, store.isShortOfRoom], [9, true]);
+  await store.close();
+});
+
+Deno.test("releaseRoom frees the reserve once", async () => {
+  const vfs = new MemoryVfs();
+  const store = await openWithReserve(vfs);
+  assertEquals([await store.releaseRoom!(), await store.releaseRoom!()], [true, false]);
+  assertEquals([store.isShortOfRoom, vfs.fileNames(PATH).includes("reserve")], [true, false]);
+  await store.close();
+});

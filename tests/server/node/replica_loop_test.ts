@@ -75,6 +75,10 @@ class Harness {
   isUrgent: (() => boolean) | null = null;
   /** The slices of that snapshot. */
   slices: Iterable<Uint8Array> = [];
+  /** Lets the store report that snapshot as durable. */
+  endSnapshot = () => {};
+  /** The argument of each compaction. */
+  readonly compacted: number[] = [];
   #onCycle = () => {};
 
   constructor(ids: readonly string[], machine = new JournalMachine(), host = systemHost) {
@@ -85,11 +89,13 @@ class Harness {
       recordApplied: ({ index }) => Promise.resolve(void this.recorded.push(index)),
       isShortOfRoom: false,
       reclaimRoom: unused,
-      compact: unused,
-      saveSnapshot: (_point, slices, isUrgent = () => false) => {
+      compact: (through) => Promise.resolve(void this.compacted.push(through)),
+      saveSnapshot: (point, slices, isUrgent = () => false) => {
         this.slices = slices;
         this.isUrgent = isUrgent;
-        return new Promise(() => {});
+        return new Promise((resolve) => {
+          this.endSnapshot = () => resolve({ ...point, sizeBytes: 0, digest: "0".repeat(64) });
+        });
       },
       readSnapshot: unused,
       stageSnapshot: unused,
@@ -325,6 +331,13 @@ Deno.test("a node whose log has failed does not abandon its snapshot", async () 
   harness.disk.fail(0, new Error("Input/output error"));
   await harness.until(() => harness.fatal.length > 0);
   assert([...harness.slices].length > 0);
+});
+
+Deno.test("a snapshot that ends during a stop is followed by a compaction", async () => {
+  const harness = await beginningSnapshot();
+  const finished = harness.loop.finish();
+  harness.endSnapshot();
+  assertEquals([await finished, harness.compacted], [true, [0]]);
 });
 
 /** Returns a follower that has applied two entries, while its disk writes only the first. */
