@@ -3,7 +3,8 @@
 
 import type { LogIndex, LogPosition, NodeId } from "./raft/ids.ts";
 import type { Member } from "./raft/membership/configuration.ts";
-import type { DurableState, PersistBatch } from "./raft/persist.ts";
+import type { StoredEntry } from "./raft/entry.ts";
+import type { DurableState, EntryRange, PersistBatch } from "./raft/persist.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./raft/snapshot/snapshot.ts";
 import type { StateRestorer } from "./replica/state_machine.ts";
 
@@ -24,6 +25,15 @@ export interface Storage {
 
   /** Writes a batch. Resolves only after it would survive a power failure. */
   append(batch: PersistBatch): Promise<void>;
+
+  /**
+   * Reads durable entries, contiguous from `range.first` on, and checks their checksums and terms. An
+   * entry that is damaged or cannot be read is returned as corrupt, and does not make the call fail.
+   *
+   * @returns At least one entry. None if the log does not have the first one, or lost it to a
+   *   concurrent call.
+   */
+  readEntries(range: EntryRange): Promise<readonly StoredEntry[]>;
 
   /**
    * The position that `recordApplied` had last stored when the storage was opened. Null or absent
@@ -87,6 +97,9 @@ export interface Storage {
     slices: Iterable<Uint8Array>,
     isUrgent?: () => boolean,
   ): Promise<SnapshotMeta>;
+
+  /** The bytes that the running `saveSnapshot` has written so far; 0 if none runs. */
+  readonly savedBytes: number;
 
   /**
    * Reads a part of a snapshot.

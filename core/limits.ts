@@ -46,6 +46,8 @@ export const LIMITS: {
   readonly reserveBytes: number;
   /** Size in bytes at which a new log segment starts. */
   readonly segmentBytesMax: number;
+  /** Memory for the newest log entries in bytes. A node reads older ones from its disk. */
+  readonly logMemoryBytes: number;
   /** Default length of a page of a list. */
   readonly listItemsDefault: number;
   /** Most items in a page of a list. */
@@ -112,6 +114,7 @@ export const LIMITS: {
   snapshotChunkBytes: 1_048_576,
   reserveBytes: 4_194_304,
   segmentBytesMax: 16_777_216,
+  logMemoryBytes: 8_388_608,
   listItemsDefault: 100,
   listItemsMax: 1_000,
   listBytesMax: 1_048_576,

@@ -63,3 +63,4 @@ export {
   checkRecoveredAndAdoptSnapshot,
 } from "./storage/check_recovered.ts";
 export { type DiskWait, vfsWithLatency } from "./storage/virtual_vfs.ts";
+export { readWholeLog } from "./storage/whole_log.ts";

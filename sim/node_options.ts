@@ -31,6 +31,8 @@ export interface SimulatedNodeOptions<Result> {
    * `SnapshotPolicy`.
    */
   readonly snapshotLogBytesMin: number;
+  /** The memory for the newest log entries, in bytes; undefined for that of production. */
+  readonly logMemoryBytes: number | undefined;
   /** Creates an empty state machine. The node calls it at each start. */
   readonly createMachine: () => StateMachine<Result>;
   /** The random generator that the node draws from. */

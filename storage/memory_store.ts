@@ -9,6 +9,8 @@ import { createHash } from "node:crypto";
 import { invariant, type Storage } from "@raftkv/core";
 import {
   type DurableState,
+  type EntryRange,
+  firstEntriesWithin,
   type HardState,
   type LogIndex,
   type LogPosition,
@@ -53,6 +55,7 @@ export class MemoryStore implements Storage {
     | null = null;
   #recovered: DurableState | null;
   #isOpen = true;
+  #savedBytes = 0;
 
   /**
    * Opens an empty store.
@@ -105,6 +108,19 @@ export class MemoryStore implements Storage {
     if (batch.hardState !== null) disk.hardState = batch.hardState;
   }
 
+  /** Reads stored entries. */
+  async readEntries({ first, last, bytesMax }: EntryRange): Promise<readonly StoredEntry[]> {
+    await this.#crashPoint();
+    const { base, entries } = this.#disk;
+    if (first <= base.index) return [];
+    return firstEntriesWithin(entries.slice(first - base.index - 1, last - base.index), bytesMax);
+  }
+
+  /** The bytes that the running `saveSnapshot` has taken so far. */
+  get savedBytes(): number {
+    return this.#savedBytes;
+  }
+
   /** Always false: a store in memory never runs out of space. */
   readonly isShortOfRoom = false;
 
@@ -129,12 +145,17 @@ export class MemoryStore implements Storage {
   async saveSnapshot(point: SnapshotPoint, slices: Iterable<Uint8Array>): Promise<SnapshotMeta> {
     const hash = createHash("sha256");
     const chunks: Uint8Array[] = [];
-    for (const slice of slices) {
-      hash.update(slice);
-      chunks.push(slice.slice());
-      await this.#crashPoint(this.#pause);
+    try {
+      for (const slice of slices) {
+        hash.update(slice);
+        chunks.push(slice.slice());
+        this.#savedBytes += slice.length;
+        await this.#crashPoint(this.#pause);
+      }
+      await this.#crashPoint();
+    } finally {
+      this.#savedBytes = 0;
     }
-    await this.#crashPoint();
     const state = concatBytes(chunks);
     const meta = { ...point, sizeBytes: state.length, digest: hash.digest("hex") };
     this.#storeSnapshot({ meta, state });

@@ -10,7 +10,8 @@
 // offset are corruption; other invalid bytes at the end are a torn write. A start takes these
 // steps:
 //
-// 1. It locks the directory, and reads the segments and snapshots.
+// 1. It locks the directory, and scans the segments, one at a time, and the snapshots. Of the entries
+//    it keeps only the terms, the configurations and the locations.
 // 2. It makes a plan by the tables in recovery/recovery_rules.ts, and loads the newest usable
 //    snapshot. If the state machine refuses that one, it plans again.
 // 3. It truncates a torn write, and completes an interrupted segment rotation (recovery/repair.ts).
@@ -39,7 +40,7 @@
 // FORMAT.md describes the files, and lists each case.
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
-import type { DurableState, LogPosition } from "@raftkv/core/raft";
+import type { LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs, systemRandomBytes } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
@@ -49,12 +50,14 @@ import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_reco
 import { INCARNATION_FILE_NAME, MISSING_LOG_REASON } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
 import {
-  durableStateOf,
   executeRecoveryPlan,
   initializeLog,
   type OpenedLogAndSnapshots,
   removeUnfinishedFiles,
 } from "./recovery/repair.ts";
+import type { UnchangedStore } from "./read_log.ts";
+import { recoverDurableState } from "./recovery/durable_state.ts";
+import { readStoredEntries } from "./wal/read_entries.ts";
 import { ProgressMeter, type ReadProgress } from "./read_progress.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery/recovery_plan.ts";
 import { ReservedSpace } from "./directory/reserved_space.ts";
@@ -86,6 +89,8 @@ interface StoreOptions extends NodeIdentity {
    * default.
    */
   readonly reserveBytes?: number;
+  /** The memory for `recovered.entries` in bytes; `LIMITS.logMemoryBytes` by default. */
+  readonly logMemoryBytes?: number | undefined;
   /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /**
@@ -109,7 +114,7 @@ interface StoreOptions extends NodeIdentity {
   /** Called for each snapshot that is skipped because the restorer rejected it. */
   readonly onUnloadable?: (error: Error) => void;
   /** Called after the snapshot is restored and before any file changes. Throws to refuse the log. */
-  readonly check?: (recovered: DurableState) => void;
+  readonly check?: (log: UnchangedStore) => Promise<void>;
 }
 
 /**
@@ -242,10 +247,17 @@ async function recoverDirectory(
   directory: Directory,
   options: RecoveryOptions,
 ): Promise<OpenedLogAndSnapshots & { readonly lastApplied: LogPosition | null }> {
-  const { identity, segmentBytesMax } = options;
+  const { identity, segmentBytesMax, logMemoryBytes = LIMITS.logMemoryBytes, check } = options;
   const names = await directory.list();
   const plan = await planRecoveryAndLoadSnapshot(directory, { ...options, names });
-  if (plan !== null) options.check?.(durableStateOf(plan));
+  if (plan !== null && check !== undefined) {
+    const { terms, locations } = plan.log;
+    await check({
+      recovered: await recoverDurableState(directory, { plan, logMemoryBytes: 0 }),
+      readEntries: (range) =>
+        readStoredEntries({ directory, terms, locations }, range, { failsOnError: true }),
+    });
+  }
   await removeUnfinishedFiles(directory, names);
   // If the log is new, a record of the last applied entry belongs to a discarded log, and is
   // removed. So is a file of that name that is no valid record, since it may be large.
@@ -253,7 +265,7 @@ async function recoverDirectory(
   if (lastApplied === null) await removeAppliedRecord(directory);
   const opened = plan === null
     ? await initializeLog(directory, identity)
-    : await executeRecoveryPlan(directory, { plan, segmentBytesMax });
+    : await executeRecoveryPlan(directory, { plan, segmentBytesMax, logMemoryBytes });
   return { ...opened, lastApplied };
 }
 

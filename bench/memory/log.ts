@@ -7,7 +7,7 @@ const PATIENT = { timeoutMs: 60_000 };
 const DOCUMENT_BYTES = 2_500;
 const DOCUMENTS_PER_WRITE = 100;
 
-/** Fills 80% of the quota with documents. The log stays in memory while a snapshot writes them. */
+/** Fills 80% of the quota with documents. The log grows while a snapshot writes them. */
 export async function fillWithDocuments(site: Site): Promise<void> {
   const { client } = await site.leader();
   const { quotaBytes } = (await client.status()).memory!;

@@ -6,6 +6,7 @@ const STEP_DOWN_EXPLANATIONS: Readonly<Record<string, string>> = {
   no_quorum: "no majority has responded to it within an election timeout",
   slow_disk: "its disk is much slower than those of its followers",
   stalled_disk: "its disk has stalled",
+  corrupt_log: "an entry of its log is damaged",
   transfer: "it has handed its leadership over",
   later_term: "another member has begun a later term",
   not_a_voter: "it is no longer a voter",

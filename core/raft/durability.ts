@@ -33,7 +33,7 @@ interface BatchBeingWritten {
 /** Tracks how much of a node's term, vote and log is on disk, and forms the next batch to write. */
 export class DurabilityTracker {
   #hardState: HardState;
-  /** The index up to which the log in memory has been written to disk. */
+  /** The index up to which the log has been written to disk. */
   #written: LogIndex;
   /** The indexes up to `#written` whose entries are corrupt on disk, in ascending order. */
   #corrupt: readonly LogIndex[];
@@ -99,6 +99,11 @@ export class DurabilityTracker {
     }
   }
 
+  /** Stops counting entries as durable that have turned out corrupt on disk. */
+  onCorrupt(indexes: readonly LogIndex[]): void {
+    this.#corrupt = [...new Set([...this.#corrupt, ...indexes])].sort((a, b) => a - b);
+  }
+
   /**
    * Treats the log as written after a snapshot has been installed in place of it, or of its
    * beginning.
@@ -111,16 +116,24 @@ export class DurabilityTracker {
     );
   }
 
-  /** Returns the next batch, or null if there is nothing to write or one is being written. */
+  /**
+   * Returns the next batch, or null if there is nothing to write or one is being written. With
+   * `holdsEntries`, new entries alone are no reason for a batch.
+   */
   nextBatch(
     log: RaftLog,
-    current: { readonly hardState: HardState; readonly nowMs: number },
+    current: {
+      readonly hardState: HardState;
+      readonly nowMs: number;
+      readonly holdsEntries?: boolean;
+    },
   ): PersistBatch | null {
-    const { hardState, nowMs } = current;
+    const { hardState, nowMs, holdsEntries = false } = current;
     if (this.#inFlight !== null) return null;
     const kept = this.holds(hardState.term, hardState.votedFor);
     const restored = this.#corrupt.filter((index) => !log.isCorrupt(index));
     if (kept && this.#written === log.lastIndex && restored.length === 0) return null;
+    if (kept && holdsEntries && restored.length === 0) return null;
     const ticket = ++this.#tickets as BatchId;
     const entries = log.slice(this.#written, log.lastIndex);
     this.#inFlight = {

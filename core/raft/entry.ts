@@ -69,3 +69,16 @@ export function entrySizeBytes(
 }
 
 const ENTRY_OVERHEAD_BYTES = 32;
+
+/** Returns the first of the entries, up to `bytesMax` bytes but at least one if there is any. */
+export function firstEntriesWithin<T extends StoredEntry>(
+  entries: readonly T[],
+  bytesMax: number,
+): T[] {
+  let bytes = 0;
+  const end = entries.findIndex((entry, at) => {
+    bytes += isCorrupt(entry) ? 0 : entrySizeBytes(entry);
+    return bytes > bytesMax && at > 0;
+  });
+  return entries.slice(0, end < 0 ? entries.length : end);
+}

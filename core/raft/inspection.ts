@@ -16,7 +16,7 @@ export interface Inspection {
   readonly durableIndex: LogIndex;
   /** The last compacted entry. */
   readonly baseIndex: LogIndex;
-  /** The last entries of the log, without the corrupt ones. */
+  /** The last entries of the log, as far as they are in memory and intact. */
   readonly entries: readonly Entry[];
   /** Match and next index of each follower (§5.3); empty unless the node leads. */
   readonly progress: readonly {
@@ -37,7 +37,7 @@ export function inspectNodeState(state: NodeState<unknown>, entriesMax: number):
     electionDeadlineMs: state.electionDeadlineMs,
     durableIndex: state.durability.index,
     baseIndex: log.base.index,
-    entries: [...log.intactEntriesAfter(Math.max(0, log.lastIndex - entriesMax) as LogIndex)],
+    entries: log.entriesInMemoryAfter(Math.max(0, log.lastIndex - entriesMax) as LogIndex),
     progress: progress.map(({ id, matchIndex, nextIndex }) => ({ id, matchIndex, nextIndex })),
   };
 }

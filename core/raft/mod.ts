@@ -18,6 +18,7 @@ export {
   type Entry,
   type EntryKind,
   entrySizeBytes,
+  firstEntriesWithin,
   isCorrupt,
   type ProposalId,
   type StoredEntry,
@@ -93,8 +94,15 @@ export {
   type FlowControlOptions,
   type RaftTiming,
 } from "./options.ts";
-export type { SnapshotTask } from "./outbox.ts";
-export { type DurableState, type HardState, isStateLost, type PersistBatch } from "./persist.ts";
+export type { RaftTask } from "./outbox.ts";
+export {
+  type DurableState,
+  type EntryRange,
+  type HardState,
+  isStateLost,
+  type LogOutline,
+  type PersistBatch,
+} from "./persist.ts";
 export type { EntriesRequest } from "./repair_message.ts";
 export type { ReadState } from "./reads/pending_reads.ts";
 export { RESTORED_INDEX_MIN, type Roster } from "../identity/member_list.ts";
@@ -103,8 +111,10 @@ export type { BackupState, ReportRequest } from "./report_message.ts";
 export type { ComparisonMessage, ContentHash } from "./comparison_message.ts";
 export { quorumValue } from "./quorum.ts";
 export {
-  iterateRecoveredEntries,
-  recoveredEntryCount,
-  releaseEntries,
-  withLazyEntries,
+  recoveredConfigurations,
+  recoveredCorruptEntries,
+  recoveredLastIndex,
+  withoutEntries,
 } from "./log/recovered_entries.ts";
+export { memoryBytesOfEntries } from "./log/entry_window.ts";
+export { TermIndex } from "./log/term_index.ts";

@@ -70,6 +70,11 @@ export interface RaftOptions {
   readonly timing: RaftTiming;
   /** The limits on appends in flight and uncommitted entries. */
   readonly windows: FlowControlOptions;
+  /**
+   * The memory for the newest log entries in bytes; `LIMITS.logMemoryBytes` by default. Older entries
+   * leave memory once they are durable. A read from storage returns at most half as much.
+   */
+  readonly logMemoryBytes?: number | undefined;
   /** Source of the random election timeouts. */
   readonly random: Random;
   /**

@@ -5,12 +5,15 @@ import { unreachable } from "../assert.ts";
 import type { Entry } from "./entry.ts";
 import type { LogIndex, NodeId, Term } from "./ids.ts";
 import type { Envelope, RaftMessage } from "./message.ts";
-import type { PersistBatch } from "./persist.ts";
+import type { EntryReader } from "./log/entry_reads.ts";
+import type { EntryRange, PersistBatch } from "./persist.ts";
 import type { ReadState } from "./reads/pending_reads.ts";
 import type { SnapshotChunk, SnapshotMeta } from "./snapshot/snapshot.ts";
 
-/** Snapshot work for storage. When it is done, the host calls a method of {@linkcode RaftNode}. */
-export type SnapshotTask =
+/** Work for storage. When it is done, the host calls a method of {@linkcode RaftNode}. */
+export type RaftTask =
+  /** Read entries that have left memory, then call `onEntriesRead`. */
+  | { readonly kind: "read_entries"; readonly reader: EntryReader } & EntryRange
   /** Read a chunk for the follower `to`, then call `onChunkRead`. */
   | {
     readonly kind: "read_chunk";
@@ -52,15 +55,15 @@ export interface Ready<Token> {
   readonly grants: readonly ReadState<Token>[];
   /** The host passes these reads to the new leader or fails them: this node no longer leads. */
   readonly abandoned: readonly Token[];
-  /** Snapshot work for storage, to be done in order. It need not wait for `persist`. */
-  readonly tasks: readonly SnapshotTask[];
+  /** Work for storage, to be done in order. It need not wait for `persist`. */
+  readonly tasks: readonly RaftTask[];
 }
 
 /** Collects the output of a node until it is drained. */
 export class OutboxBuilder<Token> {
   grants: ReadState<Token>[] = [];
   abandoned: Token[] = [];
-  tasks: SnapshotTask[] = [];
+  tasks: RaftTask[] = [];
   #now: Envelope<RaftMessage>[] = [];
   #held: Envelope<RaftMessage>[] = [];
 

@@ -1,7 +1,7 @@
 // The durable state of a node, and the batches that change it.
 
 import type { Entry, StoredEntry } from "./entry.ts";
-import type { BatchId, LogPosition, NodeId, Term } from "./ids.ts";
+import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "./ids.ts";
 import type { SnapshotMeta } from "./snapshot/snapshot.ts";
 
 /** Term and vote (§5.2). They are one record, so that a crash loses both or neither. */
@@ -24,6 +24,31 @@ export interface PersistBatch {
   readonly repairs: readonly Entry[];
 }
 
+/** What a node must know of the entries that stay on disk at its start. */
+export interface LogOutline {
+  /** The last of these entries. */
+  readonly last: LogPosition;
+  /**
+   * The first entry of each term after that of the log's base, in order. Its timestamp is null if it
+   * is unknown.
+   */
+  readonly terms: readonly (LogPosition & { readonly timeMs: number | null })[];
+  /** The intact configuration entries, in order. */
+  readonly configurations: readonly Entry[];
+  /** The corrupt entries, in order. */
+  readonly corrupt: readonly LogPosition[];
+}
+
+/** Stored entries to read. */
+export interface EntryRange {
+  /** The first entry. */
+  readonly first: LogIndex;
+  /** The read ends with this entry at the latest. */
+  readonly last: LogIndex;
+  /** The most bytes of entries to return, unless the first entry alone is larger. */
+  readonly bytesMax: number;
+}
+
 /** The state that storage recovers when it is opened. */
 export interface DurableState {
   /** The last durable term and vote; term 0 in a new directory. */
@@ -31,11 +56,16 @@ export interface DurableState {
   /** The newest complete snapshot. */
   readonly snapshot: SnapshotMeta | null;
   /**
-   * The position before the first of `entries`: at or before the snapshot's last entry, unless no
+   * The position before the log: at or before the snapshot's last entry, unless no
    * snapshot is intact (see {@linkcode isStateLost}).
    */
   readonly base: LogPosition;
-  /** All stored entries after `base`, contiguous; some may be corrupt. */
+  /** Describes the entries between `base` and `entries`; absent if there are none. */
+  readonly older?: LogOutline;
+  /**
+   * The newest entries, as many as a running node keeps in memory; some may be corrupt.
+   * `Storage.readEntries` reads the older ones.
+   */
   readonly entries: readonly StoredEntry[];
 }
 

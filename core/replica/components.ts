@@ -87,6 +87,7 @@ export class ReplicaComponents<Result> {
     const newest = recovered.snapshot;
     this.policy = new SnapshotPolicy(options.snapshotLogBytesMin, newest, random);
     this.policy.measure(machine);
+    this.policy.fitTo(options);
     this.policy.onRecovered(node.lastIndex);
     this.snapshots = new SnapshotCoordinator(node, {
       policy: this.policy,

@@ -4,6 +4,8 @@
 import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts";
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
+import type { StoredEntry } from "../raft/entry.ts";
+import type { EntryReader } from "../raft/log/entry_reads.ts";
 import type { MembershipChange, MembershipRefusal } from "../raft/membership/membership.ts";
 import type {
   Envelope,
@@ -14,7 +16,7 @@ import type {
   TransferRefusal,
   WriteTimes,
 } from "../raft/message.ts";
-import type { SnapshotTask } from "../raft/outbox.ts";
+import type { RaftTask } from "../raft/outbox.ts";
 import type { PersistBatch } from "../raft/persist.ts";
 import type { BackupState, MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot/snapshot.ts";
@@ -102,6 +104,17 @@ export type Input =
     readonly peer: NodeId;
     readonly direction: "inbound" | "outbound";
   }
+  /** Storage has finished a `read_entries` task; see `Storage.readEntries`. */
+  | {
+    readonly kind: "entries_read";
+    readonly reader: EntryReader;
+    readonly entries: readonly StoredEntry[];
+  }
+  /**
+   * Storage has written this many bytes of a `save_snapshot` task so far, so that the log may grow
+   * further. A host need not report that.
+   */
+  | { readonly kind: "snapshot_progress"; readonly writtenBytes: number }
   /** Storage has finished a `save_snapshot` task. */
   | { readonly kind: "snapshot_saved"; readonly meta: SnapshotMeta }
   /** A `save_snapshot` task failed because the disk is full. The log remains. */
@@ -154,7 +167,7 @@ export type Input =
  * one runs, since the chunk is sent again.
  */
 export type StorageTask =
-  | Exclude<SnapshotTask, { kind: "install" }>
+  | Exclude<RaftTask, { kind: "install" }>
   | {
     /** Installs the received snapshot: its bytes go to the restorer, which is then finished. */
     readonly kind: "install";

@@ -22,6 +22,12 @@ export interface StateMachine<Result> {
   frees?(payload: Uint8Array): boolean;
 
   /**
+   * Whether a command only keeps a lease alive. It overtakes the commands that wait because the log is
+   * full. The leader may ask this of each waiting command in each cycle, so it must be quick.
+   */
+  isRenewal?(payload: Uint8Array): boolean;
+
+  /**
    * Whether a command always applies in a small fraction of a second, whatever the state. While a
    * command that is not quick is pending, followers wait the full election timeout for a silent
    * leader. Without this method, no command counts as quick.

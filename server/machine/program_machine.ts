@@ -150,11 +150,13 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    *
    * @throws {MachineVersionError} if one has a version that the program does not declare
    */
-  checkVersionsOf(entries: Iterable<StoredEntry>): void {
+  async checkVersionsOf(batches: AsyncIterable<readonly StoredEntry[]>): Promise<void> {
     let { version } = this.#head;
-    for (const entry of entries) {
-      if (entry.kind !== "command") continue;
-      version = this.#versionAfter(decodeMachineEntry(entry.payload), version);
+    for await (const entries of batches) {
+      for (const entry of entries) {
+        if (entry.kind !== "command") continue;
+        version = this.#versionAfter(decodeMachineEntry(entry.payload), version);
+      }
     }
   }
 

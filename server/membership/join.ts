@@ -14,11 +14,10 @@ import {
   configurationOf,
   type DurableState,
   hasName,
-  isCorrupt,
   isStateLost,
-  iterateRecoveredEntries,
   type Member,
   type NodeId,
+  recoveredCorruptEntries,
 } from "@raftkv/core/raft";
 import { DNS_LOOKUP_MS_MAX } from "@raftkv/transport";
 import type { NodeConfig } from "../config/config.ts";
@@ -293,7 +292,7 @@ export async function fetchMembersAndCheckIdentity(
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
   const hasCorruption = isStateLost(recovered) ||
-    iterateRecoveredEntries(recovered).some(isCorrupt);
+    recoveredCorruptEntries(recovered).length > 0;
   const configuration = configurationOf([]);
   const own = { ...node, hasCorruption, storeId: null, revision: null, configuration, index: 0 };
   const results = await Promise.all(urls.map(async (url) => {

@@ -6,8 +6,8 @@ import {
   type DurableState,
   isCorrupt,
   isStateLost,
-  iterateRecoveredEntries,
   type Member,
+  type StoredEntry,
 } from "@raftkv/core/raft";
 import { ConfigError } from "../config/config_sources.ts";
 import { requiresTokensAtAddress } from "../config/open_access.ts";
@@ -46,9 +46,10 @@ export async function checkAccessOfEmptyNode(
  */
 export function checkAccessOfStore(
   start: StartContext,
-  { identity, recovered, logged, auth }: MachineAuth & {
+  { identity, recovered, startEntries, logged, auth }: MachineAuth & {
     readonly identity: IdentityWithOrigin;
     readonly recovered: DurableState;
+    readonly startEntries: readonly StoredEntry[];
     readonly logged: readonly Member[] | null;
   },
 ): void {
@@ -58,7 +59,7 @@ export function checkAccessOfStore(
     !logged?.some(({ id }) => id === identity.nodeId);
   if (isCatchingUp || isStateLost(recovered)) return;
   const changes = [];
-  for (const entry of iterateRecoveredEntries(recovered, recovered.snapshot?.last.index)) {
+  for (const entry of startEntries) {
     if (isCorrupt(entry)) return;
     const change = entry.kind === "command" ? authChangeIn(entry.payload) : null;
     if (change !== null) changes.push(change);

@@ -1,6 +1,5 @@
 // The background tasks of a node that concern access tokens.
 
-import { iterateRecoveredEntries } from "@raftkv/core/raft";
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { StoreService } from "../service/services.ts";
@@ -10,7 +9,10 @@ type AuthStartupTaskDependencies = Pick<
   StoreService,
   "guard" | "isStopping" | "proposeThen" | "readThen" | "status"
 >;
-type AuthStartupTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
+type AuthStartupTaskOptions = Pick<
+  NodeServiceOptions<unknown>,
+  "config" | "startEntries" | "onEvent"
+>;
 
 /**
  * After a restart, makes the guard respect the token changes in the log until the node has applied them.
@@ -40,9 +42,8 @@ export class AuthStartupTasks {
     this.#service = service;
     this.#options = options;
     const { guard } = service;
-    const { appliedIndex } = service.status();
     const changes: AuthChange[] = [];
-    for (const entry of iterateRecoveredEntries(options.store.recovered, appliedIndex)) {
+    for (const entry of options.startEntries) {
       const isIntact = "payload" in entry;
       const change = isIntact && entry.kind === "command" ? authChangeIn(entry.payload) : null;
       if (change !== null) changes.push(change);

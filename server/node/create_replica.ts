@@ -39,6 +39,8 @@ export function createReplica<Result>(parts: ReplicaDependencies<Result>): Repli
     recovered: store.recovered,
     lastApplied: store.lastApplied ?? null,
     snapshotLogBytesMin: snapshotLogBytesMinOf(config),
+    logMemoryBytes: parts.logMemoryBytes,
+    isStorageInMemory: config.dataDirectory === null,
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
       get quotaBytes() {

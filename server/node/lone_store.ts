@@ -3,12 +3,11 @@
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { isIndexOfRestoredStore } from "@raftkv/core/identity";
-import { type DurableState, iterateRecoveredEntries } from "@raftkv/core/raft";
+import { type DurableState, recoveredConfigurations } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { readHadPeers, writeHadPeers } from "@raftkv/storage";
 import { ConfigError } from "../config/config_sources.ts";
 import type { NodePart } from "./node_parts.ts";
-import { isConfiguration } from "./recovered_state.ts";
 import type { NodeResources } from "./replicated_machine.ts";
 
 /**
@@ -34,7 +33,7 @@ export async function refuseJoinOnLoneStore(
 
 function showsPeers(recovered: DurableState): boolean {
   return (recovered.snapshot?.configuration.members.length ?? 0) > 1 ||
-    iterateRecoveredEntries(recovered).filter(isConfiguration)
+    recoveredConfigurations(recovered)
       .some(({ payload }) => decodeConfiguration(payload).members.length > 1);
 }
 

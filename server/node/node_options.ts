@@ -2,7 +2,7 @@
 
 import type { Storage, Transport } from "@raftkv/core";
 import type { Hono } from "hono";
-import type { Configuration, Member, NodeId } from "@raftkv/core/raft";
+import type { Configuration, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { Replica, StateMachine } from "@raftkv/core/replica";
 import type { ScheduledBackups } from "../backups/schedule.ts";
 import type { Origins } from "../config/origins.ts";
@@ -83,4 +83,8 @@ export interface NodeOptions<Result, Api extends NodeApi<Result> = NodeApi<Resul
   /** The node's port; null if only its own program can reach it. */
   readonly listener: NodeListener | null;
   readonly store: Storage;
+  /** The recovered entries after the snapshot that are corrupt, or that `isNeededAtStart` selects. */
+  readonly startEntries: readonly StoredEntry[];
+  /** The memory for the newest log entries, in bytes. */
+  readonly logMemoryBytes: number;
 }

@@ -6,27 +6,46 @@ import {
   type Entry,
   isCorrupt,
   isStateLost,
-  iterateRecoveredEntries,
   type Member,
+  recoveredConfigurations,
+  recoveredCorruptEntries,
   type StoredEntry,
 } from "@raftkv/core/raft";
-import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
+import {
+  CorruptLogError,
+  DirectoryUnusableError,
+  readRecoveredLog,
+  type UnchangedStore,
+} from "@raftkv/storage";
 import type { ReplicatedMachine } from "./replicated_machine.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
 export function recoveredMembers(recovered: DurableState): readonly Member[] | null {
-  const entry = entriesAfterSnapshot(recovered).filter(isConfiguration).toArray().at(-1);
+  const entry = recoveredConfigurations(recovered, recovered.snapshot?.last.index).at(-1);
   if (entry !== undefined) return decodeConfiguration(entry.payload).members;
   return recovered.snapshot?.configuration.members ?? null;
 }
 
-function entriesAfterSnapshot(recovered: DurableState): Generator<StoredEntry> {
-  return iterateRecoveredEntries(recovered, recovered.snapshot?.last.index);
-}
-
-/** Whether a stored entry is an intact configuration. */
-export function isConfiguration(entry: StoredEntry): entry is Entry {
-  return entry.kind === "configuration";
+/**
+ * Returns the commands after the snapshot that the node must know before it has applied them, and the
+ * corrupt entries there, which may be such commands.
+ */
+export async function readEntriesNeededAtStart(
+  store: UnchangedStore,
+  { isNeededAtStart }: Pick<ReplicatedMachine<unknown>, "isNeededAtStart">,
+): Promise<readonly StoredEntry[]> {
+  const needed: StoredEntry[] = [];
+  if (isNeededAtStart === undefined) return needed;
+  for await (const entries of readRecoveredLog(store, store.recovered.snapshot?.last.index)) {
+    for (const entry of entries) {
+      if (isCorrupt(entry)) needed.push(entry);
+      else if (entry.kind === "command" && isNeededAtStart(entry.payload)) {
+        // A view would keep all that was read with it in memory.
+        needed.push({ ...entry, payload: new Uint8Array(entry.payload) });
+      }
+    }
+  }
+  return needed;
 }
 
 /**
@@ -45,7 +64,7 @@ export function checkCorruptionIsRepairable(
     readonly hasJoined?: boolean;
   },
 ): void {
-  const corrupt = entriesAfterSnapshot(recovered).find(isCorrupt);
+  const [corrupt] = recoveredCorruptEntries(recovered, recovered.snapshot?.last.index);
   if (corrupt === undefined && !isStateLost(recovered)) return;
   const logged = recoveredMembers(recovered);
   if ((logged ?? members).length > 1 || (logged === null && hasJoined)) return;
@@ -64,20 +83,25 @@ export function checkCorruptionIsRepairable(
  * @throws {DirectoryUnusableError} if the log is of another kind of machine
  * @throws the error of `checkLog`
  */
-export function checkMachineCanApplyLog(
-  recovered: DurableState,
+export async function checkMachineCanApplyLog(
+  log: UnchangedStore,
   { directory, isForeign, checkLog }: Pick<ReplicatedMachine<unknown>, "isForeign" | "checkLog"> & {
     readonly directory: string;
   },
-): void {
-  const { snapshot, base } = recovered;
-  const first = iterateRecoveredEntries(recovered).find((entry): entry is Entry =>
-    entry.kind === "command"
-  );
+): Promise<void> {
+  const { snapshot, base } = log.recovered;
+  const first = await readFirstCommand(log);
   const hasSnapshot = snapshot !== null;
   // A node that has lost its state applies nothing until it has a snapshot.
   if ((hasSnapshot || base.index === 0) && first && isForeign(first, { hasSnapshot })) {
     throw new DirectoryUnusableError(directory, "Its log is of another state machine");
   }
-  checkLog?.(entriesAfterSnapshot(recovered));
+  await checkLog?.(readRecoveredLog(log, snapshot?.last.index));
+}
+
+async function readFirstCommand(log: UnchangedStore): Promise<Entry | undefined> {
+  for await (const entries of readRecoveredLog(log)) {
+    const first = entries.find((entry): entry is Entry => entry.kind === "command");
+    if (first !== undefined) return first;
+  }
 }

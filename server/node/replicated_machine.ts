@@ -30,8 +30,10 @@ export interface ReplicatedMachine<Result, Api = unknown> {
    * there is a snapshot, the machine has restored it.
    */
   readonly isForeign: (command: Entry, log: { readonly hasSnapshot: boolean }) => boolean;
-  /** Checks the entries after the restored snapshot, and throws to refuse them. */
-  readonly checkLog?: (entries: Iterable<StoredEntry>) => void;
+  /** Checks the entries after the restored snapshot, and rejects to refuse them. */
+  readonly checkLog?: (batches: AsyncIterable<readonly StoredEntry[]>) => Promise<void>;
+  /** Whether a starting node must know of a logged command before it has applied it. */
+  readonly isNeededAtStart?: (payload: Uint8Array) => boolean;
   /** Returns the auth settings in the state. A machine without them always requires a token. */
   readonly auth?: () => AuthReader;
   /** Returns the cluster version that an entry sets; 0 if it sets none. */
@@ -80,6 +82,8 @@ export interface NodeServiceOptions<Result> extends NodeResources {
   readonly replica: Replica<Result>;
   /** The node's log and snapshots. `store.recovered` is valid only until the node runs. */
   readonly store: Storage;
+  /** The recovered entries after the snapshot that are corrupt, or that `isNeededAtStart` selects. */
+  readonly startEntries: readonly StoredEntry[];
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
   /** Reports an exception that no code expected. */

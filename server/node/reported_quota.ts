@@ -5,7 +5,6 @@
 // restart raises the quota this way, and a store that has filled its default quota stays full.
 
 import { decodeIfSetQuotas, type KvStateMachine, quotaForExistingStore } from "@raftkv/core/kv";
-import { iterateRecoveredEntries } from "@raftkv/core/raft";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
 
@@ -14,7 +13,8 @@ type ReportedQuotaDependencies = Pick<
   "isStopping" | "membership" | "nodeId" | "readThen" | "status"
 >;
 
-interface ReportedQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
+interface ReportedQuotaOptions
+  extends Pick<NodeServiceOptions<unknown>, "config" | "startEntries"> {
   readonly machine: KvStateMachine;
 }
 
@@ -87,11 +87,10 @@ const READ_TIME_LIMIT = { timeoutMs: 5_000 };
  */
 function lastRecordedQuotaBytes(
   service: ReportedQuotaDependencies,
-  { machine, store }: ReportedQuotaOptions,
+  { machine, startEntries }: ReportedQuotaOptions,
 ): number | undefined {
-  const { appliedIndex } = service.status();
   let { quotas } = machine;
-  for (const entry of iterateRecoveredEntries(store.recovered, appliedIndex)) {
+  for (const entry of startEntries) {
     if (entry.kind !== "command") continue;
     quotas = decodeIfSetQuotas(entry.payload) ?? quotas;
   }

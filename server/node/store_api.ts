@@ -2,9 +2,11 @@
 // any other part gets it. The four interfaces and the node's own tasks are their callers.
 
 import {
+  authChangeIn,
   type Command,
   type CommandResult,
   decodeCallerAndCommand,
+  decodeIfSetQuotas,
   isLeaderCommand,
   type KvStateMachine,
   type RequestKey,
@@ -52,6 +54,8 @@ export function replicatedStore(
     // The store restores no snapshot of another machine.
     isForeign: ({ payload }, { hasSnapshot }) =>
       !hasSnapshot && decodeCallerAndCommand(payload) === null,
+    isNeededAtStart: (payload) =>
+      authChangeIn(payload) !== null || decodeIfSetQuotas(payload) !== null,
     auth: () => machine.auth,
     versionSetBy,
     now: nowWithMonotonicTimestamp,

@@ -117,6 +117,7 @@ export class BaseCluster<Result> {
       configuration: this.#parts.configuration,
       timing: this.timing,
       windows,
+      logMemoryBytes: this.#options.logMemoryBytes,
       snapshotLogBytesMin: this.#options.snapshotLogBytesMin ?? 1024 * 1024,
       createMachine: () => this.#withObservers(id, this.#options.createMachine()),
       random: this.random,

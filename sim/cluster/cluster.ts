@@ -25,14 +25,19 @@ export interface ClusterOptions<Result> extends BaseClusterOptions<Result> {
 export class Cluster<Result> extends BaseCluster<Result> {
   /** Builds the cluster and starts every node. */
   constructor(options: ClusterOptions<Result>) {
-    const { size, segmentBytesMax, snapshotChunkBytes = LIMITS.snapshotChunkBytes } = options;
+    const {
+      size,
+      segmentBytesMax,
+      logMemoryBytes,
+      snapshotChunkBytes = LIMITS.snapshotChunkBytes,
+    } = options;
     const ids = Array.from({ length: size }, (_, at) => `n${at + 1}` as NodeId);
     super(options, {
       configuration: configurationOf(ids.map(memberOf)),
       createStorage: (id, parts) =>
         segmentBytesMax === undefined
           ? new ModelStorage(parts)
-          : new FileStorage({ ...parts, id, segmentBytesMax, snapshotChunkBytes }),
+          : new FileStorage({ ...parts, id, segmentBytesMax, snapshotChunkBytes, logMemoryBytes }),
       isCorruption: (error) => error instanceof CorruptLogError,
     });
     for (const id of ids) this.start(id);

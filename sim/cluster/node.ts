@@ -18,12 +18,14 @@ import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
   type Configuration,
   type Envelope,
+  type LogIndex,
   LogSetBackError,
   type Member,
   type NodeId,
   type NodeStatus,
   type PersistBatch,
   type SnapshotMeta,
+  type StoredEntry,
 } from "@raftkv/core/raft";
 import { NodeClock } from "../clock/clock.ts";
 import { SimulatedDisk } from "../storage/disk.ts";
@@ -53,6 +55,11 @@ export class SimulatedNode<Result> implements ObservableNode {
   turnMs: number = 0;
   /** The version and quota that the node reports; null for no reports. */
   report: NodeReport | null = null;
+  /**
+   * The entries that turn out corrupt whenever the node reads them back, until it writes them again or
+   * restarts.
+   */
+  readonly unreadable: Set<LogIndex> = new Set();
   readonly #options: SimulatedNodeOptions<Result>;
   /** The replica and state machine that the last start created; null while the node is down. */
   #running: {
@@ -209,6 +216,7 @@ export class SimulatedNode<Result> implements ObservableNode {
         now: this.clock.now(),
         machine,
         snapshotLogBytesMin: this.#options.snapshotLogBytesMin,
+        logMemoryBytes: this.#options.logMemoryBytes,
         ...this.report === null ? {} : { reporting: this.report },
       });
       this.#running = { replica, machine };
@@ -228,6 +236,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#running = null;
     this.#inbox = [];
     this.#connectedPeers.clear();
+    this.unreadable.clear();
     this.saves.crash();
     this.#process.beginNewLife();
     this.#options.witnesses.onCrashed(this.id);
@@ -350,6 +359,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     const { witnesses } = this.#options;
     witnesses.onPersisting(this, batch);
     this.disk.append(batch);
+    for (const { index } of [...batch.repairs, ...batch.entries]) this.unreadable.delete(index);
     witnesses.onPersisted(this, batch);
   }
 
@@ -373,7 +383,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.step({ kind: "snapshot_saved", meta });
   }
 
-  /** Saves, sends, stages or installs a snapshot, or compacts the log. */
+  /** Saves, sends, stages or installs a snapshot, or reads or compacts the log. */
   #startTask(task: StorageTask): void {
     const { witnesses, snapshotChunkBytes: bytesMax } = this.#options;
     switch (task.kind) {
@@ -381,6 +391,15 @@ export class SimulatedNode<Result> implements ObservableNode {
         return this.storage.compact(task.through);
       case "save_snapshot":
         return this.saves.add(task);
+      case "read_entries":
+        return this.storage.readEntries(task, (stored) => {
+          const entries = stored.map((entry): StoredEntry =>
+            this.unreadable.has(entry.index)
+              ? { kind: "lost", index: entry.index, term: entry.term }
+              : entry
+          );
+          this.step({ kind: "entries_read", reader: task.reader, entries });
+        });
       case "read_chunk": {
         const { to, meta, offsetBytes } = task;
         const { index } = meta.last;

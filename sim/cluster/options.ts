@@ -31,6 +31,8 @@ export interface BaseClusterOptions<Result> {
    * `SnapshotPolicy`. Default: 1 MiB.
    */
   readonly snapshotLogBytesMin?: number;
+  /** The memory for the newest log entries of a node, in bytes. Default: that of production. */
+  readonly logMemoryBytes?: number | undefined;
   /** The initial limit on the time of a disk sync, in milliseconds. Default: 1. */
   readonly syncMsMax?: number;
   /** The size of a snapshot's chunks in bytes. Default: the size in production. */

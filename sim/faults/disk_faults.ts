@@ -4,7 +4,7 @@
 // Most of them need `FileStorage`, the production store on a simulated file system, and do nothing
 // in other runs. Their descriptions say "on files". Only `bit_flip` works with `ModelStorage` too.
 
-import type { NodeId } from "@raftkv/core/raft";
+import { indexAfter, type NodeId } from "@raftkv/core/raft";
 import { FileStorage } from "../storage/file_storage.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
@@ -65,7 +65,7 @@ function beforeRandomDiskOperation(
   };
 }
 
-/** The fault classes of storage, except for `FAILED_SYNC_FAULT`. */
+/** The fault classes of storage, except for those that a plan chooses separately. */
 export const DISK_FAULTS: readonly FaultClass[] = [
   {
     name: "crash_writing",
@@ -169,6 +169,32 @@ export const FAILED_SYNC_FAULT: FaultClass = {
         restartOnceDown(phase, id, phase.between(10, 1_000));
         throw new Error("Input/output error");
       });
+    });
+  },
+};
+
+/** Spoils the entries that running nodes read back from their logs. A plan chooses it separately. */
+export const BAD_READ_FAULT: FaultClass = {
+  name: "bad_read",
+  what: "old entries turn out damaged or unreadable when a node reads them back",
+  begin(phase) {
+    phase.every(phase.between(2_000, 20_000), () => {
+      const node = phase.anyUp();
+      if (node === null || !mayLoseDisk(phase, node.id)) return;
+      phase.state.doubtful.add(node.id);
+      const first = node.disk.anyIndex(phase.random) ?? node.disk.lastIndex;
+      const count = phase.between(1, 30);
+      for (let at = 0; at < count; at++) node.unreadable.add(indexAfter(first, at));
+      phase.note(`bad_read: ${node.id}, from entry ${first} on`);
+    });
+    repeatFaultOnFileStorageNodes(phase, phase.between(2_000, 20_000), ({ id, storage }) => {
+      phase.note(`bad_read: ${id}, for a while`);
+      storage.onLogRead = (bytes) => {
+        const chance = phase.random();
+        if (chance < 0.2) throw new Error("Input/output error");
+        if (chance < 0.7) bytes[Math.floor(phase.random() * bytes.length)]! ^= 0x10;
+      };
+      phase.after(phase.between(100, 10_000), () => storage.onLogRead = null);
     });
   },
 };

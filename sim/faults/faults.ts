@@ -6,7 +6,7 @@ import { OPERATOR_ACTION_FAULTS } from "./cluster_faults.ts";
 import { DEPOSE_LEADER_FAULT } from "./depose_leader.ts";
 import type { FaultClass } from "./fault.ts";
 import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "./directory_faults.ts";
-import { DISK_FAULTS, FAILED_SYNC_FAULT } from "./disk_faults.ts";
+import { BAD_READ_FAULT, DISK_FAULTS, FAILED_SYNC_FAULT } from "./disk_faults.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
@@ -22,6 +22,7 @@ export const SEPARATELY_CHOSEN_FAULTS: ReadonlySet<FaultClass> = new Set([
   DIRECTORY_ROLLBACK_FAULT,
   DUPLICATE_PROCESS_FAULT,
   WRONG_CLOCK_FAULT,
+  BAD_READ_FAULT,
 ]);
 
 /** All fault classes. */

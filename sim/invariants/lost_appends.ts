@@ -11,6 +11,8 @@
 // Exceptions:
 // - A follower that has acknowledged nothing after the leader's snapshot may need that snapshot
 //   instead. It is not checked, and neither is a node that is no longer a member.
+// - The leader has gone back to the first entry that the follower lacks, but must read it from its
+//   disk first, or replace a corrupt entry by a snapshot. Either can take any time.
 // - The wait starts again when the link goes up or down, or a long message makes progress.
 
 import { invariant } from "@raftkv/core";
@@ -79,7 +81,7 @@ export class ResendLostAppendsRule implements Rule {
         break;
       case "heartbeat_response":
         sent.isOwed = sent.acknowledged < sent.end && nowMs - sent.quietSinceMs > this.#timeoutMs &&
-          this.#needsNoSnapshot(node, from, sent);
+          this.#needsNoSnapshot(node, from, sent) && !awaitsRead(node, from, sent);
         break;
       default:
     }
@@ -123,6 +125,17 @@ export class ResendLostAppendsRule implements Rule {
   onCrashed(id: NodeId): void {
     this.#sent.delete(id);
   }
+}
+
+/** Whether the leader's next entry for a follower is the first that it lacks, and has left memory. */
+function awaitsRead(
+  { replica }: ObservableNode,
+  follower: NodeId,
+  { acknowledged }: FollowerAppendProgress,
+): boolean {
+  const inspection = replica?.inspect?.(Infinity);
+  const nextIndex = inspection?.progress.find(({ id }) => id === follower)?.nextIndex;
+  return nextIndex === acknowledged + 1 && nextIndex < (inspection?.entries[0]?.index ?? Infinity);
 }
 
 function restartResponseWait(sent: FollowerAppendProgress, nowMs: number): void {

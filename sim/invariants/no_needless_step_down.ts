@@ -3,6 +3,7 @@
 // - It has not heard from a quorum of the voters for the longest election timeout.
 // - Its disk has spent the shortest election timeout on one batch.
 // - It is no longer a voter.
+// - It has just read back a corrupt entry that it has yet to apply.
 //
 // A violation:
 // 1. A leads B and C, and its disk is sound.
@@ -14,7 +15,13 @@
 //   leader may have decided before it read that response.
 
 import { invariant } from "@raftkv/core";
-import type { Message, NodeId, PersistBatch, RaftTiming } from "@raftkv/core/raft";
+import {
+  isCorrupt,
+  type Message,
+  type NodeId,
+  type PersistBatch,
+  type RaftTiming,
+} from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
@@ -36,6 +43,8 @@ export class NoNeedlessStepDownRule implements Rule {
    */
   readonly #heardMs = new Map<NodeId, Map<NodeId, number>>();
   readonly #writing = new Map<NodeId, DiskWriteSpan>();
+  /** When each node last read back a corrupt entry that it had not applied. */
+  readonly #corruptMs = new Map<NodeId, number>();
 
   constructor(timing: RaftTiming) {
     this.#timing = timing;
@@ -59,7 +68,12 @@ export class NoNeedlessStepDownRule implements Rule {
     this.#writing.set(id, { sinceMs: clock.monotonicMs, endMs: Infinity });
   }
 
-  onTold({ id, clock }: ObservableNode, input: NodeInput): void {
+  onTold(node: ObservableNode, input: NodeInput): void {
+    const { id, clock } = node;
+    if (input.kind === "entries_read") {
+      const corrupt = input.entries.findLast(isCorrupt)?.index ?? 0;
+      if (corrupt > (node.status()?.appliedIndex ?? 0)) this.#corruptMs.set(id, clock.monotonicMs);
+    }
     const writing = input.kind === "persisted" ? this.#writing.get(id) : undefined;
     if (writing !== undefined) writing.endMs = clock.monotonicMs;
   }
@@ -67,6 +81,7 @@ export class NoNeedlessStepDownRule implements Rule {
   onCrashed(id: NodeId): void {
     this.#heardMs.delete(id);
     this.#writing.delete(id);
+    this.#corruptMs.delete(id);
   }
 
   onStepped({ node, now, before }: NodeStatusChange): void {
@@ -74,6 +89,7 @@ export class NoNeedlessStepDownRule implements Rule {
     else if (before.status.role === "leader" && now.status.role !== "leader") {
       const { id } = node;
       if (!now.configuration.voters.includes(id) || this.#isStalled(node)) return;
+      if (this.#corruptMs.get(id) === node.clock.monotonicMs) return;
       const heard = this.#heardLately(node);
       invariant(
         !isQuorum(before.configuration, new Set([...heard, id])),

@@ -5,9 +5,10 @@
 // - The follower accepts an append, or responds to a heartbeat.
 // - The follower rejects the latest append. Unless the leader is probing, the rejection of any
 //   append beyond the acknowledged entries counts too.
-// - The link to the follower goes up or down.
+// - The link to the follower goes up or down, or the follower asks for entries that it has lost.
 // - A snapshot transfer ends, because the follower has installed it or the leader cannot read it.
 //   While the transfer lasts, only this cause counts.
+// - The leader has read entries from its disk that an earlier acceptance was the cause to send.
 //
 // A violation:
 // 1. A follower rejects an append. The leader goes back, and the follower catches up.
@@ -49,6 +50,8 @@ interface FollowerReplication {
   isProbed: boolean;
   /** Whether a snapshot is being sent. */
   isSnapshot: boolean;
+  /** Whether the follower has accepted an append, and has been sent no entries since. */
+  isOwedEntries: boolean;
   /** A lower bound of the leader's match index for the follower. */
   acknowledged: LogIndex;
   /** The last commit index that an empty append has announced. */
@@ -76,9 +79,12 @@ export class NoNeedlessResendRule implements Rule {
 
   onReceived({ id }: ObservableNode, from: NodeId, message: Message): void {
     const led = this.#led.get(id);
-    if (led === undefined || isReplicaMessage(message) || message.term !== led.term) return;
-    const feed = led.feeds.get(from);
-    if (feed !== undefined) recordFollowerResponse(feed, message);
+    const feed = led?.feeds.get(from);
+    if (feed === undefined) return;
+    if (message.type === "entries_request" && !feed.isSnapshot) feed.cause = "other";
+    if (!isReplicaMessage(message) && message.term === led?.term) {
+      recordFollowerResponse(feed, message);
+    }
   }
 
   onTold({ id }: ObservableNode, input: NodeInput): void {
@@ -87,6 +93,11 @@ export class NoNeedlessResendRule implements Rule {
     if (input.kind === "peer_up" || input.kind === "peer_down") {
       const feed = feeds.get(input.peer);
       if (feed?.isSnapshot === false) feed.cause = "other";
+    } else if (input.kind === "entries_read" && input.reader.purpose === "append") {
+      // Followers at the same index share an append.
+      for (const feed of feeds.values()) {
+        if (feed.isOwedEntries && feed.cause === "none") feed.cause = "accepted";
+      }
     } else if (input.kind === "chunk_read" && input.chunk === null) {
       const feed = feeds.get(input.to);
       if (feed !== undefined) onSnapshotEnded(feed);
@@ -165,6 +176,7 @@ function checkAndRecordSentAppend(
   );
   if (!goesOn) feed.isProbed = due === "other";
   feed.isSnapshot = false;
+  if (entries.length > 0) feed.isOwedEntries = false;
   feed.last = { after: previous.index, end: entries.at(-1)?.index ?? previous.index };
 }
 
@@ -173,6 +185,7 @@ function newFollowerReplication(): FollowerReplication {
     last: null,
     isProbed: false,
     isSnapshot: false,
+    isOwedEntries: false,
     acknowledged: 0 as LogIndex,
     announced: 0,
     cause: "none",
@@ -195,6 +208,7 @@ function recordFollowerResponse(feed: FollowerReplication, message: RaftMessage)
       if (message.matchIndex > feed.acknowledged) feed.acknowledged = message.matchIndex;
       if (feed.isSnapshot && feed.cause === "none") return;
       feed.isProbed = false;
+      feed.isOwedEntries = true;
       feed.cause = "accepted";
       return;
     case "append_rejected": {

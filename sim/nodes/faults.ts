@@ -282,6 +282,28 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
+    name: "bad-read",
+    what: "old entries turn out damaged when a running node reads them back from its log",
+    share: 0.3,
+    async cause(site, target) {
+      const { machine, durationMs, prng } = target;
+      const share = prng.pick([0.3, 1])!;
+      machine.drive.onLogRead = (bytes) => {
+        // A start must not take them for a torn write, which the disk does not have.
+        if ((machine.run?.node ?? null) === null || !prng.chance(share)) return;
+        site.world.note(`${machine.name} reads a wrong bit`);
+        bytes[Math.floor(prng.between(0, bytes.length))]! ^= 0x10;
+      };
+      const duration = Promise.all([
+        site.world.sleep(durationMs),
+        sometimesRestartNode(site, target),
+      ]);
+      await site.endAfter(duration, () => {
+        machine.drive.onLogRead = null;
+      });
+    },
+  },
+  {
     name: "wrong-clock",
     what: "a clock, or each one, jumps by up to a year and drifts until it is corrected",
     share: 0.3,

@@ -5,6 +5,7 @@
 // The storm is the phase of a run in which faults and the operator's procedures begin at random
 // times.
 
+import { LIMITS } from "@raftkv/core";
 import type { PlanLimits } from "@raftkv/sim";
 import { Prng } from "./world/prng.ts";
 
@@ -22,6 +23,8 @@ export interface Plan {
   readonly snapshotLogBytes: number;
   /** The size of a log segment. Small segments let a short run rotate and compact its log. */
   readonly segmentBytes: number;
+  /** The memory for the newest log entries. In most runs it is so small that they are read back. */
+  readonly logMemoryBytes: number;
   /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
   readonly historyRevisions: number | null;
   /** Whether the nodes write scheduled backups. */
@@ -89,6 +92,12 @@ export function drawPlan(
       : "never",
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,
+    logMemoryBytes: new Prng(seed, "log memory").pick([
+      2_000,
+      4_000,
+      8_000,
+      LIMITS.logMemoryBytes,
+    ])!,
     hasBackups: prng.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
     latencyMs: prng.logUniform(0.1, 8),
     syncMs: prng.logUniform(0.2, 15),
@@ -111,6 +120,9 @@ export function describePlan(plan: Plan): string {
     ...plan.versionHold === "never" ? [] : [`version held ${plan.versionHold}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],
     ...plan.historyRevisions === null ? [] : ["short history"],
+    ...plan.logMemoryBytes < LIMITS.logMemoryBytes
+      ? [`${plan.logMemoryBytes} bytes of log in memory`]
+      : [],
     plan.faults.join(" ") || "no faults",
   ].join(", ");
 }

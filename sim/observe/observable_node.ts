@@ -5,6 +5,7 @@
 import type {
   Configuration,
   HardState,
+  Inspection,
   LogIndex,
   LogPosition,
   NodeId,
@@ -71,7 +72,9 @@ export interface ObservableNode {
    * The node's replica, or null while the node is down. Its `hasState` tells whether the node may
    * serve from its own state, which must be no older than that of its last run.
    */
-  readonly replica?: { readonly hasState: boolean } | null;
+  readonly replica?:
+    | { readonly hasState: boolean; inspect?(entriesMax: number): Inspection }
+    | null;
   /**
    * The hash of the node's state machine; null if the machine has no hash. It may also be null
    * while the node is down.

@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/raft";
 import { randomLogUniform } from "../clock/chance.ts";
 import { DIRECTORY_ROLLBACK_FAULT, DUPLICATE_PROCESS_FAULT } from "../faults/directory_faults.ts";
-import { DISK_FAULTS, FAILED_SYNC_FAULT } from "../faults/disk_faults.ts";
+import { BAD_READ_FAULT, DISK_FAULTS, FAILED_SYNC_FAULT } from "../faults/disk_faults.ts";
 import { FAULT_CLASSES, SEPARATELY_CHOSEN_FAULTS } from "../faults/faults.ts";
 import { WRONG_CLOCK_FAULT } from "../faults/wrong_clock.ts";
 
@@ -34,6 +34,8 @@ export interface Plan {
    * takes each one up to a quarter earlier, at random.
    */
   readonly snapshotLogBytesMin: number;
+  /** The memory for the newest log entries of a node, in bytes; undefined for that of production. */
+  readonly logMemoryBytes: number | undefined;
   /** The largest snapshot chunk that a node sends in one message, in bytes. */
   readonly snapshotChunkBytes: number;
   /** The size of a log segment in bytes; undefined if the run uses the storage model, not files. */
@@ -81,6 +83,12 @@ const DIRECTORY_FAULT_PROBABILITY = 0.1;
 
 /** The probability that a run has the fault `wrong_clock`. */
 const WRONG_CLOCK_PROBABILITY = 0.3;
+
+/** The memory for a node's newest log entries. It is mostly so small that they must be read back. */
+const LOG_MEMORY_CHOICES = [1_000, 3_000, 3_000, 8_000, undefined];
+
+/** The probability that a run with such a small memory has the fault `bad_read`. */
+const BAD_READ_PROBABILITY = 0.4;
 
 /** The smallest memory quota of a node. `memoryQuotaOfNode` multiplies it by 1, 2 or 3. */
 const NODE_QUOTA_BYTES_MIN = { ample: 1 << 30, tight: 32_000 };
@@ -164,11 +172,16 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     if (apart() < DIRECTORY_FAULT_PROBABILITY) drawn.push(name);
   }
   if (random() < WRONG_CLOCK_PROBABILITY) drawn.push(WRONG_CLOCK_FAULT.name);
+  const logMemoryBytes = LOG_MEMORY_CHOICES[Math.floor(apart() * LOG_MEMORY_CHOICES.length)];
+  if (logMemoryBytes !== undefined && apart() < BAD_READ_PROBABILITY) {
+    drawn.push(BAD_READ_FAULT.name);
+  }
   const { without = [], stormMsMax = Infinity } = limits;
   const isHeavy = seed % SEEDS_PER_LARGE_REQUEST_RUN === 0;
   const sized = isHeavy ? { ...plan, ...largeRequestPlanOverrides(plan) } : plan;
   return {
     ...sized,
+    logMemoryBytes,
     isHeavy,
     quota: either("none", "none", "none", "ample", "ample", isHeavy ? "ample" : "tight"),
     faults: drawn.filter((name) => !without.includes(name)),
@@ -180,7 +193,9 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
  * Returns the settings that differ in a run with large requests: a short fault phase, frequent
  * requests, and snapshots and segments that suit megabytes of state.
  */
-function largeRequestPlanOverrides(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
+function largeRequestPlanOverrides(
+  plan: Omit<Plan, "faults" | "isHeavy" | "quota" | "logMemoryBytes">,
+) {
   return {
     stormMs: Math.min(plan.stormMs, 20_000),
     actMsMean: 80,
@@ -218,6 +233,7 @@ export function describePlan(plan: Plan): string {
     ...(windows === NARROW_FLOW_CONTROL ? ["narrow windows"] : []),
     ...(segmentBytesMax === undefined ? [] : [`files of ${segmentBytesMax} bytes`]),
     `snapshot each ${snapshotLogBytesMin} bytes`,
+    ...(plan.logMemoryBytes === undefined ? [] : [`${plan.logMemoryBytes} bytes of log in memory`]),
     faults.length === 0 ? "no faults" : faults.join(" "),
   ];
   return parts.join(", ");

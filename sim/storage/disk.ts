@@ -7,17 +7,19 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Random } from "@raftkv/core";
-import type {
-  DurableState,
-  HardState,
-  LogIndex,
-  LogPosition,
-  PersistBatch,
-  SnapshotChunk,
-  SnapshotMeta,
-  SnapshotPoint,
-  StoredEntry,
-  Term,
+import {
+  type DurableState,
+  type EntryRange,
+  firstEntriesWithin,
+  type HardState,
+  type LogIndex,
+  type LogPosition,
+  type PersistBatch,
+  type SnapshotChunk,
+  type SnapshotMeta,
+  type SnapshotPoint,
+  type StoredEntry,
+  type Term,
 } from "@raftkv/core/raft";
 
 interface StoredSnapshot {
@@ -202,6 +204,13 @@ export class SimulatedDisk {
     this.#entries.length = first.index - this.#base.index - 1;
     this.#entries.push(...batch.entries);
     if (!this.isSetBack) this.#heldIndex = 0;
+  }
+
+  /** Returns stored entries, as `Storage.readEntries` does. */
+  readEntries({ first, last, bytesMax }: EntryRange): StoredEntry[] {
+    const { index } = this.#base;
+    if (first <= index) return [];
+    return firstEntriesWithin(this.#entries.slice(first - index - 1, last - index), bytesMax);
   }
 
   /** Deletes entries up to `through`. */

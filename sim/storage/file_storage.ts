@@ -16,12 +16,14 @@
 import { invariant, type Random, type Storage, StorageFullError } from "@raftkv/core";
 import type {
   DurableState,
+  EntryRange,
   LogIndex,
   LogPosition,
   NodeId,
   PersistBatch,
   SnapshotChunk,
   SnapshotMeta,
+  StoredEntry,
 } from "@raftkv/core/raft";
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import { openStore } from "@raftkv/storage";
@@ -35,7 +37,8 @@ import type { SimulatedDisk } from "./disk.ts";
 import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
 import { CLUSTER_ID } from "../faults/impostor.ts";
-import { vfsWithLatency } from "./virtual_vfs.ts";
+import { type LogReadHook, vfsWithLatency } from "./virtual_vfs.ts";
+import { readWholeLog } from "./whole_log.ts";
 import type { ModelStorageOptions } from "./model_storage.ts";
 
 /** Options of a file storage. */
@@ -48,6 +51,8 @@ interface FileStorageOptions extends ModelStorageOptions {
   readonly ledger: SimulatedDisk;
   /** Size at which a log segment is closed. */
   readonly segmentBytesMax: number;
+  /** The memory for the entries that the store loads at a start. */
+  readonly logMemoryBytes?: number | undefined;
   /** The bytes that one read takes from a snapshot while the state machine is restored. */
   readonly snapshotChunkBytes: number;
 }
@@ -73,6 +78,8 @@ export class FileStorage implements NodeStorage {
   readonly files: StoredFiles = new StoredFiles(this.vfs, DATA_DIRECTORY);
   /** Called before each disk operation. If it throws, the operation fails with that error. */
   beforeOperation: (operation: DiskOperation) => void = () => {};
+  /** Called with the bytes that a running node reads from its log; null for no such fault. */
+  onLogRead: LogReadHook | null = null;
   readonly #options: FileStorageOptions;
   #store: Storage | null = null;
   #life = 0;
@@ -130,12 +137,16 @@ export class FileStorage implements NodeStorage {
         nodeId: id,
         segmentBytesMax,
         reserveBytes: RESERVE_FILE_BYTES,
-        vfs: vfsWithLatency(this.vfs, (kind) => this.#wait(kind)),
+        vfs: vfsWithLatency(this.vfs, (kind) => this.#wait(kind), (bytes) => {
+          if (this.#store !== null) this.onLogRead?.(bytes);
+        }),
+        logMemoryBytes: this.#options.logMemoryBytes,
         pause: () => Promise.resolve(),
       };
       // A real node exits on a full disk and is restarted. The retry here simulates that restart.
       const store = await this.#retryWhileFull(() => openStore(DATA_DIRECTORY, options));
-      const { recovered } = store;
+      const recovered = await readWholeLog(store);
+      invariant(recovered !== null, "I31 a read finds the entries intact that the start did");
       const unsynced = await this.files.unsyncedLog();
       if (recovered.snapshot !== null) await this.#restore(store, recovered.snapshot, restorer());
       return { store, recovered, unsynced };
@@ -163,7 +174,7 @@ export class FileStorage implements NodeStorage {
       ledger.compact(recovered.base.index);
       syncLedgerWithFoundCorruption(ledger, recovered);
       this.#isLowOnSpace = false;
-      done(recovered);
+      done(store.recovered);
       this.#maybeReportLowSpace();
     });
   }
@@ -186,6 +197,10 @@ export class FileStorage implements NodeStorage {
       this.#maybeReportLowSpace();
       done();
     });
+  }
+
+  readEntries(range: EntryRange, done: (entries: readonly StoredEntry[]) => void): void {
+    this.#begin(() => this.#opened.readEntries(range), done);
   }
 
   recordApplied(applied: LogPosition): void {
@@ -311,6 +326,7 @@ export class FileStorage implements NodeStorage {
    */
   repair(): void {
     this.beforeOperation = () => {};
+    this.onLogRead = null;
     this.vfs.capacityBytes = Number.POSITIVE_INFINITY;
   }
 

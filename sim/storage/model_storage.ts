@@ -4,11 +4,13 @@
 
 import type { Random } from "@raftkv/core";
 import type {
+  EntryRange,
   LogIndex,
   LogPosition,
   PersistBatch,
   SnapshotChunk,
   SnapshotMeta,
+  StoredEntry,
 } from "@raftkv/core/raft";
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import type { SimulatedDisk } from "./disk.ts";
@@ -66,6 +68,10 @@ export class ModelStorage implements NodeStorage {
       this.#options.events.onPersisted(batch);
       done();
     });
+  }
+
+  readEntries(range: EntryRange, done: (entries: readonly StoredEntry[]) => void): void {
+    this.#after(this.#options.syncMs() / 10, () => done(this.#options.ledger.readEntries(range)));
   }
 
   recordApplied(applied: LogPosition): void {

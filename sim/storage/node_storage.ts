@@ -3,11 +3,13 @@
 
 import type {
   DurableState,
+  EntryRange,
   LogIndex,
   LogPosition,
   PersistBatch,
   SnapshotChunk,
   SnapshotMeta,
+  StoredEntry,
 } from "@raftkv/core/raft";
 import type { DiskEvent } from "../observe/observer.ts";
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
@@ -45,6 +47,9 @@ export interface NodeStorage {
 
   /** Writes a batch of term, vote and log entries, and calls `done` once the batch is durable. */
   append(batch: PersistBatch, done: () => void): void;
+
+  /** Reads entries back, as `Storage.readEntries` does. */
+  readEntries(range: EntryRange, done: (entries: readonly StoredEntry[]) => void): void;
 
   /** Records the last applied entry on disk, and in the node's `SimulatedDisk`. */
   recordApplied?(applied: LogPosition): void;

@@ -11,23 +11,34 @@ import type { MemoryVfs } from "@raftkv/storage/memory";
  */
 export type DiskWait = (kind: "read" | "change" | "sync") => Promise<void>;
 
+/** Gets the bytes that were read from a log segment, and may change them or throw. */
+export type LogReadHook = (bytes: Uint8Array) => void;
+
 /**
  * Returns a file system that calls `wait` before each read, sync, create, rename, remove and
  * truncate of a file. Writes finish at once, because they only reach the page cache.
  */
-export function vfsWithLatency(disk: MemoryVfs, wait: DiskWait): Vfs {
+export function vfsWithLatency(
+  disk: MemoryVfs,
+  wait: DiskWait,
+  onLogRead: LogReadHook = () => {},
+): Vfs {
   return {
     async openDirectory(path) {
       const directory = await disk.openDirectory(path);
-      return directory === null ? null : directoryWithLatency(directory, wait);
+      return directory === null ? null : directoryWithLatency(directory, wait, onLogRead);
     },
     async createDirectory(path) {
-      return directoryWithLatency(await disk.createDirectory(path), wait);
+      return directoryWithLatency(await disk.createDirectory(path), wait, onLogRead);
     },
   };
 }
 
-function directoryWithLatency(directory: Directory, wait: DiskWait): Directory {
+function directoryWithLatency(
+  directory: Directory,
+  wait: DiskWait,
+  onLogRead: LogReadHook,
+): Directory {
   return {
     path: directory.path,
     list: () => directory.list(),
@@ -38,7 +49,16 @@ function directoryWithLatency(directory: Directory, wait: DiskWait): Directory {
       return fileWithLatency(await directory.create(name), wait);
     },
     async open(name, mode) {
-      return fileWithLatency(await directory.open(name, mode), wait);
+      const file = fileWithLatency(await directory.open(name, mode), wait);
+      if (!name.startsWith("wal-")) return file;
+      return {
+        ...file,
+        async readAt(offsetBytes, target) {
+          const count = await file.readAt(offsetBytes, target);
+          onLogRead(target.subarray(0, count));
+          return count;
+        },
+      };
     },
     async rename(from, to) {
       await wait("change");

@@ -52,7 +52,7 @@ export async function clearUnusedLog(
  * no client writes, no other members, and no vote for another node.
  */
 function holdsOnlyBootstrapEntries(
-  { recovered: { hardState, snapshot, base, entries }, stateVersion = 1 }: Storage,
+  { recovered: { hardState, snapshot, base, older, entries }, stateVersion = 1 }: Storage,
   { nodeId }: NodeIdentity,
 ): boolean {
   const { votedFor } = hardState;
@@ -65,7 +65,7 @@ function holdsOnlyBootstrapEntries(
       (entry.kind === "configuration" &&
         decodeConfiguration(entry.payload).members.every(({ id }) => id === nodeId)));
   return snapshot === null && base.index === 0 && (votedFor === null || votedFor === nodeId) &&
-    entries.every(isOwn);
+    older === undefined && entries.every(isOwn);
 }
 
 /**

@@ -1,20 +1,28 @@
-// Assembles the log from the entries of its segments.
+// Assembles the log from the scans of its segments.
 
 import {
   type Entry,
+  indexAfter,
   indexBefore,
-  isCorrupt,
   type LogIndex,
+  type LogOutline,
   type LogPosition,
   type Term,
+  TermIndex,
 } from "@raftkv/core/raft";
-import { ScannedEntries } from "../wal/scanned_entries.ts";
-import type { EntryRun } from "../wal/segment_scan.ts";
+import { EntryLocations } from "../wal/entry_locations.ts";
+import type { EntryRun, ScannedRepair } from "../wal/entry_run.ts";
 
 /** The log as it is assembled from the segments, one after another, during recovery. */
 export class RecoveredLog {
-  #base: LogPosition;
-  readonly #entries = new ScannedEntries();
+  /** The terms of the entries. */
+  readonly terms: TermIndex;
+  /** Where the entries are. */
+  readonly locations: EntryLocations = new EntryLocations();
+  #termStarts: LogOutline["terms"] = [];
+  #configurations: readonly Entry[] = [];
+  /** The corrupt entries by their indexes, in order. */
+  readonly #lost = new Map<LogIndex, LogPosition>();
 
   /**
    * Starts without entries.
@@ -22,68 +30,80 @@ export class RecoveredLog {
    * @param base The position right before the log.
    */
   constructor(base: LogPosition) {
-    this.#base = base;
+    this.terms = new TermIndex(base);
   }
 
   /** Position before the first entry. */
   get base(): LogPosition {
-    return this.#base;
-  }
-
-  /** All entries after the base. */
-  get entries(): ScannedEntries {
-    return this.#entries;
+    return this.terms.base;
   }
 
   /** Position of the last entry. */
   get last(): LogPosition {
-    const { index, term } = this.#entries.get(this.#entries.length - 1) ?? this.#base;
-    return { index, term };
+    return this.terms.last;
   }
 
   /** Returns the term of the entry at `index`, or null if it is unknown. */
   termAt(index: LogIndex): Term | null {
-    if (index === this.#base.index) return this.#base.term;
-    return this.#entries.get(index - this.#base.index - 1)?.term ?? null;
+    return this.terms.termAt(index);
   }
 
   /**
-   * Adds contiguous entries; they replace those from their first index on.
+   * Adds contiguous entries of the segment `name`; they replace those from their first index on.
    *
    * @returns The reason why the entries do not fit onto the log, or null if they were added.
    */
-  add(run: EntryRun): string | null {
-    const previousIndex = indexBefore(run.entries.get(0)!.index);
+  add(name: string, run: EntryRun): string | null {
+    const previousIndex = indexBefore(run.first);
     if (previousIndex > this.last.index) {
       return "Log entries are missing before those of this segment";
     }
-    if (previousIndex < this.#base.index) {
+    if (previousIndex < this.base.index) {
       if (run.previousTerm === null) return "Corrupt entries precede the start of the log";
       // These entries overwrote entries in segments that have since been removed. They are
       // contiguous themselves, so the log starts with them.
-      this.#base = { index: previousIndex, term: run.previousTerm };
+      this.terms.reset({ index: previousIndex, term: run.previousTerm });
     } else if (run.previousTerm !== null && this.termAt(previousIndex) !== run.previousTerm) {
       return "Its entries do not match the term of the preceding entry";
     }
-    this.#entries.replaceFrom(previousIndex - this.#base.index, run.entries);
+    const isKept = ({ index }: LogPosition) => index < run.first;
+    this.terms.truncateFrom(run.first);
+    const starts = run.terms.filter(({ term }, at) => at > 0 || term !== this.terms.lastTerm);
+    this.#termStarts = [...this.#termStarts.filter(isKept), ...starts];
+    for (const start of starts) this.terms.extendTo(start);
+    this.terms.extendTo({ index: indexAfter(previousIndex, run.count), term: this.terms.lastTerm });
+    this.#configurations = [...this.#configurations.filter(isKept), ...run.configurations];
+    for (const lost of this.#lost.values()) if (!isKept(lost)) this.#lost.delete(lost.index);
+    for (const lost of run.corrupt) this.#lost.set(lost.index, lost);
+    this.locations.truncateFrom(run.first);
+    for (const extent of run.extents) this.locations.push({ ...extent, name });
     return null;
   }
 
-  /**
-   * Replaces corrupt entries with the intact copies from repair records, matched by index and term.
-   */
-  repair(entries: readonly Entry[]): void {
-    for (const entry of entries) {
-      const at = entry.index - this.#base.index - 1;
-      const held = this.#entries.get(at);
-      // If there is no such corrupt entry, it was overwritten or compacted after its repair.
-      const isRepairTarget = held !== undefined && isCorrupt(held) && held.term === entry.term;
-      if (isRepairTarget) this.#entries.set(at, entry);
+  /** Adds the repair records of the segment `name`, matched to the entries by index and term. */
+  repair(name: string, repairs: readonly ScannedRepair[]): void {
+    for (const { entry, extent } of repairs) {
+      // If there is no such entry, it was overwritten or compacted after its repair.
+      if (entry.index <= this.base.index || this.termAt(entry.index) !== entry.term) continue;
+      this.locations.addRepair({ ...extent, name });
+      if (!this.#lost.delete(entry.index) || entry.kind !== "configuration") continue;
+      this.#configurations = [...this.#configurations, entry].sort((a, b) => a.index - b.index);
     }
   }
 
   /** Positions of the corrupt entries. */
   get lost(): readonly LogPosition[] {
-    return Iterator.from(this.#entries).filter(isCorrupt).toArray();
+    return [...this.#lost.values()];
+  }
+
+  /** Describes the entries up to `through`, which is in the log. */
+  outlineThrough(through: LogIndex): LogOutline {
+    const isIncluded = ({ index }: LogPosition) => index <= through;
+    return {
+      last: { index: through, term: this.termAt(through)! },
+      terms: this.#termStarts.filter(isIncluded),
+      configurations: this.#configurations.filter(isIncluded),
+      corrupt: this.lost.filter(isIncluded),
+    };
   }
 }

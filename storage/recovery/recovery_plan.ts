@@ -213,13 +213,13 @@ function assembleLog(segments: readonly PlannedSegment[]): RecoveredLog {
   const log = new RecoveredLog(segments[0]?.scan.header.previous ?? POSITION_ZERO);
   for (const { name, scan } of segments) {
     for (const run of scan.runs) {
-      const fault = log.add(run);
+      const fault = log.add(name, run);
       if (fault === null) continue;
       throw new CorruptLogError({ file: name, offsetBytes: null, reason: fault });
     }
   }
-  // A repair names index and term of its entry, so the order does not matter.
-  for (const { scan } of segments) log.repair(scan.repairs);
+  // A repair names index and term of its entry, so it may be added after all entries.
+  for (const { name, scan } of segments) log.repair(name, scan.repairs);
   return log;
 }
 

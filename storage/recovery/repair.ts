@@ -7,7 +7,7 @@ import {
   type HardState,
   POSITION_ZERO,
   TERM_ZERO,
-  withLazyEntries,
+  TermIndex,
 } from "@raftkv/core/raft";
 import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { FrameWriter } from "../wal/frame.ts";
@@ -24,7 +24,8 @@ import {
   STAGED_SNAPSHOT_NAME,
 } from "../snapshot/snapshot_header.ts";
 import { SnapshotStore } from "../snapshot/snapshot_store.ts";
-import { TermIndex } from "../wal/term_index.ts";
+import { EntryLocations } from "../wal/entry_locations.ts";
+import { recoverDurableState } from "./durable_state.ts";
 import { closeOnFailure, type Directory, type File, NoSpaceError } from "../vfs/vfs.ts";
 
 /** The files and the state of an opened directory. */
@@ -37,6 +38,8 @@ export interface OpenedLogAndSnapshots {
   readonly stateVersion?: number | undefined;
   /** Terms of the stored entries. */
   readonly terms: TermIndex;
+  /** Where the stored entries are. */
+  readonly locations: EntryLocations;
   /** The last durable term and vote. */
   readonly hardState: HardState;
   /** The stored snapshots. */
@@ -64,6 +67,7 @@ export async function initializeLog(
     sealed: [],
     active: await createSegment(directory, { header, hardState }),
     terms: new TermIndex(POSITION_ZERO),
+    locations: new EntryLocations(),
     hardState,
     snapshots: new SnapshotStore(directory, []),
     recovered: { hardState, snapshot: null, base: POSITION_ZERO, entries: [] },
@@ -78,7 +82,11 @@ export async function initializeLog(
  */
 export async function executeRecoveryPlan(
   directory: Directory,
-  { plan, segmentBytesMax }: { readonly plan: RecoveryPlan; readonly segmentBytesMax: number },
+  { plan, segmentBytesMax, logMemoryBytes }: {
+    readonly plan: RecoveryPlan;
+    readonly segmentBytesMax: number;
+    readonly logMemoryBytes: number;
+  },
 ): Promise<OpenedLogAndSnapshots> {
   // The previous process may have been killed before it synced the directory, so file names may not
   // be durable yet.
@@ -88,12 +96,19 @@ export async function executeRecoveryPlan(
   for (const segment of older) await repairSegment(directory, segment);
   await resealPreviousSegment(directory, plan.segments);
   const copiedBytesMax = Math.min(WHOLE_SEGMENT_COPY_BYTES_MAX, segmentBytesMax / 8);
-  const { active, isSplit } = await rewriteTailOrReuseIfDiskFull(directory, plan, copiedBytesMax);
+  const { active, moved } = await rewriteTailOrReuseIfDiskFull(directory, plan, copiedBytesMax);
   const newest = plan.segments.at(-1)!;
-  await closeOnFailure(active.file, async () => {
+  const { log, hardState, replacesLog } = plan;
+  const isSplit = moved !== null;
+  if (isSplit) {
+    for (const run of moved.runs) log.add(active.name, run);
+    log.repair(active.name, moved.repairs);
+  }
+  const recovered = await closeOnFailure(active.file, async () => {
     if (isSplit) await repairSegment(directory, { ...newest, action: "drop_last_batch" });
     for (const name of plan.obsolete) await directory.remove(name);
     await directory.sync();
+    return await recoverDurableState(directory, { plan, logMemoryBytes });
   });
   const sealed = (isSplit ? plan.segments : older).map(({ name, scan }) => {
     const { sequence, previous } = scan.header;
@@ -101,7 +116,18 @@ export async function executeRecoveryPlan(
   });
   const snapshots = new SnapshotStore(directory, plan.snapshots);
   const { stateVersion } = newest.scan.header;
-  return { sealed, active, stateVersion, ...recoveredStateOf(plan), snapshots };
+  const { terms, locations } = log;
+  return {
+    sealed,
+    active,
+    stateVersion,
+    terms,
+    locations,
+    hardState,
+    recovered,
+    replacesLog,
+    snapshots,
+  };
 }
 
 /**
@@ -199,7 +225,7 @@ async function rewriteTailOrReuseIfDiskFull(
       end,
       isFromEarlierProcess: true,
     };
-    return { active, isSplit: false };
+    return { active, moved: null };
   }
 }
 
@@ -223,22 +249,4 @@ async function writeSealUnlessDiskFull(
     await file.truncate(offsetBytes);
   }
   await file.syncData();
-}
-
-function recoveredStateOf(
-  plan: RecoveryPlan,
-): Pick<OpenedLogAndSnapshots, "terms" | "hardState" | "recovered" | "replacesLog"> {
-  const { log, hardState, replacesLog } = plan;
-  const terms = new TermIndex(log.base);
-  terms.put(log.entries);
-  return { terms, hardState, recovered: durableStateOf(plan), replacesLog };
-}
-
-/** Returns the state with which the store opens once the plan is executed. */
-export function durableStateOf(plan: RecoveryPlan): DurableState {
-  const { log, hardState, replacesLog } = plan;
-  const snapshot = plan.snapshots[0]?.meta ?? null;
-  return replacesLog && snapshot !== null
-    ? { hardState, snapshot, base: snapshot.last, entries: [] }
-    : withLazyEntries({ hardState, snapshot, base: log.base }, log.entries);
 }

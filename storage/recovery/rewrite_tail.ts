@@ -23,7 +23,7 @@ import { addBatchCommitRecord } from "../wal/record.ts";
 import type { PlannedSegment } from "./recovery_plan.ts";
 import { encodeSegmentStart, segmentName } from "../wal/segment.ts";
 import { type ActiveSegment, writeSegment } from "../wal/segment_files.ts";
-import type { LastBatch, SegmentScan } from "../wal/segment_scan.ts";
+import { type LastBatch, scanSegment, type SegmentScan } from "../wal/segment_scan.ts";
 import type { Directory } from "../vfs/vfs.ts";
 
 /** The result of rewriting the end of the log to a new file at a start. */
@@ -31,10 +31,10 @@ export interface RewrittenTail {
   /** The segment to which new batches are appended. */
   readonly active: ActiveSegment;
   /**
-   * True if only the last batch was moved to a new segment, so that the old segment stays in the
-   * log without that batch. False if the active segment has the old segment's name.
+   * The scan of the active segment if only the last batch was moved there, so that the old segment
+   * stays in the log without that batch. Null if the active segment has the old segment's name.
    */
-  readonly isSplit: boolean;
+  readonly moved: SegmentScan | null;
 }
 
 /**
@@ -71,14 +71,11 @@ export async function rewriteTail(
     // Without POSIX renames, the copy could not replace an open file.
     file.close();
   }
-  if (isSplit) {
-    const active = await moveLastBatch(directory, bytes, { scan, lastBatch, hardState });
-    return { active, isSplit };
-  }
+  if (isSplit) return await moveLastBatch(directory, bytes, { scan, lastBatch, hardState });
   const { salt, end, header: { sequence, previous } } = scan;
   const copy = await writeSegment(directory, { name, bytes });
   const active = { name, sequence, previous, file: copy, salt, startBytes, end };
-  return { active, isSplit };
+  return { active, moved: null };
 }
 
 /** Creates the next segment, which starts with the last batch of this one. */
@@ -90,7 +87,7 @@ async function moveLastBatch(
     readonly lastBatch: LastBatch;
     readonly hardState: HardState;
   },
-): Promise<ActiveSegment> {
+): Promise<RewrittenTail> {
   const { begin, previous } = lastBatch;
   const sequence = scan.header.sequence + 1;
   const start = encodeSegmentStart({
@@ -112,7 +109,8 @@ async function moveLastBatch(
   const name = segmentName(sequence, previous);
   const next = await writeSegment(directory, { name, bytes });
   const end = { offsetBytes: bytes.length, checksum: frames.checksum };
-  return { name, sequence, previous, file: next, salt: start.link.salt, startBytes, end };
+  const active = { name, sequence, previous, file: next, salt: start.link.salt, startBytes, end };
+  return { active, moved: scanSegment(bytes) as SegmentScan };
 }
 
 /** Copies the records of a batch without its commit. */

@@ -10,7 +10,7 @@
  */
 
 import { UnknownFormatError } from "@raftkv/core/codec";
-import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
+import type { LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { APPLIED_RECORD_FILE_NAME } from "../directory/applied_record.ts";
 import { INCARNATION_FILE_NAME, MISSING_LOG_REASON } from "../directory/incarnation.ts";
@@ -43,8 +43,7 @@ import { readFrame } from "../wal/frame.ts";
 import { decodeRecord, type LogRecord } from "../wal/record.ts";
 import { parseSegmentHeader } from "../wal/segment.ts";
 import { type FoundSegment, segmentFilesIn } from "../wal/segment_files.ts";
-import { ScannedEntries } from "../wal/scanned_entries.ts";
-import { scanSegment, type SegmentScanResult } from "../wal/segment_scan.ts";
+import { scanSegment } from "../wal/segment_scan.ts";
 import {
   type DirectoryReport,
   type OpenForecast,
@@ -81,7 +80,7 @@ const DIRECTORY_READ_ATTEMPTS_MAX = 5;
 
 /**
  * Reports the state of every file, and the result of opening the directory. Needs memory for the
- * largest segment and a little for each entry.
+ * largest segment.
  *
  * @throws {DirectoryUnusableError} if there is no such directory, or it cannot be read
  */
@@ -150,7 +149,7 @@ async function buildDirectoryReport(
     const bytes = await readLiveSegment(directory, name);
     const found = { name, sequence, reading: scanSegment(bytes) };
     segmentReports.push(segmentReportOf(found, bytes.length));
-    segments.push({ ...found, reading: withoutPayloads(found.reading) });
+    segments.push(found);
     meter.done(name);
   }
   const { snapshots, snapshotReports } = await inspectSnapshots(directory, {
@@ -253,27 +252,6 @@ async function sizeWithoutTrailingZeros(file: File, sizeBytes: number): Promise<
 }
 
 const ZERO_SCAN_BLOCK_BYTES = 65_536;
-
-/**
- * Returns a scanned segment without the payloads of its entries, since the whole log may not fit in
- * memory.
- */
-function withoutPayloads(reading: SegmentScanResult): SegmentScanResult {
-  if (reading.kind !== "scanned") return reading;
-  const runs = reading.runs.map(({ previousTerm, entries }) => ({
-    previousTerm,
-    entries: new ScannedEntries(
-      Array.from(
-        entries,
-        (entry) => isCorrupt(entry) ? entry : { ...entry, payload: EMPTY_PAYLOAD },
-      ),
-    ),
-  }));
-  const repairs = reading.repairs.map((entry) => ({ ...entry, payload: EMPTY_PAYLOAD }));
-  return { ...reading, runs, repairs };
-}
-
-const EMPTY_PAYLOAD = new Uint8Array();
 
 function dryRunOpen(
   found: FoundSegmentsAndSnapshots,

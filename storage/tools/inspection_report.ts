@@ -138,7 +138,7 @@ export function segmentReportOf({ name, reading }: FoundSegment, sizeBytes: numb
   const [corruptRange] = corruptRanges;
   const damage = reading.damage ?? corruptRange ?? null;
   const { sequence, startsAnew, previous } = header;
-  const entryCount = runs.reduce((sum, run) => sum + run.entries.length, 0);
+  const entryCount = runs.reduce((sum, run) => sum + run.count, 0);
   return {
     name,
     sizeBytes,

@@ -156,6 +156,11 @@ export function readFrameWithCorruptChecksum(
     : { type: bytes[offsetBytes]!, content, checksum, endBytes };
 }
 
+/** Returns where the frame at an offset ends according to its length field, which is not checked. */
+export function frameEndAt(bytes: Uint8Array, offsetBytes: number): number {
+  return offsetBytes + FRAME_OVERHEAD_BYTES + readU32(bytes, offsetBytes + LENGTH_OFFSET_BYTES);
+}
+
 /** Returns a reader of the body. */
 export function bodyReaderOf(frame: Frame): ByteReader {
   const reader = new ByteReader(frame.content);

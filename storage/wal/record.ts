@@ -17,7 +17,7 @@
 // a copy of a corrupt entry and replaces only that one.
 
 import {
-  ByteReader,
+  type ByteReader,
   DecodeError,
   readEntry,
   readHardState,
@@ -28,7 +28,6 @@ import type { Entry, HardState, LogIndex, LogPosition, Term } from "@raftkv/core
 import {
   bodyReaderOf,
   type Frame,
-  FRAME_HEADER_BYTES,
   FRAME_OVERHEAD_BYTES,
   FRAME_TYPES,
   type FrameWriter,
@@ -119,13 +118,6 @@ export function decodeRecord(frame: Frame): LogRecord | string {
     if (error instanceof DecodeError) return error.reason;
     throw error;
   }
-}
-
-/** Decodes the entry of a frame that `decodeRecord` has accepted before. */
-export function decodeEntryAt(segment: Uint8Array, offsetBytes: number): Entry {
-  const reader = new ByteReader(segment.subarray(offsetBytes + FRAME_HEADER_BYTES));
-  reader.varint(); // The term of the entry before it.
-  return readEntry(reader);
 }
 
 /**

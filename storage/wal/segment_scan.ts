@@ -1,9 +1,10 @@
 // Scans the bytes of a segment for its entries, and for the place and kind of any corruption.
 // recovery_rules.ts decides what to do about the corruption.
 
-import type { CorruptEntry, Entry, HardState, LogPosition, Term } from "@raftkv/core/raft";
+import type { CorruptEntry, HardState, LogPosition, Term } from "@raftkv/core/raft";
 import {
   type Frame,
+  frameEndAt,
   type FramePosition,
   readFrame,
   readFrameWithCorruptChecksum,
@@ -16,16 +17,9 @@ import {
   type UnreadableGap,
 } from "./corrupt_range.ts";
 import { type Commit, decodeRecord, type LogRecord } from "./record.ts";
-import { ScannedEntries } from "./scanned_entries.ts";
+import type { Extent } from "./entry_locations.ts";
+import { detachedFromSegment, EntryRun, type ScannedRepair } from "./entry_run.ts";
 import { parseSegmentHeader, type SegmentHeader } from "./segment.ts";
-
-/** Contiguous entries of a segment. */
-export interface EntryRun {
-  /** Term of the entry before the first; may be null if the first is corrupt. */
-  readonly previousTerm: Term | null;
-  /** The entries of the run; never empty. */
-  readonly entries: ScannedEntries;
-}
 
 /**
  * A corrupt byte range of a segment that the scan could skip, such as one that a complete batch
@@ -77,7 +71,7 @@ export interface SegmentScan {
   /**
    * The entries in repair records: intact copies of corrupt entries of this or an earlier segment.
    */
-  readonly repairs: readonly Entry[];
+  readonly repairs: readonly ScannedRepair[];
   /** The corrupt ranges that the scan skipped. Corruption that stopped the scan is in `damage`. */
   readonly corruptRanges: readonly CorruptRange[];
   /**
@@ -108,7 +102,7 @@ export type SegmentScanResult =
   | { readonly kind: "newer"; readonly version: number }
   | { readonly kind: "unreadable"; readonly offsetBytes: number; readonly reason: string };
 
-/** Scans a segment. Payloads of the entries are views of `bytes`. */
+/** Scans a segment. The result shares no memory with `bytes`. */
 export function scanSegment(bytes: Uint8Array): SegmentScanResult {
   const header = parseSegmentHeader(bytes);
   if (header.kind === "newer") return header;
@@ -139,13 +133,14 @@ export function scanSegment(bytes: Uint8Array): SegmentScanResult {
 }
 
 /**
- * Part of the batch being scanned: a record with the offset of its frame, or entries that were lost
- * in a corrupt range.
+ * Part of the batch being scanned: a record, or entries that were lost in a corrupt range.
  */
-type RecordOrLostEntries = (LogRecord & { readonly offsetBytes: number }) | {
-  readonly kind: "lost";
-  readonly entries: readonly CorruptEntry[];
-};
+type RecordOrLostEntries =
+  | Exclude<LogRecord, EntryRecord>
+  | EntryRecord & { readonly extent: Extent; readonly isChained: boolean }
+  | { readonly kind: "lost"; readonly entries: readonly CorruptEntry[] };
+
+type EntryRecord = Extract<LogRecord, { readonly kind: "entry" | "repair" }>;
 
 /**
  * A corrupt range whose lost entries are not identified yet, because the record after it is unread.
@@ -166,7 +161,7 @@ interface UnresolvedGap {
 
 class SegmentScanner {
   runs: EntryRun[] = [];
-  repairs: Entry[] = [];
+  repairs: ScannedRepair[] = [];
   corruptRanges: CorruptRange[] = [];
   /** The last term and vote so far; null if they may have been in corrupt bytes. */
   hardState: HardState | null = null;
@@ -183,6 +178,8 @@ class SegmentScanner {
   #batch: RecordOrLostEntries[] = [];
   #batchLast: LogPosition;
   #gap: UnresolvedGap | null = null;
+  /** Whether no gap lies between the last entry and the next frame. */
+  #isChained = true;
 
   constructor(bytes: Uint8Array, header: SegmentHeader, start: FramePosition) {
     this.#bytes = bytes;
@@ -234,10 +231,11 @@ class SegmentScanner {
     return { offsetBytes, link: { salt: this.#salt, checksum } };
   }
 
-  #read(frame: Frame): Damage | null {
+  /** @param provenBytes The end of the bytes that prove the frame intact. */
+  #read(frame: Frame, provenBytes = frame.endBytes): Damage | null {
     const record = decodeRecord(frame);
     if (typeof record === "string") return this.#corruption(record);
-    const fault = this.#acceptRecord(record);
+    const fault = this.#acceptRecord(record, provenBytes);
     if (fault !== null) return this.#corruption(fault);
     this.#at = { offsetBytes: frame.endBytes, checksum: frame.checksum };
     if (record.kind === "commit") this.#closeBatch();
@@ -248,7 +246,7 @@ class SegmentScanner {
    * Checks that a record is consistent with those before it, and adds it to the current batch
    * unless it is the commit. Returns the inconsistency, or null.
    */
-  #acceptRecord(record: LogRecord): string | null {
+  #acceptRecord(record: LogRecord, endBytes: number): string | null {
     if (record.kind === "commit") {
       return this.#identifyLostEntries(record.commit.last) ?? this.#checkCommit(record.commit);
     }
@@ -265,7 +263,11 @@ class SegmentScanner {
       }
       this.#batchLast = { index: entry.index, term: entry.term };
     }
-    this.#batch.push(Object.assign(record, { offsetBytes: this.#at.offsetBytes }));
+    if ("entry" in record) {
+      const extent = { first: record.entry.index, count: 1, ...this.#nextFrame, endBytes };
+      this.#batch.push(Object.assign(record, { extent, isChained: this.#isChained }));
+      this.#isChained ||= record.kind === "entry";
+    } else this.#batch.push(record);
     return null;
   }
 
@@ -292,29 +294,29 @@ class SegmentScanner {
     for (const item of this.#batch) {
       if (item.kind === "hard_state") this.hardState = item.hardState;
       if (item.kind === "seal") this.isSealed = true;
-      if (item.kind === "repair") this.repairs.push(item.entry);
+      if (item.kind === "repair") {
+        this.repairs.push({ entry: detachedFromSegment(item.entry), extent: item.extent });
+      }
       if (item.kind === "entry") {
-        this.#advanceTo(item.entry, item.previousTerm).pushFrame(this.#bytes, item.offsetBytes);
+        this.#advanceTo(item.entry, item.previousTerm).add(item.entry, item);
       }
       if (item.kind === "lost") {
-        for (const entry of item.entries) this.#advanceTo(entry, null).push(entry);
+        for (const entry of item.entries) this.#advanceTo(entry, null).addCorrupt(entry);
       }
     }
     this.#batch = [];
   }
 
   /**
-   * Makes a position the last of the log, and returns the list to which the caller must add its
+   * Makes a position the last of the log, and returns the run to which the caller must add its
    * entry. An entry that does not follow the previous one begins a new run.
    */
-  #advanceTo({ index, term }: LogPosition, previousTerm: Term | null): ScannedEntries {
+  #advanceTo({ index, term }: LogPosition, previousTerm: Term | null): EntryRun {
     const { last, runs } = this;
     this.last = { index, term };
-    if (index !== last.index + 1) runs.push({ previousTerm, entries: new ScannedEntries() });
-    else if (runs.length === 0) {
-      runs.push({ previousTerm: previousTerm ?? last.term, entries: new ScannedEntries() });
-    }
-    return runs.at(-1)!.entries;
+    if (index !== last.index + 1) runs.push(new EntryRun(index, previousTerm));
+    else if (runs.length === 0) runs.push(new EntryRun(index, previousTerm ?? last.term));
+    return runs.at(-1)!;
   }
 
   /** Skips invalid bytes if a later commit proves that they were durable. */
@@ -328,7 +330,7 @@ class SegmentScanner {
     if (intact !== null) {
       const { endBytes } = intact;
       this.corruptRanges.push({ offsetBytes: endBytes - 4, endBytes, reason, lost: [] });
-      return this.#read(intact);
+      return this.#read(intact, frameEndAt(this.#bytes, endBytes));
     }
     this.#beginGap(gap, reason);
     return null;
@@ -345,6 +347,7 @@ class SegmentScanner {
     }
     const { endBytes } = gap;
     this.#at = { offsetBytes: endBytes, checksum: readU32(this.#bytes, endBytes - 4) };
+    this.#isChained = false;
     const open = this.#gap;
     // Two gaps without an identifying record between them count as one.
     this.#gap = open === null

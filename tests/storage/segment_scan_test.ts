@@ -19,10 +19,14 @@ import {
   NO_PREVIOUS_SEGMENT_END,
   parseSegmentHeader,
 } from "../../storage/wal/segment.ts";
+import type { EntryRun } from "../../storage/wal/entry_run.ts";
+import { entriesOfExtent } from "../../storage/wal/read_entries.ts";
 import { scanSegment, type SegmentScan } from "../../storage/wal/segment_scan.ts";
 import { entriesOf, hardStateOf, positionOf } from "../support/storage/fixtures.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
+
+const SCANNED_BYTES = new WeakMap<SegmentScan, Uint8Array>();
 
 const BLANK_BYTES = 40;
 
@@ -149,7 +153,10 @@ Deno.test("scanSegment returns repair records separately from the log's entries"
     addBatchCommitRecord(frames, { durableBytes, last: positionOf(0, 0) });
   });
   const scan = scanned(bytes);
-  assertEquals([scan.damage, scan.runs, scan.repairs], [null, [], [entry]]);
+  const repairs = scan.repairs.flatMap(({ extent }) =>
+    entriesOfExtent(bytes.subarray(extent.offsetBytes), extent)
+  );
+  assertEquals([scan.damage, scan.runs, repairs], [null, [], [entry]]);
 });
 
 Deno.test("an entry payload that imitates a commit record does not stop a torn write from being recognized", () => {
@@ -262,7 +269,18 @@ function addThird(frames: FrameWriter, durableBytes: number): void {
 function scanned(bytes: Uint8Array): SegmentScan {
   const scan = scanSegment(bytes);
   assert(scan.kind === "scanned", JSON.stringify(scan));
+  SCANNED_BYTES.set(scan, bytes);
   return scan;
+}
+
+/** Reads the entries of a run from where the scan has located them. */
+function entriesOfRun(scan: SegmentScan, { extents, corrupt }: EntryRun): StoredEntry[] {
+  const bytes = SCANNED_BYTES.get(scan)!;
+  const intact = extents.flatMap((extent) =>
+    entriesOfExtent(bytes.subarray(extent.offsetBytes), extent)
+  );
+  const lost = corrupt.map((position) => ({ ...position, kind: "lost" as const }));
+  return [...intact, ...lost].sort((a, b) => a.index - b.index);
 }
 
 /** Checks that every entry is as written, or corrupt with its own index and term. */
@@ -278,14 +296,14 @@ function assertWholeBut(scan: SegmentScan, whole: SegmentScan): void {
 
 type Log = ReadonlyMap<number, StoredEntry>;
 
-function runsOf({ runs }: SegmentScan): [previousTerm: Term | null, StoredEntry[]][] {
-  return runs.map(({ previousTerm, entries }) => [previousTerm, [...entries]]);
+function runsOf(scan: SegmentScan): [previousTerm: Term | null, StoredEntry[]][] {
+  return scan.runs.map((run) => [run.previousTerm, entriesOfRun(scan, run)]);
 }
 
-function logOf({ runs }: SegmentScan): Log {
+function logOf(scan: SegmentScan): Log {
   const log = new Map<number, StoredEntry>();
-  for (const { entries } of runs) {
-    const first = entries.get(0)!.index;
+  for (const [, entries] of runsOf(scan)) {
+    const first = entries[0]!.index;
     for (const index of log.keys()) if (index >= first) log.delete(index);
     for (const entry of entries) log.set(entry.index, entry);
   }

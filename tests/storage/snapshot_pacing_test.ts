@@ -1,14 +1,12 @@
-// A snapshot keeps pace with the log, which stays in memory until the snapshot is complete.
+// A snapshot keeps pace with the log, which fills the disk until the snapshot is complete.
 
 import { setImmediate } from "node:timers/promises";
-import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
-import { StorageFullError } from "@raftkv/core";
+import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { openStore, StoreFailedError } from "@raftkv/storage";
+import { openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { SAVING_SNAPSHOT_NAME } from "../../storage/snapshot/snapshot_header.ts";
 import { batchOf, entryOf, snapshotPointOf } from "../support/storage/fixtures.ts";
-import { NoSpaceError } from "../../storage/vfs/vfs.ts";
 import { UNFINISHED_SEGMENT_NAME } from "../../storage/wal/segment.ts";
 
 const MIB = 2 ** 20;
@@ -55,6 +53,7 @@ async function openPacedStore() {
   return {
     hooks,
     seen,
+    savedBytes: () => store.savedBytes,
     save: (sizeMib: number, { isUrgent = false } = {}) =>
       store.saveSnapshot(snapshotPointOf(++snapshotIndex, 1), slices(sizeMib), () => isUrgent),
     async log(sizeMib: number) {
@@ -150,9 +149,9 @@ Deno.test("the syncs of a snapshot that lags behind also grow if even the smalle
   assertGreater(Math.max(...await syncsBehindLog(() => 1_000)), 2);
 });
 
-Deno.test("an urgent snapshot that lags behind syncs 8 MiB however long that takes", async () => {
-  const syncsMib = await syncsBehindLog((sizeMib) => 250 * sizeMib, { isUrgent: true });
-  assertEquals(syncsMib, [8, 8, 8, 8, 8]);
+Deno.test("the syncs of an urgent snapshot stay within 500 ms too", async () => {
+  const syncsMib = await syncsBehindLog((sizeMib) => 2 + 250 * sizeMib, { isUrgent: true });
+  assertEquals(Math.max(...syncsMib), 1.75);
 });
 
 Deno.test("a snapshot does not sync while a batch begins a segment", async () => {
@@ -178,36 +177,14 @@ Deno.test("under small writes a snapshot yields after every slice, and syncs eve
   assertEquals([store.seen.loggedMib, longestGapOf(syncsMib)], [4 * SLICES_PER_MIB / 16, 0.5]);
 });
 
-for (const [which, sizeMib] of [["periodic", 1], ["last", 0.25]] as const) {
-  Deno.test(`an append waits for a snapshot's ${which} fsync only once the log has grown 16 MiB during the snapshot`, async () => {
-    await using store = await openPacedStore();
-    const { saved, sync } = await stallSnapshot(store, { sizeMib, logMib: 16 });
-    await store.log(1);
-    const waiting = store.log(1);
-    await setImmediate();
-    assertEquals(store.seen.loggedMib, 17);
-    sync.resolve();
-    await Promise.all([saved, waiting]);
-    assertEquals(store.seen.loggedMib, 18);
-  });
-}
-
-Deno.test("an append blocked by a snapshot fails with StoreFailedError if the store is closed meanwhile", async () => {
+Deno.test("an append does not wait for a snapshot's sync, however much the log has grown", async () => {
   await using store = await openPacedStore();
-  const { saved, sync } = await stallSnapshot(store);
-  const waiting = store.log(1);
-  await store[Symbol.asyncDispose]();
-  sync.reject(new Error("Input/output error"));
-  await Promise.all([saved, waiting].map((call) => assertRejects(() => call, StoreFailedError)));
-});
-
-Deno.test("an append blocked by a snapshot succeeds when the snapshot fails on a full disk", async () => {
-  await using store = await openPacedStore();
-  const { saved, sync } = await stallSnapshot(store);
-  const waiting = store.log(1);
-  sync.reject(new NoSpaceError("No space left on the disk"));
-  await Promise.all([assertRejects(() => saved, StorageFullError), waiting]);
-  assertEquals(store.seen.loggedMib, 19);
+  const { saved, sync } = await stallSnapshot(store, { logMib: 20 });
+  await store.log(1);
+  assertEquals([store.seen.loggedMib, store.savedBytes()], [21, MIB / 2]);
+  sync.resolve();
+  await saved;
+  assertEquals(store.savedBytes(), 0);
 });
 
 Deno.test("the oldest snapshot is removed gradually, unless the log grows quickly", async () => {

@@ -12,6 +12,7 @@ import { HARDWARE } from "./families/hardware.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
 import { LOCAL_STATE } from "./families/local_state.ts";
+import { LOG_MEMORY } from "./families/log_memory.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
 import { OVERLOAD } from "./families/overload.ts";
 import { PATIENCE } from "./families/patience.ts";
@@ -75,6 +76,7 @@ export const FAMILIES: Families = {
   workloads: { title: "What programs notice", mutants: WORKLOADS, excused: [] },
   fleet: { title: "Mirrors and registrations", mutants: FLEET, excused: [] },
   storage: { title: "Storage", mutants: STORAGE, excused: STORAGE_EXCUSED },
+  log_memory: { title: "Entries that leave memory", mutants: LOG_MEMORY, excused: [] },
   failing_disks: {
     title: "Failing and full disks",
     mutants: FAILING_DISKS,

@@ -12,10 +12,13 @@ import {
   indexAfter,
   isCorrupt,
   isStateLost,
+  type LogPosition,
   type Member,
+  recoveredCorruptEntries,
   type SnapshotMeta,
   termAfter,
 } from "@raftkv/core/raft";
+import { readRecoveredLog } from "@raftkv/storage";
 import type { InitialData } from "@raftkv/storage/recover";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
@@ -44,18 +47,24 @@ export async function buildInitialDataFromStorage(
     readonly nowMs: number;
   },
 ): Promise<RebuiltClusterData> {
-  const { snapshot, base, entries, hardState } = store.recovered;
+  const { snapshot, base, hardState } = store.recovered;
   checkNoCorruption(store.recovered);
-  if (store.recovered.entries.some(isCustomMachineEntry)) throw customMachineFailure();
+  for await (const entries of readRecoveredLog(store)) {
+    if (entries.some(isCustomMachineEntry)) throw customMachineFailure();
+  }
   const machine = new KvStateMachine();
   if (snapshot !== null) await loadSnapshotIntoMachine(machine, { store, snapshot });
-  const from = snapshot?.last ?? base;
-  for (const entry of entries) {
-    if (entry.index > from.index && entry.kind === "command") machine.apply(entry);
+  let last = snapshot?.last ?? base;
+  for await (const entries of readRecoveredLog(store, last.index)) {
+    for (const entry of entries) {
+      if (isCorrupt(entry)) throw damageFailure(describeDamagedEntry(entry));
+      if (entry.kind === "command") machine.apply(entry);
+      last = entry;
+    }
   }
   const lastRevision = machine.revision;
   machine.bumpRevision(leapOfRestore(lastRevision));
-  const { index, term } = entries.at(-1) ?? from;
+  const { index, term } = last;
   if (index === 0) {
     const message = "Cannot recover from this member: Its log is empty";
     throw new CommandFailure(message, { code: "empty_log" });
@@ -102,14 +111,21 @@ export function customMachineFailure(): CommandFailure {
  * left to send it.
  */
 function checkNoCorruption(recovered: DurableState): void {
-  const covered = recovered.snapshot?.last.index ?? 0;
-  const lost = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);
-  if (lost === undefined && !isStateLost(recovered)) return;
-  const what = lost === undefined
-    ? `It has no intact snapshot up to its log, which begins after entry ${recovered.base.index}`
-    : `Entry ${lost.index} is damaged, and later entries depend on it`;
+  const [lost] = recoveredCorruptEntries(recovered, recovered.snapshot?.last.index);
+  if (lost !== undefined) throw damageFailure(describeDamagedEntry(lost));
+  if (!isStateLost(recovered)) return;
+  throw damageFailure(
+    `It has no intact snapshot up to its log, which begins after entry ${recovered.base.index}`,
+  );
+}
+
+function describeDamagedEntry({ index }: LogPosition): string {
+  return `Entry ${index} is damaged, and later entries depend on it`;
+}
+
+function damageFailure(what: string): CommandFailure {
   const options = { code: "damaged", exitCode: EXIT.damaged };
-  throw new CommandFailure(`Cannot recover from this member: ${what}`, options);
+  return new CommandFailure(`Cannot recover from this member: ${what}`, options);
 }
 
 async function loadSnapshotIntoMachine(

@@ -92,8 +92,17 @@ export function authChangeIn(payload: Uint8Array): AuthChange | null {
 
 /** Whether the payload of a log entry has the tag of an etcd transaction. The command is not decoded. */
 export function isEtcdTxn(payload: Uint8Array): boolean {
+  return hasTag(payload, COMMAND_DEFINITIONS.etcd_txn.tag);
+}
+
+/** Whether the payload is a `lease_keep_alive` command. The command is not decoded. */
+export function isLeaseRenewal(payload: Uint8Array): boolean {
+  return hasTag(payload, COMMAND_DEFINITIONS.lease_keep_alive.tag);
+}
+
+function hasTag(payload: Uint8Array, tag: number): boolean {
   try {
-    return payload[commandOffsetIn(payload) + 1] === COMMAND_DEFINITIONS.etcd_txn.tag;
+    return payload[commandOffsetIn(payload) + 1] === tag;
   } catch (error) {
     if (error instanceof DecodeError) return false;
     throw error;

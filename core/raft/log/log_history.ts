@@ -12,7 +12,8 @@ export const RECORDED_TERMS_MAX = 128;
 
 /**
  * Returns the position of a committed entry, and the recent terms up to it. Returns null unless the
- * log continues the newest snapshot intact up to that entry.
+ * log continues the newest snapshot intact up to that entry. It may also return null for an entry that
+ * is not applied yet.
  */
 export function commitWithTermHistoryAt(
   { snapshot, log }: Pick<NodeState<unknown>, "snapshot" | "log">,
@@ -21,9 +22,11 @@ export function commitWithTermHistoryAt(
   const from: CommitWithTermHistory = snapshot ?? { last: POSITION_ZERO };
   if (index === from.last.index) return from;
   if (index < from.last.index || index > log.intactIndex || !log.matches(from.last)) return null;
-  const last = { index, term: log.entry(index).term };
-  const sinceMs = from.history?.sinceMs ?? log.entry(indexAfter(from.last.index)).timeMs;
-  const terms = [...from.history?.terms ?? [], ...termStartsIn(log, { after: from.last, last })];
+  const last = { index, term: log.termAt(index)! };
+  const sinceMs = from.history?.sinceMs ?? log.timeAt(indexAfter(from.last.index));
+  const starts = termStartsIn(log, { after: from.last, last });
+  if (sinceMs === null || starts === null) return null;
+  const terms = [...from.history?.terms ?? [], ...starts];
   return { last, history: { sinceMs, terms: terms.slice(-RECORDED_TERMS_MAX) } };
 }
 
@@ -37,14 +40,18 @@ export function knownTermAt({ log, snapshot }: NodeState<unknown>, index: LogInd
   return snapshot.history?.terms.findLast((start) => start.index <= index)?.term ?? null;
 }
 
-function* termStartsIn(
+/** Returns the first entry of each later term up to `last`; null if a timestamp is unknown. */
+function termStartsIn(
   log: RaftLog,
   { after, last }: { readonly after: LogPosition; readonly last: LogPosition },
-): Generator<TermStart> {
-  let previous = after;
-  while (previous.term < last.term) {
-    const { index, term, timeMs } = log.entry(log.firstIndexAfterTerm(previous.term));
-    yield { index, term, timeMs };
-    previous = { index, term };
+): TermStart[] | null {
+  const starts: TermStart[] = [];
+  for (let { term } = after; term < last.term;) {
+    const index = log.firstIndexAfterTerm(term);
+    const timeMs = log.timeAt(index);
+    if (timeMs === null) return null;
+    term = log.termAt(index)!;
+    starts.push({ index, term, timeMs });
   }
+  return starts;
 }

@@ -1,73 +1,47 @@
-// Reads a recovered log one entry at a time. `DurableState.entries` is an array with an object of about
-// 240 bytes for each entry, so file storage builds it only for a program that asks. A node never does.
+// Queries of a recovered log that need none of the entries that storage has left on disk.
 
-import { invariant } from "../../assert.ts";
-import type { StoredEntry } from "../entry.ts";
+import { type Entry, isCorrupt } from "../entry.ts";
+import type { LogIndex, LogPosition } from "../ids.ts";
 import type { DurableState } from "../persist.ts";
 
-/** The entries of a log by their position, from 0 on. */
-interface EntrySource {
-  /** The number of entries. */
-  readonly length: number;
-  /** Returns the entry at a position, or undefined. */
-  get(position: number): StoredEntry | undefined;
+/** Returns the index of the last entry of a recovered log, or of its base. */
+export function recoveredLastIndex({ base, older, entries }: DurableState): LogIndex {
+  return (entries.at(-1) ?? older?.last ?? base).index;
 }
 
-/**
- * The source of each state's entries; null once it is released. It is no field of the state, since
- * programs compare and copy states as plain data.
- */
-const ENTRY_SOURCES_BY_STATE = new WeakMap<DurableState, EntrySource | null>();
-
-/** Returns a state whose `entries` are read from `source` on first use. */
-export function withLazyEntries(
-  fields: Omit<DurableState, "entries">,
-  source: EntrySource,
-): DurableState {
-  let entries: readonly StoredEntry[] | undefined;
-  const state: DurableState = {
-    ...fields,
-    get entries() {
-      return entries ??= [...iterateRecoveredEntries(state)];
-    },
-  };
-  ENTRY_SOURCES_BY_STATE.set(state, source);
-  return state;
+/** Returns the intact configuration entries of a recovered log after `afterIndex`, in order. */
+export function recoveredConfigurations({ older, entries }: DurableState, afterIndex = 0): Entry[] {
+  return [...older?.configurations ?? [], ...entries]
+    .filter((entry): entry is Entry => entry.kind === "configuration" && entry.index > afterIndex);
 }
 
-/**
- * Frees the memory of a recovered log, even if something still refers to the state. A closure can do
- * so unnoticed, since all closures of a function share its variables. The entries must not be read
- * afterwards.
- */
-export function releaseEntries(state: DurableState): void {
-  ENTRY_SOURCES_BY_STATE.set(state, null);
-}
-
-/** Returns the entries of a recovered log as an iterable that can be read more than once. */
-export function iterableEntries(state: DurableState): Iterable<StoredEntry> {
-  return { [Symbol.iterator]: () => iterateRecoveredEntries(state) };
-}
-
-/** Returns the number of entries in a recovered log. */
-export function recoveredEntryCount(state: DurableState): number {
-  return entrySourceOf(state).length;
-}
-
-/** Yields the entries of a recovered log whose index is greater than `afterIndex`. */
-export function* iterateRecoveredEntries(
-  state: DurableState,
+/** Returns the positions of the corrupt entries of a recovered log after `afterIndex`, in order. */
+export function recoveredCorruptEntries(
+  { older, entries }: DurableState,
   afterIndex = 0,
-): Generator<StoredEntry> {
-  const source = entrySourceOf(state);
-  const firstIndex = source.get(0)?.index ?? 0;
-  for (let at = Math.max(0, afterIndex + 1 - firstIndex); at < source.length; at++) {
-    yield source.get(at)!;
-  }
+): LogPosition[] {
+  return [...older?.corrupt ?? [], ...entries.filter(isCorrupt)]
+    .filter(({ index }) => index > afterIndex);
 }
 
-function entrySourceOf(state: DurableState): EntrySource {
-  const source = ENTRY_SOURCES_BY_STATE.get(state);
-  invariant(source !== null, "a recovered log is read before it is released");
-  return source ?? { length: state.entries.length, get: (at) => state.entries[at] };
+/** Returns a state with which the queries above give the same results, but which holds no commands. */
+export function withoutEntries(state: DurableState): DurableState {
+  const { older, entries } = state;
+  const last = entries.at(-1);
+  if (last === undefined) return state;
+  const starts = entries.filter(({ term }, at) =>
+    term > (entries[at - 1] ?? older?.last ?? state.base).term
+  ).map((entry) => ({
+    index: entry.index,
+    term: entry.term,
+    timeMs: isCorrupt(entry) ? null : entry.timeMs,
+  }));
+  const outline = {
+    last: { index: last.index, term: last.term },
+    terms: [...older?.terms ?? [], ...starts],
+    configurations: recoveredConfigurations(state)
+      .map((entry) => ({ ...entry, payload: new Uint8Array(entry.payload) })),
+    corrupt: recoveredCorruptEntries(state),
+  };
+  return { ...state, older: outline, entries: [] };
 }

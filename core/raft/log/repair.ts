@@ -3,10 +3,16 @@
 // majority of the logs may be corrupt at different entries and still be repaired.
 
 import { decodeConfiguration } from "../../codec/configuration_codec.ts";
-import { type Entry, entrySizeBytes } from "../entry.ts";
-import type { LogPosition } from "../ids.ts";
+import { type Entry, firstEntriesWithin } from "../entry.ts";
+import { indexAfter, type LogPosition, type NodeId } from "../ids.ts";
+import { requestEntries } from "./read_back.ts";
 import type { SnapshotMeta } from "../snapshot/snapshot.ts";
-import { lastIntactIndexOf, type NodeState, restoreCommitIndex } from "../state.ts";
+import {
+  intactCommitIndexOf,
+  lastIntactIndexOf,
+  type NodeState,
+  restoreCommitIndex,
+} from "../state.ts";
 
 /** Most entries in one request. */
 const ENTRIES_PER_REPAIR_REQUEST_MAX = 1_024;
@@ -22,8 +28,11 @@ export interface LogRepair {
   readonly isStateLost: boolean;
   /** The positions of the corrupt entries, at most as many as one request can name. */
   readonly lost: readonly LogPosition[];
-  /** Returns those of the named entries that are intact here, as many as fit in one message. */
-  supply(positions: readonly LogPosition[]): readonly Entry[];
+  /**
+   * Returns those of the entries that `peer` names which are in memory and intact, as many as fit in
+   * one message. It also starts a `read_entries` task for the first ones that have left memory.
+   */
+  supply(peer: NodeId, positions: readonly LogPosition[]): readonly Entry[];
   /** Replaces corrupt entries by the given copies; returns whether any was corrupt. */
   restore(entries: readonly Entry[]): boolean;
   /**
@@ -41,7 +50,7 @@ export interface LogRepair {
 
 /** Creates the repair interface of a node. */
 export function createLogRepair(state: NodeState<unknown>): LogRepair {
-  const { log, windows } = state;
+  const { log } = state;
   return {
     get isWhole() {
       return lastIntactIndexOf(state) === log.lastIndex;
@@ -52,32 +61,47 @@ export function createLogRepair(state: NodeState<unknown>): LogRepair {
     get lost() {
       return log.corrupt.slice(0, ENTRIES_PER_REPAIR_REQUEST_MAX);
     },
-    supply(positions) {
-      const entries: Entry[] = [];
-      let bytes = 0;
-      for (const position of positions) {
-        const { index } = position;
-        if (index <= log.base.index || !log.matches(position) || log.isCorrupt(index)) continue;
-        const entry = log.entry(index);
-        bytes += entrySizeBytes(entry);
-        if (bytes > windows.appendBytesMax && entries.length > 0) break;
-        entries.push(entry);
-      }
-      return entries;
-    },
+    supply: (peer, positions) => supplyEntries(state, peer, positions),
     restore: (entries) => replaceCorruptEntries(state, entries),
     snapshotFor(positions) {
       const isCompacted = positions.some(({ index }) => index <= log.base.index);
       return isCompacted || positions.length === 0 ? state.snapshot : null;
     },
     isHelpedBy({ last }) {
-      const { isStateLost, installing, role, commitIndex, leaderId } = state;
+      const { isStateLost, installing, role, leaderId } = state;
       if (role.kind !== "follower" || leaderId !== null || installing !== null) return false;
-      if (last.index <= commitIndex || last.index < log.base.index) return false;
+      if (last.index <= intactCommitIndexOf(state) || last.index < log.base.index) return false;
       const [first] = log.corrupt;
       return isStateLost || (first !== undefined && first.index <= last.index);
     },
   };
+}
+
+function supplyEntries(
+  state: NodeState<unknown>,
+  peer: NodeId,
+  positions: readonly LogPosition[],
+): readonly Entry[] {
+  const { log, role, windows } = state;
+  const held = positions.filter((position) =>
+    position.index > log.base.index && log.matches(position) && !log.isCorrupt(position.index)
+  );
+  const unloaded = held.filter(({ index }) => log.entryInMemory(index) === undefined);
+  const first = unloaded[0]?.index;
+  if (first !== undefined) {
+    const last = unloaded.findLast(({ index }, at) => index === first + at)!.index;
+    requestEntries(state, { purpose: "repair", peer }, { first, last });
+  }
+  // The follower has lost compacted entries since it acknowledged them, and needs a snapshot. An idle
+  // leader learns that only from the rejection of a probe.
+  const progress = role.kind === "leader" ? role.progress.get(peer) : undefined;
+  if (
+    progress?.state.kind === "replicate" && positions.some(({ index }) => index <= log.base.index)
+  ) {
+    progress.becomeProbe(indexAfter(progress.matchIndex));
+  }
+  const entries = held.flatMap(({ index }) => log.entryInMemory(index) ?? []);
+  return firstEntriesWithin(entries, windows.appendBytesMax);
 }
 
 /** Replaces corrupt entries by the given copies, which the next batch makes durable. */

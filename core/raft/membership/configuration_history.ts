@@ -23,11 +23,11 @@ export function configurationOfSnapshot(
   return { index: configuration.index ?? last.index, configuration };
 }
 
-/** The configurations of the log in memory, and the one that applied before it. */
+/** The configurations of the entries that are not applied, and the one in force before them. */
 export class ConfigurationHistory {
   #configurations: IndexedConfiguration[];
 
-  /** Takes the configuration that applied before the log in memory. */
+  /** Takes the configuration that applied before those entries. */
   constructor(first: IndexedConfiguration) {
     this.#configurations = [first];
   }
@@ -73,6 +73,8 @@ export class ConfigurationHistory {
 
   /** Adds the configuration of an entry that was corrupt and is repaired. */
   restore(indexed: IndexedConfiguration): void {
+    // The configuration is still here if its entry turned out corrupt only after it left memory.
+    if (this.#configurations.some(({ index }) => index === indexed.index)) return;
     const at = this.#configurations.findLastIndex(({ index }) => index < indexed.index);
     invariant(at >= 0, "what is restored lies behind what is in force", () => indexed.index);
     this.#configurations.splice(at + 1, 0, indexed);
@@ -91,9 +93,13 @@ export class ConfigurationHistory {
     if (keep > 0) this.#configurations = this.#configurations.slice(keep);
   }
 
-  /** Starts again from the configuration of a snapshot that replaced the log. */
-  reset(first: IndexedConfiguration): void {
-    this.#configurations = [first];
+  /**
+   * Starts again from the configuration of a snapshot that replaced the log, or its entries up to
+   * `replacedIndex`.
+   */
+  reset(first: IndexedConfiguration, replacedIndex: number = Infinity): void {
+    const later = this.#configurations.slice(1).filter(({ index }) => index > replacedIndex);
+    this.#configurations = [first, ...later];
   }
 
   /** Returns all fields as plain data. */

@@ -219,7 +219,7 @@ function hasCaughtUp(
 /**
  * Returns the bytes of the entries that a learner should have by now, but lacks: those from before
  * the latest configuration or this term, and those older than an election timeout. Newer entries may
- * still be in flight even on a fast link.
+ * still be in flight even on a fast link. If such an entry has left memory, the result is infinite.
  */
 function overdueEntryBytesOfLearner(
   state: NodeState<unknown>,
@@ -230,8 +230,10 @@ function overdueEntryBytesOfLearner(
   const recentMs = nowMs - timing.electionTimeoutMsMin;
   const isOld = (index: number) =>
     (leader.appendedMs.get(index % PROMOTION_LAG_ENTRIES_MAX) ?? -Infinity) <= recentMs;
-  return [...log.intactEntriesAfter(learner.matchIndex)]
-    .filter(({ index }) => index < configurations.latest.index || isOld(index))
+  const isOverdue = (index: number) => index < configurations.latest.index || isOld(index);
+  if (learner.matchIndex < log.unloadedIndex && isOverdue(learner.matchIndex + 1)) return Infinity;
+  return log.entriesInMemoryAfter(learner.matchIndex)
+    .filter(({ index }) => isOverdue(index))
     .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
 }
 

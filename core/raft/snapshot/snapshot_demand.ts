@@ -1,5 +1,4 @@
-// Decides when a leader takes a snapshot for its followers, and how much of the log it keeps for
-// them.
+// Decides when a node takes or postpones a snapshot for the sake of its followers.
 
 import { INDEX_ZERO, indexMin, type LogIndex } from "../ids.ts";
 import type { Progress } from "../progress.ts";
@@ -22,7 +21,7 @@ export interface SnapshotDemand {
   readonly isOlderOnItsWay: boolean;
   /**
    * Whether a follower is waiting for a later snapshot than the newest, and one at the given index
-   * would do. An idle leader has no other reason to take one.
+   * would do, or an applied entry has turned out corrupt. An idle node has no other reason to take one.
    */
   readonly isNeeded: boolean;
 }
@@ -32,8 +31,10 @@ export function snapshotDemandOfFollowers(
   state: NodeState<unknown>,
   appliedIndex: LogIndex,
 ): SnapshotDemand {
-  const { role, nowMs } = state;
-  const demand = { isOlderOnItsWay: false, isNeeded: false };
+  const { role, nowMs, entryReads } = state;
+  const isNeeded = entryReads.corruptIndex > snapshotIndexOf(state) &&
+    nowMs >= entryReads.snapshotNotBeforeMs;
+  const demand = { isOlderOnItsWay: false, isNeeded };
   if (role.kind !== "leader") return demand;
   for (const progress of role.progress.values()) {
     const { state: sending, coveredIndex, pendingSnapshotIndex } = progress;
@@ -50,6 +51,7 @@ export function snapshotDemandOfFollowers(
 export function onSnapshotSaved(state: NodeState<unknown>, meta: SnapshotMeta): void {
   if (meta.last.index <= snapshotIndexOf(state)) return;
   state.snapshot = meta;
+  compactLog(state, state.entryReads.corruptIndex);
   if (state.role.kind !== "leader") return;
   for (const progress of state.role.progress.values()) {
     if (isWaitingForSnapshot(progress)) {
@@ -59,26 +61,15 @@ export function onSnapshotSaved(state: NodeState<unknown>, meta: SnapshotMeta): 
 }
 
 /** Delays the next snapshot for followers after one has failed. */
-export function onSnapshotFailed({ role, nowMs, timing }: NodeState<unknown>): void {
-  if (role.kind !== "leader") return;
-  role.snapshotNotBeforeMs = nowMs + RETRY_DELAY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
+export function onSnapshotFailed({ role, nowMs, timing, entryReads }: NodeState<unknown>): void {
+  const retryMs = nowMs + RETRY_DELAY_ELECTION_TIMEOUTS * timing.electionTimeoutMsMin;
+  entryReads.snapshotNotBeforeMs = retryMs;
+  if (role.kind === "leader") role.snapshotNotBeforeMs = retryMs;
 }
 
-/** Removes entries that a snapshot covers from memory; see `RaftNode.compact`. */
-export function compactLog(
-  state: NodeState<unknown>,
-  { through, trailingBytesMax }: {
-    readonly through: LogIndex;
-    readonly trailingBytesMax: number;
-  },
-): void {
-  const { log, role } = state;
-  const snapshotIndex = snapshotIndexOf(state);
-  log.compact(indexMin(through, snapshotIndex));
-  let keptFrom = log.firstIndexWithin(trailingBytesMax, indexMin(snapshotIndex, log.lastIndex));
-  const followers = role.kind === "leader" ? role.progress.values() : [];
-  for (const { coveredIndex } of followers) keptFrom = indexMin(keptFrom, coveredIndex);
-  log.compact(keptFrom);
+/** Removes the entries up to `through`, as far as the newest snapshot covers them. */
+export function compactLog(state: NodeState<unknown>, through: LogIndex): void {
+  state.log.compact(indexMin(through, snapshotIndexOf(state)));
 }
 
 /** Returns the last entry that the newest snapshot covers; 0 without one. */

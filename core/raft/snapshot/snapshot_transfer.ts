@@ -5,13 +5,13 @@ import { invariant } from "../../assert.ts";
 import { compareHistories } from "../../identity/history.ts";
 import { configurationOfSnapshot } from "../membership/configuration_history.ts";
 import { SnapshotConflictError } from "../errors.ts";
-import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
+import { indexAfter, indexMax, type LogIndex, type LogPosition, type NodeId } from "../ids.ts";
 import { commitWithTermHistoryAt } from "../log/log_history.ts";
 import type { SnapshotRequest, SnapshotResponse } from "../message.ts";
 import type { Progress, SnapshotProgress } from "../progress.ts";
 import { becomeFollower, onLeaderContact } from "../roles.ts";
 import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
-import { applyConfigurationEntry, type NodeState, restoreCommitIndex } from "../state.ts";
+import { intactCommitIndexOf, type NodeState, restoreCommitIndex } from "../state.ts";
 
 /** Most times that the wait for the response to a chunk doubles. */
 const CHUNK_TIMEOUT_DOUBLINGS_MAX = 2;
@@ -121,7 +121,7 @@ export function onSnapshotRequest<Token>(
   onLeaderContact(state, from);
   const { meta } = request.chunk;
   checkSnapshotAgreesWithCommitted(state, from, meta);
-  if (meta.last.index <= state.commitIndex) {
+  if (meta.last.index <= intactCommitIndexOf(state)) {
     sendSnapshotResponse(state, from, {
       last: meta.last,
       nextOffsetBytes: meta.sizeBytes,
@@ -169,7 +169,7 @@ export function onChunkStaged(
   const { meta, nextOffsetBytes } = staged;
   // A candidate or leader relies on the log it has, which must not be replaced.
   if (state.role.kind !== "follower" || state.installing !== null) return;
-  if (meta.last.index <= state.commitIndex) return;
+  if (meta.last.index <= intactCommitIndexOf(state)) return;
   if (nextOffsetBytes < meta.sizeBytes) {
     sendSnapshotResponse(state, from, { last: meta.last, nextOffsetBytes, installed: false });
     return;
@@ -218,17 +218,15 @@ export function onInstalled(
     });
     return;
   }
-  // Entries after the snapshot are kept only if this log contains its last one (§7, step 6).
-  if (state.log.matches(meta.last)) state.log.compact(meta.last.index);
-  else state.log.reset(meta.last);
+  const keepsLaterEntries = state.log.restartAfter(meta.last);
   state.durability.onInstalled(state.log);
   state.isStateLost = false;
   state.snapshot = meta;
-  state.configurations.reset(configurationOfSnapshot(meta));
-  for (const entry of state.log.intactEntriesAfter(meta.last.index)) {
-    applyConfigurationEntry(state.configurations, entry);
-  }
-  state.commitIndex = meta.last.index;
+  state.configurations.reset(
+    configurationOfSnapshot(meta),
+    keepsLaterEntries ? meta.last.index : Infinity,
+  );
+  state.commitIndex = indexMax(state.commitIndex, meta.last.index);
   state.applyingIndex = meta.last.index;
   restoreCommitIndex(state);
   sendSnapshotResponse(state, from, {

@@ -25,10 +25,12 @@ export function detectLeaderFailure(state: TimingState): boolean {
 
 /**
  * Whether every command after `index` is quick to apply. A slow one would explain why the leader
- * sends no heartbeats.
+ * sends no heartbeats. An entry that has left memory may be a slow one.
  */
 function hasNoSlowCommandAfter({ log, isQuick }: TimingState, index: LogIndex): boolean {
-  return isQuick === undefined || [...log.intactEntriesAfter(index)]
+  if (isQuick === undefined) return true;
+  if (Math.max(index, log.base.index) < log.unloadedIndex) return false;
+  return log.entriesInMemoryAfter(index)
     .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
 }
 

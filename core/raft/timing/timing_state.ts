@@ -41,7 +41,10 @@ export interface TimingState extends WritableNodeFields, Readonly<ReadOnlyNodeFi
   readonly role: LeaderStateForTiming | {
     readonly kind: "follower" | "pre_candidate" | "candidate";
   };
-  readonly log: Pick<RaftLog, "last" | "lastIndex" | "intactEntriesAfter">;
+  readonly log: Pick<
+    RaftLog,
+    "last" | "lastIndex" | "base" | "unloadedIndex" | "entriesInMemoryAfter"
+  >;
   readonly durability: Pick<
     DurabilityTracker,
     "index" | "holds" | "isWriting" | "writingForMs" | "lastWriteMs" | "usualWriteMs"

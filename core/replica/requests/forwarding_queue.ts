@@ -158,7 +158,8 @@ export class ForwardingQueue<Body> {
   /**
    * Starts the waiting requests if this node leads, else forwards them to the leader. They keep
    * waiting during a leadership transfer. If `start` returns "hold" for a request, that one and those
-   * behind it keep waiting too, except for the state machine's own.
+   * behind it keep waiting too, except for the state machine's own. If it returns "skip", only that
+   * one does.
    *
    * They also wait while requests of an earlier term are undecided: either forwarded ones, or
    * entries in this node's own log (`isUndecided`). Those requests may be proposed again, and must
@@ -169,7 +170,7 @@ export class ForwardingQueue<Body> {
     { nowMs, isUp, start, isUndecided = false }: {
       readonly nowMs: number;
       readonly isUp: (peer: NodeId) => boolean;
-      readonly start: (request: RequestWithOrigin<Body>) => "hold" | void;
+      readonly start: (request: RequestWithOrigin<Body>) => "hold" | "skip" | void;
       readonly isUndecided?: boolean;
     },
   ): void {
@@ -340,7 +341,7 @@ export class ForwardingQueue<Body> {
 
   #start(
     node: Pick<RaftNode<unknown>, "term" | "isHandingOver">,
-    start: (request: RequestWithOrigin<Body>) => "hold" | void,
+    start: (request: RequestWithOrigin<Body>) => "hold" | "skip" | void,
   ): void {
     for (const request of this.#takeWaiting()) {
       const { origin } = request;
@@ -351,7 +352,7 @@ export class ForwardingQueue<Body> {
       }
       this.#release(request);
       if (origin.kind === "peer" && origin.term !== node.term) this.fail(origin, "not_leader");
-      else if (start(request) === "hold") this.#hold(request);
+      else this.#keepIfRefused(request, start(request));
     }
   }
 
@@ -407,8 +408,9 @@ export class ForwardingQueue<Body> {
     this.fail(this.#take(request).origin, request.fallbackFailure!);
   }
 
-  #hold(request: RequestWithOrigin<Body>): void {
-    this.#isHolding = true;
+  #keepIfRefused(request: RequestWithOrigin<Body>, verdict: "hold" | "skip" | void): void {
+    if (verdict === undefined) return;
+    this.#isHolding ||= verdict === "hold";
     this.#bytes += this.#options.sizeOf(request.body);
     this.#waiting.push(request);
   }

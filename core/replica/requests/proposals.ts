@@ -5,7 +5,7 @@
 import { invariant, unreachable } from "../../assert.ts";
 import { DecodeError } from "../../codec/decode_error.ts";
 import { LIMITS } from "../../limits.ts";
-import type { Entry } from "../../raft/entry.ts";
+import { type Entry, entrySizeBytes } from "../../raft/entry.ts";
 import type { LogIndex, LogPosition, NodeId, Term } from "../../raft/ids.ts";
 import type { ForwardRequest, ForwardResponse, WriteTimes } from "../../raft/message.ts";
 import type { RaftNode } from "../../raft/node.ts";
@@ -133,7 +133,8 @@ export class Proposals<Result> {
     host: {
       readonly nowMs: number;
       readonly isUp: (peer: NodeId) => boolean;
-      readonly isSnapshotOverdue: boolean;
+      /** By how many bytes the log may grow. */
+      readonly logRoomBytes: number;
     },
   ): void {
     this.#nowMs = host.nowMs;
@@ -144,12 +145,15 @@ export class Proposals<Result> {
     // Wait while the disk is stalled: the timestamp of a new command would make the stall count
     // against all leases.
     if (node.isStalled) return this.#queue.postpone();
-    // Storage slows down log writes to let an overdue snapshot finish. That does not slow commits
-    // if the followers form a quorum without this disk, so hold back commands here.
-    const outrunsDisk = node.role === "leader" && node.commitIndex > node.durableIndex;
-    if (outrunsDisk && host.isSnapshotOverdue) return this.#queue.postpone();
-    const start = (request: RequestWithOrigin<Uint8Array>) =>
-      this.#propose(node, request, host.nowMs);
+    if (node.hasUnmeasuredTail) return this.#queue.postpone();
+    let roomBytes = host.logRoomBytes;
+    const start = (request: RequestWithOrigin<Uint8Array>) => {
+      const { origin, body: payload } = request;
+      const mayWait = roomBytes <= 0 && origin.kind !== "own";
+      if (mayWait && this.#machine.isRenewal?.(payload) !== true) return "skip";
+      roomBytes -= entrySizeBytes({ payload });
+      return this.#propose(node, request, host.nowMs);
+    };
     // Wait for this node's undecided entries of an earlier term if a client waits for one of them.
     // A leader always waits, since it would reuse their indexes for other entries.
     const isUndecided = this.#appended.isBefore(node.term) &&

@@ -3,6 +3,7 @@
 // requests of other nodes. Repairs need no leader; core/raft/log/repair.ts says why they are safe.
 
 import { unreachable } from "../../assert.ts";
+import type { Entry } from "../../raft/entry.ts";
 import type { NodeId } from "../../raft/ids.ts";
 import type { RaftNode } from "../../raft/node.ts";
 import type {
@@ -92,8 +93,7 @@ export class CorruptionRepairer {
 
   #onRequest(from: NodeId, { positions, snapshot }: EntriesRequest): void {
     const { repair } = this.#node;
-    const entries = repair.supply(positions);
-    if (entries.length > 0) this.#output.send(from, { type: "entries_response", entries });
+    this.supply(from, repair.supply(from, positions));
     const meta = snapshot === null ? null : repair.snapshotFor(positions);
     if (snapshot === null || meta === null || this.#reading.has(from)) return;
     const { index } = meta.last;
@@ -101,6 +101,11 @@ export class CorruptionRepairer {
     const offsetBytes = isBegun ? snapshot.offsetBytes : 0;
     this.#reading.set(from, { index, offsetBytes });
     this.#output.addTask({ kind: "read_chunk", to: from, meta, offsetBytes });
+  }
+
+  /** Sends a peer the entries that it has requested, if there are any. */
+  supply(to: NodeId, entries: readonly Entry[]): void {
+    if (entries.length > 0) this.#output.send(to, { type: "entries_response", entries });
   }
 
   /** Stores the entries. The next request is due at once, since one message may not hold all. */

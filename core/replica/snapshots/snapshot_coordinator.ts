@@ -39,6 +39,8 @@ export class SnapshotCoordinator {
    * flag stays set when the leadership ends, since a leader hands over before it shuts down.
    */
   #wasNeededByFollower = false;
+  /** Whether storage is writing a snapshot. */
+  #isSaving = false;
 
   /** @param newest The newest stored snapshot. */
   constructor(
@@ -72,6 +74,19 @@ export class SnapshotCoordinator {
   }
 
   /**
+   * By how many bytes the log may grow before it outgrows its share of the disk. Writers wait only for
+   * work that ends without them: a snapshot that storage is writing, or the application of committed
+   * entries. Otherwise the room is infinite.
+   */
+  get logRoomBytes(): number {
+    const node = this.#node;
+    const isWorking = this.#isSaving || node.hasEntriesToApply;
+    // A captured snapshot waits for its entries to be written.
+    const awaitsLog = this.#captured !== null && node.role !== "leader";
+    return isWorking && !awaitsLog ? this.#policy.logRoomBytes(node.unappliedBytes) : Infinity;
+  }
+
+  /**
    * Adds an operator's request. It completes once a stored snapshot includes the entry at
    * `request.index`; a snapshot in progress that ends before that entry does not count.
    */
@@ -96,27 +111,33 @@ export class SnapshotCoordinator {
     this.#wasNeededByFollower ||= demand.isNeeded;
     if (this.#captured === null && this.#isDue(demand, now)) {
       this.#captured = capture();
-      if (this.#captured !== null) this.#policy.onBegin();
+      if (this.#captured !== null) {
+        this.#policy.onBegin();
+        this.#node.onSnapshotBegun(appliedIndex);
+      }
     }
     const state = this.#captured;
     // After a crash, a snapshot of entries that are not on this disk would be ahead of the log.
     if (state === null || state.point.last.index > this.#node.durableIndex) return;
     this.#captured = null;
+    this.#isSaving = true;
     const slices = verifiedSlices(state.slices, this.#machine);
     this.#output.addTask({ kind: "save_snapshot", point: state.point, slices });
   }
 
   /** Handles a stored snapshot: the log is deleted up to the snapshot before it. */
   onSaved(meta: SnapshotMeta): void {
+    this.#isSaving = false;
     const through = this.#policy.onSaved(meta);
     this.#onNewest(meta);
     this.#node.onSnapshotSaved(meta);
-    this.#node.compact(through, this.#policy.trailingBytesMax);
+    this.#node.compact(through);
     this.#compact(through);
   }
 
   /** Handles a snapshot for which the disk had no space. */
   onFailed(nowMs: number): void {
+    this.#isSaving = false;
     this.#failAll("storage_full");
     this.#node.onSnapshotFailed();
     this.#compact(this.#policy.onFailed(nowMs));
@@ -127,6 +148,7 @@ export class SnapshotCoordinator {
    * older snapshots.
    */
   onUnloadable(): void {
+    this.#isSaving = false;
     this.#failAll("snapshot_unloadable");
     this.#node.onSnapshotFailed();
     this.#policy.onUnloadable();

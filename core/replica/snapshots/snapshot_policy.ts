@@ -1,32 +1,30 @@
 // Decides when a node takes a snapshot and how much log it keeps. The "distance" between two
 // snapshots is the number of bytes of log that are applied between them.
 
+import { LIMITS } from "../../limits.ts";
 import { type Entry, entrySizeBytes } from "../../raft/entry.ts";
 import { INDEX_ZERO, type LogIndex } from "../../raft/ids.ts";
 import type { Instant } from "../../raft/instant.ts";
 import type { Random } from "../../random.ts";
 import type { SnapshotDemand } from "../../raft/snapshot/snapshot_demand.ts";
+import type { ReplicaOptions } from "../options.ts";
 import type { SnapshotMeta } from "../../raft/snapshot/snapshot.ts";
 
 /**
- * The distance between snapshots is multiplied by this while a follower still needs the data that
- * the next snapshot would delete.
+ * The minimum distance between snapshots is multiplied by this while a follower still needs the data
+ * that the next snapshot would delete.
  */
 const DISTANCE_FACTOR_WHILE_SENDING = 4;
 
 /**
- * The minimum distance between snapshots, divided by this, is how many bytes of entries before the
- * newest snapshot stay in memory.
+ * The distance between the snapshots of a large state, as a fraction of its size. A disk holds up to
+ * three snapshots, two distances, and what is logged while a snapshot is written. That makes five times
+ * the state.
  */
-const DISTANCE_TO_TRAILING_LOG_RATIO = 8;
+const DISTANCE_TO_STATE_RATIOS = { onDisk: 0.75, inMemory: 0.25 };
 
-/**
- * Once `EARLY_SNAPSHOT_AFTER_MS` have passed since the last snapshot, the minimum distance falls to a quarter,
- * but not below `EARLY_SNAPSHOT_LOG_BYTES_MIN`. A log that grows so slowly leaves time for snapshots, and
- * each one frees the log's memory.
- */
-const EARLY_SNAPSHOT_AFTER_MS = 20_000;
-const EARLY_SNAPSHOT_LOG_BYTES_MIN = 16_777_216;
+/** While a snapshot is written, the log may grow by this fraction of the bytes written so far. */
+const LOG_GROWTH_PER_SNAPSHOT_BYTE = 0.5;
 
 /**
  * The next snapshot begins after a random fraction of the distance, between this value and 1. All
@@ -66,15 +64,17 @@ const DISTANCE_TO_OVERSIZE_SLACK_RATIO = 4;
 /**
  * Decides when a snapshot is due, mainly by the size of the log since the last one. Unless it runs
  * out of space, the disk keeps the log from the second newest snapshot on: if the newest one is
- * corrupt, the older one and the log still contain everything. Memory keeps less, for followers
- * that are a little behind.
+ * corrupt, the older one and the log still contain everything.
  */
 export class SnapshotPolicy {
   readonly #logBytesMin: number;
   readonly #random: Random;
   #bytesSince: number;
-  /** When `#bytesSince` began to count; null until the next call of `isDue`. */
-  #sinceMs: number | null = null;
+  #stateRatio = DISTANCE_TO_STATE_RATIOS.onDisk;
+  /** By how much the log may run ahead of the snapshots, so that a burst of writes need not wait. */
+  #marginBytes: number;
+  /** How much of the snapshot in progress is written. */
+  #writtenBytes = 0;
   /** Fraction of the distance after which the next snapshot begins; null until it is chosen. */
   #distanceFraction: number | null = null;
   #newest: SnapshotMeta | null;
@@ -110,27 +110,50 @@ export class SnapshotPolicy {
 
   /**
    * @param logBytesMin Minimum distance between snapshots in bytes of applied log. A large state waits for
-   *   a quarter of its own size, so that snapshots cost at most a few times what was written.
+   *   most of its own size, so that snapshots cost little more than what was written.
    * @param random Chooses how much earlier each snapshot begins.
    */
   constructor(logBytesMin: number, newest: SnapshotMeta | null, random: Random) {
     this.#logBytesMin = logBytesMin;
     this.#newest = newest;
     this.#bytesSince = 0;
+    this.#marginBytes = logBytesMin / 2;
     this.#random = random;
   }
 
-  /** Bytes of entries before the newest snapshot that stay in memory. */
-  get trailingBytesMax(): number {
-    return this.#logBytesMin / DISTANCE_TO_TRAILING_LOG_RATIO;
+  /** Adapts the distances to where the log is kept. */
+  fitTo(
+    options: Pick<ReplicaOptions<unknown>, "isStorageInMemory" | "logMemoryBytes">,
+  ): void {
+    const { isStorageInMemory = false, logMemoryBytes = LIMITS.logMemoryBytes } = options;
+    if (isStorageInMemory) this.#stateRatio = DISTANCE_TO_STATE_RATIOS.inMemory;
+    this.#marginBytes = Math.max(this.#marginBytes, logMemoryBytes);
   }
 
   /**
-   * Whether the snapshot in progress must hurry, because the log has grown more since it began than
-   * storage's pacing allows for.
+   * Returns by how many bytes the log may grow before writers must wait for the snapshot in progress,
+   * or for the state machine. It is negative if the log has grown too much.
+   *
+   * @param unappliedBytes The size of the entries that are not applied yet.
    */
-  get isOverdue(): boolean {
-    return this.#saving && this.#bytesSince > this.#logBytesMin + this.#triedBytes / 2;
+  logRoomBytes(unappliedBytes: number): number {
+    // Without a snapshot in progress, the applied entries are within one distance.
+    const aheadBytes = this.#saving
+      ? this.#bytesSince - LOG_GROWTH_PER_SNAPSHOT_BYTE * this.#writtenBytes
+      : 0;
+    return this.#marginBytes - aheadBytes - unappliedBytes;
+  }
+
+  /** Notes how much of the snapshot in progress is written. */
+  onProgress(writtenBytes: number): void {
+    this.#writtenBytes = writtenBytes;
+  }
+
+  #distanceBytes(isOlderOnItsWay: boolean): number {
+    return Math.max(
+      this.#logBytesMin * (isOlderOnItsWay ? DISTANCE_FACTOR_WHILE_SENDING : 1),
+      this.#stateRatio * (this.#newest?.sizeBytes ?? 0),
+    );
   }
 
   /**
@@ -138,9 +161,8 @@ export class SnapshotPolicy {
    * log that earlier runs left without taking the snapshot that was due.
    */
   get wastesSpace(): boolean {
-    const distanceBytes = Math.max(this.#logBytesMin, (this.#newest?.sizeBytes ?? 0) / 4);
     return this.#isOversized ||
-      this.#inherited.bytes > RECOVERED_LOG_TO_DISTANCE_RATIO_MAX * distanceBytes;
+      this.#inherited.bytes > RECOVERED_LOG_TO_DISTANCE_RATIO_MAX * this.#distanceBytes(false);
   }
 
   /** Notes the last entry of the log that the node found at its start. */
@@ -161,20 +183,13 @@ export class SnapshotPolicy {
    *
    * @param demand The needs of followers. A follower that is receiving the second newest snapshot,
    *   or the entries after it, would have to start over after each new snapshot, perhaps for ever.
-   *   So the next snapshot then waits for `DISTANCE_FACTOR_WHILE_SENDING` times the usual distance. A
+   *   So the next snapshot then waits for `DISTANCE_FACTOR_WHILE_SENDING` times the minimum distance. A
    *   follower that needs a new snapshot gets it at once, even if others must start again.
    */
   isDue({ isOlderOnItsWay, isNeeded }: SnapshotDemand, { monotonicMs }: Instant): boolean {
     if (this.#saving) return false;
     if (isNeeded || this.#freesSpace(monotonicMs)) return true;
-    const quarter = (this.#newest?.sizeBytes ?? 0) / 4;
-    const isGrowingSlowly =
-      monotonicMs - (this.#sinceMs ??= monotonicMs) >= EARLY_SNAPSHOT_AFTER_MS;
-    const soonerBytes = isGrowingSlowly
-      ? Math.max(this.#logBytesMin / 4, EARLY_SNAPSHOT_LOG_BYTES_MIN)
-      : Infinity;
-    const distanceBytes = Math.max(Math.min(this.#logBytesMin, soonerBytes), quarter) *
-      (isOlderOnItsWay ? DISTANCE_FACTOR_WHILE_SENDING : 1);
+    const distanceBytes = this.#distanceBytes(isOlderOnItsWay);
     if (this.#bytesSince < distanceBytes * JITTERED_DISTANCE_FRACTION_MIN) return false;
     this.#distanceFraction ??= 1 - (1 - JITTERED_DISTANCE_FRACTION_MIN) * this.#random();
     return this.#bytesSince >= distanceBytes * this.#distanceFraction;
@@ -257,7 +272,7 @@ export class SnapshotPolicy {
     this.#wasUnloadable = false;
     this.#uncovered.bytesAtBegin = this.#uncovered.bytes;
     this.#bytesSince = 0;
-    this.#sinceMs = null;
+    this.#writtenBytes = 0;
     this.#distanceFraction = null;
   }
 
@@ -307,7 +322,6 @@ export class SnapshotPolicy {
     this.#olderBytes = this.#newest?.sizeBytes ?? 0;
     this.#newest = meta;
     this.#bytesSince = 0;
-    this.#sinceMs = null;
     this.#uncovered = { bytes: 0, bytesAtBegin: 0 };
     this.#inherited.bytes = 0;
     this.#machineBytes.newest = this.#sizeOfMachine();

@@ -16,7 +16,13 @@
 //   remain after a repair.
 
 import { type Storage, StorageFullError } from "@raftkv/core";
-import { isCorrupt, isStateLost, type PersistBatch, type SnapshotMeta } from "@raftkv/core/raft";
+import {
+  type DurableState,
+  isCorrupt,
+  isStateLost,
+  type PersistBatch,
+  type SnapshotMeta,
+} from "@raftkv/core/raft";
 import {
   checkAndRecordLastApplied,
   checkRecoveredAndAdoptSnapshot,
@@ -67,10 +73,10 @@ export class DiskLedger {
 
   /**
    * Checks the state that a node's storage has recovered at a start, and records its writes from
-   * now on.
+   * now on. `recovered` has all entries of the log.
    */
-  follow(store: Storage, writes: DurableWriteCallbacks): void {
-    this.#world.check(() => this.#checkStart(store));
+  follow(store: Storage, recovered: DurableState, writes: DurableWriteCallbacks): void {
+    this.#world.check(() => this.#checkStart(store, recovered));
     this.#world.spawn(async () => this.#checkSynced("its log", await this.#files.unsyncedLog()));
     this.#followLog(store, writes);
     this.#followSnapshots(store, writes);
@@ -81,7 +87,7 @@ export class DiskLedger {
     };
   }
 
-  #checkStart({ recovered, lastApplied = null }: Storage): void {
+  #checkStart({ lastApplied = null }: Storage, recovered: DurableState): void {
     const { disk, wasDamaged: isDamaged } = this;
     if (this.#wasOpened) {
       checkRecoveredAndAdoptSnapshot(disk, recovered, {

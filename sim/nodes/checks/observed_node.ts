@@ -17,6 +17,7 @@ import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
   type BatchId,
   type Configuration,
+  type DurableState,
   type Entry,
   isCorrupt,
   type NodeId,
@@ -57,6 +58,7 @@ export class ObservedNode implements ObservableNode {
   readonly #run: NodeRun;
   readonly #parts: ReplicaLoopParts;
   readonly #ledger: DiskLedger;
+  readonly #recovered: DurableState;
   readonly #allRules: NodeObserver | null;
   readonly #ownRules = new SimulationObservers([
     new OneVotePerTermRule(),
@@ -86,6 +88,7 @@ export class ObservedNode implements ObservableNode {
     this.#run = machine.run!;
     this.#parts = parts;
     this.#ledger = ledger;
+    this.#recovered = machine.wholeLog!;
     const timing = timingOf(this.#run.config);
     const start = parts.store.recovered.snapshot?.last;
     this.#allRules = machine.isStray ? null : store.history.admit(this, { begun, timing, start });
@@ -127,7 +130,7 @@ export class ObservedNode implements ObservableNode {
 
   #followStorage(): void {
     const { store } = this.#parts;
-    this.#ledger.follow(store, {
+    this.#ledger.follow(store, this.#recovered, {
       onPersisting: (batch) => this.#check((rules) => rules.onPersisting(this, batch)),
       onPersisted: (batch) => this.#check((rules) => rules.onPersisted(this, batch)),
       onSnapshot: (meta) => this.#check((rules) => rules.onSnapshot(this, meta)),
@@ -135,8 +138,8 @@ export class ObservedNode implements ObservableNode {
     });
     // Report the recovered log as a batch. The checkers then compare it with what was written, and
     // learn of a batch that survived a crash.
-    const { hardState } = store.recovered;
-    const entries = store.recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
+    const { hardState } = this.#recovered;
+    const entries = this.#recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
     const found = { ticket: 0 as BatchId, hardState, entries, repairs: [] };
     this.#check((rules) => rules.onPersisted(this, found));
   }

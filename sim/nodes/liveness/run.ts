@@ -72,6 +72,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
       // A write that begins a segment waits for four syncs, so small segments would multiply the
       // delay.
       segmentBytes: LIMITS.segmentBytesMax,
+      logMemoryBytes: LIMITS.logMemoryBytes,
       // The leader's log must hold the writes of a few syncs. Otherwise even a follower that keeps
       // up would need snapshots.
       snapshotLogBytes: Math.max(plan.snapshotLogBytes, 30_000),

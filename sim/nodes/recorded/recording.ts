@@ -79,7 +79,7 @@ async function readLog(
   const vfs = new MemoryVfs();
   for (const file of files) vfs.writeFile(DATA_DIRECTORY, file);
   const identity = (await readIdentity(DATA_DIRECTORY, { vfs }))!;
-  const store = await openStore(DATA_DIRECTORY, { ...identity, vfs });
+  const store = await openStore(DATA_DIRECTORY, { ...identity, vfs, logMemoryBytes: Infinity });
   const entries = store.recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
   await store.close();
   return { id: identity.nodeId as NodeId, base: store.recovered.base, entries };

@@ -30,13 +30,14 @@
 // - Contents may differ once a bit has flipped in memory, or once a term has had two leading
 //   processes after a mistake that breaks Raft's assumptions.
 
-import type { Configuration, NodeId } from "@raftkv/core/raft";
+import type { Configuration, DurableState, NodeId } from "@raftkv/core/raft";
 import {
   loadNodeConfig,
   type NodeEvent,
   type ReplicaLoopParts,
   type StoreNode,
 } from "@raftkv/server";
+import { readWholeLog } from "@raftkv/sim";
 import { CorruptLogError, SAVING_SNAPSHOT_NAME } from "@raftkv/storage";
 import { BackupRetentionChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
@@ -58,6 +59,9 @@ export const DATA_DIRECTORY = "/var/lib/raftkv";
 
 /** The secret with which the nodes of every simulated cluster authenticate each other. */
 export const CLUSTER_PEER_SECRET = "the-secret-of-a-simulated-cluster";
+
+/** Part of the error with which the only member exits if it cannot read an entry of its log. */
+const READ_BACK_FAILURE = "cannot be read back";
 
 /** The parts of its `VirtualCluster` that a machine needs. */
 interface MachineContext {
@@ -93,6 +97,8 @@ export interface DataDirectoryCopy extends Pick<Machine, "nodeId" | "configurati
 
 /** One simulated machine, which runs at most one node at a time. */
 export class Machine {
+  /** The state that the last start has recovered, with all entries of its log. */
+  wholeLog: DurableState | null = null;
   readonly name: string;
   readonly drive: Drive;
   readonly clock = new HardwareClock();
@@ -204,9 +210,14 @@ export class Machine {
         file: null,
       }),
       segmentBytesMax: this.#site.plan.segmentBytes,
+      logMemoryBytes: this.#site.plan.logMemoryBytes,
       start: (options) =>
         this.#site.application.start(this, {
           ...options,
+          onOpened: async (store) => {
+            // A fault may spoil some of the reads.
+            do this.wholeLog = await readWholeLog(store); while (this.wholeLog === null);
+          },
           beforeRun: (parts) => this.#site.onStarted(this, parts),
         }),
       onEvent: (event) => this.#onEvent(run, event),
@@ -330,8 +341,10 @@ export class Machine {
   }
 
   #isOfDiskFault(message: string): boolean {
+    const { begun } = this.#site;
     return message.includes(IO_ERROR_MESSAGE) ||
-      (message.includes("No space left") && this.#site.begun.has("full-disk"));
+      (message.includes(READ_BACK_FAILURE) && (begun.has("io-error") || begun.has("bad-read"))) ||
+      (message.includes("No space left") && begun.has("full-disk"));
   }
 
   #onExit(run: NodeRun, exit: Exit): void {
@@ -367,7 +380,9 @@ export class Machine {
   #restartLater({ process, node }: NodeRun, error: unknown): void {
     const { world } = this.#site;
     if (String(error).includes(IO_ERROR_MESSAGE)) world.hit("a node exits for an I/O error");
-    else if (node !== null) world.fail("fullDisk", `${this.name} exits: ${stackOf(error)}`);
+    else if (node !== null && !String(error).includes(READ_BACK_FAILURE)) {
+      world.fail("fullDisk", `${this.name} exits: ${stackOf(error)}`);
+    }
     this.#restart = process;
     world.queue.after(RESTART_DELAY_MS, () => {
       if (this.#restart === process && this.isEnabled) this.start();

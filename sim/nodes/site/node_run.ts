@@ -23,6 +23,7 @@ interface NodeRunOptions {
   readonly host: Host;
   readonly config: NodeConfig;
   readonly segmentBytesMax: number;
+  readonly logMemoryBytes: number;
   readonly start: (options: NodeStartOptions) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called once, after the process has exited. */
@@ -119,8 +120,8 @@ export class NodeRun {
   }
 
   async #serve(): Promise<void> {
-    const { host, config, segmentBytesMax, start, onEvent } = this.#options;
-    const storeSizes = { segmentBytesMax, reserveBytes: DISK_RESERVE_BYTES };
+    const { host, config, segmentBytesMax, logMemoryBytes, start, onEvent } = this.#options;
+    const storeSizes = { segmentBytesMax, logMemoryBytes, reserveBytes: DISK_RESERVE_BYTES };
     const { signal } = this.#start;
     this.node = await start({ host, config, onEvent, signal, storeSizes });
     if (signal.aborted) void this.node.close();

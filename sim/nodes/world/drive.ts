@@ -28,6 +28,8 @@ export class Drive {
   syncMs: number;
   /** Decides whether an operation fails with an I/O error. Null means that none fails. */
   fails: ((kind: OperationKind) => boolean) | null = null;
+  /** Called with the bytes that were read from a log segment, which it may change. */
+  onLogRead: ((bytes: Uint8Array) => void) | null = null;
   /** Called before each operation other than a read. */
   onChange: () => void = () => {};
   /** Called with the new path when a node has renamed a file outside its data directory. */
@@ -57,6 +59,7 @@ export class Drive {
   clearFaults(): void {
     this.extraMs = 0;
     this.fails = null;
+    this.onLogRead = null;
     this.files.capacityBytes = CAPACITY_BYTES;
   }
 
@@ -72,7 +75,7 @@ export class Drive {
     };
     return new MountedDisk({
       files: this.files,
-      vfs: vfsWithLatency(this.files, wait),
+      vfs: vfsWithLatency(this.files, wait, (bytes) => this.onLogRead?.(bytes)),
       wait,
       modifiedMs: this.#modifiedMs,
       dateMs: () => process.dateMs(),

@@ -105,13 +105,3 @@ function* nonDecreasing(length: number, max: number, least = 0): Generator<numbe
     for (const rest of nonDecreasing(length - 1, max, first)) yield [first, ...rest];
   }
 }
-
-// [S-10]
-Deno.test("firstIndexWithin finds the start of the longest log suffix that fits a byte limit", () => {
-  const subject = log([4, 2], [2, 3, 3, 3, 3]);
-  const size = entrySizeBytes(subject.entry(at(5)));
-  const starts = [0, size - 1, size, 3 * size, 100 * size].map((bytes) =>
-    subject.firstIndexWithin(bytes, at(8))
-  );
-  assertEquals(starts, [8, 8, 7, 5, 4].map(at));
-});

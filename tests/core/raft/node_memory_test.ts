@@ -21,7 +21,7 @@ Deno.test("toJSON of each Raft core class includes all of its private fields", a
     );
     assertEquals(missing, [], name);
   }
-  assertEquals(classes, 10);
+  assertEquals(classes, 11);
 });
 
 Deno.test("a node's toJSON output differs before and after its write batch is persisted", () => {

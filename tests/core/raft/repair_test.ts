@@ -107,7 +107,7 @@ Deno.test("a corrupt entry is restored from a peer's entry with the same index a
     stored: withLost([first, second, third, fourth], [2, 3, 4]),
   });
   assertEquals(harness.node.repair.lost.length, 3);
-  const supplied = peer.node.repair.supply(harness.node.repair.lost);
+  const supplied = peer.node.repair.supply(harness.node.id, harness.node.repair.lost);
   assertEquals(supplied, [second]);
   assertEquals(harness.node.repair.restore(supplied), true);
   assertEquals(harness.node.repair.restore(supplied), false, "once is enough");
@@ -130,7 +130,10 @@ Deno.test("for any set of corrupt entries, a node requests exactly those and is 
     const harness = new RaftHarness({ term: 3, stored: withLost(held, indexes) });
     const { repair } = harness.node;
     assertEquals(repair.lost.map(({ index }) => Number(index)), indexes);
-    const supplied = new RaftHarness({ term: 3, stored: held }).node.repair.supply(repair.lost);
+    const supplied = new RaftHarness({ term: 3, stored: held }).node.repair.supply(
+      harness.node.id,
+      repair.lost,
+    );
     assertEquals([repair.restore(supplied), repair.isWhole, supplied], [true, true, lost]);
     assertEquals(harness.drain().batch?.repairs, lost);
   }

@@ -14,10 +14,11 @@ import { append, entries, position, snapshot } from "../../support/harness/raft_
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;
 
-/** A node in term 3 that has applied 6 entries; in memory it holds what follows the fourth. */
+/** A node in term 3 that has applied 6 entries; its log holds what follows the fourth. */
 function trimmed(): ReplicaHarness {
   const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 280 }).linked();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3, 3, 3, 3, 3], commit: 6 }));
+  harness.step({ kind: "snapshot_saved", meta: snapshot([4, 3]) });
   harness.step({ kind: "snapshot_saved", meta: snapshot([5, 3]) });
   harness.tasks = [];
   harness.sent = [];

@@ -141,7 +141,7 @@ Deno.test("the log is compacted only up to the second-newest snapshot", () => {
 });
 
 // [S-10]
-Deno.test("entries covered by the newest snapshot are evicted from memory before they are compacted on disk", () => {
+Deno.test("entries that the newest snapshot covers are supplied until they are compacted on disk", () => {
   const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 560 }).linked();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3, 3, 3, 3, 3], commit: 6 }));
   harness.step({ kind: "snapshot_saved", meta: snapshot([5, 3]) });
@@ -151,7 +151,7 @@ Deno.test("entries covered by the newest snapshot are evicted from memory before
   const supplied = harness.sent.flatMap(({ message }) =>
     message.type === "entries_response" ? message.entries.map(({ index }) => Number(index)) : []
   );
-  assertEquals(supplied, [4, 6]);
+  assertEquals(supplied, [3, 4, 6]);
   assertEquals(harness.tasks.map((task) => task.kind === "compact" && Number(task.through)), [0]);
 });
 

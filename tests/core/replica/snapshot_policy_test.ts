@@ -26,30 +26,27 @@ Deno.test("a snapshot is due after enough bytes of log, payload and headers", ()
   assertEquals(see(policy, 1).isDue(NOTHING, at(0)), true);
 });
 
-Deno.test("with a large state, a snapshot is due only after the log grows by a quarter of the state's size", () => {
-  const policy = new SnapshotPolicy(100, snapshot([5, 1], 4_000), late);
-  assertEquals(see(policy, 9).isDue(NOTHING, at(0)), false);
-  assertEquals(see(policy, 30).isDue(NOTHING, at(0)), true);
+Deno.test("with a large state, a snapshot is due after three quarters of its size, or one if the log is in memory", () => {
+  const dueAfter = (isStorageInMemory: boolean) => {
+    const policy = new SnapshotPolicy(100, snapshot([5, 1], 14_000), late);
+    policy.fitTo({ isStorageInMemory });
+    for (let count = 1;; count++) {
+      if (see(policy, 1).isDue(NOTHING, at(60_000 * count))) return count;
+    }
+  };
+  assertEquals([dueAfter(false), dueAfter(true)], [300, 100]);
 });
 
-Deno.test("after 20 s, a snapshot of a small state is due at a quarter of the log threshold, but not below 16 MiB", () => {
-  const MIB = 2 ** 20;
-  const entry = { ...entries(0, [1])[0]!, payload: new Uint8Array(MIB) };
-  /** Returns the MiB of log after which a snapshot is due, if they come after some time. */
-  const dueAfter = (ms: number, { distanceMiB = 64, stateMiB = 1 } = {}) => {
-    const policy = new SnapshotPolicy(distanceMiB * MIB, snapshot([5, 1], stateMiB * MIB), late);
-    policy.isDue(NOTHING, at(0));
-    policy.onBegin();
-    policy.onSaved(snapshot([6, 1], stateMiB * MIB));
-    let count = 0;
-    for (; !policy.isDue(NOTHING, at(count === 0 ? 50_000 : 50_000 + ms)); count++) {
-      policy.onApplied(entry);
-    }
-    return count;
-  };
-  assertEquals([dueAfter(19_999), dueAfter(20_000)], [64, 16]);
-  assertEquals([8, 32, 400].map((distanceMiB) => dueAfter(20_000, { distanceMiB })), [8, 16, 100]);
-  assertEquals(dueAfter(20_000, { stateMiB: 200 }), 50);
+// [S-12]
+Deno.test("during a snapshot, the log may grow by half the threshold plus half of what is written", () => {
+  const policy = new SnapshotPolicy(700, null, late);
+  assertEquals(see(policy, 20).logRoomBytes(50), 300);
+  policy.onBegin();
+  assertEquals(see(policy, 12).logRoomBytes(50), -123);
+  policy.onProgress(400);
+  assertEquals(policy.logRoomBytes(50), 77);
+  policy.onSaved(snapshot([20, 1]));
+  assertEquals(policy.logRoomBytes(0), 350);
 });
 
 Deno.test("the count of log bytes toward the next snapshot resets when a snapshot begins or is installed", () => {
@@ -161,11 +158,6 @@ Deno.test("a snapshot that a follower needs is due at once, unless one is alread
   assertEquals(policy.isDue(HASTE, at(0)), false);
   policy.onFailed(0);
   assertEquals(policy.isDue(HASTE, at(0)), true);
-});
-
-// [S-10]
-Deno.test("the in-memory log tail behind the newest snapshot is limited to an eighth of the snapshot threshold", () => {
-  assertEquals(new SnapshotPolicy(200, snapshot([5, 1], 4_000), late).trailingBytesMax, 25);
 });
 
 Deno.test("each snapshot threshold is randomly lowered by up to a quarter, so nodes do not snapshot simultaneously", () => {

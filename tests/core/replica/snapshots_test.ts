@@ -62,28 +62,72 @@ Deno.test("a follower whose disk always lags saves a due snapshot once its entri
   assertEquals(begun(harness.sync()), [1]);
 });
 
-/** Returns a leader that is saving a snapshot, and whose followers have committed `text` without its disk. */
-function aheadOfDisk(text: string): ReplicaHarness {
-  const harness = order(new ReplicaHarness({ snapshotLogBytesMin: 1_000 }).lead(), 901);
-  harness.diskHangs = true;
+/** The log may grow by 1,000 bytes during a snapshot. */
+const SMALL_MARGIN = { snapshotLogBytesMin: 2_000, logMemoryBytes: 1_000 };
+
+/** Returns a leader that is saving a snapshot, and has committed `text` since. */
+function savingAfter(text: string): ReplicaHarness {
+  const harness = order(new ReplicaHarness(SMALL_MARGIN).lead(), 901);
   harness.propose(text);
-  return harness.acknowledge().wait(10);
+  return harness.acknowledge();
 }
 
-Deno.test("a leader with an overdue snapshot takes commands only as fast as its disk stores them", () => {
-  const harness = aheadOfDisk("x".repeat(1_000));
-  const request = harness.propose("a line");
-  assertEquals(harness.acknowledge().end(request), null);
-  assertEquals(harness.sync().acknowledge().end(request), "applied");
+// [S-12]
+Deno.test("a leader whose log has outgrown its snapshot takes commands as the snapshot proceeds, or ends", () => {
+  const inputs: Input[] = [
+    { kind: "snapshot_progress", writtenBytes: 200 },
+    { kind: "snapshot_saved", meta: snapshot([1, 1]) },
+    { kind: "snapshot_unloadable" },
+  ];
+  for (const input of inputs) {
+    const harness = savingAfter("x".repeat(1_000));
+    const request = harness.propose("a line");
+    assertEquals([harness.acknowledge().end(request), harness.replica.isLogFull], [null, true]);
+    assertEquals(harness.step(input).acknowledge().end(request), "applied");
+  }
 });
 
-Deno.test("a leader does not wait for its disk before a snapshot is overdue, or after it is saved", () => {
-  const saved = aheadOfDisk("x".repeat(1_000));
-  saved.step({ kind: "snapshot_saved", meta: snapshot([1, 1]) });
-  for (const harness of [aheadOfDisk("x".repeat(900)), saved]) {
-    const request = harness.propose("a line");
-    assertEquals(harness.acknowledge().end(request), "applied");
-  }
+// [S-12]
+Deno.test("a leader takes commands during a snapshot while its log is within the margin", () => {
+  const harness = savingAfter("x".repeat(900));
+  const request = harness.propose("a line");
+  assertEquals(harness.acknowledge().end(request), "applied");
+});
+
+// [S-12]
+Deno.test("a lease renewal overtakes the commands that wait for a snapshot, which keep their order", () => {
+  const harness = savingAfter("x".repeat(1_000));
+  const isRenewal = (payload: Uint8Array) => new TextDecoder().decode(payload).includes("renew");
+  Object.assign(harness.machine, { isRenewal });
+  const requests = ["first", "renew", "second"].map((text) => harness.propose(text));
+  harness.acknowledge();
+  assertEquals(requests.map((request) => harness.end(request)), [null, "applied", null]);
+  harness.step({ kind: "snapshot_saved", meta: snapshot([1, 1]) }).acknowledge();
+  assertEquals(harness.machine.lines.slice(1).join().match(/[a-z]+/g), [
+    "renew",
+    "first",
+    "second",
+  ]);
+});
+
+// [S-12]
+Deno.test("a follower whose log has outgrown its snapshot acknowledges no entries, but answers heartbeats", () => {
+  const harness = order(new ReplicaHarness(SMALL_MARGIN).follow(1), 901);
+  harness.receive("n2", append(1, { previous: [0, 0], entries: Array(40).fill(1) }));
+  harness.sent = [];
+  harness.follow(1);
+  assertEquals([harness.written, harness.sent.map(({ message }) => message.type)], [[], [
+    "heartbeat_response",
+  ]]);
+  harness.step({ kind: "snapshot_progress", writtenBytes: 2_000 });
+  assertEquals(harness.take("append_accepted"), [accepted(1, 40)]);
+});
+
+// [S-12]
+Deno.test("a follower writes entries beyond the margin if only further entries can commit them", () => {
+  const harness = new ReplicaHarness(SMALL_MARGIN).follow(1);
+  harness.receive("n2", append(1, { previous: [0, 0], entries: Array(40).fill(1) }));
+  assertEquals(harness.take("append_accepted"), [accepted(1, 40)]);
 });
 
 // [S-11]

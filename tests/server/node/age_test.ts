@@ -129,7 +129,7 @@ Deno.test("a failing attempt to enable authentication is retried once per heartb
       reject();
     },
   };
-  const options = { config: CONFIG, store: { recovered: { entries: [] } } };
+  const options = { config: CONFIG, startEntries: [] };
   const tasks = new AuthStartupTasks(service as never, options as never);
   for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onCycle(nowMs);
   assertEquals(attempts, 10);

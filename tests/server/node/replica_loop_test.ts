@@ -88,6 +88,8 @@ class Harness {
       append: (batch) => this.disk.append(batch),
       recordApplied: ({ index }) => Promise.resolve(void this.recorded.push(index)),
       isShortOfRoom: false,
+      savedBytes: 0,
+      readEntries: unused,
       reclaimRoom: unused,
       compact: (through) => Promise.resolve(void this.compacted.push(through)),
       saveSnapshot: (point, slices, isUrgent = () => false) => {
@@ -124,6 +126,7 @@ class Harness {
       now: nowWithMonotonicTimestamp(host.clock),
       machine,
       snapshotLogBytesMin: 1 << 20,
+      logMemoryBytes: 1 << 20,
     });
     this.loop = new ReplicaLoop({
       replica,

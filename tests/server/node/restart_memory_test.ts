@@ -1,7 +1,6 @@
-// A restart does not hold an object for each entry of the log, and frees the segments that it has read.
+// A restart does not hold an object for each entry of the log.
 
 import { assertEquals } from "@std/assert";
-import { fileURLToPath } from "node:url";
 import type { Entry } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { openStore, readIdentity } from "@raftkv/storage";
@@ -9,7 +8,6 @@ import { batchOf, positionOf } from "../../support/storage/fixtures.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { heavy } from "../../support/heavy.ts";
-import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
 
 /** As objects, they would take 100 MiB of the heap. */
 const ENTRIES = 500_000;
@@ -43,33 +41,5 @@ Deno.test(
     const heap = "--v8-flags=--max-old-space-size=96,--max-semi-space-size=8";
     const output = await runOrThrow(Deno.execPath(), ["eval", heap, program, directory.path]);
     assertEquals(output.trim(), "kept");
-  },
-);
-
-/** Returns the number of segments that stay in memory after a restart. */
-async function segmentsKeptBy(subject: "store" | "machine" | "replica"): Promise<number> {
-  using directory = new TemporaryDirectory();
-  const program = fileURLToPath(new URL("./recovered_log_program.ts", import.meta.url));
-  const args = ["run", "-A", HEAP_MEASURING_FLAGS, program, subject, directory.path];
-  return parseInt(await runOrThrow(Deno.execPath(), args));
-}
-
-Deno.test(
-  "a restarted node frees its segments, whatever keeps the recovered state",
-  heavy,
-  async () => {
-    assertEquals(await segmentsKeptBy("store"), 0);
-  },
-);
-
-Deno.test("a restarted node of a custom state machine frees its segments", heavy, async () => {
-  assertEquals(await segmentsKeptBy("machine"), 0);
-});
-
-Deno.test(
-  "a store and a replica without a node free the segments at the first write",
-  heavy,
-  async () => {
-    assertEquals(await segmentsKeptBy("replica"), 0);
   },
 );

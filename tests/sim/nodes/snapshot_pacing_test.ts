@@ -1,4 +1,4 @@
-// Under sustained large writes, the snapshots of real nodes keep the log in memory short.
+// Under sustained large writes, the snapshots of real nodes keep the log short.
 
 import { assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import { connect } from "@raftkv/client";

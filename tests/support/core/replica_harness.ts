@@ -50,6 +50,7 @@ export interface ReplicaHarnessOptions {
   /** The record that storage found; without the option the host keeps none. */
   readonly lastApplied?: LogPosition | null;
   readonly snapshotLogBytesMin?: number;
+  readonly logMemoryBytes?: number;
   readonly reporting?: Reporting;
   readonly seed?: number;
   readonly timing?: Partial<RaftTiming>;
@@ -98,6 +99,7 @@ export class ReplicaHarness {
       ...options.lastApplied !== undefined && { lastApplied: options.lastApplied },
       ...options.reporting && { reporting: options.reporting },
       snapshotLogBytesMin: options.snapshotLogBytesMin ?? 1 << 30,
+      logMemoryBytes: options.logMemoryBytes,
     });
   }
 

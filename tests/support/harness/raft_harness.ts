@@ -12,10 +12,10 @@ import {
   POSITION_ZERO,
   type RaftMessage,
   RaftNode,
+  type RaftTask,
   type RaftTiming,
   type ReadState,
   type SnapshotMeta,
-  type SnapshotTask,
   type StoredEntry,
   type Term,
 } from "@raftkv/core/raft";
@@ -38,6 +38,7 @@ export interface HarnessOptions {
   readonly snapshot?: SnapshotMeta;
   readonly base?: Pair;
   readonly windows?: Partial<typeof DEFAULT_FLOW_CONTROL>;
+  readonly logMemoryBytes?: number;
   readonly timing?: Partial<RaftTiming>;
   /** Stored entries of any kind, in place of `log`. */
   readonly stored?: readonly StoredEntry[];
@@ -58,7 +59,7 @@ export class RaftHarness {
   readonly committed: Entry[] = [];
   readonly grants: ReadState<string>[] = [];
   readonly abandoned: string[] = [];
-  tasks: SnapshotTask[] = [];
+  tasks: RaftTask[] = [];
 
   constructor(options: HarnessOptions = {}) {
     const { term = 0, votedFor = null, log = [], windows = {} } = options;
@@ -78,6 +79,7 @@ export class RaftHarness {
       },
       timing: { ...DEFAULT_TIMING, ...options.timing },
       windows: { ...DEFAULT_FLOW_CONTROL, ...windows },
+      logMemoryBytes: options.logMemoryBytes,
       random: pcg32(1),
       indexesConfigurations: options.indexesConfigurations ?? (() => false),
       mayPromote: options.mayPromote ?? (() => true),

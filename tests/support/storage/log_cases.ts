@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects } from "@std/assert";
 import { InvariantViolation, type Storage } from "@raftkv/core";
-import { type PersistBatch, POSITION_ZERO } from "@raftkv/core/raft";
+import { type LogIndex, type PersistBatch, POSITION_ZERO } from "@raftkv/core/raft";
 import {
   batchOf,
   entriesOf,
@@ -42,6 +42,32 @@ export const LOG_CASES: readonly StoreCase[] = [
       ]);
       assertEquals(recovered.entries, entries);
       assertEquals(recovered.hardState, hardStateOf(2, "n2"));
+    },
+  },
+  {
+    rule: "readEntries returns the current entries within its limits, also after a crash",
+    run: async (place) => {
+      const read = (store: Storage, [first, last, bytesMax]: readonly number[]) =>
+        store.readEntries({
+          first: first as LogIndex,
+          last: last as LogIndex,
+          bytesMax: bytesMax!,
+        });
+      const log = [...entriesOf(1, { first: 1, last: 3 }), ...entriesOf(2, { first: 4, last: 5 })];
+      const check = async (store: Storage) => {
+        assertEquals(await read(store, [1, 9, 1 << 20]), log);
+        assertEquals(await read(store, [3, 4, 1 << 20]), log.slice(2, 4));
+        assertEquals(await read(store, [2, 5, 1]), [log[1]!]);
+        assertEquals(await read(store, [6, 9, 1 << 20]), []);
+      };
+      const store = await place.open();
+      await store.append(batchOf(entriesOf(1, { first: 1, last: 7 }), hardStateOf(2)));
+      await store.append(batchOf(log.slice(3)));
+      await check(store);
+      await place.crash();
+      const next = await place.open();
+      await check(next);
+      await next.close();
     },
   },
   {

@@ -58,9 +58,8 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M5",
     bug: "after a restart a node goes by the members of its snapshot alone",
     file: "core/raft/state.ts",
-    anchor:
-      "  for (const entry of log.intactEntriesAfter(start)) applyConfigurationEntry(configurations, entry);\n",
-    replacement: "",
+    anchor: "recoveredConfigurations(recovered, start)",
+    replacement: "recoveredConfigurations(recovered, Infinity)",
     killer: { harness: "sim", seeds: 60, rules: ["I5", "I9", "I16", "I38"] },
   },
   {
@@ -89,9 +88,8 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M11",
     bug: "a received snapshot does not bring its configuration",
     file: "core/raft/snapshot/snapshot_transfer.ts",
-    anchor: "  state.configurations.reset(configurationOfSnapshot(meta));",
-    replacement:
-      "  const { configuration } = state;\n  state.configurations.reset({ index: meta.last.index, configuration });",
+    anchor: "    configurationOfSnapshot(meta),",
+    replacement: "    { index: meta.last.index, configuration: state.configuration },",
     killer: { harness: "sim", seeds: 60, rules: ["I16", "I18"] },
   },
   {

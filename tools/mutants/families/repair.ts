@@ -45,7 +45,7 @@ export const REPAIR: readonly Mutant[] = [
     row: "S7 d",
     bug: "a repaired entry is not found again at the next start",
     file: "storage/recovery/recovery_plan.ts",
-    anchor: "log.repair(scan.repairs);",
+    anchor: "log.repair(name, scan.repairs);",
     replacement: "void scan.repairs;",
     killer: {
       harness: "test",
@@ -57,8 +57,13 @@ export const REPAIR: readonly Mutant[] = [
     row: "S7 e",
     bug: "a repair takes the place of an entry that has replaced the damaged one",
     file: "storage/recovery/recovered_log.ts",
-    anchor: "isCorrupt(held) && held.term === entry.term",
-    replacement: "held.index === entry.index",
+    anchor: " || this.termAt(entry.index) !== entry.term",
+    replacement: "",
+    also: [{
+      file: "storage/wal/read_entries.ts",
+      anchor: " || entry.term !== terms.termAt(entry.index)",
+      replacement: "",
+    }],
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",

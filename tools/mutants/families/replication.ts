@@ -69,8 +69,8 @@ export const REPLICATION: readonly Mutant[] = [
     row: "R5",
     bug: "the term at the boundary of a snapshot is forgotten",
     file: "core/raft/log/log.ts",
-    anchor: "  if (index === this.#base.index) return this.#base.term;",
-    replacement: "  if (index === this.#base.index) return 0 as Term;",
+    anchor: "    return this.#terms.termAt(index);",
+    replacement: "    return index === this.base.index ? 0 as Term : this.#terms.termAt(index);",
     killer: { harness: "sim", seeds: 50, rules: ["I13", "I15", "I38"] },
   },
   {
@@ -175,16 +175,16 @@ export const REPLICATION: readonly Mutant[] = [
     row: "R15",
     bug: "a follower behind an idle leader with a purged log is sent nothing",
     file: "core/raft/replication.ts",
-    anchor: "  if (previousTerm === null) {",
+    anchor: "  if (previousTerm === null || ",
     replacement:
-      "  if (previousTerm === null && probing) return false;\n  if (previousTerm === null) {",
+      "  if (previousTerm === null && probing) return false;\n  if (previousTerm === null || ",
     killer: { harness: "sim", seeds: 60, rules: ["I38"] },
   },
   {
     row: "R15",
     bug: "a follower that needs entries which are gone is never sent a snapshot",
     file: "core/raft/replication.ts",
-    anchor: "    startSnapshotTransfer(state, progress, state.log.base.index);",
+    anchor: "    startSnapshotTransfer(state, progress, replacedIndex);",
     replacement: "    progress.becomeProbe(progress.nextIndex);",
     killer: { harness: "sim", seeds: 100, rules: ["I38", "I45"] },
   },
@@ -216,8 +216,9 @@ export const REPLICATION: readonly Mutant[] = [
     row: "R19",
     bug: "of many entries committed at once, those that were not handed over are taken for applied",
     file: "core/raft/node.ts",
-    anchor: "    state.applyingIndex = (state.applyingIndex + committed.length) as LogIndex;",
-    replacement: "    state.applyingIndex = state.commitIndex;",
+    anchor: "    return committed;",
+    replacement:
+      "    if (committed.length > 0) state.applyingIndex = state.commitIndex;\n    return committed;",
     also: [{
       file: "core/raft/node.ts",
       anchor: "const COMMITTED_ENTRIES_PER_OUTPUT_MAX = 512;",

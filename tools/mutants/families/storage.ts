@@ -46,7 +46,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S4",
     bug: "term and vote become durable apart from the entries",
     file: "storage/wal/wal.ts",
-    anchor: "    await this.#write({ isLast: false });\n    this.#terms.put(batch.entries);",
+    anchor:
+      "    const start = this.#end;\n    await this.#write({ isLast: false });\n    this.#locate(batch, start);\n",
     replacement: `    const { hardState } = batch;
     if (hardState !== null && batch.entries.length > 0) {
       this.#encode({ ...batch, hardState: null });
@@ -55,7 +56,7 @@ export const STORAGE: readonly Mutant[] = [
       this.#encode({ ...batch, entries: [] });
     }
     await this.#write({ isLast: false });
-    this.#terms.put(batch.entries);`,
+`,
     killer: CRASHES,
   },
   {

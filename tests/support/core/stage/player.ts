@@ -252,6 +252,12 @@ export class Player {
   #perform(task: StorageTask): void {
     const { disk } = this;
     switch (task.kind) {
+      case "read_entries":
+        return this.step({
+          kind: "entries_read",
+          reader: task.reader,
+          entries: disk.readEntries(task),
+        });
       case "read_chunk": {
         const { to, meta, offsetBytes } = task;
         const { index } = meta.last;

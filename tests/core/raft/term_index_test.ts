@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { pcg32 } from "@raftkv/core/random";
 import type { LogIndex } from "@raftkv/core/raft";
-import { TermIndex } from "../../storage/wal/term_index.ts";
-import { entriesOf, positionOf } from "../support/storage/fixtures.ts";
+import { TermIndex } from "../../../core/raft/log/term_index.ts";
+import { entriesOf, positionOf } from "../../support/storage/fixtures.ts";
 
 Deno.test("the term index returns the same terms as a list of all entries", () => {
   const random = pcg32(7);

@@ -1,0 +1,37 @@
+// The reads of entries from storage that are in progress, and the entries that they have returned.
+
+import type { Entry } from "../entry.ts";
+import type { LogIndex, NodeId } from "../ids.ts";
+
+/** Who needs entries that have left memory. Each reader has one read at a time. */
+export type EntryReader =
+  /** This node applies them, or checks whether a corrupt entry has become readable again. */
+  | { readonly purpose: "apply" | "recheck"; readonly peer?: undefined }
+  /** A follower lags, or a peer repairs its log. */
+  | { readonly purpose: "append" | "repair"; readonly peer: NodeId };
+
+/** The state of one reader. */
+export interface EntryRead {
+  readonly reader: EntryReader;
+  /** The first entry of the read in progress; null if none is. */
+  pendingIndex: LogIndex | null;
+  /** No read begins before this time, because the last one found nothing usable. */
+  notBeforeMs: number;
+  /** The intact entries with which the last read began. */
+  entries: readonly Entry[];
+}
+
+/** The readers of a node, and what their reads have found out. */
+export interface EntryReads {
+  /** The readers that wait for a read, pause after one, or have entries left, by `readerKeyOf`. */
+  readonly byReader: Map<string, EntryRead>;
+  /** The last applied entry that has turned out corrupt. A snapshot must replace the log up to it. */
+  corruptIndex: LogIndex;
+  /** No snapshot is taken for that reason before this time, because the last one failed. */
+  snapshotNotBeforeMs: number;
+}
+
+/** Returns the key of a reader. */
+export function readerKeyOf({ purpose, peer }: EntryReader): string {
+  return peer === undefined ? purpose : `${purpose} ${peer}`;
+}
