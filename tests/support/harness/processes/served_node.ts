@@ -85,7 +85,7 @@ export class ServedNode extends NodeProcess {
     // Deno refuses single permissions beside all of them.
     const hasAll = this.#runtimeFlags.includes("--allow-all");
     const kept = others.filter((arg) =>
-      !hasAll || !/^--allow-(net|read|write|env|sys)\b/.test(arg)
+      !hasAll || !/^--allow-(net|read|write|env|sys|ffi|run)\b/.test(arg)
     );
     const whole = [run, ...this.#runtimeFlags, ...kept];
     this.spawn(executable, whole, { onLine: (line) => this.#onLine(line) });
