@@ -97,8 +97,9 @@ function deserializeFromNode(bytes: Uint8Array): unknown {
 
 /** Whether a serialized value may refer to a `Blob` of this process. */
 export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean {
+  // Deno searches a string natively, but a buffer in JavaScript.
   return denoInternalCore !== undefined &&
-    Buffer.from(buffer, byteOffset, length).includes("mimeType");
+    Buffer.from(buffer, byteOffset, length).toString("latin1").includes("mimeType");
 }
 
 /**

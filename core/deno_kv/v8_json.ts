@@ -26,9 +26,12 @@ interface Readable {
  * value may, or if the format is unknown. It also gives up between steps once the JSON exceeds the
  * size limit of a value, but the caller must still check the size of the result.
  */
-export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
+export function* readableOfV8(
+  bytes: Uint8Array,
+  decodeLatin1?: (bytes: Uint8Array) => string,
+): Steps<Readable | null> {
   try {
-    const reader = new V8Reader(bytes);
+    const reader = new V8Reader(bytes, decodeLatin1);
     const first = reader.next();
     if (typeof first === "string" && first.isWellFormed()) return { encoding: "text", text: first };
     const text = yield* convertToJsonInSteps(reader, first);

@@ -69,12 +69,16 @@ export class V8Reader implements Iterable<Token> {
    * the output far larger than the input.
    */
   #binaryBytesLeft: number;
+  readonly #decodeLatin1: (bytes: Uint8Array) => string;
 
   /**
    * Starts reading a serialized value. Throws a `DecodeError` unless its header has a known format
    * version.
+   *
+   * @param decodeLatin1 A runtime's own decoder, which is much faster for long strings.
    */
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, decodeLatin1: (bytes: Uint8Array) => string = toBinaryString) {
+    this.#decodeLatin1 = decodeLatin1;
     const reader = this.#reader = new ByteReader(bytes);
     this.#binaryBytesLeft = 4 * bytes.length + 65_536;
     if (!reader.skip(0xff) || !READABLE_V8_VERSIONS.includes(reader.varint())) {
@@ -242,7 +246,7 @@ export class V8Reader implements Iterable<Token> {
   #primitive(tag: number): Primitive {
     switch (tag) {
       case V8_FORMAT_TAGS.oneByteString:
-        return toBinaryString(this.#reader.bytes());
+        return this.#decodeLatin1(this.#reader.bytes());
       case V8_FORMAT_TAGS.twoByteString:
         return this.#twoByteString();
       case V8_FORMAT_TAGS.undefined:

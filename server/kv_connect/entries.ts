@@ -4,6 +4,7 @@
 import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
+import { toBinaryString } from "@raftkv/core/codec";
 import {
   asFormat15,
   isSerialized,
@@ -93,12 +94,17 @@ export function revisionOf(versionstamp: string): number {
  * same value, or would be too large.
  */
 function* v8ToTextOrJson(v8: Uint8Array): Steps<EncodedValue | null> {
-  const readable = yield* readableOfV8(v8);
+  const readable = yield* readableOfV8(v8, decodeLatin1);
   if (readable === null || readable.text.length > LIMITS.valueBytesMax) return null;
   const { encoding, text } = readable;
   const value = encodeUtf8InSlab(text);
   if (value.length > LIMITS.valueBytesMax) return null;
   return encoding === "text" || u64In(value) === null ? { encoding, value } : null;
+}
+
+function decodeLatin1(bytes: Uint8Array): string {
+  if (bytes.length < NATIVE_DECODING_BYTES_MIN) return toBinaryString(bytes);
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
 function toKvConnectValue({ encoding, value }: EncodedValue): Required<KvValue> {
@@ -116,5 +122,7 @@ function toKvConnectValue({ encoding, value }: EncodedValue): Required<KvValue> 
   };
 }
 
+/** For a shorter string, a call into the runtime costs more than it saves. */
+const NATIVE_DECODING_BYTES_MIN = 256;
 const NO_BYTES = new Uint8Array();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
