@@ -1,11 +1,10 @@
 // Compares the peak resident memory of three nodes with the rules of docs/sizing.md, on Linux:
 // `deno task bench memory [LOAD...]`. After each load it kills the nodes and starts them again, and after a
 // storm it also restores a backup. It exits with 1 if a node exceeds the rule for its memory or its disk.
-// The loads that stand for a figure of the manual's table must also stay within a share of their machine.
-// Nothing limits the memory of the nodes.
+// A node must also stay within the memory that its load gives it, although nothing enforces that limit.
 
 import { setTimeout } from "node:timers/promises";
-import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
+import { allowanceWithin, diskBytesMaxOf, residentBytesMaxOf } from "@raftkv/server/memory";
 import { exitIfHelpIsWanted } from "./help.ts";
 import { type Load, LOADS } from "./memory/loads.ts";
 import { Site } from "./memory/site.ts";
@@ -28,6 +27,7 @@ for (const name of Deno.args.length > 0 ? Deno.args : Object.keys(LOADS)) {
 async function measure(name: string, load: Load): Promise<boolean> {
   await using site = await new Site(load).launch();
   const { client } = await site.leader();
+  const quotaBytes = (await client.status()).memory!.quotaBytes!;
   let storeBytes = 0;
   let diskBytes = 0;
   const loading = Array.fromAsync(load.steps, (step) => step(site)).then(() => true);
@@ -45,14 +45,14 @@ async function measure(name: string, load: Load): Promise<boolean> {
   const restarted = peaks();
   const restored = load.isRestored ? await site.restore().then(peaks) : [];
 
-  const boundBytes = memoryBoundOf(load, storeBytes);
-  const diskBoundBytes = 200 * MIB + 5 * storeBytes;
+  const boundBytes = memoryBoundOf(load, quotaBytes);
+  const diskBoundBytes = diskBytesMaxOf(storeBytes);
   const isWithin = Math.max(...running, ...restarted, ...restored) <= boundBytes &&
     diskBytes <= diskBoundBytes;
   console.log(
-    `${name}: store ${inMib(storeBytes)}, bound ${inMib(boundBytes)}, resident ${
-      inMib(...running)
-    }, ` +
+    `${name}: store ${inMib(storeBytes)} of ${inMib(quotaBytes)}, bound ${
+      inMib(boundBytes)
+    }, resident ${inMib(...running)}, ` +
       `restart ${inMib(...restarted)} in ${restartSeconds} s, ` +
       (load.isRestored ? `restore ${inMib(...restored)}, ` : "") +
       `disk ${inMib(diskBytes)} of ${inMib(diskBoundBytes)}${isWithin ? "" : ": EXCEEDED"}`,
@@ -60,11 +60,11 @@ async function measure(name: string, load: Load): Promise<boolean> {
   return isWithin;
 }
 
-function memoryBoundOf(load: Load, storeBytes: number): number {
-  const { memoryMiB = Infinity, memoryPartMax = Infinity, hasBursts, hasBackups = false } = load;
-  const allowanceBytes = hasBursts ? allowanceWithin(memoryMiB * MIB) : 0;
-  const ruleBytes = residentBytesMaxOf(storeBytes, allowanceBytes, { hasBackups });
-  return Math.min(ruleBytes, memoryPartMax * memoryMiB * MIB);
+function memoryBoundOf(load: Load, quotaBytes: number): number {
+  const memoryBytes = (load.memoryMiB ?? Infinity) * MIB;
+  if (load.isApp) return memoryBytes;
+  const allowanceBytes = load.hasBursts ? allowanceWithin(memoryBytes) : 0;
+  return Math.min(residentBytesMaxOf(quotaBytes, allowanceBytes), memoryBytes);
 }
 
 function inMib(...sizesBytes: readonly number[]): string {

@@ -94,7 +94,7 @@ export interface Storage {
    */
   saveSnapshot(
     point: SnapshotPoint,
-    slices: Iterable<Uint8Array>,
+    slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
     isUrgent?: () => boolean,
   ): Promise<SnapshotMeta>;
 

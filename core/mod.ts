@@ -25,4 +25,11 @@ export {
   oldestPeerProtocolFor,
   VERSIONS,
 } from "./versions.ts";
-export { runRemainingSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "./steps.ts";
+export {
+  runRemainingSteps,
+  type Steps,
+  waitingFor,
+  type WaitingSteps,
+  WORK_UNITS_PER_STEP,
+  workUnitsForBytes,
+} from "./steps.ts";

@@ -6,6 +6,22 @@
  */
 export type Steps<Result> = Generator<number, Result, undefined>;
 
+/** Steps of which some yield a promise instead of their work. The next step must wait for it. */
+export type WaitingSteps<Result> = Generator<number | Promise<void>, Result, undefined>;
+
+/** Turns the steps of a view's reader into steps that wait while the view loads what they missed. */
+export function* waitingFor<Result>(
+  view: { readonly loading: Promise<void> | null },
+  steps: Steps<Result>,
+): WaitingSteps<Result> {
+  for (let step = steps.next();; step = steps.next()) {
+    if (step.done === true) return step.value;
+    yield step.value;
+    const { loading } = view;
+    if (loading !== null) yield loading;
+  }
+}
+
 /** The units of work in a typical step, which takes less than a millisecond. */
 export const WORK_UNITS_PER_STEP = 1_024;
 

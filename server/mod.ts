@@ -35,6 +35,7 @@ export {
   type FileWriter,
   type Host,
   PortTakenError,
+  type UnnamedFile,
 } from "./host/host.ts";
 export { JoinRefusedError, NotAMemberError, RunsTwiceError } from "./membership/stop_errors.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
@@ -82,3 +83,4 @@ export type {
   StateMachineDefinition,
 } from "./machine/definition.ts";
 export { ProgramMachine } from "./machine/program_machine.ts";
+export type { StoreMemoryLimits } from "./flow/mod.ts";

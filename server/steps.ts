@@ -1,11 +1,13 @@
 // The driver of long work: it runs steps in slices of the scheduler.
 
-import { type Steps, WORK_UNITS_PER_STEP } from "@raftkv/core";
+import { type WaitingSteps, WORK_UNITS_PER_STEP } from "@raftkv/core";
 import type { Scheduler } from "./scheduler.ts";
 
 export {
   runRemainingSteps,
   type Steps,
+  waitingFor,
+  type WaitingSteps,
   WORK_UNITS_PER_STEP,
   workUnitsForBytes,
 } from "@raftkv/core";
@@ -42,7 +44,10 @@ export const LARGE_READ_WORK_UNITS_MIN = 16 * WORK_UNITS_PER_STEP;
  * Runs a generator of steps to its end, and returns its result. The first `WORK_UNITS_PER_STEP` runs at once,
  * unless `hasBegun` is set, and the rest in slices of the scheduler.
  */
-export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions): Promise<Result> {
+export async function runSteps<Result>(
+  steps: WaitingSteps<Result>,
+  options: RunOptions,
+): Promise<Result> {
   const { scheduler, hasBegun = false, call, onPause, largeReads } = options;
   let hasPermit = false;
   try {
@@ -62,7 +67,12 @@ export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions
       }
       const step = steps.next();
       if (step.done === true) return step.value;
-      work += step.value;
+      if (typeof step.value === "number") work += step.value;
+      else {
+        onPause?.();
+        await step.value;
+        pauseAtWork = work;
+      }
     }
   } finally {
     if (hasPermit) largeReads?.release();

@@ -142,11 +142,14 @@ export class MemoryStore implements Storage {
   }
 
   /** Stores a snapshot of the state machine. */
-  async saveSnapshot(point: SnapshotPoint, slices: Iterable<Uint8Array>): Promise<SnapshotMeta> {
+  async saveSnapshot(
+    point: SnapshotPoint,
+    slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  ): Promise<SnapshotMeta> {
     const hash = createHash("sha256");
     const chunks: Uint8Array[] = [];
     try {
-      for (const slice of slices) {
+      for await (const slice of slices) {
         hash.update(slice);
         chunks.push(slice.slice());
         this.#savedBytes += slice.length;

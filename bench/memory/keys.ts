@@ -1,6 +1,5 @@
 // Fills a store with keys of one kind, and overwrites them.
 
-import { setTimeout } from "node:timers/promises";
 import { type Kv, put } from "@raftkv/client";
 
 /** A kind of key. */
@@ -20,6 +19,9 @@ export const SESSIONS: KeyKind = {
   lifetime: { ttl: 3_600 },
   keysPerWrite: 64,
 };
+
+/** Values of 16 bytes. */
+export const SMALL: KeyKind = { value: "v".repeat(14), lifetime: {}, keysPerWrite: 128 };
 
 /** The share of its quota that a nearly full store has in current keys. */
 const FULL_PART = 0.9;
@@ -41,10 +43,11 @@ export class Keys {
   /** Adds keys until they take 90% of the quota. */
   static async fill(kv: Kv, kind: KeyKind): Promise<Keys> {
     const keys = new Keys(kv, kind);
+    const keysPerWrite = Math.max(50, kind.keysPerWrite);
     for (let wanted = 1_000; keys.#count < wanted;) {
       await Promise.all(Array.from({ length: 8 }, async () => {
         while (keys.#count < wanted) {
-          await keys.#write(Array.from({ length: 50 }, () => keys.#count++));
+          await keys.#write(Array.from({ length: keysPerWrite }, () => keys.#count++));
         }
       }));
       const { usedBytes, historyBytes, quotaBytes } = (await kv.status()).memory!;
@@ -57,26 +60,10 @@ export class Keys {
     return this.#count;
   }
 
-  /** Overwrites random keys as fast as the store takes them. A write may fail, as in any overload. */
+  /** Overwrites random keys as fast as the store takes them. Rejects if a write fails. */
   async overwriteWhile(goesOn: () => boolean): Promise<void> {
     await Promise.all(Array.from({ length: WRITERS }, async () => {
-      while (goesOn()) await this.#overwrite(this.#kind.keysPerWrite).catch(() => setTimeout(50));
-    }));
-  }
-
-  /** Overwrites random keys at a fixed rate. No write may fail. */
-  async overwriteSteadily(
-    goesOn: () => boolean,
-    { writesPerSecond, keysPerWrite }: { writesPerSecond: number; keysPerWrite: number },
-  ): Promise<void> {
-    const startMs = performance.now();
-    let started = 0;
-    await Promise.all(Array.from({ length: WRITERS }, async () => {
-      while (goesOn()) {
-        const dueMs = startMs + 1_000 * started++ / writesPerSecond;
-        await setTimeout(Math.max(0, dueMs - performance.now()));
-        await this.#overwrite(keysPerWrite);
-      }
+      while (goesOn()) await this.#overwrite(this.#kind.keysPerWrite);
     }));
   }
 

@@ -1,6 +1,6 @@
 // A cluster of the memory benchmark, and what an operator does with it.
 
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readlinkSync, statSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import { MAIN } from "../../tests/support/harness/processes/served_node.ts";
@@ -19,11 +19,9 @@ export class Site extends ProcessCluster<Member> {
     super();
     const { founders, founderList } = this.network;
     this.#newMembers = () =>
-      founders.map(({ id, url }, at) => {
+      founders.map(({ id, url }) => {
         const place = { id, url, founderList, dataDir: this.path(id) };
-        if (!settings.isApp) return new Member(place, settings);
-        const join = at === 0 ? "" : founders[0]!.url;
-        return new AppMember(place, settings, { port: this.network.reservePort(), join });
+        return new (settings.isApp ? AppMember : Member)(place, settings);
       });
     this.nodes = this.#newMembers();
   }
@@ -51,10 +49,10 @@ export class Site extends ProcessCluster<Member> {
     await this.#until(async () => this.nodes.every(isBackedUp) || await setTimeout(200, false));
   }
 
-  /** Returns the size of the largest data directory. */
+  /** Returns the size of the largest data directory, with its scratch file. */
   diskBytes(): number {
-    const sizeOf = ({ dataDir }: Member) =>
-      statsIn(dataDir).reduce((sum, { size }) => sum + size, 0);
+    const sizeOf = ({ dataDir, pid }: Member) =>
+      statsIn(dataDir).reduce((sum, { size }) => sum + size, scratchBytesOf(pid!));
     return Math.max(...this.nodes.map(sizeOf));
   }
 
@@ -115,4 +113,16 @@ function statsIn(directory: string): { name: string; size: number; mtimeMs: numb
     const stats = statSync(`${directory}/${name}`, { throwIfNoEntry: false });
     return stats === undefined ? [] : { name, size: stats.size, mtimeMs: stats.mtimeMs };
   });
+}
+
+/** Returns the size of a node's scratch file, which has no name in its directory. */
+function scratchBytesOf(pid: number): number {
+  for (const { name, size } of statsIn(`/proc/${pid}/fd`)) {
+    try {
+      if (readlinkSync(`/proc/${pid}/fd/${name}`).endsWith("/scratch (deleted)")) return size;
+    } catch {
+      // The node has closed that descriptor meanwhile.
+    }
+  }
+  return 0;
 }

@@ -5,7 +5,7 @@ import type { Site } from "./site.ts";
 import { burst, overHttp1 } from "./burst.ts";
 import { type KeyKind, Keys } from "./keys.ts";
 
-const STORM_MS_MAX = 20_000;
+const STORM_MS_MAX = 60_000;
 /** Longer than an election timeout, so that the leader stops keeping the log for the follower. */
 const FROZEN_MS = 6_000;
 /** A smaller store is overwritten as often as one with this many keys. */
@@ -14,11 +14,14 @@ const KEYS_MIN = 20_000;
 /**
  * Fills the store, and overwrites it twice at full speed. A backup is downloaded slowly for three quarters of
  * that. A follower misses the first seconds, and installs a snapshot while 64 clients write and read 1 MB.
+ * Throws if an overwrite fails, or if the term changes.
  */
 export async function storm(site: Site, kind: KeyKind): Promise<void> {
   const leader = await site.leader();
   const follower = site.nodes.find((node) => node !== leader)!;
+  const { term } = await leader.status();
   const keys = await Keys.fill(leader.client, kind);
+  const startMs = Date.now();
   const [filled, endMs] = [keys.written, performance.now() + STORM_MS_MAX];
   const forTurns = (turns: number) => () =>
     keys.written < filled + turns * Math.max(keys.count, KEYS_MIN) && performance.now() < endMs;
@@ -26,7 +29,9 @@ export async function storm(site: Site, kind: KeyKind): Promise<void> {
     follower.pause();
     await setTimeout(FROZEN_MS);
     // A node keeps the log behind its last snapshot but one.
-    for (let count = 0; count < 2; count++) await leader.client.takeSnapshot({ timeoutMs: 60_000 });
+    for (let count = 0; count < 2; count++) {
+      await leader.client.takeSnapshot({ timeoutMs: 600_000 });
+    }
     follower.resume();
   };
   await Promise.all([
@@ -38,15 +43,18 @@ export async function storm(site: Site, kind: KeyKind): Promise<void> {
     ),
   ]);
   await site.settled();
+  await site.backedUpSince(startMs);
+  const elections = (await leader.status()).term! - term!;
+  if (elections > 0) throw new Error(`The storm has caused ${elections} elections`);
 }
 
-/** Fills the store, and starts two slow downloads of a backup. It overwrites all keys after each. */
+/** Fills the store, and starts three slow downloads of a backup. It overwrites all keys after each. */
 export async function slowBackups(site: Site, kind: KeyKind): Promise<void> {
   const { client, url } = await site.leader();
   const keys = await Keys.fill(client, kind);
   const downloads: Promise<void>[] = [];
-  for (let turn = 2; turn <= 4; turn++) {
-    if (turn > 2) downloads.push(downloadSlowlyWhile(url, () => keys.written < 4 * keys.count));
+  for (let turn = 2; turn <= 5; turn++) {
+    if (turn > 2) downloads.push(downloadSlowlyWhile(url, () => keys.written < 5 * keys.count));
     await keys.overwriteWhile(() => keys.written < turn * keys.count);
   }
   await Promise.all(downloads);

@@ -9,26 +9,38 @@ import { ByteWriter } from "../codec/byte_writer.ts";
 import { type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../steps.ts";
 import { type AuthChange, writeAuthChange } from "./auth/auth_change.ts";
 import { type LeaseReader, writeLease } from "./leases/lease.ts";
-import type { HistoryView, PastRecord } from "./mvcc/history.ts";
-import type { RecordReader } from "./mvcc/record_table.ts";
-import { KEY_FIRST, keyAfter } from "./records/key.ts";
+import { KvView, type ViewCursor } from "./mvcc/store_view.ts";
+import { readerOfView, type WithView } from "../replica/state_view.ts";
 import { RollingHash } from "./records/rolling_hash.ts";
-import type { KvState } from "./state.ts";
+import { type KvState, tableBytesOf } from "./state.ts";
 
 /**
  * Takes a view of the state, and returns a generator that hashes it in small steps. Entries may be
  * applied between the steps.
  */
-export function hashContents(state: KvState): Steps<string> {
+export function hashContents(state: KvState): WithView<Steps<string>> {
+  const { revision, compactRevision } = state;
+  const view = new KvView(state, tableBytesOf(state));
   const hash = new RollingHash();
-  hash.addInteger(state.revision);
-  hash.addInteger(state.compactRevision);
-  return combineSectionsIntoHash(hash, [
-    hashRecordsInSteps(hash, state.records.view()),
-    hashHistoryInSteps(hash, state.history.view(), state.compactRevision),
+  hash.addInteger(revision);
+  hash.addInteger(compactRevision);
+  const sections = [
+    visitInSteps(view.recordCursor(), (record) => {
+      hash.addBytes(record.bytes);
+      return record.sizeBytes;
+    }),
+    visitInSteps(view.historyCursor(), ({ record, endRevision }) => {
+      // Compacted records are skipped: they are unreadable, and only wait for the sweep.
+      if (endRevision > compactRevision) {
+        hash.addBytes(record.bytes);
+        hash.addInteger(endRevision);
+      }
+      return record.sizeBytes;
+    }),
     hashLeasesInSteps(hash, state.leases.view()),
     hashAuthInSteps(hash, state.auth.capture()),
-  ]);
+  ];
+  return readerOfView(view, combineSectionsIntoHash(hash, sections));
 }
 
 function* combineSectionsIntoHash(
@@ -43,43 +55,11 @@ function* combineSectionsIntoHash(
   return hash.toString();
 }
 
-// A corrupt key or revision can make a scan jump back, or past the end. So each loop stops after as
-// many items as the view has, or at a step that finds none.
-
-function* hashRecordsInSteps(hash: RollingHash, records: RecordReader): Steps<void> {
-  for (let left = records.size, start = KEY_FIRST; left > 0;) {
+/** Visits all items of a cursor. `visit` returns the size of each. */
+function* visitInSteps<Item>(cursor: ViewCursor<Item>, visit: (item: Item) => number): Steps<void> {
+  while (!cursor.isDone) {
     let work = 0;
-    records.scanRecords(start, (record) => {
-      hash.addBytes(record.bytes);
-      left--;
-      work += 1 + workUnitsForBytes(record.sizeBytes);
-      if (work >= WORK_UNITS_PER_STEP) start = keyAfter(record.key);
-      return work < WORK_UNITS_PER_STEP;
-    });
-    if (work === 0) return;
-    yield work;
-  }
-}
-
-function* hashHistoryInSteps(
-  hash: RollingHash,
-  history: HistoryView,
-  compactRevision: number,
-): Steps<void> {
-  for (let left = history.size, after: PastRecord | null = null; left > 0;) {
-    let work = 0;
-    history.scan(after, (past) => {
-      // Compacted records are skipped: they are unreadable, and only wait for the sweep.
-      if (past.endRevision > compactRevision) {
-        hash.addBytes(past.record.bytes);
-        hash.addInteger(past.endRevision);
-      }
-      after = past;
-      left--;
-      work += 1 + workUnitsForBytes(past.record.sizeBytes);
-      return work < WORK_UNITS_PER_STEP;
-    });
-    if (work === 0) return;
+    cursor.advance((item) => (work += 1 + workUnitsForBytes(visit(item))) < WORK_UNITS_PER_STEP);
     yield work;
   }
 }

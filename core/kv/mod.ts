@@ -59,12 +59,14 @@ export { DEFAULT_RETENTION_POLICY, type RetentionPolicy } from "./apply/compacti
 export {
   isOneKey,
   type KeyRange,
-  type KvReader,
-  type KvView,
   type LeaseTime,
   type RangePage,
   type RangeRequest,
 } from "./mvcc/range.ts";
+export type { KvReader } from "./mvcc/reader.ts";
+export { KvView, type ViewRangeRequest } from "./mvcc/store_view.ts";
+export type { Block, SpilledBlock } from "./records/block.ts";
+export type { RegisteredView, ViewRegistry } from "./records/view_registry.ts";
 export type { KeyChange } from "./mvcc/key_change.ts";
 export type { RevisionTimesReader } from "./mvcc/revision_times.ts";
 export {
@@ -216,6 +218,10 @@ export {
 export { partitionPoint } from "./records/sorted.ts";
 export { estimateLiveKeyMemoryBytes } from "./memory/key_memory.ts";
 export { generateStoreId } from "./store_id.ts";
-export { createPagedRangeReader, type PagedRangeResult } from "./etcd/paged_range.ts";
+export {
+  createEtcdViewReader,
+  type EtcdViewReader,
+  type PagedRangeResult,
+} from "./etcd/paged_range.ts";
 export { decodeCallerAndCommand } from "./apply/execute.ts";
 export { leapOfRestore, REVISION_LEAP } from "./apply/restored_revision.ts";

@@ -2,6 +2,7 @@
 
 import { AuthTable } from "./auth/auth_table.ts";
 import { Arena } from "./records/arena.ts";
+import type { ViewRegistry } from "./records/view_registry.ts";
 import { ChangeLog } from "./mvcc/change_log.ts";
 import { CompactedDeletions } from "./mvcc/compacted_deletions.ts";
 import { ReplicatedClock } from "./leases/clock.ts";
@@ -89,8 +90,8 @@ export interface RevisionTimeMark {
 }
 
 /** Creates the state before the first entry. */
-export function emptyState(): KvState {
-  const arena = new Arena();
+export function emptyState(views?: ViewRegistry): KvState {
+  const arena = new Arena(views);
   return {
     arena,
     compactor: new ArenaCompactor(),
@@ -118,4 +119,16 @@ export function emptyState(): KvState {
     clock: new ReplicatedClock(),
     digest: new RollingHash(),
   };
+}
+
+/** Returns about how much memory a state really takes outside its arena. */
+export function heapBytesOf(state: KvState): number {
+  const { records, history, changes } = state;
+  return records.heapBytes + history.indexBytes + changes.memoryBytes + tableBytesOf(state);
+}
+
+/** Returns about how much memory the tables take that have nothing to do with the arena. */
+export function tableBytesOf({ sessions, idempotency, leases, auth }: KvState): number {
+  return sessions.memoryBytes + idempotency.memoryBytes + leases.heapBytes + auth.memoryBytes -
+    auth.authors.memoryBytes + auth.authors.heapBytes;
 }

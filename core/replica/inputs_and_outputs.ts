@@ -21,6 +21,7 @@ import type { PersistBatch } from "../raft/persist.ts";
 import type { BackupState, MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
+import type { StateView, WithView } from "./state_view.ts";
 
 /**
  * Identifies a client's request. The host uses each id once. Requests that must be retried are sent
@@ -124,6 +125,8 @@ export type Input =
    * produced. The log remains.
    */
   | { readonly kind: "snapshot_unloadable" }
+  /** The view of a `save_snapshot` task has failed. The snapshot must begin again. */
+  | { readonly kind: "snapshot_interrupted" }
   /** Storage has finished a `read_chunk` task. `chunk` is null if the snapshot was deleted. */
   | {
     readonly kind: "chunk_read";
@@ -180,6 +183,8 @@ export type StorageTask =
     readonly kind: "save_snapshot";
     readonly point: SnapshotPoint;
     readonly slices: Iterable<Uint8Array>;
+    /** The view that `slices` reads. The host disposes of it. */
+    readonly view?: StateView | undefined;
   }
   | {
     /**
@@ -188,7 +193,7 @@ export type StorageTask =
      */
     readonly kind: "hash_contents";
     readonly round: ComparisonRound;
-    readonly steps: Iterator<unknown, string>;
+    readonly steps: WithView<Iterator<unknown, string>>;
   }
   /** Deletes the log entries up to `through`. */
   | { readonly kind: "compact"; readonly through: LogIndex };
@@ -198,7 +203,7 @@ export interface StateSnapshot {
   /** The last log entry that the copy includes, and the configuration at that entry. */
   readonly point: SnapshotPoint;
   /** The encoded state, generated on demand. */
-  readonly slices: Iterable<Uint8Array>;
+  readonly slices: WithView<Iterable<Uint8Array>>;
 }
 
 /** Corrupt data that a node has not repaired yet. Until then it votes, but does not lead. */

@@ -56,3 +56,4 @@ export {
   type QuorumConfirmedMemberList,
   type StopDecision,
 } from "../identity/stop_decision.ts";
+export { loadedSlices, type StateView, type WithView } from "./state_view.ts";

@@ -2,6 +2,7 @@
 
 import type { Entry } from "../raft/entry.ts";
 import type { Random } from "../random.ts";
+import type { WithView } from "./state_view.ts";
 
 /**
  * A deterministic state machine. Its state depends on the applied entries alone: not on a clock, randomness
@@ -45,6 +46,9 @@ export interface StateMachine<Result> {
    * linearizable reads wait meanwhile.
    */
   readonly isOpening?: boolean;
+
+  /** Whether the replica must apply no entry for now, since the machine has no memory for it. */
+  readonly isShortOfMemory?: boolean;
 
   /** Recognizes retries of a command. If omitted, the leader appends every retry as a new entry. */
   readonly copies?: CommandCopies<Result>;
@@ -92,8 +96,8 @@ export interface StateMachine<Result> {
    */
   decodeResult(bytes: Uint8Array): Result;
 
-  /** Returns the present state in slices, generated on demand. Entries may be applied meanwhile. */
-  snapshot(): Iterable<Uint8Array>;
+  /** Returns the present state in slices, generated on demand. Entries may be applied meanwhile. An empty slice stands for a miss of the view. */
+  snapshot(): WithView<Iterable<Uint8Array>>;
 
   /** Begins to restore a snapshot. The present state remains until `finish`. */
   restorer(): StateRestorer;

@@ -13,7 +13,12 @@ import {
   type Relation,
 } from "@raftkv/core/identity";
 import type { SnapshotPoint } from "@raftkv/core/raft";
-import type { ContentStatus, StateRestorer } from "@raftkv/core/replica";
+import {
+  type ContentStatus,
+  loadedSlices,
+  type StateRestorer,
+  type WithView,
+} from "@raftkv/core/replica";
 import {
   BackupDamagedError,
   type BackupHeader,
@@ -234,7 +239,7 @@ export class BackupDirectory {
     header: BackupHeader,
     { storeId, slices, draft }: {
       readonly storeId: string | null;
-      readonly slices: Iterable<Uint8Array>;
+      readonly slices: WithView<Iterable<Uint8Array>>;
       readonly draft: string;
     },
   ): Promise<string> {
@@ -245,7 +250,7 @@ export class BackupDirectory {
         "Skipped: The backup would overwrite one from before the store was rolled back",
       );
     }
-    await writeBackup(this.#paced(encodeBackup(header, slices)), {
+    await writeBackup(this.#paced(loadedSlices(encodeBackup(header, slices), slices.view)), {
       disk,
       path,
       draft,

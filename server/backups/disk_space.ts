@@ -1,4 +1,4 @@
-// Computes how much disk space backups may take. If they share a volume with the data directory,
+// Computes how much disk space backups and the scratch file may take. If they share a volume with the data directory,
 // the log and the snapshots have priority. A node reserves nothing for other nodes on that volume.
 
 import type { Disk } from "../host/host.ts";
@@ -22,13 +22,13 @@ export interface DataDirectorySpaceNeeds {
 const SAME_VOLUME_TOLERANCE_BYTES = 1_048_576;
 
 /**
- * Returns the bytes by which the backups in a directory may grow. It is negative if they have taken space
+ * Returns the bytes by which other files in a directory may grow. It is negative if they have taken space
  * that the data needs, and infinite if the free space is unknown, unless they share the data's disk
  * and that is full.
  *
  * @param data Null if the node has no data directory.
  */
-export async function spareBytesForBackups(
+export async function spareBytesBesideData(
   directory: string,
   { disk, data }: { readonly disk: Disk; readonly data: DataDirectorySpaceNeeds | null },
 ): Promise<number> {

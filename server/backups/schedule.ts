@@ -21,7 +21,7 @@ import type { AdminService, ServingNode, StoreView } from "../service/services.t
 import { type BackedUpStateMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
 import { summarizeOtherStoresBackups } from "./other_stores.ts";
-import { type DataDirectorySpaceNeeds, spareBytesForBackups } from "./disk_space.ts";
+import { type DataDirectorySpaceNeeds, spareBytesBesideData } from "./disk_space.ts";
 import { storesOf } from "./stores.ts";
 
 interface ScheduledBackupsOptions extends BackupConfig {
@@ -182,7 +182,9 @@ export class ScheduledBackups {
   async #refreshDirectory(): Promise<void> {
     await this.#directory.list();
     try {
-      if (this.#origin === null || this.#directory.needsComparison) await this.#capture();
+      if (this.#origin === null || this.#directory.needsComparison) {
+        (await this.#capture()).slices.view?.[Symbol.dispose]();
+      }
     } finally {
       // The log may have grown into the space of the backups, with or without a quorum.
       if (this.#directory.own.length > 1) await this.#freeSpaceFor(0);
@@ -245,6 +247,7 @@ export class ScheduledBackups {
   async #save(): Promise<boolean> {
     const { service, sizeBytesMax, host, onEvent } = this.#options;
     const { point, revision, storeId, slices } = await this.#capture();
+    using _ = slices.view;
     // The node has caught up now, so it may recognize an existing backup as that of this interval.
     if (this.#hasCurrent) return false;
     const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
@@ -271,7 +274,7 @@ export class ScheduledBackups {
    */
   async #freeSpaceFor(sizeBytes: number): Promise<boolean> {
     const { directory, host: { disk }, dataNeeds, keep } = this.#options;
-    let spareBytes = await spareBytesForBackups(directory, { disk, data: dataNeeds() });
+    let spareBytes = await spareBytesBesideData(directory, { disk, data: dataNeeds() });
     if (spareBytes >= sizeBytes) return true;
     const sizes = new Map<ScheduledBackup, number>();
     for (const backup of await this.#directory.deletable("space")) {

@@ -1,11 +1,13 @@
 /**
- * Finds the memory that this process may use, and derives two limits from it: the quota of the
- * store, and the allowance, which is the total size of the large requests in progress.
+ * Derives the limits of a node from the memory that its process may use: the quota of the store, the
+ * budget of the store and its views, and the allowance, which is the total size of the large requests
+ * in progress. `deno task bench memory` checks the figures.
  *
  * @module
  */
 
 import { BUDGET_BYTES_MIN } from "../flow/limits.ts";
+import { SCRATCH_BYTES_PER_STORE_BYTE, type StoreMemoryLimits } from "../flow/view_budget.ts";
 import type { MemoryLimits } from "../host/host.ts";
 
 export { readMemoryLimits } from "../host/system_resources.ts";
@@ -13,27 +15,30 @@ export type { MemoryLimits };
 
 const MIB = 2 ** 20;
 
-/** The memory that a node needs in addition to its store: the runtime, and small requests in flight. */
-const RUNTIME_BASE_BYTES = 256 * MIB;
-
 /**
- * The memory that a store needs, as a multiple of its size: once each for the store, a snapshot
- * being installed, garbage, and the log.
+ * The memory that a node needs besides its store and large requests: the runtime, the newest entries
+ * of the log, and the garbage that V8 has not collected.
  */
-const MEMORY_PER_STORE_BYTE = 4;
+const RUNTIME_BYTES = 192 * MIB;
 
-/**
- * The extra copies of the store that backups can keep in memory: two for slow downloads
- * (../flow/pins.ts), and one for a scheduled backup.
- */
-const STORE_COPIES_FOR_BACKUPS = 3;
+/** What an embedded node leaves for an app of 100 MiB, and for more garbage without the V8 flags. */
+const APP_BYTES = 320 * MIB;
 
-/**
- * The counterparts of `RUNTIME_BASE_BYTES` and (below) `MEMORY_PER_STORE_BYTE` for V8's heap, which
- * does not hold the log. The heap limit includes the young generation.
- */
-const HEAP_BASE_BYTES = 128 * MIB;
-const HEAP_PER_STORE_BYTE = 3;
+/** What a node leaves to the system. That can also reclaim the pages of the runtime's code. */
+const SYSTEM_BYTES = 16 * MIB;
+
+/** The budget of the store and its views, as a multiple of the quota. */
+const BUDGET_PER_QUOTA_BYTE = 9 / 8;
+
+/** The same for a node without a directory. It has no scratch file, but a smaller quota. */
+const BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK = 2;
+
+/** By how much views may exceed the budget: a share of it, but at least a few writes of the scratch file. */
+const SLACK_SHARE = 1 / 16;
+const SLACK_BYTES_MIN = 16 * MIB;
+
+/** The memory for each byte of the quota: the budget, its slack, and the buffers of a snapshot. */
+const MEMORY_PER_QUOTA_BYTE = 5 / 4;
 
 /**
  * The memory that a large request needs, as a multiple of its size. It is copied as bytes, text,
@@ -41,68 +46,90 @@ const HEAP_PER_STORE_BYTE = 3;
  */
 const MEMORY_PER_REQUEST_BYTE = 8;
 
-/** The buffers that V8 lets pile up before it collects them. */
-const UNCOLLECTED_BUFFER_BYTES = 64 * MIB;
-
 /** Large requests may use a third of the memory that the node has beyond this size. */
 const BYTES_EXCLUDED_FROM_BUDGET = 512 * MIB;
 const MEMORY_PER_REQUEST_BUDGET_BYTE = 3 * MEMORY_PER_REQUEST_BYTE;
 
-/**
- * With a store up to this size, the runtime and a burst of requests fit in `SMALL_STORE_OVERHEAD_BYTES`,
- * which is less than `residentBytesMaxOf` reserves for them. The overload runs of
- * `deno task bench memory` check both figures.
- */
-const SMALL_STORE_BYTES_MAX = 32 * MIB;
-const SMALL_STORE_OVERHEAD_BYTES = 384 * MIB;
+/** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */
+export const BUDGET_BYTES_MAX = 268_435_456;
+
+/** The disk space of a node: a fixed part, and five times the store for the log and the snapshots. */
+const DISK_BASE_BYTES = 200 * MIB;
+const DISK_PER_STORE_BYTE = 5 + SCRATCH_BYTES_PER_STORE_BYTE;
 
 const DERIVED_QUOTA_BYTES_MIN = 8 * MIB;
+
+/** What a node's default quota depends on. */
+export interface QuotaLimits extends MemoryLimits {
+  /** The size of the data directory's volume; 0 if there is no directory, or the size is unknown. */
+  readonly diskBytes: number;
+  /** Whether an app shares the process. */
+  readonly isEmbedded?: boolean;
+}
 
 /**
  * Returns the allowance of a node with this much memory: the total size of the large requests that
  * it processes at a time. The result is in bytes, and is a multiple of 1 MiB.
  */
 export function allowanceWithin(memoryBytes: number): number {
-  const bytes =
-    Math.floor((memoryBytes - BYTES_EXCLUDED_FROM_BUDGET) / MEMORY_PER_REQUEST_BUDGET_BYTE / MIB) *
-    MIB;
+  return Math.floor(exactAllowanceWithin(memoryBytes) / MIB) * MIB;
+}
+
+function exactAllowanceWithin(memoryBytes: number): number {
+  const bytes = (memoryBytes - BYTES_EXCLUDED_FROM_BUDGET) / MEMORY_PER_REQUEST_BUDGET_BYTE;
   return Math.min(Math.max(BUDGET_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
 }
 
 /**
- * Returns the largest quota that fits both the memory limit and the heap limit, but at least 8 MiB.
- * The result is in bytes, and is a multiple of 1 MiB.
+ * Returns the default quota in bytes, a multiple of 1 MiB. It is half of the memory, or what a small
+ * machine has left. It fits the disk and V8's heap, of which the history may take a part. A small
+ * disk lowers it only to the quota of a node without one.
  */
-export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
-  const storeBytes = Math.max(
-    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_PER_STORE_BYTE,
-    Math.min(
-      (memoryBytes - SMALL_STORE_OVERHEAD_BYTES) / MEMORY_PER_STORE_BYTE,
-      SMALL_STORE_BYTES_MAX,
-    ),
+export function quotaWithin(limits: QuotaLimits): number {
+  const { memoryBytes, heapBytes, diskBytes, isEmbedded = false } = limits;
+  const ownBytes = memoryBytes - (isEmbedded ? APP_BYTES : 0);
+  const fittingBytes = Math.min(
+    ownBytes / 2,
+    (ownBytes - SYSTEM_BYTES - residentBytesMaxOf(0, BUDGET_BYTES_MIN)) / MEMORY_PER_QUOTA_BYTE,
+    heapBytes,
+    (diskBytes - DISK_BASE_BYTES) / DISK_PER_STORE_BYTE,
   );
-  const bytes = Math.min(storeBytes, (heapBytes - HEAP_BASE_BYTES) / HEAP_PER_STORE_BYTE);
-  return Math.max(DERIVED_QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
+  const bytes = Math.max(fittingBytes, quotaWithoutDisk(limits), DERIVED_QUOTA_BYTES_MIN);
+  return Math.floor(bytes / MIB) * MIB;
 }
 
-/**
- * Returns the upper bound that the manual gives for the resident memory of a node with a store of
- * this size.
- *
- * @param allowanceBytes The allowance of the node, if its load has bursts of large requests.
- * @param options `hasBackups` says that backups run while the store is overwritten quickly.
- */
-export function residentBytesMaxOf(
-  storeBytes: number,
-  allowanceBytes = 0,
-  { hasBackups = false }: { readonly hasBackups?: boolean } = {},
-): number {
-  const burstBytes = allowanceBytes === 0
-    ? 0
-    : UNCOLLECTED_BUFFER_BYTES + MEMORY_PER_REQUEST_BYTE * allowanceBytes;
-  return RUNTIME_BASE_BYTES +
-    (MEMORY_PER_STORE_BYTE + (hasBackups ? STORE_COPIES_FOR_BACKUPS : 0)) * storeBytes + burstBytes;
+/** Returns the quota of a node that also keeps its snapshots and its log in memory. */
+function quotaWithoutDisk({ memoryBytes, heapBytes }: MemoryLimits): number {
+  const copiesOfStore = 4;
+  // The allowance grows in whole MiB. This line below its steps keeps the quota from falling at each.
+  const allowanceBytes = exactAllowanceWithin(memoryBytes - MEMORY_PER_REQUEST_BUDGET_BYTE * MIB);
+  const leftBytes = Math.max(
+    memoryBytes - 320 * MIB - MEMORY_PER_REQUEST_BYTE * allowanceBytes,
+    // Beside a store of up to 32 MiB, the runtime and a burst of requests take less.
+    Math.min(memoryBytes - 384 * MIB, copiesOfStore * 32 * MIB),
+  );
+  return Math.min(leftBytes / copiesOfStore, (heapBytes - 128 * MIB) / 3);
 }
 
-/** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */
-export const BUDGET_BYTES_MAX = 268_435_456;
+/** Returns the manual's rule for the resident memory of a node with a directory. */
+export function residentBytesMaxOf(quotaBytes: number, allowanceBytes: number): number {
+  return RUNTIME_BYTES + MEMORY_PER_QUOTA_BYTE * quotaBytes +
+    MEMORY_PER_REQUEST_BYTE * allowanceBytes;
+}
+
+/** Returns the manual's rule for the disk space of a node. */
+export function diskBytesMaxOf(storeBytes: number): number {
+  return DISK_BASE_BYTES + DISK_PER_STORE_BYTE * storeBytes;
+}
+
+/** Returns the memory for a store and its views. */
+export function storeMemoryLimitsOf(
+  { quotaBytes = Infinity, dataDirectory }: {
+    readonly quotaBytes?: number;
+    readonly dataDirectory: string | null;
+  },
+): StoreMemoryLimits {
+  const budgetBytes = quotaBytes *
+    (dataDirectory === null ? BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK : BUDGET_PER_QUOTA_BYTE);
+  return { budgetBytes, slackBytes: Math.max(SLACK_BYTES_MIN, SLACK_SHARE * budgetBytes) };
+}

@@ -14,11 +14,12 @@ import {
   keyToBytes,
   type KvRecord,
   prefixEnd,
+  readEtcdRange,
   STORED_KEY_BYTES_MAX,
   type TxnResponse,
 } from "@raftkv/core/kv";
 import { ETCD_ERRORS } from "./protocol/status.ts";
-import { commitOperation, commitTxn, readRange } from "./kv.ts";
+import { commitOperation, commitTxn } from "./kv.ts";
 import { grant } from "./leases.ts";
 import {
   type CampaignRequest,
@@ -295,11 +296,16 @@ class ContenderQueue {
 
   async #read(fields: Partial<EtcdRange>, serializable = false) {
     const range = { ...OLDEST_KEY_READ_OPTIONS, ...this.#keys, ...fields };
-    const options = { call: this.#call, serializable };
+    const needs = { kind: "range", mode: "read", range } as const;
+    const [store, call] = [this.#store, this.#call];
     while (true) {
       try {
-        const { records: [record], revision } = await readRange(this.#store, range, options);
-        return { record, revision };
+        return await store.read(call, { needs, serializable }, async () => {
+          const reader = store.view(call);
+          using _ = call.view;
+          const { records: [record] } = await store.run(call, readEtcdRange(reader, range));
+          return { record, revision: reader.revision };
+        });
       } catch (thrown) {
         // Once a call has begun to wait, it retries through a Raft election, however long that takes.
         const isLeaderless = thrown instanceof ApiError && NO_LEADER_CODES.includes(thrown.code);

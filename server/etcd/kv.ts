@@ -3,7 +3,6 @@
 
 import { ApiError } from "@raftkv/core/api";
 import {
-  createPagedRangeReader,
   type DeleteResult,
   type EtcdOperation,
   type EtcdRange,
@@ -78,11 +77,9 @@ export function kvMethods(
       const serializable = [...request.success, ...request.failure].every(isSerializableRangeOp);
       const revision = Math.max(0, ...[...txn.operations, ...txn.otherwise].map(revisionOf));
       return await store.read(call, { needs, serializable, revision }, async () => {
-        const view = store.view();
-        const result = await store.run(
-          call,
-          readEtcdBranches(view, txn, createMemoryAwareRangeReader(store)),
-        );
+        const view = store.view(call);
+        const steps = readEtcdBranches(view, txn, (_, range) => view.readRange(range));
+        const result = await store.run(call, steps);
         if (typeof result === "string") throw new ApiError(result);
         return txnResponse(result, store.header(view.revision));
       });
@@ -136,25 +133,26 @@ export function commitOperation(
 /** The records of a range, and the revision of the store when they were read. */
 type RangeResultWithRevision = PagedRangeResult & { readonly revision: number };
 
-/**
- * Reads a range. With a limit of a few keys the result has `records`. A longer one may have `pages`
- * instead, which are read while the response is encoded.
- */
-export function readRange(
+/** Reads a range. A long one has `pages`, which are read while the response is encoded. */
+function readRange(
   store: EtcdStore,
   range: EtcdRange,
-  { call, serializable = false }: { readonly call: Call; readonly serializable?: boolean },
+  { call, serializable }: { readonly call: Call; readonly serializable: boolean },
 ): Promise<RangeResultWithRevision> {
   const needs = { kind: "range", mode: "read", range } as const;
   return store.read(call, { needs, serializable, revision: range.revision }, () => {
     const { revision, etcdCompactRevision: compactRevision } = store.machine;
     const reason = unreadableReason({ revision, compactRevision }, range.revision);
     if (reason !== null) throw new ApiError(reason);
-    return store.run(call, readRangeInSteps(store, range));
+    return store.run(call, readRangeInSteps(store, range, call));
   });
 }
 
-function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResultWithRevision> {
+function* readRangeInSteps(
+  store: EtcdStore,
+  range: EtcdRange,
+  call: Call,
+): Steps<RangeResultWithRevision> {
   const { machine, machine: { revision } } = store;
   if (isOneKey(range)) {
     // Taking a view would make the next write copy its path in the tree. Copying a small value
@@ -167,26 +165,7 @@ function* readRangeInSteps(store: EtcdStore, range: EtcdRange): Steps<RangeResul
       return { kind: "range", records, count, more, keysOnly, revision };
     }
   }
-  return { ...yield* createMemoryAwareRangeReader(store)(store.view(), range), revision };
+  return { ...yield* store.view(call).readRange(range), revision };
 }
 
-/**
- * Returns the function that reads the ranges of one request. While other responses wait for memory,
- * this one may have to wait too, so even short ranges are then read in pages.
- */
-function createMemoryAwareRangeReader(
-  { service }: EtcdStore,
-): ReturnType<typeof createPagedRangeReader> {
-  return createPagedRangeReader(
-    service.budget.responses.isCrowded ? LOW_MEMORY_UNPAGED_RECORDS_MAX : UNPAGED_RECORDS_MAX,
-  );
-}
-
-/**
- * How many records the ranges of one request may return without paging. Kubernetes asks for 500 at
- * a time. A paged range that is sorted by anything but its key still has all its results in memory
- * while it is read.
- */
-const UNPAGED_RECORDS_MAX = 1_024;
-const LOW_MEMORY_UNPAGED_RECORDS_MAX = 16;
 const EMPTY_LIST = [] as const;

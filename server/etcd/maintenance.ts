@@ -42,16 +42,17 @@ async function openSnapshotResponseStream(
 ): Promise<AsyncIterable<SnapshotResponse>> {
   const { service } = store;
   const limit = { timeoutMs: cappedCallTimeoutMs(call) };
-  const { header, chunks, check } = await beginBackup({ service, admin }, call.caller, limit);
+  const { header, chunks, check, view } = await beginBackup({ service, admin }, call.caller, limit);
   const responses = toSnapshotResponses(chunks, store.header(header.revision));
-  return new StreamedResponse(responses, { service, check }).open({ pin: service.pinView(), call });
+  return new StreamedResponse(responses, { service, check, view }).open({ call });
 }
 
 function* toSnapshotResponses(
   chunks: Iterable<Uint8Array>,
   header: ResponseHeader,
-): Generator<SnapshotResponse> {
+): Generator<SnapshotResponse | number> {
   for (const { bytes, isLast } of withEtcdTrailer(chunks)) {
+    if (bytes.length === 0) yield 0;
     // The real size is known only at the end. Some clients read until `remainingBytes` is 0, so it
     // is positive until then.
     const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;

@@ -1,8 +1,15 @@
 // The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
 
-import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
+import {
+  type Command,
+  createEtcdViewReader,
+  type EtcdViewReader,
+  type KvStateMachine,
+  type Permission,
+  type Steps,
+} from "@raftkv/core/kv";
 import type { Semaphore } from "../flow/mod.ts";
-import { runSteps } from "../steps.ts";
+import { runSteps, waitingFor } from "../steps.ts";
 import {
   type AcceptedResult,
   authorizeAndRunCall,
@@ -39,6 +46,13 @@ const TIMEOUT_MS_MAX = 7_000;
 
 /** How long a follower waits for a requested revision before it reports it as a future revision. */
 const REVISION_WAIT_MS_MAX = 500;
+
+/**
+ * What the ranges of one request may return without paging. Kubernetes asks for 500 records at a time.
+ * A paged range that is sorted by anything but its key still has all its keys in memory.
+ */
+const UNPAGED_MAX = { recordsMax: 1_024, bytesMax: 262_144 };
+const UNPAGED_MAX_WHEN_CROWDED = { recordsMax: 16, bytesMax: 16_384 };
 
 /** The store behind etcd's API. */
 export class EtcdStore {
@@ -117,12 +131,17 @@ export class EtcdStore {
     });
   }
 
-  /** Returns the present state. Later writes change neither it nor the values that it returns. */
-  view(): EtcdReader {
-    const { machine } = this;
-    const { revision, range, count } = machine.view();
+  /**
+   * Opens the view of a call, and returns a reader of it. While other responses wait for memory, this
+   * one may have to wait too, so even short ranges are then read in pages.
+   */
+  view(call: Call): EtcdViewReader {
+    const { machine, service } = this;
     const keysAt = (at: number) => at > machine.compactRevision ? machine.keysAt(at) : null;
-    return { revision, compactRevision: machine.etcdCompactRevision, range, count, keysAt };
+    const held = service.budget.responses.isCrowded ? UNPAGED_MAX_WHEN_CROWDED : UNPAGED_MAX;
+    call.view = machine.view();
+    const history = { compactRevision: machine.etcdCompactRevision, keysAt };
+    return createEtcdViewReader(call.view, history, held);
   }
 
   /**
@@ -131,7 +150,12 @@ export class EtcdStore {
    */
   run<Result>(call: Call, steps: Steps<Result>): Promise<Result> {
     const { scheduler } = this.service.host;
-    return runSteps(steps, { scheduler, call, largeReads: this.#largeReads });
+    const view = {
+      get loading() {
+        return call.view?.loading ?? null;
+      },
+    };
+    return runSteps(waitingFor(view, steps), { scheduler, call, largeReads: this.#largeReads });
   }
 }
 

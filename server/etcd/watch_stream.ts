@@ -12,13 +12,14 @@ import { missedEventsIfResumable } from "@raftkv/core/kv";
 import { MultiWatchSession, type WatchNotice } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import {
-  type Event,
   FilterType,
+  type ResponseHeader,
   type WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
 } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
+import { measureCutValues, type WatchEvent, withCutValues } from "./previous_values.ts";
 import { ETCD_ERRORS } from "./protocol/status.ts";
 import { clampToSafeCount, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
@@ -92,6 +93,8 @@ interface NodeWideWatchState {
   timer: Timer | null;
 }
 
+type Responses = WatchResponse[] | AsyncIterable<WatchResponse>;
+
 interface Watch extends RangeWatch {
   /** The `start_revision` that the client has asked for; 0 to watch from now on. */
   readonly startRevision: number;
@@ -107,7 +110,7 @@ class WatchStream {
   readonly #node: NodeWideWatchState;
   readonly #store: EtcdStore;
   readonly #call: Call;
-  readonly #session: MultiWatchSession<Event[], Watch>;
+  readonly #session: MultiWatchSession<WatchEvent[], Watch>;
   /** The watches that a compaction has ended. etcd still confirms their cancellation. */
   readonly #compactedIds = new Set<Watch["id"]>();
   #idNext = 0;
@@ -156,7 +159,10 @@ class WatchStream {
         ) {
           yield* this.#reportProgress({ isRequested: progressRequest !== undefined });
         }
-        for (const response of await this.#responsesTo(await session.next())) yield response;
+        const responses = await this.#responsesTo(await session.next());
+        // A plain loop takes fewer promises than `yield*`.
+        if (Array.isArray(responses)) { for (const response of responses) yield response; }
+        else yield* responses;
       }
       throw this.#failure;
     } finally {
@@ -241,7 +247,7 @@ class WatchStream {
       start,
       end,
       kinds: filters.length === 0 ? EVENT_KINDS : EVENT_KINDS.filter(isWanted),
-      previous: request.prevKv ? "all" : "none",
+      previous: request.prevKv ? "first" : "none",
       next,
       isCurrent: false,
       startRevision: clampToSafeCount(startRevision),
@@ -274,7 +280,7 @@ class WatchStream {
    * Moves a watch past the compacted revisions if it provably misses no event, and else cancels it
    * as compacted.
    */
-  async #resume(watch: Watch): Promise<WatchResponse[]> {
+  async #resume(watch: Watch): Promise<Responses> {
     const store = this.#store;
     const { next: revision } = watch;
     const needsPrevious = watch.previous !== "none";
@@ -282,18 +288,14 @@ class WatchStream {
     const rebuilt = missedEventsIfResumable(span, { next: revision, needsPrevious });
     const denial = this.#session.denialOf(watch);
     if (denial !== null) return this.#responsesTo(denial);
-    if (rebuilt === null) {
-      if (this.#compactedIds.size < COMPACTED_WATCH_IDS_MAX) this.#compactedIds.add(watch.id);
-      const compactRevision = store.machine.compactRevision + 1;
-      return [this.#cancel(watch, { header: store.header(0), compactRevision })];
-    }
+    if (rebuilt === null) return [this.#cancelAsCompacted(watch)];
     this.#session.moveTo(watch, span.next);
     if (rebuilt.length === 0) return [];
     const events = rebuilt.map((change) => eventOf(change, { revision }));
     return this.#responsesTo({ kind: "events", watch, messages: [events], revision });
   }
 
-  #responsesTo(notice: WatchNotice<Event[], Watch>): WatchResponse[] | Promise<WatchResponse[]> {
+  #responsesTo(notice: WatchNotice<WatchEvent[], Watch>): Responses | Promise<Responses> {
     const store = this.#store;
     if (notice.kind === "compacted") return this.#resume(notice.watch);
     if (notice.kind === "denied") {
@@ -303,14 +305,46 @@ class WatchStream {
     }
     if (notice.kind !== "events") return [];
     const { watch, messages, revision } = notice;
-    const events = messages.length === 1 ? messages[0]! : ([] as Event[]).concat(...messages);
+    const events = messages.length === 1 ? messages[0]! : ([] as WatchEvent[]).concat(...messages);
     watch.toldRevision = Number(events.at(-1)!.kv!.modRevision);
     watch.isQuiet = false;
     this.#eventRevision = Math.max(this.#eventRevision, watch.toldRevision);
     const header = store.header(revision);
+    if (events.some(({ isCut }) => isCut)) return this.#withCutValues(watch, { header, events });
     return (watch.mayFragment ? fragmentsOf(events) : [events]).map((events, at, { length }) => {
       return { header, watchId: watch.id, events, fragment: at < length - 1 };
     });
+  }
+
+  /** Yields the responses for events that lack previous values, which it reads from a view. */
+  async *#withCutValues(
+    watch: Watch,
+    { header, events }: { readonly header: ResponseHeader; readonly events: WatchEvent[] },
+  ): AsyncGenerator<WatchResponse> {
+    const [store, call] = [this.#store, this.#call];
+    while (store.machine.restoring !== null) await store.machine.restoring;
+    const revision = Number(events.find(({ isCut }) => isCut)!.kv!.modRevision);
+    using before = store.service.events.history.viewBefore(revision);
+    if (before === null) return yield this.#cancelAsCompacted(watch);
+    const view = call.view = before.view;
+    try {
+      const fragments = watch.mayFragment
+        ? fragmentsOf(events, await store.run(call, measureCutValues(events, view)))
+        : [events];
+      for (const [at, part] of fragments.entries()) {
+        const fragment = at < fragments.length - 1;
+        yield { header, watchId: watch.id, events: withCutValues(part, view), fragment };
+      }
+    } finally {
+      call.view = undefined;
+    }
+  }
+
+  #cancelAsCompacted(watch: Watch): WatchResponse {
+    const store = this.#store;
+    if (this.#compactedIds.size < COMPACTED_WATCH_IDS_MAX) this.#compactedIds.add(watch.id);
+    const compactRevision = store.machine.compactRevision + 1;
+    return this.#cancel(watch, { header: store.header(0), compactRevision });
   }
 
   /**

@@ -4,11 +4,12 @@ import type { RebuiltEvent } from "@raftkv/core/kv";
 import type { WatchFormat } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { type Event, EventType } from "./protocol/messages.ts";
+import type { WatchEvent } from "./previous_values.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 
 /** Returns the `WatchFormat` that converts the store's events into etcd's `Event` messages. */
-export function createEtcdWatchFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
+export function createEtcdWatchFormat({ machine }: EtcdStore): WatchFormat<WatchEvent[]> {
   // etcd cannot read the records before its compact revision. So events up to that revision have no
   // `prev_kv`, unless the watch has been up to date.
   const hasPast = (revision: number, { isCurrent }: RangeWatch) =>
@@ -18,13 +19,14 @@ export function createEtcdWatchFormat({ machine }: EtcdStore): WatchFormat<Event
     isBatched: true,
     *build(events, revision, watch) {
       const hasPrevKv = watch.previous !== "none" && hasPast(revision, watch);
-      const built: Event[] = [];
+      const built: WatchEvent[] = [];
       for (const event of events) {
         const prevKv = hasPrevKv && event.before !== null ? keyValueOf(event.before) : undefined;
         const change = event.kind === "put"
           ? { key: event.record.key, record: event.record }
           : { key: event.key, record: null };
-        built.push(eventOf(change, { revision, prevKv }));
+        const made = eventOf(change, { revision, prevKv });
+        built.push(hasPrevKv && event.isBeforeCut ? { ...made, isCut: true } : made);
         yield 1;
       }
       return built;
@@ -45,12 +47,18 @@ export function eventOf(
 /**
  * Splits events into parts that each fit in etcd's largest message. An event that is too large for
  * that gets a part of its own.
+ *
+ * @param cutBytes For each event, the size of the previous value that it still lacks.
  */
-export function fragmentsOf(events: readonly Event[]): Event[][] {
-  const fragments: Event[][] = [];
+export function fragmentsOf(
+  events: readonly WatchEvent[],
+  cutBytes: readonly number[] = [],
+): WatchEvent[][] {
+  const fragments: WatchEvent[][] = [];
   let bytes = Infinity;
-  for (const event of events) {
+  for (const [at, event] of events.entries()) {
     const eventBytes = keyValueSizeBytes(event.kv) + keyValueSizeBytes(event.prevKv) +
+      (cutBytes[at] ?? 0) +
       EVENT_OVERHEAD_BYTES;
     if (bytes + eventBytes >= FRAGMENT_BYTES_MAX) {
       fragments.push([]);

@@ -24,9 +24,9 @@
 // other requests of their connection. Rows 2 and 3 use fair queueing, by token and then by connection.
 // limits.ts has their limits, and deadline.ts says how long a request may wait in them.
 //
-// A *window* is the memory for one chunk of a response. A *pin* keeps old data alive: a view of
-// the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the
-// thresholds.
+// A *window* is the memory for one chunk of a response. A *pin* keeps other data alive, such as the
+// previous values of a write. byte_budget.ts and response_windows.ts list the thresholds. Views of
+// the store have a budget of their own, which they share with the state (view_budget.ts).
 //
 // A `Semaphore` narrows a row for one kind of work: the bodies of an HTTP/2 connection (1), the
 // large requests of gRPC and Deno KV (2), and the large reads that are being built (3). Watches and
@@ -40,8 +40,8 @@
 // Invariants:
 //
 // - Work waits only for work of its own row or a later one, so there is no deadlock.
-// - Only the last row waits for a client to read. A response holds nothing there but its window and
-//   its pin, and the node may evict it to free those.
+// - Only the last row waits for a client to read. A response holds nothing there but its window, its
+//   pin and its view, and the node may evict it to free those.
 // - A response acquires its window once, and never waits for more. The response to a write takes
 //   its window without waiting.
 //
@@ -55,7 +55,8 @@ export { type QueueWaitTimes, shouldShedFromStandingQueue } from "./deadline.ts"
 export { fairnessKeyOf } from "./fair_queue.ts";
 export { READ_BEFORE_RESERVING_BYTES_MAX, SMALL_REQUEST_BYTES } from "./limits.ts";
 export { ThreadTimePacer } from "./pacer.ts";
-export { describeStoreViewPin, type PinnedMemory } from "./pins.ts";
+export type { PinnedMemory } from "./pins.ts";
+export { type StoreMemoryLimits, ViewBudget } from "./view_budget.ts";
 export {
   RESPONSE_MEMORY_WINDOW_BYTES,
   type ResponseMemoryGrant,

@@ -8,8 +8,8 @@
 //   responses pass it. It fails at its own timeout, or after 60 s.
 // - A response is stalled if its client has taken nothing for 5 s. The node evicts it if another
 //   needs its window, and the stalled ones hold more than an eighth of the memory.
-// - Responses older than 5 s may together pin two copies of the store and one budget (pins.ts).
-//   Beyond that the node evicts stalled ones, and then those that pin most.
+// - Responses older than 5 s may together pin one budget, and two copies of a program's state
+//   (pins.ts). Beyond that the node evicts stalled ones, and then those that pin most.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";

@@ -4,6 +4,7 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
+import type { StateView } from "@raftkv/core/replica";
 import type { Host } from "../host/host.ts";
 import type { ByteBudget } from "./byte_budget.ts";
 import {
@@ -31,6 +32,8 @@ interface StreamedResponseOptions {
    * null.
    */
   readonly check: () => ApiError | null;
+  /** The view from which the chunks are read. The response disposes of it at its end. */
+  readonly view?: StateView | undefined;
 }
 
 /**
@@ -43,38 +46,44 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
    * does not keep a view of the store alive.
    */
   #chunks: ChunkSource<Chunk> | null;
-  readonly #options: StreamedResponseOptions;
+  #options: StreamedResponseOptions;
+  #failure: Error | null = null;
   #window: ResponseMemoryGrant | undefined;
 
   constructor(chunks: ChunkSource<Chunk>, options: StreamedResponseOptions) {
     this.#chunks = chunks;
     this.#options = options;
+    if (options.view !== undefined) options.view.onFailed = () => void this.return();
   }
 
   /**
    * Waits for a window of response memory, of {@linkcode RESPONSE_MEMORY_WINDOW_BYTES} by default.
    *
-   * @throws {ApiError} `timeout`, or the failure of the check
+   * @throws {ApiError} `timeout`, or the failure of the check or the view
    */
   async open(request: Partial<Omit<ResponseMemoryRequest, "onEvicted">>): Promise<this> {
     this.#window = await this.#options.service.budget.responses.acquire({
       sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES,
       ...request,
       onEvicted: () => void this.return(),
-    });
+    }).catch((thrown) => this.throw(thrown));
     this.#window.onBlocked();
-    const denial = this.#options.check();
+    const denial = this.#failure ?? this.#options.check();
     return denial === null ? this : await this.throw(denial);
   }
 
-  /** @throws {ApiError} `overloaded` if the response was evicted, or the failure of the check */
+  /** @throws {ApiError} `overloaded` if the response was evicted, or the failure of the check or the view */
   async next(): Promise<IteratorResult<Chunk>> {
     const { service: { host: { scheduler } }, check } = this.#options;
     this.#window?.onTaken();
     try {
       for (;;) {
+        const loading = this.#options.view?.loading;
+        if (loading) await loading;
         if (scheduler.isSpent) await scheduler.pause();
-        if (this.#chunks === null) throw new ApiError("overloaded", "The client read too slowly.");
+        if (this.#chunks === null) {
+          throw this.#failure ?? new ApiError("overloaded", "The client read too slowly.");
+        }
         const { done, value } = await this.#chunks.next();
         if (done) return await this.return();
         if (typeof value === "number") continue;
@@ -92,6 +101,10 @@ export class StreamedResponse<Chunk extends object> implements AsyncIterableIter
   async return(): Promise<IteratorResult<Chunk>> {
     const chunks = this.#chunks;
     this.#chunks = null;
+    const { view, ...options } = this.#options;
+    this.#options = options;
+    this.#failure ??= view?.failure ?? null;
+    view?.[Symbol.dispose]();
     this.#window?.release();
     await chunks?.return?.();
     return { done: true, value: undefined };

@@ -63,6 +63,8 @@ export interface Disk {
   openReader(path: string): Promise<FileReader | null>;
   /** Opens a file at its end, and creates it if there is none. `replace` empties it first. */
   openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter>;
+  /** Creates a file on the volume of a directory. It has no name, and so ends with the process. */
+  openUnnamed(directory: string): Promise<UnnamedFile>;
   /** Returns the last bytes of a file, at most `bytesMax`; null if there is no such file. */
   readTail(path: string, bytesMax: number): Uint8Array | null;
   /** Renames a file, replacing any file at the new path. */
@@ -75,6 +77,8 @@ export interface Disk {
   syncDirectory(path: string): Promise<void>;
   /** Returns the free space of a directory's volume; null if the process may not ask for it. */
   freeBytes(directory: string): Promise<number | null>;
+  /** Returns the size of a directory's volume; null if the process may not ask for it. */
+  volumeBytes(directory: string): Promise<number | null>;
   /** Returns a number that is the same for all directories of one volume. */
   volumeOf(directory: string): Promise<number>;
 }
@@ -101,6 +105,20 @@ export interface FileWriter extends Disposable {
   write(bytes: Uint8Array): Promise<void>;
   /** Makes the file's bytes and size durable. */
   sync(): Promise<void>;
+}
+
+/** A temporary file. Reads may overlap with each other and with the rest, which may not. */
+export interface UnnamedFile {
+  /** Reads into `space`, and returns the number of bytes, which is smaller only at the end of the file. */
+  readAt(offsetBytes: number, space: Uint8Array): Promise<number>;
+  /** Writes all bytes at an offset. */
+  writeAt(offsetBytes: number, bytes: Uint8Array): Promise<void>;
+  /** Moves the written bytes to the disk. It may overlap with any other operation. */
+  sync(): Promise<void>;
+  /** Cuts the file to a smaller size. */
+  truncate(sizeBytes: number): Promise<void>;
+  /** Closes the file, which frees its space. */
+  close(): Promise<void>;
 }
 
 /** A node's access to the network: it opens ports, sends HTTP requests and connects to peers. */
@@ -210,6 +228,8 @@ export interface Resources {
   memoryLimits(): MemoryLimits;
   /** Returns what the process uses now. */
   usage(): ProcessUsage;
+  /** Runs a full garbage collection, which stops the thread. */
+  collectGarbage(): void;
   /**
    * Returns how many more files the process may open, counting no further than `countMax`.
    *
@@ -230,10 +250,12 @@ export interface MemoryLimits {
 }
 
 /** The memory and CPU time that a process uses. */
-interface ProcessUsage {
+export interface ProcessUsage {
   readonly residentBytes: number;
   /** The used part of V8's heap. */
   readonly heapUsedBytes: number;
+  /** The size of the buffers outside the heap, including those that are garbage. */
+  readonly bufferBytes: number;
   /** The CPU time that the process has used so far, in user and kernel mode. */
   readonly cpuMs: number;
 }

@@ -1,8 +1,8 @@
 // The files of this machine.
 
-import { statfs } from "node:fs/promises";
+import { open, statfs } from "node:fs/promises";
 import { denoVfs, makeDurably, syncDirectory } from "@raftkv/storage";
-import type { Disk, FileWriter } from "./host.ts";
+import type { Disk, FileWriter, UnnamedFile } from "./host.ts";
 
 /** The file systems of this machine. */
 export const systemDisk: Disk = {
@@ -16,6 +16,7 @@ export const systemDisk: Disk = {
     ),
   openReader: (path) => Deno.open(path).catch(nullIfMissing),
   openWriter,
+  openUnnamed,
   readTail,
   rename: (from, to) => Deno.rename(from, to),
   async remove(path) {
@@ -23,16 +24,19 @@ export const systemDisk: Disk = {
   },
   makeDirectory: makeDurably,
   syncDirectory,
-  async freeBytes(directory) {
-    const { state } = Deno.permissions.querySync({ name: "sys", kind: "statfs" });
-    if (state !== "granted") return null;
-    const { bavail, bsize } = await statfs(directory);
-    return bavail * bsize;
-  },
+  freeBytes: (directory) => sizeOfBlocks(directory, "bavail"),
+  volumeBytes: (directory) => sizeOfBlocks(directory, "blocks"),
   volumeOf: async (directory) => (await Deno.stat(directory)).dev,
 };
 
 const FILE_MODE = 0o600;
+
+async function sizeOfBlocks(directory: string, kind: "bavail" | "blocks"): Promise<number | null> {
+  const { state } = Deno.permissions.querySync({ name: "sys", kind: "statfs" });
+  if (state !== "granted") return null;
+  const volume = await statfs(directory);
+  return volume[kind] * volume.bsize;
+}
 
 async function openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter> {
   const access = mode === "append" ? { append: true } : { write: true, truncate: true };
@@ -47,6 +51,31 @@ async function openWriter(path: string, mode: "append" | "replace"): Promise<Fil
     },
     sync: () => file.sync(),
     [Symbol.dispose]: () => file.close(),
+  };
+}
+
+/**
+ * Opens the file twice, since each of Deno's APIs lacks something: `Deno.FsFile` reads only one part at
+ * a time, and a write of `node:fs` blocks the thread although it returns a promise.
+ */
+async function openUnnamed(directory: string): Promise<UnnamedFile> {
+  const path = `${directory}/scratch`;
+  await using opened = new AsyncDisposableStack();
+  const options = { write: true, create: true, truncate: true, mode: FILE_MODE };
+  const writer = opened.use(await Deno.open(path, options));
+  const reader = opened.use(await open(path, "r+"));
+  await Deno.remove(path);
+  const both = opened.move();
+  return {
+    readAt: async (offsetBytes, space) =>
+      (await reader.read(space, 0, space.length, offsetBytes)).bytesRead,
+    async writeAt(offsetBytes, bytes) {
+      await writer.seek(offsetBytes, Deno.SeekMode.Start);
+      for (let at = 0; at < bytes.length;) at += await writer.write(bytes.subarray(at));
+    },
+    sync: () => reader.datasync(),
+    truncate: (sizeBytes) => writer.truncate(sizeBytes),
+    close: () => both.disposeAsync(),
   };
 }
 

@@ -1,7 +1,8 @@
 // The limits of this process, and what it uses of them.
 
 import process from "node:process";
-import { getHeapStatistics } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { isOutOfFiles } from "@raftkv/storage";
 import { cgroupMemoryLimitBytes } from "./cgroup.ts";
 import type { MemoryLimits, Resources } from "./host.ts";
@@ -10,12 +11,28 @@ import type { MemoryLimits, Resources } from "./host.ts";
 export const systemResources: Resources = {
   memoryLimits: readMemoryLimits,
   usage() {
-    const { rss, heapUsed } = Deno.memoryUsage();
+    const { rss, heapUsed, external } = Deno.memoryUsage();
     const { user, system } = process.cpuUsage();
-    return { residentBytes: rss, heapUsedBytes: heapUsed, cpuMs: (user + system) / 1_000 };
+    return {
+      residentBytes: rss,
+      heapUsedBytes: heapUsed,
+      bufferBytes: external,
+      cpuMs: (user + system) / 1_000,
+    };
   },
+  collectGarbage: () => (collector ??= obtainCollector())(),
   freeDescriptors: countFreeDescriptors,
 };
+
+let collector: (() => void) | undefined;
+
+/** Returns V8's `gc`. Only a context that is created while the flag is set has that global. */
+function obtainCollector(): () => void {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc");
+  setFlagsFromString("--no-expose-gc");
+  return collect;
+}
 
 /**
  * The factor for estimating the available memory from V8's heap limit. V8 sets that limit to a

@@ -61,11 +61,11 @@ const backupHandler: ClusterHandler = async (c, route) => {
     await requestFields(c, route),
   );
   const options = { timeoutMs, consistency };
-  const { header, chunks, check } = await beginBackup({ service, admin }, caller, options);
+  const { header, chunks, ...stream } = await beginBackup({ service, admin }, caller, options);
   const { revision, point } = header;
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
-  const pin = service.pinView();
-  const body = await openChunkedBody(c, chunks, { pin, check }).catch(rethrowTimeoutAsOverloaded);
+  const steps = chunks.map((chunk) => chunk.length > 0 ? chunk : 0);
+  const body = await openChunkedBody(c, steps, stream).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },

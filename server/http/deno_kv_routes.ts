@@ -156,7 +156,8 @@ async function serveSnapshotRead(c: ApiContext, call: DatabaseCall): Promise<Res
     memoryRequestForWholeBody(c, read.sizeBytes),
   );
   if (window === null) return replyLargeReadInChunks(c, read, wanted);
-  return replyHoldingMemoryWindow(
+  using _ = read.view;
+  return await replyHoldingMemoryWindow(
     c,
     window,
     async () => replyBytes(c, await read.whole(), PROTOBUF_REPLY_OPTIONS),
@@ -169,11 +170,16 @@ async function replyLargeReadInChunks(
   wanted: readonly RequestedRange[],
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
+  const { view } = read;
+  const chunks = await read.chunks().catch((thrown) => {
+    view[Symbol.dispose]();
+    throw thrown;
+  });
   // This wait ignores the request's timeout: KV Connect defines none, and a client retries a
   // refused read.
-  const body = await openChunkedBody(c, await read.chunks(), {
+  const body = await openChunkedBody(c, chunks, {
     sizeBytes: RESPONSE_MEMORY_WINDOW_BYTES + read.valueBytesMax,
-    pin: service.pinView(),
+    view,
     check: () => service.guard.check(caller, wanted),
   }).catch(rethrowTimeoutAsOverloaded);
   return replyBytes(c, body, PROTOBUF_REPLY_OPTIONS);

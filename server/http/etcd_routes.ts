@@ -157,6 +157,7 @@ async function serveGatewayCall(
     return replyBytes(c, lines, { ...JSON_REPLY_OPTIONS, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
+    if (method.kind === "unary") call.view?.[Symbol.dispose]();
   }
 }
 
@@ -248,8 +249,13 @@ async function replyMessage(
   if (encodedSizeUpToCutoff(type, response) <= CHUNK_BYTES) {
     return replyJson(c, [...jsonChunks(type, response)].join(""));
   }
+  const { view } = call;
+  const needed = responseMemoryRequest(type, response, call);
+  // The body disposes of the view from now on.
+  call.view = undefined;
   const body = await openChunkedBody(c, joinIntoUtf8Chunks(jsonChunks(type, response)), {
-    ...responseMemoryRequest(type, response, { service: c.get("raftkv").service, call }),
+    ...needed,
+    view,
     check: NO_PERMISSION_RECHECK,
   });
   return replyBytes(c, body, JSON_REPLY_OPTIONS);
@@ -284,7 +290,7 @@ function jsonLineStream(
     const { done, value } = ready ?? await raceWithCallEnd(call, responses.next());
     ready = null;
     if (done) return null;
-    chunks = chunksOfOneJsonLine(c, { type, message: value });
+    chunks = chunksOfOneJsonLine(c, { type, message: value, call });
     return nextChunk();
   };
   return new ReadableStream({
@@ -313,13 +319,18 @@ function jsonLineStream(
  */
 async function* chunksOfOneJsonLine(
   c: ApiContext,
-  { type, message }: { readonly type: MessageType; readonly message: Message },
+  { type, message, call }: {
+    readonly type: MessageType;
+    readonly message: Message;
+    readonly call: OpenCall;
+  },
 ): AsyncGenerator<Uint8Array, undefined> {
   const { host: { scheduler }, budget } = c.get("raftkv").service;
   async function* encode(): AsyncGenerator<Uint8Array> {
     for (const chunk of joinIntoUtf8Chunks(['{"result":'], jsonChunks(type, message), ["}\n"])) {
       if (scheduler.isSpent) await scheduler.pause("prompt");
       if (typeof chunk !== "number") yield chunk;
+      await call.view?.loading;
     }
   }
   if (encodedSizeUpToCutoff(type, message) <= CHUNK_BYTES) {

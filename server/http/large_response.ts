@@ -2,6 +2,7 @@
 // share of the node's memory for responses (../flow/response_windows.ts).
 
 import { ApiError } from "@raftkv/core/api";
+import type { StateView } from "@raftkv/core/replica";
 import {
   type ChunkSource,
   type ResponseMemoryGrant,
@@ -18,6 +19,8 @@ import type { StorelessApiContext } from "./context.ts";
 interface ChunkedBodyOptions
   extends Partial<Omit<ResponseMemoryRequest, "connection" | "onEvicted">> {
   readonly check: () => ApiError | null;
+  /** The view from which the chunks are read. It is disposed of when the body ends or fails. */
+  readonly view?: StateView | undefined;
 }
 
 /**
@@ -29,9 +32,9 @@ interface ChunkedBodyOptions
 export async function openChunkedBody(
   c: StorelessApiContext,
   chunks: ChunkSource,
-  { check, ...request }: ChunkedBodyOptions,
+  { check, view, ...request }: ChunkedBodyOptions,
 ): Promise<ReadableStream<Uint8Array>> {
-  const streamed = new StreamedResponse(chunks, { service: c.get("raftkv").service, check });
+  const streamed = new StreamedResponse(chunks, { service: c.get("raftkv").service, check, view });
   const connection = listenerRequestOf(c.req.raw)?.connection;
   return ReadableStream.from(await streamed.open({ ...request, connection }));
 }

@@ -3,7 +3,7 @@
 
 import { invariant, LIMITS } from "@raftkv/core";
 import { freeIfTransient } from "@raftkv/core/codec";
-import type { KvRecord } from "@raftkv/core/kv";
+import { keyAfter, type KvReader, type KvRecord, type KvView } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, matchesIfNoneMatch } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
@@ -26,8 +26,8 @@ import {
   keyReadCall,
   keyResponse,
   rangeViewCall,
-  rereadKeyWithoutCopy,
   unlimitedRangeOperation,
+  viewWithRevision,
 } from "../operations/read.ts";
 import { listenerRequestOf } from "./adapter.ts";
 import {
@@ -73,10 +73,12 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (window !== null) {
     return replyHoldingMemoryWindow(c, window, () => replyOperationResult(c, executed));
   }
-  const { result: { parts, revision }, served } = executed;
-  if (parts === undefined) return repeatReadWhenMemoryIsFree(c, call);
-  return replyInChunks(c, joinIntoUtf8Chunks(parts, "\n"), {
+  const { result: { openParts, revision }, served } = executed;
+  const { view, parts } = openParts?.() ?? {};
+  if (view === undefined) return repeatReadWhenMemoryIsFree(c, call, replyOperationResult);
+  return replyInChunks(c, joinIntoUtf8Chunks(parts!, "\n"), {
     call,
+    view,
     revision,
     served,
     type: JSON_TYPE,
@@ -98,7 +100,11 @@ function withPutBodyHint(error: unknown): unknown {
  * Waits for a response window (reserved memory), and then repeats the read. This way the request
  * holds no result in memory while it waits.
  */
-async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promise<Response> {
+async function repeatReadWhenMemoryIsFree<Result>(
+  c: ApiContext,
+  call: ReadCall<Result>,
+  reply: (c: ApiContext, executed: CallResult<Result>) => Response | Promise<Response>,
+): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   const request = {
     ...memoryRequestForWholeBody(c, LIMITS.listBytesMax),
@@ -108,19 +114,22 @@ async function repeatReadWhenMemoryIsFree(c: ApiContext, call: ReadCall): Promis
   return replyHoldingMemoryWindow(
     c,
     window,
-    async () => replyOperationResult(c, await repeatDroppedRead(service, call, caller)),
+    async () => reply(c, await repeatDroppedRead(service, call, caller)),
   );
 }
 
-/** Streams the response to a read in chunks, which are created from an immutable view of the store. */
+/** Streams the response to a read in chunks, which are read from a view, and disposes of that. */
 async function replyInChunks(
   c: ApiContext,
   chunks: ChunkSource,
-  { call, ...options }: ReplyOptions & { readonly call: ReadCall<unknown> },
+  { call, view, ...options }: ReplyOptions & {
+    readonly call: ReadCall<unknown>;
+    readonly view: KvView;
+  },
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   const body = await openChunkedBody(c, chunks, {
-    pin: service.pinView(),
+    view,
     waitMsMax: call.timeoutMs,
     check: () => service.guard.check(caller, permissionsNeededBy(call)),
   }).catch(rethrowTimeoutAsOverloaded);
@@ -152,19 +161,24 @@ export const getKeyHandler: RouteHandler = async (c, route) => {
   const query = get.parse(fields instanceof Promise ? await fields : fields);
   const call = buildGetKeyCall(c, query);
   const executed = await authorizeAndAwaitCall(service, call, caller);
-  const { result: { viewed, form }, served } = executed;
-  if (viewed === null || form === "unchanged") return replyKey(c, executed);
-  const { record, revision } = viewed;
+  const { result: { found: { record, revision }, reader, form }, served } = executed;
+  const isSmall = record.value.length <= RESPONSE_MEMORY_WINDOW_BYTES;
+  if (isSmall || form === "unchanged") return replyKey(c, executed);
   const window = service.budget.responses.maybeAcquire(
     memoryRequestForWholeBody(c, record.value.length),
   );
   if (window !== null) return replyHoldingMemoryWindow(c, window, () => replyKey(c, executed));
-  const options = { call, revision, served, etag: etagOf(record.modRevision) };
+  const view = viewWithRevision(reader, revision);
+  if (view === null) return repeatReadWhenMemoryIsFree(c, call, replyKey);
+  // In a new view, a large value is lent instead of copied, so slow clients share its memory.
+  const one = { start: record.key, end: keyAfter(record.key), limit: 1, bytesMax: Infinity };
+  const lent = view.range({ ...one, revision })!.records[0]!;
+  const options = { call, view, revision, served, etag: etagOf(record.modRevision) };
   if (form === "bytes") {
     const headers = { ...keyMetadataHeaders(record), "content-length": `${record.value.length}` };
-    return replyInChunks(c, copyIntoChunks(record.value), { ...options, headers });
+    return replyInChunks(c, copyIntoChunks(lent.value), { ...options, headers });
   }
-  const chunks = joinIntoUtf8Chunks(keyResponseJsonParts(record, revision), "\n");
+  const chunks = joinIntoUtf8Chunks(keyResponseJsonParts(lent, revision), "\n");
   return replyInChunks(c, chunks, { ...options, type: JSON_TYPE });
 };
 
@@ -175,9 +189,7 @@ export const getKeyHandler: RouteHandler = async (c, route) => {
 function buildGetKeyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
   return keyReadCall(query, (found, reader) => ({
     found,
-    viewed: found.record.value.length > RESPONSE_MEMORY_WINDOW_BYTES
-      ? rereadKeyWithoutCopy(found, reader)
-      : null,
+    reader,
     form: prepareKeyResponse(c, found),
   }));
 }
@@ -207,11 +219,7 @@ function replyKey(
 
 interface KeyResult {
   readonly found: FoundKey;
-  /**
-   * Like `found`, but the value points into the store's memory instead of being a copy; null unless
-   * the value is large.
-   */
-  readonly viewed: FoundKey | null;
+  readonly reader: KvReader;
   readonly form: KeyResponseForm;
 }
 
@@ -259,10 +267,11 @@ export const rangeHandler: RouteHandler = async (c, route) => {
     );
   }
   const call = rangeViewCall(query);
-  const { result: view, served } = await authorizeAndAwaitCall(service, call, caller);
-  const { revision } = view.range;
-  return replyInChunks(c, joinIntoUtf8Chunks(rangeToNdjson(view)), {
+  const { result, served } = await authorizeAndAwaitCall(service, call, caller);
+  const { view, range: { revision } } = result;
+  return replyInChunks(c, joinIntoUtf8Chunks(rangeToNdjson(result)), {
     call,
+    view,
     revision,
     served,
     type: NDJSON_TYPE,

@@ -76,9 +76,9 @@ export function denoKvOperations(
       async respond(store, { caller }) {
         const call = { node, database, caller, timeoutMs, isDenoClient: false };
         const output = await readRangesAlreadyAuthorized(call, { store, wanted });
-        return output instanceof Uint8Array
-          ? base64MessageResponse(output)
-          : READ_TOO_LARGE_RESPONSE;
+        if (output instanceof Uint8Array) return base64MessageResponse(output);
+        output.view[Symbol.dispose]();
+        return READ_TOO_LARGE_RESPONSE;
       },
     };
   };

@@ -16,7 +16,7 @@ import type { KeyRange, KvReader, KvRecord, KvView, RangeRequest } from "@raftkv
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry, versionstampOf } from "./entries.ts";
 import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
-import { runSteps, type Steps, workUnitsForBytes } from "../steps.ts";
+import { runSteps, type Steps, waitingFor, workUnitsForBytes } from "../steps.ts";
 
 /**
  * A range that a client wants to read, translated to store keys. It doubles as the `Permission`
@@ -55,10 +55,11 @@ export function* translateReadRanges(
 }
 
 /**
- * A read whose response is too large to encode at once. It is encoded later, from an immutable view
- * of the store.
+ * A read whose response is too large to encode at once. It is encoded later, from a view of the store.
  */
 export interface DeferredLargeResponse {
+  /** The view, of which the receiver of the response must dispose. */
+  readonly view: KvView;
   /** The approximate size of the response. */
   readonly sizeBytes: number;
   /** The stored size of the largest value in the response. Its encoded size may differ. */
@@ -110,7 +111,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   valueBytesMax = 0;
   readonly #call: DatabaseCall;
   readonly #wanted: readonly RequestedRange[];
-  #reader: KvReader | KvView;
+  readonly #store: KvReader;
   #view: KvView | undefined;
   /**
    * The expiry time of each lease, as the first pass saw it. It is cached because a later write may
@@ -124,11 +125,25 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   ) {
     this.#call = call;
     this.#wanted = wanted;
-    this.#reader = store;
+    this.#store = store;
   }
 
-  begin(): Promise<Uint8Array | DeferredLargeResponse> {
-    return this.#run(this.#encodeIfSmall());
+  get view(): KvView {
+    return this.#view ??= this.#store.view();
+  }
+
+  /** For `waitingFor`, since the view may be opened only between two steps. */
+  get loading(): Promise<void> | null {
+    return this.#view?.loading ?? null;
+  }
+
+  async begin(): Promise<Uint8Array | DeferredLargeResponse> {
+    let read: Uint8Array | DeferredLargeResponse | undefined;
+    try {
+      return read = await this.#run(this.#encodeIfSmall());
+    } finally {
+      if (read !== this) this.#view?.[Symbol.dispose]();
+    }
   }
 
   whole(): Promise<Uint8Array> {
@@ -141,16 +156,9 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
 
   #run<Result>(steps: Steps<Result>): Promise<Result> {
     const { service: { host: { scheduler } }, largeReads } = this.#call.node;
-    return runSteps(steps, { scheduler, largeReads, onPause: this.#takeView });
+    const onPause = () => this.view;
+    return runSteps(waitingFor(this, steps), { scheduler, largeReads, onPause });
   }
-
-  /**
-   * Switches to an immutable view of the store. The view also keeps the bytes of the records that
-   * were already read valid.
-   */
-  readonly #takeView = (): void => {
-    this.#reader = this.#view ??= this.#reader.view();
-  };
 
   /** Finds the size of the response, and encodes it if it is small. */
   *#encodeIfSmall(): Steps<Uint8Array | DeferredLargeResponse> {
@@ -178,7 +186,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
         "The values are larger than 128 MiB: use a smaller batchSize.",
       );
     }
-    this.#takeView();
+    this.#view = this.view;
     return this;
   }
 
@@ -190,7 +198,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
         if (typeof found === "number") yield found;
         else values.push(yield* this.#entryOf(found, wanted));
       }
-      ranges.push(wanted.asked.countOnly === true ? this.#countOf(wanted) : { values });
+      ranges.push(wanted.asked.countOnly === true ? yield* this.#countOf(wanted) : { values });
     }
     const output = { ranges, ...SUCCESS_OUTPUT_FIELDS };
     return this.sizeBytes > RESPONSE_MEMORY_WINDOW_BYTES
@@ -240,7 +248,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
    */
   *#partsOf(wanted: RequestedRange): Generator<Uint8Array | number> {
     if (wanted.asked.countOnly === true) {
-      yield READ_RANGE_OUTPUT_CODEC.encode(this.#countOf(wanted));
+      yield READ_RANGE_OUTPUT_CODEC.encode(yield* this.#countOf(wanted));
     }
     for (const found of this.#find(wanted)) {
       if (typeof found === "number") yield found;
@@ -248,8 +256,12 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     }
   }
 
-  #countOf({ range }: RequestedRange): ReadRangeOutput {
-    return { count: range.start < range.end! ? this.#reader.count(range) : 0 };
+  *#countOf({ range }: RequestedRange): Steps<ReadRangeOutput> {
+    for (;;) {
+      const count = range.start < range.end! ? (this.#view ?? this.#store).count(range) : 0;
+      if (count !== null) return { count };
+      yield 0;
+    }
   }
 
   *#entryOf({ key, record }: RecordWithDenoKey, { asked }: RequestedRange): Steps<KvEntry> {
@@ -271,11 +283,15 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       limit: Math.min(limit, PAGE_KEYS_MAX),
       descending,
       keysOnly,
-      asViews: true,
       bytesMax: PAGE_BYTES_MAX,
     };
     for (let count = 0;;) {
-      const { records, next } = this.#reader.range(request);
+      const page = (this.#view ?? this.#store).range(request);
+      if (page === null) {
+        yield 0;
+        continue;
+      }
+      const { records, next } = page;
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (const [at, record] of records.entries()) {
         yield workUnitsForBytes(RECORD_OVERHEAD_BYTES + record.key.length);
@@ -301,6 +317,6 @@ const RANGES_PROTOBUF_TAG = 0x0a;
 /** The overhead of a record besides its key and value, in estimates of size and work. */
 const RECORD_OVERHEAD_BYTES = 64;
 const PAGE_KEYS_MAX = 256;
-const PAGE_BYTES_MAX = 262_144;
+const PAGE_BYTES_MAX = RESPONSE_MEMORY_WINDOW_BYTES;
 const CHUNK_BYTES = RESPONSE_MEMORY_WINDOW_BYTES / 4;
 const RESPONSE_BYTES_MAX = 134_217_728;

@@ -37,6 +37,7 @@ export async function openWatch(
     async pull(controller) {
       const isIdle = !isFirst && (await session.next(KEEP_ALIVE_INTERVAL_MS)).kind === "idle";
       isFirst = false;
+      while (machine.restoring !== null) await machine.restoring;
       if (session.isClosed) return;
       // A node without a leader may miss writes, so it ends the watch, and the client must reconnect.
       const isCutOff = isIdle && service.servingLeaderId === null;

@@ -41,6 +41,7 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   no_majority: "warn",
   awaits_founders: "warn",
   refusing: "warn",
+  slow_read_ended: "warn",
   unprotected: "warn",
   unknown_variable: "warn",
   not_reloaded: "warn",

@@ -51,7 +51,16 @@ export type NodeReport =
   | WithKindRenamedToEvent<
     Extract<
       NodeEvent,
-      { kind: "refusing" | "unprotected" | "reloaded" | "not_reloaded" | "request" | "applied" }
+      {
+        kind:
+          | "refusing"
+          | "slow_read_ended"
+          | "unprotected"
+          | "reloaded"
+          | "not_reloaded"
+          | "request"
+          | "applied";
+      }
     >
   >
   | WithKindRenamedToEvent<

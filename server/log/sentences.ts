@@ -78,6 +78,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return `cannot save a backup: ${report.reason}`;
     case "refusing":
       return `cannot accept all connections: ${report.reason}`;
+    case "slow_read_ended":
+      return `ended a slow read to stay within its memory: ${report.reason}`;
     case "internal_error":
       return `continues after an internal error: ${report.message}`;
     case "failed":

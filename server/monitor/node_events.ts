@@ -139,6 +139,11 @@ export type NodeEvent =
   | { readonly kind: "cluster_version"; readonly version: number }
   /** The node cannot accept all connections, and goes on. Reported at most every ten seconds. */
   | { readonly kind: "refusing"; readonly reason: string }
+  /**
+   * The node has ended a backup or another long read, since it could keep its old data neither in
+   * memory nor in the scratch file. Repeats are reported at growing intervals.
+   */
+  | { readonly kind: "slow_read_ended"; readonly reason: string }
   /** Other machines can reach the node, and it does not require tokens, or TLS. */
   | { readonly kind: "unprotected"; readonly lacks: "tokens" | "tls" }
   /** The node uses the new content of its certificates, secret or root token. */

@@ -35,12 +35,14 @@ export class ContentHasher {
 
   /** Starts a hash task, or queues it in place of any waiting one if another is running. */
   add(task: HashTask): void {
+    this.#next?.steps.view?.[Symbol.dispose]();
     this.#next = task;
     if (this.#current === null) this.#beginNext();
   }
 
   /** Abandons the tasks. */
   stop(): void {
+    for (const task of [this.#current, this.#next]) task?.steps.view?.[Symbol.dispose]();
     this.#current = this.#next = null;
     this.#sleep?.cancel();
   }
@@ -59,21 +61,25 @@ export class ContentHasher {
     const startMs = clock.nowMs();
     const hash = this.#advance(task, startMs + SLICE_MS);
     this.#workMs += clock.nowMs() - startMs;
+    const { view } = task.steps;
     if (hash === null) {
-      this.#sleep = clock.setTimer(SLEEP_BETWEEN_SLICES_MS, () => scheduler.defer(this.#runSlice));
+      const goOn = () => scheduler.defer(this.#runSlice);
+      if (view?.loading) void view.loading.then(goOn);
+      else this.#sleep = clock.setTimer(SLEEP_BETWEEN_SLICES_MS, goOn);
       return;
     }
-    this.#onHashed({ round: task.round, hash, workMs: this.#workMs });
+    // A view that the node has ended says nothing about the contents, so the round lacks this hash.
+    if (!view?.failure) this.#onHashed({ round: task.round, hash, workMs: this.#workMs });
     this.#beginNext();
   };
 
-  /** Returns the hash, or null if the slice ends first. */
+  /** Returns the hash, or null if the slice ends or the view misses first. */
   #advance({ steps }: HashTask, endMs: number): string | null {
     try {
       do {
         const step = steps.next();
         if (step.done === true) return step.value;
-      } while (this.#host.clock.nowMs() < endMs);
+      } while (this.#host.clock.nowMs() < endMs && !steps.view?.loading);
       return null;
     } catch (error) {
       // Unreadable contents get a unique hash, so that they differ from those of every other node.

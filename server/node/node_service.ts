@@ -5,7 +5,7 @@ import { ApiError, type HostJson } from "@raftkv/core/api";
 import { appliedVersionOf, invariant, VERSIONS } from "@raftkv/core";
 import { isLearnerQuotaTooSmall, type MemberStatus } from "@raftkv/core/replica";
 import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
-import { type ByteBudget, describeStoreViewPin, type PinnedMemory } from "../flow/mod.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
@@ -139,10 +139,6 @@ export class NodeService<Result, Served extends ServingNode = ServingNode> imple
         ? catchingUpFailure()
         : thrown;
     }
-  }
-
-  pinView(): PinnedMemory {
-    return this.#options.replicated.pinView?.() ?? describeStoreViewPin(this);
   }
 
   status(): NodeStatus {

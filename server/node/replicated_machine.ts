@@ -5,11 +5,11 @@ import type { Instant, Storage } from "@raftkv/core";
 import type { HostJson } from "@raftkv/core/api";
 import type { AuthReader } from "@raftkv/core/kv";
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
-import type { Input, Replica, StateMachine, StateRestorer } from "@raftkv/core/replica";
+import type { Input, Replica, StateMachine, StateRestorer, WithView } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
-import type { ByteBudget, PinnedMemory } from "../flow/mod.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import type { Clock, Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -47,18 +47,16 @@ export interface ReplicatedMachine<Result, Api = unknown> {
    */
   readonly mayChange: boolean;
   /** Encodes the current state for a backup, in slices. */
-  readonly backupSlices: () => Iterable<Uint8Array>;
+  readonly backupSlices: () => WithView<Iterable<Uint8Array>>;
   /** Returns a checker for the state in a backup. */
   readonly backupVerifier: () => StateRestorer;
   /** Hashes the contents in steps. Without it, members compare only commands and results. */
-  readonly hashContents?: () => Iterator<unknown, string>;
+  readonly hashContents?: () => WithView<Iterator<unknown, string>>;
 
   /** Whether the log level `debug` reports each request. */
   readonly logsRequests: boolean;
   /** Returns the approximate size of a snapshot. */
   readonly stateBytes: () => number;
-  /** Describes the memory that a view of the current state keeps alive; by default a whole copy. */
-  readonly pinView?: () => PinnedMemory;
   /** Returns why the state cannot be saved, if it cannot. */
   readonly unsavedState?: () => HostJson["unsavedState"];
   /** The version in effect and the newest declared one, if the machine has versions of its own. */

@@ -13,10 +13,11 @@ import {
   requestKeyOf,
   versionSetBy,
 } from "@raftkv/core/kv";
+import { storeMemoryLimitsOf } from "../config/memory_limits.ts";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
 import { createEtcdService } from "../etcd/service.ts";
-import { describeStoreViewPin, Semaphore } from "../flow/mod.ts";
+import { Semaphore, type StoreMemoryLimits } from "../flow/mod.ts";
 import { nowWithMonotonicTimestamp } from "../host/clock.ts";
 import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
@@ -36,6 +37,8 @@ import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { NodeAdmin } from "./admin_service.ts";
 import { AuthStartupTasks } from "./auth_tasks.ts";
 import { createScheduledBackups } from "./create_backups.ts";
+import { createViewBudget } from "./create_view_budget.ts";
+import { createGarbageLimit } from "./garbage_limit.ts";
 import { DirectCalls } from "./direct_calls.ts";
 import { createStoreService, type StoreServiceOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
@@ -47,10 +50,12 @@ import { ReportedQuota } from "./reported_quota.ts";
 /** Describes the key-value store to the node that replicates it. */
 export function replicatedStore(
   machine: KvStateMachine,
+  memory?: StoreMemoryLimits,
 ): ReplicatedMachine<CommandResult, NodeApi<CommandResult>> {
   return {
     machine,
-    createApi: (options) => createStoreApi({ ...options, machine }),
+    createApi: (options) =>
+      createStoreApi({ ...options, machine }, memory ?? storeMemoryLimitsOf(options.config)),
     // The store restores no snapshot of another machine.
     isForeign: ({ payload }, { hasSnapshot }) =>
       !hasSnapshot && decodeCallerAndCommand(payload) === null,
@@ -65,20 +70,16 @@ export function replicatedStore(
     hashContents: () => machine.hashContents(),
     logsRequests: true,
     stateBytes: () => machine.sizeBytes,
-    pinView: () =>
-      describeStoreViewPin({
-        stateBytes: machine.sizeBytes,
-        freedBytes: machine.freedBytes,
-        trackRecords: () => machine.trackRecords(),
-      }),
   };
 }
 
 /** Creates the services of a store, and HTTP, WebSockets, Deno KV and etcd's API in front. */
-function createStoreApi(options: StoreServiceOptions): NodeApi<CommandResult> {
+function createStoreApi(
+  options: StoreServiceOptions,
+  memory: StoreMemoryLimits,
+): NodeApi<CommandResult> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
   const { service, proposer, writeQueue, renewals } = createStoreService(options);
-  const { events } = service;
   const authTasks = new AuthStartupTasks(service, options);
   const tokens = new ExpiringTokens(service.guard);
   const quota = new ReportedQuota(service, options);
@@ -133,10 +134,12 @@ function createStoreApi(options: StoreServiceOptions): NodeApi<CommandResult> {
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
       { drain: drainWrites, stop: () => renewals.stopHolding() },
       { onCycle: () => writeQueue.advance(), stop: () => writeQueue.stop() },
-      { onCycle: () => events.onCycle(), stop: () => events.stop() },
+      { onCycle: () => service.events.onCycle(), stop: () => service.events.stop() },
       // A socket closes after the pending requests have failed, so that its client gets those failures.
       { review: () => sockets.review(), close: () => sockets.close() },
       { close: () => direct.close() },
+      createViewBudget(options, memory),
+      createGarbageLimit(options.host.resources),
       { review: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
     ],
   };

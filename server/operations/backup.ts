@@ -3,6 +3,8 @@
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
+import type { StateView } from "@raftkv/core/replica";
+import type { PinnedMemory } from "../flow/mod.ts";
 import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
 import type { BackupCaptureOptions, Services, ServingNode } from "../service/services.ts";
 import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
@@ -10,8 +12,11 @@ import { authorizeAndAwaitCall } from "../service/calls/service_call.ts";
 /** A captured state whose backup file is encoded as it is read. */
 interface OnlineBackup {
   readonly header: BackupHeader;
-  /** The bytes of the backup file, in chunks. */
-  readonly chunks: Iterator<Uint8Array> & Iterable<Uint8Array>;
+  /** The bytes of the backup file, in chunks. An empty one stands for a miss of the view. */
+  readonly chunks: IteratorObject<Uint8Array>;
+  /** The view of the store, of which the receiver must dispose. A program's state has a `pin` instead. */
+  readonly view: StateView | undefined;
+  readonly pin: PinnedMemory | undefined;
   /**
    * Checks the caller's permission again. Returns the failure if it has been lost meanwhile, and
    * else null.
@@ -49,6 +54,8 @@ export async function beginBackup(
   return {
     header,
     chunks: encodeBackup(header, slices),
+    view: slices.view,
+    pin: slices.view ? undefined : { kind: "state", sizeBytes: service.stateBytes },
     check: () => service.guard.check(caller, [BACKUP_PERMISSION]),
   };
 }

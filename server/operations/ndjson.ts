@@ -45,13 +45,16 @@ function* readRangePages({ view, range }: RangeInImmutableView): Generator<Range
   let after: Key | null | undefined = range.after;
   let count = 0;
   while (after !== null && count < range.limit) {
-    const page: RangePage = view.range({
+    const page: RangePage | null = view.range({
       ...range,
       ...(after === undefined ? {} : { after }),
-      asViews: true,
       limit: Math.min(RECORDS_PER_PAGE, range.limit - count),
       bytesMax: PAGE_BYTES,
     });
+    if (page === null) {
+      yield MISSED_PAGE;
+      continue;
+    }
     count += page.records.length;
     after = page.next;
     yield page;
@@ -69,5 +72,7 @@ export function* countAtRevision({ view, range }: RangeInImmutableView): Steps<n
   return count;
 }
 
+/** Stands for a page that the view has yet to load. Another one follows. */
+const MISSED_PAGE: RangePage = { records: [], next: null };
 const RECORDS_PER_PAGE = 256;
 const PAGE_BYTES = 131_072;

@@ -3,14 +3,14 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { ByteSlab } from "@raftkv/core/codec";
-import {
-  type Key,
-  keyAfter,
-  type KeyRange,
-  type KvReader,
-  type KvRecord,
-  type Permission,
-  type RangeRequest,
+import type {
+  Key,
+  KeyRange,
+  KvReader,
+  KvRecord,
+  KvView,
+  Permission,
+  RangeRequest,
 } from "@raftkv/core/kv";
 import { keyResponseJson, listJson, listJsonParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/services.ts";
@@ -34,7 +34,7 @@ import {
 import { parseKeyRange, RANGE_FIELDS } from "./keys.ts";
 import { type ParsedFields, storeOperation } from "./operation.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { runSteps } from "../steps.ts";
+import { runSteps, waitingFor } from "../steps.ts";
 
 /** The consistency and timeout of a read. */
 export type ReadFields = Partial<ParsedFields<typeof READ_FIELDS>>;
@@ -123,13 +123,9 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   };
 }
 
-/** Reads a key again, so that its value points into the store's memory instead of being a copy. */
-export function rereadKeyWithoutCopy(
-  { record: { key }, revision }: FoundKey,
-  reader: KvReader,
-): FoundKey {
-  const range = { start: key, end: keyAfter(key), revision, limit: 1, bytesMax: Infinity };
-  return { record: reader.view().range({ ...range, asViews: true }).records[0]!, revision };
+/** Opens a view in which a read at `revision` can be repeated. Null if the store no longer has it. */
+export function viewWithRevision(reader: KvReader, revision: number): KvView | null {
+  return reader.restoring === null && revision >= reader.compactRevision ? reader.view() : null;
 }
 
 /** The allocator for the copies of values that reads hold until their responses are written. */
@@ -187,7 +183,7 @@ export const unlimitedRangeOperation = storeOperation("range", {
 });
 
 /**
- * Creates the call that captures an immutable view of a range of any size, to be streamed afterwards.
+ * Creates the call that opens a view of a range of any size. The caller streams it, and disposes of it.
  */
 export function rangeViewCall(request: ListRequest): ReadCall<RangeInImmutableView> {
   const { requested, range } = parseList(request, Number.MAX_SAFE_INTEGER);
@@ -248,11 +244,20 @@ function listPageResponse(
   const page = { cursor, revision, keysOnly: range.keysOnly };
   const json = finishTextIfOneStep(listJson(records, page));
   if (typeof json === "string") return { json, revision };
-  const slices = readRecordBatches({
-    view: reader.view(),
-    range: { ...request, limit: records.length },
-  });
-  return { json, parts: listJsonParts(slices, page), revision };
+  const again = { ...request, limit: records.length };
+  return { json, openParts: listPartsOpener(reader, again, page), revision };
+}
+
+/** It is a separate function, so that the result keeps no record in memory. */
+function listPartsOpener(
+  reader: KvReader,
+  range: RangeInImmutableView["range"],
+  page: Parameters<typeof listJsonParts>[1],
+): NonNullable<ServiceResponse["openParts"]> {
+  return () => {
+    const view = viewWithRevision(reader, range.revision);
+    return view && { view, parts: listJsonParts(readRecordBatches({ view, range }), page) };
+  };
 }
 
 async function countResponse(
@@ -261,9 +266,10 @@ async function countResponse(
   scheduler: Scheduler,
 ): Promise<ServiceResponse> {
   const { revision } = range;
-  const count = revision === reader.revision
+  using view = revision === reader.revision ? null : reader.view();
+  const count = view === null
     ? reader.count(range)
-    : await runSteps(countAtRevision({ view: reader.view(), range }), { scheduler });
+    : await runSteps(waitingFor(view, countAtRevision({ view, range })), { scheduler });
   return { json: `{"count":${count},"revision":${revision}}`, revision };
 }
 

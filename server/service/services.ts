@@ -41,7 +41,7 @@ import type {
   MemoryJson,
   TypeOf,
 } from "@raftkv/core/api";
-import type { ByteBudget, PinnedMemory, PipelinedConnection } from "../flow/mod.ts";
+import type { ByteBudget, PipelinedConnection } from "../flow/mod.ts";
 import type { RevisionFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
@@ -194,12 +194,6 @@ export interface ServingNode {
   /** Calls back when a read with this consistency may see the node's state. */
   readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
 
-  /**
-   * Returns a `PinnedMemory`, which accounts for the memory that a view of the current state keeps alive
-   * while a response is sent from it.
-   */
-  pinView(): PinnedMemory;
-
   /** Returns the node's own status, such as its role, term, leader and log indexes. */
   status(): NodeStatus;
 
@@ -245,7 +239,8 @@ export interface StoreService extends ServingNode {
 /** Serves administrative requests. */
 export interface AdminService {
   /**
-   * Makes a read, and returns an immutable view of the whole state, as a backup needs it.
+   * Makes a read, and returns an immutable view of the whole state, as a backup needs it. The caller
+   * must dispose of `slices.view`.
    *
    * @throws {ApiError} if the read fails
    */

@@ -13,6 +13,7 @@ import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { PartitionPredicate } from "./world/network.ts";
 import { Process } from "./world/process.ts";
+import { drawScratchFault } from "./world/scratch_faults.ts";
 import { Socket } from "./world/socket.ts";
 
 /** A kind of fault that a run can inject into the machines or the network. */
@@ -278,6 +279,18 @@ export const FAULTS: readonly Fault[] = [
       ]);
       await site.endAfter(duration, () => {
         machine.drive.fails = null;
+      });
+    },
+  },
+  {
+    name: "bad-scratch",
+    what: "the scratch file of a node, or of each one, is damaged, fails or hangs",
+    share: 0.3,
+    async cause(site, target) {
+      const drives = pickTargetOrAllMachines(site, target).map(({ drive }) => drive);
+      for (const drive of drives) drive.scratchFault = drawScratchFault(target.prng);
+      await site.endAfter(site.world.sleep(target.durationMs), () => {
+        for (const drive of drives) drive.scratchFault = null;
       });
     },
   },

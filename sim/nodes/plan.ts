@@ -7,6 +7,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import type { PlanLimits } from "@raftkv/sim";
+import type { StoreMemoryLimits } from "@raftkv/server";
 import { Prng } from "./world/prng.ts";
 
 /** The cluster of one run, its settings, and what may happen to it. */
@@ -23,6 +24,8 @@ export interface Plan {
   readonly snapshotLogBytes: number;
   /** The size of a log segment. Small segments let a short run rotate and compact its log. */
   readonly segmentBytes: number;
+  /** A budget so small that the stores spill all that they can; null for that of a real node. */
+  readonly storeMemory: StoreMemoryLimits | null;
   /** The memory for the newest log entries. In most runs it is so small that they are read back. */
   readonly logMemoryBytes: number;
   /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
@@ -92,6 +95,7 @@ export function drawPlan(
       : "never",
     snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,
+    storeMemory: drawStoreMemory(new Prng(seed, "store memory")),
     logMemoryBytes: new Prng(seed, "log memory").pick([
       2_000,
       4_000,
@@ -109,6 +113,11 @@ export function drawPlan(
     faults: drawn.filter((name) => !without.includes(name)),
     historyRevisions: prng.chance(0.2) ? 40 : null,
   };
+}
+
+function drawStoreMemory(prng: Prng): StoreMemoryLimits | null {
+  if (prng.chance(0.2)) return null;
+  return { budgetBytes: prng.between(0, 16_384), slackBytes: prng.logUniform(4_096, 4_194_304) };
 }
 
 /** Describes a plan in one line, for the report of a run. */

@@ -66,6 +66,8 @@ export const INVARIANT_NAMES = {
   majorityReport: "I94 a node without a majority says so, once",
   recorded: "I95 the data of an earlier release outlives the rise",
   raise: "I96 a restored store raises its revision before it serves",
+  views: "I97 a node releases every view",
+  spilled: "I98 a slow reader gets its state, or fails",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
@@ -124,6 +126,8 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a full store takes writes again",
   "a store outgrows the memory of its hosts, and takes writes",
   "a read passes slow readers",
+  "a view reads from the scratch file",
+  "a node ends a slow read",
   "a member catches up over a slow link",
   "a rollback ends",
   "a rollback meets a lock that was taken after its plan",

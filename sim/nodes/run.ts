@@ -18,6 +18,7 @@ import {
   listWriteOnceEntries,
 } from "./checks/agreement.ts";
 import { CLOCK_JUMP_PROCEDURE } from "./checks/clocks.ts";
+import { checkViewsAreReleased } from "./checks/views.ts";
 import { EMBEDDED_CLIENT_FEATURE } from "./clients/embedded.ts";
 import { FAILOVER_FEATURES, startOneCallKindClients } from "./clients/failover.ts";
 import { SERVICE_FLEET_FEATURE, ServiceFleet } from "./clients/fleet.ts";
@@ -38,6 +39,7 @@ import { SINGLE_MEMBER_MISTAKES } from "./operator/mistakes.ts";
 import { CATCH_UP_EXTRA_MS_MAX, SLOW_CATCH_UP_PROCEDURE } from "./operator/slow_catch_up.ts";
 import { SLOW_READERS_PROCEDURE } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS_PROCEDURE } from "./operator/smaller_hosts.ts";
+import { SPILLED_READS_PROCEDURE } from "./operator/spilled_reads.ts";
 import { drawPlan, type OptionalRunFeature, type Plan } from "./plan.ts";
 import { openRecording, type Recording, type RecordingSource } from "./recorded/recording.ts";
 import { OLD_DIRECTORIES_FEATURE, Rise } from "./recorded/rise.ts";
@@ -61,6 +63,7 @@ const AFTER_FAULTS_PROCEDURES = [
   CLOCK_JUMP_PROCEDURE,
   CORRUPT_SNAPSHOT_PROCEDURE,
   SLOW_READERS_PROCEDURE,
+  SPILLED_READS_PROCEDURE,
   REPLACE_LEARNER_PROCEDURE,
   SMALLER_HOSTS_PROCEDURE,
 ];
@@ -167,6 +170,7 @@ class Run {
     for (const { name, run, pausesMs = 0 } of this.#storm.planned(AFTER_FAULTS_PROCEDURES)) {
       await this.#storm.finish(name, run, { afterMs: pausesMs });
     }
+    await checkViewsAreReleased(site);
   }
 
   /**

@@ -96,7 +96,7 @@ export interface BackupSummary {
 
 /**
  * Encodes a backup file as a stream of chunks. `slices`, the bytes of the state, are read on
- * demand.
+ * demand. An empty one is passed on, so that the consumer can wait for its view there.
  */
 export function* encodeBackup(
   header: BackupHeader,
@@ -119,6 +119,7 @@ export function* encodeBackup(
   }, { version }));
   let sizeBytes = 0;
   for (const slice of slices) {
+    if (slice.length === 0) yield slice;
     for (let at = 0; at < slice.length; at += CHUNK_BYTES_MAX) {
       const part = slice.subarray(at, at + CHUNK_BYTES_MAX);
       const chunk = new ByteWriter(CHUNK_LENGTH_BYTES + part.length);

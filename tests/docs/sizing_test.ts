@@ -2,9 +2,9 @@
 
 import { assertAlmostEquals, assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { APP_QUOTA_MIB, ORDINARY_QUOTAS } from "../../bench/memory/loads.ts";
 import {
   allowanceWithin,
+  diskBytesMaxOf,
   quotaWithin,
   residentBytesMaxOf,
 } from "../../server/config/memory_limits.ts";
@@ -32,28 +32,29 @@ Deno.test("the default quotas and key counts in docs/sizing.md match quotaWithin
   const rows = rowsOf(read("docs/sizing.md"));
   assertGreater(rows.length, 5);
   for (const [memory = "", ...cells] of rows) {
-    const [quota = 0, ...counts] = cells.map((cell) => parseInt(cell.replaceAll(",", "")));
-    const ordinaryQuota = counts.pop();
+    const numbers = cells.map((cell) => parseInt(cell.replaceAll(",", "")));
+    const [quota = 0, documents = 0, sessions = 0, ...others] = numbers;
+    const counts = [documents, sessions];
     const memoryBytes = parseFloat(memory) * (memory.includes("GiB") ? 1_024 : 1) * MIB;
-    assertEquals(quotaWithin({ memoryBytes, heapBytes: Infinity }) / MIB, quota, memory);
-    assertEquals(ordinaryQuota, ORDINARY_QUOTAS.get(memoryBytes / MIB) ?? NaN, memory);
+    const quotaOf = (limits: object) =>
+      quotaWithin({ memoryBytes, heapBytes: Infinity, diskBytes: Infinity, ...limits }) / MIB;
+    const quotas = [{}, { isEmbedded: true }, { diskBytes: 0 }].map(quotaOf);
+    assertEquals([quota, ...others], quotas, memory);
     counts.forEach((count, at) => assertAlmostEquals(count * sizes[at]! / (quota * MIB), 1, 0.1));
   }
 });
 
-Deno.test("the memory rule in docs/sizing.md is the one that the benchmark checks", () => {
+Deno.test("the rules in docs/sizing.md are the ones that the benchmark checks", () => {
   const page = read("docs/sizing.md").replaceAll(/\s+/g, " ");
-  const baseBytes = residentBytesMaxOf(0);
+  const baseBytes = residentBytesMaxOf(0, 0);
   const burstMiB = (memoryBytes: number) =>
     (residentBytesMaxOf(0, allowanceWithin(memoryBytes)) - baseBytes) / MIB;
-  const copies = (hasBackups: boolean) => residentBytesMaxOf(1, 0, { hasBackups }) - baseBytes;
-  const words = ["", "one", "two", "three", "four", "five"];
+  const diskPerByte = diskBytesMaxOf(1) - diskBytesMaxOf(0);
   for (
     const text of [
-      `${baseBytes / MIB} MiB plus ${words[copies(false)]} times the size of the store`,
+      `${baseBytes / MIB} MiB plus ${residentBytesMaxOf(1, 0) - baseBytes} times its quota`,
       `at least ${burstMiB(0)} MiB and at most ${burstMiB(Infinity).toLocaleString("en")} MiB`,
-      `${words[copies(true) - copies(false)]} more times the size of the store`,
-      `that quota is ${APP_QUOTA_MIB} MiB`,
+      `${diskBytesMaxOf(0) / MIB} MiB plus ${diskPerByte} times the size of the store`,
     ]
   ) assertStringIncludes(page, text);
 });

@@ -37,7 +37,7 @@ import type { ResponseInfo } from "../../server/service/response_info.ts";
 import { Credentials } from "../../server/auth/credentials.ts";
 import { Guard } from "../../server/auth/guard.ts";
 import { Monitor } from "../../server/monitor/monitor.ts";
-import { ByteBudget, describeStoreViewPin, type PinnedMemory } from "../../server/flow/mod.ts";
+import { ByteBudget } from "../../server/flow/mod.ts";
 import { NodeReports } from "../../server/service/reports/node_reports.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../server/config/memory_limits.ts";
@@ -208,10 +208,6 @@ export class FakeService implements Services, StoreService, AdminService {
 
   membership(): Membership {
     return { index: 12, isCommitted: true, configuration: this.configuration };
-  }
-
-  pinView(): PinnedMemory {
-    return describeStoreViewPin(this);
   }
 
   lacksMemory(): boolean {

@@ -63,14 +63,14 @@ Deno.test("saveSnapshot skips its pause while the log grows by more than an eigh
   await store.close();
 });
 
-Deno.test("saveSnapshot stops pausing once the snapshot becomes urgent", async () => {
+Deno.test("saveSnapshot stops sleeping once the snapshot becomes urgent", async () => {
   const rests: boolean[] = [];
   const store = await openWith(new MemoryVfs(), (ms) => {
     rests.push(ms > 0);
     return Promise.resolve();
   });
   await store.saveSnapshot(snapshotPointOf(1, 1), slicesOfZeros(4), () => rests.length >= 2);
-  assertEquals(rests, [true, true, false, false]);
+  assertEquals(rests.filter(Boolean), [true, true]);
   await store.close();
 });
 

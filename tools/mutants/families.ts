@@ -28,6 +28,7 @@ import { SLOWNESS } from "./families/slowness.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
 import { TRANSPORTS } from "./families/transports.ts";
+import { VIEWS } from "./families/views.ts";
 import { WORKLOADS } from "./families/workloads.ts";
 import type { Exempt, Mutant } from "./mutant.ts";
 
@@ -77,6 +78,7 @@ export const FAMILIES: Families = {
   fleet: { title: "Mirrors and registrations", mutants: FLEET, excused: [] },
   storage: { title: "Storage", mutants: STORAGE, excused: STORAGE_EXCUSED },
   log_memory: { title: "Entries that leave memory", mutants: LOG_MEMORY, excused: [] },
+  views: { title: "Views and the scratch file", mutants: VIEWS, excused: [] },
   failing_disks: {
     title: "Failing and full disks",
     mutants: FAILING_DISKS,

@@ -10,7 +10,7 @@ import {
   mayBeBackupOf,
   type StoreIdentity,
 } from "@raftkv/core/identity";
-import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
+import { type Key, keyFromBytes, type KvReader, type KvRecord, prefixEnd } from "@raftkv/core/kv";
 import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
@@ -79,17 +79,16 @@ export async function loadPrefixFromBackup(
     const { from, others } of findCandidateBackups(path, { point, running, name, checker })
   ) {
     const { summary: { header }, machine } = await loadKvMachineBackup(invocation.context, from);
-    const view = machine.view();
     const isAfterEnd = "revision" in point
       ? point.revision >= header.revision
       : point.timeMs >= header.takenAtMs;
-    const revision = isAfterEnd ? header.revision : resolveRevisionInBackup(view, point);
+    const revision = isAfterEnd ? header.revision : resolveRevisionInBackup(machine, point);
     if (revision === undefined) continue;
     // A store that began anew after a loss has the same cluster id, and gives the same ids to other leases.
     const isOwn = mayBeBackupOf(running, { ...header.identity, storeId: machine.storeId }) &&
       header.revision <= (await client.revisionAt({})).revision;
-    const timeMs = isAfterEnd ? header.takenAtMs : view.times.timeOf(revision);
-    const entries = readPrefixAtRevision(view, { prefix, revision, isOwn });
+    const timeMs = isAfterEnd ? header.takenAtMs : machine.times.timeOf(revision);
+    const entries = readPrefixAtRevision(machine, { prefix, revision, isOwn });
     if (others.length > 0) {
       await invocation.output.note(
         `passed over the backups of other stores; choose one with --store\n${
@@ -169,7 +168,7 @@ async function* intactBackupsAround(
 }
 
 function resolveRevisionInBackup(
-  { times, compactRevision }: KvView,
+  { times, compactRevision }: KvReader,
   point: AbsoluteRevisionOrTime,
 ): number | undefined {
   if ("timeMs" in point) return times.revisionAt(point.timeMs);
@@ -178,7 +177,7 @@ function resolveRevisionInBackup(
 
 /** @param range `isOwn`: whether the backup is of the running cluster, whose lease ids it then shares. */
 function* readPrefixAtRevision(
-  view: KvView,
+  store: KvReader,
   { prefix, revision, isOwn }: { prefix: string; revision: number; isOwn: boolean },
 ): Generator<PastEntry> {
   const start = keyFromBytes(new TextEncoder().encode(prefix));
@@ -186,7 +185,7 @@ function* readPrefixAtRevision(
   let after: Key | null | undefined;
   while (after !== null) {
     const place = after === undefined ? {} : { after };
-    const page = view.range({ start, end: prefixEnd(start), revision, ...size, ...place });
+    const page = store.range({ start, end: prefixEnd(start), revision, ...size, ...place });
     for (const record of page.records) {
       const lease = record.lease === undefined ? undefined : isOwn ? `${record.lease}` : null;
       yield { key: escapeBytes(record.key), raw: rawValueOfRecord(record), lease };

@@ -5,7 +5,7 @@ import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import type { VersionName } from "../../versions.ts";
 import type { Permission } from "../auth/authorize.ts";
-import type { KvReader } from "../mvcc/range.ts";
+import type { KvReader } from "../mvcc/reader.ts";
 import type { KvState } from "../state.ts";
 import type { Command, Idempotent, LeaderCommand } from "./command.ts";
 import type { CommandResult, RefusalReason } from "./result.ts";

@@ -1,7 +1,7 @@
 // Looks up the properties of a command in the table of commands.
 
 import type { Permission } from "../auth/authorize.ts";
-import type { KvReader } from "../mvcc/range.ts";
+import type { KvReader } from "../mvcc/reader.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import type { Command, LeaderCommand } from "./command.ts";
 import type { CommandDefinition } from "./command_row.ts";

@@ -4,7 +4,8 @@
 
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
-import { isOneKey, type KeyRange, type KvReader } from "../mvcc/range.ts";
+import { isOneKey, type KeyRange } from "../mvcc/range.ts";
+import type { KvReader } from "../mvcc/reader.ts";
 import { type Key, keyAfter, prefixEnd } from "../records/key.ts";
 import type { AtomicWriteRequest } from "./atomic_write.ts";
 import type { Operation, TxnRequest } from "./operation.ts";
@@ -102,7 +103,7 @@ function operationCost(store: KvReader, operation: Operation | EtcdOperation): n
  * limits keep a command from visiting many more.
  */
 function estimateVisitedKeys(store: KvReader, range: KeyRange): number {
-  if (isOneKey(range)) return 1;
+  if (isOneKey(range) || store.restoring !== null) return 1;
   return 1 + Math.min(store.count(range), ETCD_LIMITS.deletedKeysMax);
 }
 
@@ -112,6 +113,7 @@ function keyReadCost(store: KvReader, key: Key): number {
 
 /** Returns the cost of returning one record of a range. */
 function costPerReturnedRecord(store: KvReader, { start, end }: KeyRange): number {
+  if (store.restoring !== null) return 1;
   const sample = {
     start,
     end,

@@ -2,13 +2,13 @@
 // evaluated before the first operation runs.
 
 import { compareBytes, relationHolds } from "../apply/compare.ts";
-import type { NestedResult, OperationResult } from "../commands/operation_result.ts";
+import type { NestedResult, OperationResult, RangeResult } from "../commands/operation_result.ts";
 import type { KvRecord } from "../records/record.ts";
 import { etcdLeaseIdOf } from "./lease_id.ts";
 import { WORK_UNIT_BYTES } from "./limits.ts";
 import { type EtcdReader, pagesOf, type Steps } from "./pages.ts";
 import { readEtcdRange, unreadableReason } from "./range.ts";
-import type { EtcdCompare, EtcdOperation, EtcdTxn, NestedEtcdTxn } from "./txn.ts";
+import type { EtcdCompare, EtcdOperation, EtcdRange, EtcdTxn, NestedEtcdTxn } from "./txn.ts";
 
 /** An operation of an etcd transaction other than a nested transaction. */
 export type NonNestedOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
@@ -41,15 +41,14 @@ export function* chooseBranches(reader: EtcdReader, txn: EtcdTxn): Steps<ChosenB
 }
 
 /**
- * Executes a read-only etcd transaction, in steps. The returned values are views of the store's
- * memory.
+ * Executes a read-only etcd transaction, in steps.
  *
  * @param readRange The function that reads each range of the transaction.
  */
 export function* readEtcdBranches(
   reader: EtcdReader,
   txn: EtcdTxn,
-  readRange: typeof readEtcdRange = readEtcdRange,
+  readRange: (reader: EtcdReader, range: EtcdRange) => Steps<RangeResult> = readEtcdRange,
 ): Steps<NestedResult | "compacted" | "future_revision"> {
   const chosen = yield* chooseBranches(reader, txn);
   const results: OperationResult[] = [];

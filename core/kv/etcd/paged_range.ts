@@ -1,6 +1,11 @@
 // Reads the ranges of one request so that few of their records are in memory at a time.
 
+import { InvariantViolation } from "../../assert.ts";
+import { workUnitsForBytes } from "../../steps.ts";
 import type { RangeResult } from "../commands/operation_result.ts";
+import { compareBytes } from "../apply/compare.ts";
+import type { KvView } from "../mvcc/store_view.ts";
+import { keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
 import { filterPredicateOf, readEtcdRange } from "./range.ts";
@@ -11,6 +16,18 @@ import type { EtcdRange } from "./txn.ts";
  * the client reads.
  */
 const STREAMED_PAGE_KEYS = 256;
+
+/** A page of a view ends once it has this size, since its values are copies. */
+const VIEW_PAGE_BYTES = 131_072;
+
+/** A sort by value keeps this much of each value, and reads the rest only to break a tie. */
+const SORTED_VALUE_BYTES = 32;
+
+/** Reads the ranges of one etcd request from a view. */
+export interface EtcdViewReader extends EtcdReader {
+  /** Reads one range. If that is long, the result has `pages`. */
+  readRange(range: EtcdRange): Steps<PagedRangeResult>;
+}
 
 /**
  * The result of an etcd range read. If the range is long, `records` is empty, and `pages` reads the
@@ -32,35 +49,66 @@ interface RecordPages {
 }
 
 /**
- * Returns a function that reads the etcd ranges of one request, with few records in memory. The
- * state must not change while the results are read.
+ * Returns the reader for one request, which keeps few records in memory.
  *
- * @param recordsMax How many records all of its results may hold together. A range that would
- *   exceed this gets `pages` instead.
+ * @param held How many records, and about how many bytes of values, all of its results may hold
+ *   together. A range that would exceed this gets `pages` instead.
  */
-export function createPagedRangeReader(
-  recordsMax: number,
-): (reader: EtcdReader, range: EtcdRange) => Steps<PagedRangeResult> {
-  let left = recordsMax;
-  const sorter = new CachingRangeSorter();
-  return function* (reader, range) {
-    const limit = range.limit || Infinity;
-    if (!range.countOnly && limit > left) {
-      const counted = yield* readEtcdRange(reader, { ...range, countOnly: true });
-      const { count } = counted;
-      if (count > left) {
-        const more = count > limit && (yield* hasMoreMatchesThanLimit(reader, range));
-        const isSorted = range.sortTarget !== "key";
-        const read = () =>
-          isSorted ? sorter.pages(reader, range) : filteredPagesInKeyOrder(reader, range);
-        const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
-        return { ...counted, more, pages: { read, heldCount } };
-      }
+export function createEtcdViewReader(
+  view: KvView,
+  store: Pick<EtcdReader, "compactRevision" | "keysAt">,
+  held: { readonly recordsMax: number; readonly bytesMax: number },
+): EtcdViewReader {
+  const readerWith = (valueBytesMax: number): EtcdReader => ({
+    ...store,
+    revision: view.revision,
+    count: (range) => view.count(range),
+    range: (request) =>
+      view.range({ ...request, bytesMax: Math.min(VIEW_PAGE_BYTES, held.bytesMax), valueBytesMax }),
+  });
+  const reader = readerWith(Infinity);
+  const sorter = new CachingRangeSorter(reader, readerWith(SORTED_VALUE_BYTES));
+  let leftCount = held.recordsMax;
+  let leftBytes = held.bytesMax;
+
+  /** Reads a whole range. Gives up, and returns null, before a page for which no bytes are left. */
+  function* readIfSmall(range: EtcdRange): Steps<RangeResult | null> {
+    const endBytes = view.returnedBytes + leftBytes;
+    let isTooLarge = false;
+    const steps = readEtcdRange({
+      ...reader,
+      range(request) {
+        isTooLarge = !request.keysOnly && view.returnedBytes >= endBytes;
+        return isTooLarge ? null : reader.range(request);
+      },
+    }, range);
+    for (let step = steps.next(); !isTooLarge; step = steps.next()) {
+      if (step.done === true) return step.value;
+      yield step.value;
     }
-    const result = yield* readEtcdRange(reader, range);
-    left -= result.records.length;
-    return result;
-  };
+    return null;
+  }
+
+  function* readRange(range: EtcdRange): Steps<PagedRangeResult> {
+    const limit = range.limit || Infinity;
+    const countOnly = () => readEtcdRange(reader, { ...range, countOnly: true });
+    if (range.countOnly) return yield* countOnly();
+    let counted = limit > leftCount ? yield* countOnly() : null;
+    const whole = counted === null || counted.count <= leftCount ? yield* readIfSmall(range) : null;
+    if (whole !== null) {
+      leftCount -= whole.records.length;
+      for (const { value } of whole.records) leftBytes -= value.length;
+      return whole;
+    }
+    const { count } = counted ??= yield* countOnly();
+    const more = count > limit && (yield* hasMoreMatchesThanLimit(reader, range));
+    const isSorted = range.sortTarget !== "key";
+    const read = () => isSorted ? sorter.pages(range) : filteredPagesInKeyOrder(reader, range);
+    const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
+    return { ...counted, more, pages: { read, heldCount } };
+  }
+
+  return { ...reader, readRange };
 }
 
 /**
@@ -108,21 +156,62 @@ function* filteredPagesInKeyOrder(
 }
 
 /**
- * Sorts the records of a request's ranges. It caches only the last sorted range, because the
- * response encoder reads each range twice.
+ * Sorts the records of a request's ranges without their whole values, which it reads page by page
+ * afterwards. It caches only the last sorted range, because the response encoder reads each range twice.
  */
 class CachingRangeSorter {
+  readonly #reader: EtcdReader;
+  readonly #shortValues: EtcdReader;
   #last: { readonly range: EtcdRange; readonly records: readonly KvRecord[] } | null = null;
 
-  *pages(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
+  /** @param shortValues A reader that cuts values to `SORTED_VALUE_BYTES`. */
+  constructor(reader: EtcdReader, shortValues: EtcdReader) {
+    this.#reader = reader;
+    this.#shortValues = shortValues;
+  }
+
+  *pages(range: EtcdRange): Generator<readonly KvRecord[]> {
     if (this.#last?.range !== range) {
       this.#last = null;
-      const steps = readEtcdRange(reader, range);
-      let step = steps.next();
-      for (; step.done !== true; step = steps.next()) yield [];
-      this.#last = { range, records: step.value.records };
+      const breakTie = (a: KvRecord, b: KvRecord) => this.#compareValues(a, b, range);
+      const { records } = yield* asEmptyPages(readEtcdRange(this.#shortValues, range, breakTie));
+      this.#last = { range, records };
     }
-    const { records } = this.#last;
-    for (let at = 0; at < records.length; at += PAGE_KEYS) yield records.slice(at, at + PAGE_KEYS);
+    let page: KvRecord[] = [];
+    let sizeBytes = 0;
+    for (const record of this.#last.records) {
+      const whole = yield* asEmptyPages(this.#withWholeValue(record, range));
+      sizeBytes += whole.value.length;
+      if (page.push(whole) < PAGE_KEYS && sizeBytes < VIEW_PAGE_BYTES) continue;
+      yield page;
+      page = [];
+      sizeBytes = 0;
+    }
+    yield page;
   }
+
+  *#compareValues(a: KvRecord, b: KvRecord, range: EtcdRange): Steps<number> {
+    const { value: first } = yield* this.#withWholeValue(a, range);
+    const { value: second } = yield* this.#withWholeValue(b, range);
+    if (first.length > SORTED_VALUE_BYTES) yield workUnitsForBytes(first.length + second.length);
+    return compareBytes(first, second);
+  }
+
+  *#withWholeValue(record: KvRecord, range: EtcdRange): Steps<KvRecord> {
+    if (record.value.length < SORTED_VALUE_BYTES) return record;
+    const { key: start } = record;
+    const revision = range.revision || this.#reader.revision;
+    for (const page of pagesOf(this.#reader, { start, end: keyAfter(start), revision, limit: 1 })) {
+      if (page.records.length > 0) return page.records[0]!;
+      yield 0;
+    }
+    throw new InvariantViolation("a view keeps the records that it has returned");
+  }
+}
+
+/** Runs steps among the pages of a list, with an empty page in the place of each. */
+function* asEmptyPages<Result>(steps: Steps<Result>): Generator<readonly KvRecord[], Result> {
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield [];
+  return step.value;
 }

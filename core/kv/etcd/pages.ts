@@ -2,14 +2,23 @@
 // where one unit is the visit of one key. A node pauses between the steps, and the state machine
 // counts their work against a limit.
 
-import { isOneKey, type KvReader, type RangeRequest } from "../mvcc/range.ts";
+import type { Steps } from "../../steps.ts";
+import { isOneKey, type KeyRange, type RangePage, type RangeRequest } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 
-export type { Steps } from "../../steps.ts";
+export type { Steps };
 
-/** Read access to the store for the etcd API. The state must not change during a read. */
-export interface EtcdReader extends Pick<KvReader, "revision" | "range" | "count"> {
+/**
+ * Read access to the store for the etcd API. The state must not change during a read. A view returns
+ * null if it misses, and the read is then repeated in a later step.
+ */
+export interface EtcdReader {
+  readonly revision: number;
+  /** Reads one page of a range. A view copies the values, whatever `asViews` says. */
+  range(request: RangeRequest): RangePage | null;
+  /** Returns the number of keys in a range. */
+  count(range: KeyRange): number | null;
   /** The first revision that etcd's clients may read, or 0. */
   readonly compactRevision: number;
   /**
@@ -24,7 +33,7 @@ export const PAGE_KEYS = 1_024;
 
 /** One page of the records of a range. */
 interface EtcdRangePage {
-  /** The records. Their values are views of the store's memory. */
+  /** The records. Unless they come from a view, their values are parts of the store's memory. */
   readonly records: readonly KvRecord[];
   /** The work of reading this page, where one unit is the visit of one key. */
   readonly work: number;
@@ -52,16 +61,27 @@ export function* pagesOf(
     keysOnly,
     limit,
     asViews: true,
-    bytesMax: PAGE_BYTES_MAX,
+    bytesMax: Infinity,
   };
-  for (let page = reader.range(first);;) {
+  for (let next: RangeRequest = first;;) {
+    const page = reader.range(next);
+    if (page === null) {
+      yield { records: [], work: 0, isLast: false };
+      continue;
+    }
     const { records, next: after } = page;
     yield { records, work: mayHaveGaps ? PAGE_KEYS : records.length + 1, isLast: after === null };
     left -= records.length;
     if (after === null || left === 0) return;
-    page = reader.range({ ...first, after, limit: Math.min(left, pageKeys) });
+    next = { ...first, after, limit: Math.min(left, pageKeys) };
   }
 }
 
-/** Pages need no byte limit: their values are views, whose cost does not depend on their size. */
-const PAGE_BYTES_MAX = Infinity;
+/** Returns the number of keys in a range. */
+export function* countOf(reader: EtcdReader, range: KeyRange): Steps<number> {
+  for (;;) {
+    const count = reader.count(range);
+    if (count !== null) return count;
+    yield 0;
+  }
+}

@@ -4,8 +4,8 @@ import type { RangeResult } from "../commands/operation_result.ts";
 import type { KeyRange } from "../mvcc/range.ts";
 import { type Key, keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
-import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
-import { SortedRecords } from "./sorted_records.ts";
+import { countOf, type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
+import { SortedRecords, type ValueTieBreaker } from "./sorted_records.ts";
 import type { EtcdRange, RevisionFilter } from "./txn.ts";
 
 /** Counting this many keys is one unit of work, since it takes as long as visiting one key. */
@@ -23,8 +23,17 @@ export function unreadableReason(
   return revision !== 0 && revision < reader.compactRevision ? "compacted" : null;
 }
 
-/** Reads a range at a readable revision. The values are views of the store's memory. */
-export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<RangeResult> {
+/**
+ * Reads a range at a readable revision. Unless the reader is a view, the values are parts of the
+ * store's memory.
+ *
+ * @param breakTie For a sort by value, if the reader cuts values short.
+ */
+export function* readEtcdRange(
+  reader: EtcdReader,
+  range: EtcdRange,
+  breakTie?: ValueTieBreaker,
+): Steps<RangeResult> {
   const { start, end, limit, sortTarget, sortOrder, keysOnly, filter } = range;
   const revision = range.revision || reader.revision;
   if (range.countOnly) {
@@ -36,7 +45,7 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   const descending = sortOrder === "descend";
   const sorted = sortTarget === "key"
     ? null
-    : new SortedRecords(sortTarget, { descending, limit: kept });
+    : new SortedRecords(sortTarget, { descending, limit: kept, breakTie });
   const pages = pagesOf(reader, {
     start,
     end,
@@ -82,7 +91,7 @@ type RangeAtRevision = KeyRange & { readonly revision: number };
 
 function* countKeysAtRevision(reader: EtcdReader, keys: RangeAtRevision): Steps<number> {
   const { revision } = keys;
-  let count = reader.count(keys);
+  let count = yield* countOf(reader, keys);
   yield count / COUNTED_KEYS_PER_WORK_UNIT;
   if (revision === reader.revision) return count;
   // Clients usually page through a list at a recent revision, since which few keys have changed. It
@@ -93,7 +102,7 @@ function* countKeysAtRevision(reader: EtcdReader, keys: RangeAtRevision): Steps<
   if (changed === null) return yield* countByPages(reader, keys);
   for (const start of changed) {
     const key = { start, end: keyAfter(start), revision };
-    count += (yield* countByPages(reader, key)) - reader.count(key);
+    count += (yield* countByPages(reader, key)) - (yield* countOf(reader, key));
   }
   return count;
 }

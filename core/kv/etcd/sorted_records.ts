@@ -15,6 +15,9 @@ const FIELDS_BY_SORT_TARGET = {
   mod: "modRevision",
 } as const;
 
+/** Compares the whole values of two records, if the parts that they carry are equal. */
+export type ValueTieBreaker = (a: KvRecord, b: KvRecord) => Steps<number>;
+
 /**
  * A sorted run of the merge sort. `weight` is the number of records that went into it, including
  * those dropped by the limit.
@@ -32,17 +35,23 @@ export class SortedRecords {
   readonly #field: keyof typeof FIELDS_BY_SORT_TARGET | "value";
   readonly #sign: number;
   readonly #limit: number;
+  readonly #breakTie: ValueTieBreaker | undefined;
   /** The sorted runs that are not merged yet, largest first. */
   readonly #runs: MergeSortRun[] = [];
   #work = 0;
 
   constructor(
     target: Exclude<EtcdRange["sortTarget"], "key">,
-    { descending, limit }: { readonly descending: boolean; readonly limit: number },
+    { descending, limit, breakTie }: {
+      readonly descending: boolean;
+      readonly limit: number;
+      readonly breakTie?: ValueTieBreaker | undefined;
+    },
   ) {
     this.#field = target;
     this.#sign = descending ? -1 : 1;
     this.#limit = limit;
+    this.#breakTie = target === "value" ? breakTie : undefined;
   }
 
   /** Adds records. The sort is stable: equal records stay in the order in which they were added. */
@@ -69,8 +78,9 @@ export class SortedRecords {
     for (let left = 0, right = 0; records.length < size;) {
       const a = earlier.records[left];
       const b = later.records[right];
-      const isLeft = b === undefined || (a !== undefined && this.#compare(a, b) <= 0);
-      records.push(isLeft ? earlier.records[left++]! : later.records[right++]!);
+      let order = b === undefined ? -1 : a === undefined ? 1 : this.#compare(a, b);
+      if (order === 0 && this.#breakTie) order = this.#sign * (yield* this.#breakTie(a!, b!));
+      records.push(order <= 0 ? earlier.records[left++]! : later.records[right++]!);
       if (this.#work < PAGE_KEYS) continue;
       yield this.#work;
       this.#work = 0;

@@ -4,11 +4,13 @@
 // state. Compaction and applying therefore never wait for a watch.
 
 import { LIMITS } from "../../limits.ts";
-import type { Steps } from "../../steps.ts";
+import type { WaitingSteps } from "../../steps.ts";
 import { oldestRevisionFarFromCompaction, type RetentionPolicy } from "../apply/compaction.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { KvState } from "../state.ts";
-import { buildKeyEvent, type EventSourceState, type KvEvent } from "./events.ts";
+import type { ChangeLog } from "./change_log.ts";
+import { buildKeyEvent, type KvEvent } from "./events.ts";
+import { KvView } from "./store_view.ts";
 import { type EventFreeRevisionSpan, findEventFreeSpan } from "./resumption.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
@@ -20,6 +22,7 @@ export const HISTORY: unique symbol = Symbol("history");
 
 /** The part of `KvStateMachine` that `EventHistory` reads. */
 interface Store {
+  readonly restoring: Promise<void> | null;
   readonly [HISTORY]: {
     readonly state: KvState;
     readonly policy: RetentionPolicy;
@@ -32,10 +35,10 @@ export interface EventQuery {
   /** Keys that the revision has changed, in order. */
   readonly keys: readonly Key[];
   /**
-   * Which events include the key's previous value: none, only those within the first MiB of
-   * previous values, or all.
+   * Which events include the key's previous value: none, or those within the first MiB of previous
+   * values.
    */
-  readonly previous: "none" | "first" | "all";
+  readonly previous: "none" | "first";
 }
 
 /**
@@ -48,15 +51,21 @@ type GetWatchPositions = () => Iterable<{ readonly next: number }>;
  * A view of the state from just before a compaction took effect, from which watches can still read
  * the compacted events.
  */
-interface PreCompactionView extends EventSourceState {
+interface PreCompactionView {
+  readonly view: KvView;
+  readonly changes: Pick<ChangeLog, "keysAt">;
+  /** The last revision whose events were gone before the compaction. */
+  readonly compactRevision: number;
   /** The last revision whose events the compaction removed. */
   readonly lastRevision: number;
   readonly expiresMs: number;
+  /** The number of responses that read the view, and the history itself while it keeps it. */
+  owners: number;
 }
 
 /**
  * Maximum number of pre-compaction views that are kept at a time. Each one keeps the records that
- * existed when it was taken in memory, even after the store has freed them.
+ * existed when it was taken, even after the store has freed them.
  */
 export const PRE_COMPACTION_VIEWS_MAX = 2;
 
@@ -102,20 +111,23 @@ export class EventHistory {
       return;
     }
     this.#views.push({
-      revision: state.revision,
+      view: new KvView(state, state.changes.memoryBytes),
       compactRevision,
       lastRevision,
-      records: state.records.view(),
-      history: state.history.view(),
       changes: state.changes.view(),
       expiresMs: nowMs + PRE_COMPACTION_VIEW_AGE_MS_MAX,
+      owners: 1,
     });
   }
 
-  /** Drops the views that have expired, or that all readers have passed. */
+  /** Drops the views that have expired or failed, or that all readers have passed. */
   release(nowMs: number): void {
     if (this.#views.length === 0) return;
-    this.#views = this.#views.filter((view) => nowMs < view.expiresMs && this.#isNeeded(view));
+    const kept = this.#views.filter((each) =>
+      nowMs < each.expiresMs && each.view.failure === null && this.#isNeeded(each)
+    );
+    for (const each of this.#views) if (!kept.includes(each)) releaseOwner(each);
+    this.#views = kept;
   }
 
   /** Returns the keys that a revision has changed, in order; null if its events are gone. */
@@ -130,18 +142,35 @@ export class EventHistory {
 
   /**
    * Yields the requested events lazily, while the store keeps applying entries. It stops early if
-   * the revision becomes unreadable in the meantime.
+   * the revision becomes unreadable in the meantime. If it yields a promise, the caller must wait for
+   * that.
    */
-  *events({ revision, keys, previous }: EventQuery): Generator<KvEvent, undefined> {
+  *events(query: EventQuery): Generator<KvEvent | Promise<void>, undefined> {
+    const { revision, keys, previous } = query;
     const left = { beforeBytes: previous === "none" ? 0 : LIMITS.listBytesMax };
-    for (const key of keys) {
+    for (let at = 0; at < keys.length;) {
       const source = this.#sourceOf(revision);
       if (source === undefined) return;
-      const event = buildKeyEvent(source, key, { revision, left });
-      yield previous === "all" && event.isBeforeCut
-        ? this.#withPreviousValue(event, revision)
-        : event;
+      const key = keys[at]!;
+      const event = "view" in source
+        ? source.view.attempt(() => buildKeyEvent(source.view, key, { revision, left })) ??
+          source.view.loading!
+        : this.#store.restoring ?? buildKeyEvent(source, key, { revision, left });
+      if (!(event instanceof Promise)) at++;
+      yield event;
     }
+  }
+
+  /**
+   * Returns a view that has the previous records of a revision, for as long as the result is not
+   * disposed of. Null if they are gone. The store must not be `restoring`.
+   */
+  viewBefore(revision: number): (Disposable & { readonly view: KvView }) | null {
+    const source = this.#sourceOf(revision);
+    if (source === undefined) return null;
+    const shared = "view" in source ? source : { view: new KvView(source), owners: 0 };
+    shared.owners++;
+    return { view: shared.view, [Symbol.dispose]: () => releaseOwner(shared) };
   }
 
   /** The first revision at which a watch may resume after a compaction. */
@@ -153,8 +182,12 @@ export class EventHistory {
    * Computes the span of revisions around the compaction point in which a watch with this scope has
    * no event.
    */
-  quietSpanOf(scope: WatchScope): Steps<EventFreeRevisionSpan> {
-    return findEventFreeSpan(this.#store[HISTORY].state, scope);
+  *quietSpanOf(scope: WatchScope): WaitingSteps<EventFreeRevisionSpan> {
+    for (;;) {
+      while (this.#store.restoring !== null) yield this.#store.restoring;
+      const span = yield* findEventFreeSpan(this.#store[HISTORY].state, scope);
+      if (span !== null) return span;
+    }
   }
 
   /**
@@ -166,25 +199,14 @@ export class EventHistory {
     return oldestRevisionFarFromCompaction(state, { policy, ...now });
   }
 
-  /**
-   * Adds the previous value to an event from which it was left out. The value is not copied: taking
-   * a view keeps the store from reusing its memory.
-   */
-  #withPreviousValue({ isBeforeCut: _, ...event }: KvEvent, revision: number): KvEvent {
-    const history = this.#viewOf(revision)?.history ??
-      this.#store[HISTORY].state.history.view();
-    const before = history.at(event.before!.key, revision - 1)!.toRecord({ asViews: true });
-    return { ...event, before };
-  }
-
-  #sourceOf(revision: number): EventSourceState | undefined {
+  #sourceOf(revision: number): KvState | PreCompactionView | undefined {
     const { state } = this.#store[HISTORY];
     return revision > state.compactRevision ? state : this.#viewOf(revision);
   }
 
   #viewOf(revision: number): PreCompactionView | undefined {
-    return this.#views.find((view) =>
-      revision > view.compactRevision && revision <= view.lastRevision
+    return this.#views.find(({ view, compactRevision, lastRevision }) =>
+      revision > compactRevision && revision <= lastRevision && view.failure === null
     );
   }
 
@@ -199,4 +221,8 @@ export class EventHistory {
     }
     return false;
   }
+}
+
+function releaseOwner(shared: Pick<PreCompactionView, "view" | "owners">): void {
+  if (--shared.owners === 0) shared.view[Symbol.dispose]();
 }

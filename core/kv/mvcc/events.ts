@@ -5,7 +5,7 @@ import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
 import type { ChangeLog } from "./change_log.ts";
 import type { Key } from "../records/key.ts";
-import type { ReadableKvState } from "./range.ts";
+import type { ReadableKeys } from "./range.ts";
 import type { KvRecord } from "../records/record.ts";
 
 /** A change of a key. */
@@ -42,8 +42,7 @@ export interface DeleteEvent {
 }
 
 /** The parts of the state that events are computed from. */
-export interface EventSourceState
-  extends Pick<ReadableKvState, "revision" | "compactRevision" | "records" | "history"> {
+interface EventSourceState extends ReadableKeys {
   readonly changes: Pick<ChangeLog, "keysAt">;
 }
 
@@ -82,7 +81,7 @@ function requireEventsReadable(source: EventSourceState, revision: number): void
  * up the previous value is left empty.
  */
 export function buildKeyEvent(
-  { records, history }: EventSourceState,
+  { records, history }: Pick<ReadableKeys, "records" | "history">,
   key: Key,
   { revision, left }: { readonly revision: number; readonly left: { beforeBytes: number } },
 ): KvEvent {

@@ -2,9 +2,10 @@
 // their own, ordered by key and revision, so that reads of the current revision do not slow down with
 // the history.
 
-import type { Address, Arena, ArenaReader } from "../records/arena.ts";
+import type { Address } from "../records/address.ts";
+import type { Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { StoredRecord } from "../records/stored_record.ts";
+import type { StoredRecord } from "../records/stored_record.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
 
@@ -43,6 +44,9 @@ const MOD_REVISION_OFFSET = 0;
 const END_REVISION_OFFSET = 1;
 const ARENA_ADDRESS_OFFSET = 2;
 const FIELDS_PER_VERSION = 3;
+
+/** How many further versions a scan announces to a view that has missed one. */
+const READ_AHEAD_VERSIONS = 128;
 
 /** Read access to the history or a view of it. */
 export class HistoryReader {
@@ -86,13 +90,33 @@ export class HistoryReader {
 
   /** Visits the versions after `after`, in order, until `visit` returns false. */
   scan(after: PastRecord | null, visit: (past: PastRecord) => boolean): void {
+    let last = after;
+    try {
+      this.#scanPlaces(after, (key, versions, at) => visit(last = this.read(key, versions, at)));
+    } catch (thrown) {
+      const next: Address[] = [];
+      this.#scanPlaces(
+        last,
+        (_, { fields }, at) =>
+          next.push(fields[at + ARENA_ADDRESS_OFFSET] as Address) < READ_AHEAD_VERSIONS,
+      );
+      this.#arena.readAhead?.(next);
+      throw thrown;
+    }
+  }
+
+  /** Like `scan`, but visits each version's index in its key's `fields`, and reads no record. */
+  #scanPlaces(
+    after: PastRecord | null,
+    visit: (key: Key, versions: OldKeyVersions, at: number) => boolean,
+  ): void {
     const { key: lastKey = KEY_FIRST, modRevision: lastRevision = 0 } = after?.record ?? {};
     this.#tree.scan(lastKey, (key, versions) => {
       const from = key === lastKey
         ? indexOfFirstVersionAfter(versions, lastRevision)
         : versions.start;
       for (let at = from; at < versions.end; at += FIELDS_PER_VERSION) {
-        if (!visit(this.read(key, versions, at))) return false;
+        if (!visit(key, versions, at)) return false;
       }
       return true;
     });
@@ -101,7 +125,7 @@ export class HistoryReader {
   /** Decodes the version at index `at` of `fields`. */
   protected read(key: Key, { fields }: OldKeyVersions, at: number): PastRecord {
     const address = fields[at + ARENA_ADDRESS_OFFSET] as Address;
-    const record = new StoredRecord(this.#arena.blockOf(address), address, key);
+    const record = this.#arena.read(address, key);
     return { record, endRevision: fields[at + END_REVISION_OFFSET]! };
   }
 }
@@ -206,9 +230,9 @@ export class History extends HistoryReader {
   }
 
   /** Returns a view of the present history in constant time. Later changes do not affect it. */
-  view(): HistoryView {
+  view(arena: ArenaReader): HistoryView {
     this.#epoch++;
-    return new HistoryView(this.#tree.view(), this.#arena.view(), this.#size);
+    return new HistoryView(this.#tree.view(), arena, this.#size);
   }
 
   /**

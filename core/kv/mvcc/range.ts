@@ -4,60 +4,11 @@ import { invariant } from "../../assert.ts";
 import type { ByteSlab } from "../../codec/byte_slab.ts";
 import type { HistoryReader } from "./history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
-import { type KeyChange, lastChangeOf } from "./key_change.ts";
-import type { RevisionTimesReader } from "./revision_times.ts";
+import { MISS } from "../records/arena_view.ts";
 import type { LeaseTable } from "../leases/lease_table.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { TreeReader } from "../records/tree.ts";
-
-/** Read access to the state of the store. */
-export interface KvReader {
-  /** The revision of the state. */
-  readonly revision: number;
-
-  /** The first readable revision, or 0 if all are readable. */
-  readonly compactRevision: number;
-
-  /** The number of keys. */
-  readonly size: number;
-
-  /**
-   * Returns the record of `key`, or undefined.
-   *
-   * @param revision A readable revision. Default: the current one.
-   * @param slab An allocator for the copy of the value, if the caller drops the value soon. That
-   *   saves an allocation.
-   */
-  get(key: Key, revision?: number, slab?: ByteSlab): KvRecord | undefined;
-
-  /** Reads one page of a range. */
-  range(request: RangeRequest): RangePage;
-
-  /** Returns the number of keys in a range, without visiting each key. */
-  count(range: KeyRange): number;
-
-  /** Returns a lease with its remaining time and keys, or null if it does not exist. */
-  lease(id: number): LeaseTime | null;
-
-  /** Returns the number of keys that are attached to a lease. */
-  leaseKeyCount(id: number): number;
-
-  /** Returns at most `limit` lease ids greater than `after`, in order. */
-  leaseIds(after: number, limit: number): readonly number[];
-
-  /** Returns a view of the present state in constant time. Later entries do not affect it. */
-  view(): KvView;
-}
-
-/** An immutable view of the store at one revision, including its history. */
-export interface KvView extends Omit<KvReader, "lease" | "leaseKeyCount" | "leaseIds"> {
-  /** The wall-clock times at which the readable revisions were written, from state version 4 on. */
-  readonly times: RevisionTimesReader;
-
-  /** Returns the last change of a key up to a revision; undefined if the history has none. */
-  lastChange(key: Key, revision: number): KeyChange | undefined;
-}
 
 /** A lease and its remaining time. */
 export interface LeaseTime {
@@ -93,9 +44,8 @@ export interface RangeRequest extends KeyRange {
   /** Whether to return empty values. */
   readonly keysOnly?: boolean;
   /**
-   * Whether to return values as views of the store's memory. That saves a copy, but each view keeps
-   * a whole block of that memory from being freed. Later entries may overwrite such values, unless
-   * they were read from a {@linkcode KvView}.
+   * Whether to return values as parts of the store's memory. That saves a copy, but they are valid
+   * only until the next entry is applied.
    */
   readonly asViews?: boolean;
   /** The `next` of the previous page. Reading continues after it. */
@@ -117,8 +67,8 @@ export interface RangePage {
   readonly next: Key | null;
 }
 
-/** The parts of the state that reads use. */
-export interface ReadableKvState {
+/** The parts of the state that reads of keys use. */
+export interface ReadableKeys {
   readonly revision: number;
   readonly compactRevision: number;
   readonly records: TreeReader<StoredRecord>;
@@ -131,26 +81,9 @@ interface LeasesAndClock {
   readonly clock: { readonly nowMs: number; readonly dateMs: number };
 }
 
-/** Creates a reader of an immutable state. */
-export function createKvView(source: ReadableKvState, times: RevisionTimesReader): KvView {
-  const { revision, compactRevision, records } = source;
-  const reader: KvView = {
-    times,
-    lastChange: (key, revision) => lastChangeOf(source, key, { revision }),
-    revision,
-    compactRevision,
-    size: records.size,
-    get: (key, at, slab) => readKeyAt(source, key, { revision: at ?? revision, slab }),
-    range: (request) => readRange(source, request),
-    count: ({ start, end }) => records.count(start, end),
-    view: () => reader,
-  };
-  return reader;
-}
-
 /** Reads a key at a readable revision. */
 export function readKeyAt(
-  source: ReadableKvState,
+  source: ReadableKeys,
   key: Key,
   { revision, slab }: { readonly revision: number; readonly slab?: ByteSlab | undefined },
 ): KvRecord | undefined {
@@ -180,11 +113,19 @@ export function readLeaseTtl(
 }
 
 /** Reads one page of a range. */
-export function readRange(source: ReadableKvState, request: RangeRequest): RangePage {
-  const { revision = source.revision, limit, bytesMax, keysOnly = false, asViews = false } =
-    request;
+export function readRange(source: ReadableKeys, request: RangeRequest): RangePage {
+  const { records, next } = findRangePage(source, request);
+  return { records: records.map((stored) => stored.toRecord(request)), next };
+}
+
+/** Finds the records of one page of a range. In a view, the page ends before a record that it misses. */
+export function findRangePage(
+  source: ReadableKeys,
+  request: RangeRequest,
+): { readonly records: readonly StoredRecord[]; readonly next: Key | null } {
+  const { revision = source.revision, limit, bytesMax, keysOnly = false } = request;
   requireReadableRevision(source, revision);
-  const records: KvRecord[] = [];
+  const records: StoredRecord[] = [];
   let bytes = 0;
   let visits = 0;
   let last: Key | null = null;
@@ -200,12 +141,18 @@ export function readRange(source: ReadableKvState, request: RangeRequest): Range
     last = key;
     if (stored === undefined) return true;
     bytes += keysOnly ? key.length : stored.contentBytes;
-    records.push(stored.toRecord({ keysOnly, asViews }));
+    records.push(stored);
     return true;
   };
-  if (request.descending === true) walkDescending(source, { ...request, revision }, visit);
-  else if (revision === source.revision) walkCurrentKeys(source, request, visit);
-  else walkKeysAtPastRevision(source, { ...request, revision }, visit);
+  try {
+    if (request.descending === true) walkDescending(source, { ...request, revision }, visit);
+    else if (revision === source.revision) walkCurrentKeys(source, request, visit);
+    else walkKeysAtPastRevision(source, { ...request, revision }, visit);
+  } catch (thrown) {
+    // A page that has reached its limit must know whether more records follow.
+    if (thrown !== MISS || last === null || records.length >= limit) throw thrown;
+    next = last;
+  }
   return { records, next };
 }
 
@@ -216,7 +163,7 @@ export function readRange(source: ReadableKvState, request: RangeRequest): Range
 type KeyVisitor = (key: Key, stored: StoredRecord | undefined) => boolean;
 
 function walkCurrentKeys(
-  { records }: ReadableKvState,
+  { records }: ReadableKeys,
   request: RangeRequest,
   visit: KeyVisitor,
 ): void {
@@ -229,7 +176,7 @@ function walkCurrentKeys(
 
 /** Visits all keys that exist or have a history, in ascending order. */
 function walkKeysAtPastRevision(
-  source: ReadableKvState,
+  source: ReadableKeys,
   request: RangeRequest & { readonly revision: number },
   visit: KeyVisitor,
 ): void {
@@ -266,7 +213,7 @@ function firstKeyOfPage({ start, after }: RangeRequest): Key {
 
 /** Visits all keys that exist or have a history, in descending order. */
 function walkDescending(
-  source: ReadableKvState,
+  source: ReadableKeys,
   request: RangeRequest & { readonly revision: number },
   visit: KeyVisitor,
 ): void {
@@ -286,7 +233,7 @@ function walkDescending(
 
 /** Returns the version of a key at a readable revision. */
 export function recordAtRevision(
-  { history }: Pick<ReadableKvState, "history">,
+  { history }: Pick<ReadableKeys, "history">,
   of: { readonly key: Key; readonly live: StoredRecord | undefined; readonly revision: number },
 ): StoredRecord | undefined {
   const { key, live, revision } = of;
@@ -295,7 +242,7 @@ export function recordAtRevision(
 }
 
 function requireReadableRevision(
-  { revision, compactRevision }: ReadableKvState,
+  { revision, compactRevision }: ReadableKeys,
   asked: number,
 ): void {
   invariant(

@@ -2,9 +2,9 @@
 // read from the arena. The heap therefore has no object for a key, and a garbage collection does
 // not grow with the store.
 
-import type { Address, ArenaReader } from "../records/arena.ts";
+import type { Address } from "../records/address.ts";
+import type { ArenaReader } from "../records/arena.ts";
 import type { Key } from "../records/key.ts";
-import { compareKeyAt } from "../records/stored_record.ts";
 
 /**
  * A page of the index: the addresses of the records with keys from `start` up to the start of the
@@ -39,23 +39,28 @@ export const PAGE_RECORDS_MAX = 128;
  */
 export const PAGE_RECORDS_MIN = 32;
 
-/** Finds by binary search where a key is in a page, or where it would be inserted. */
+/**
+ * Finds by binary search where a key is in a page, or where it would be inserted.
+ *
+ * `near` is a position next to which the key probably is. The search then tries that and its
+ * neighbour first, so that a scan which resumes in a view reads no other record from the file.
+ */
 export function locateKeyInPage(
   page: RecordAddressPage,
   key: Key,
-  arena: ArenaReader,
+  { arena, near }: { readonly arena: ArenaReader; readonly near: number | undefined },
 ): KeyLocationInPage {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;
-  // The first probe is the last record, since restores and imports add their keys in ascending
-  // order.
-  for (let at = high - 1; low < high; at = (low + high) >>> 1) {
-    const address = addresses[at]!;
-    const order = compareKeyAt(arena.blockOf(address), address, key);
+  // Otherwise the first probe is the last record, since restores and imports add their keys in
+  // ascending order.
+  for (let at = Math.min(near ?? high, high - 1); low < high;) {
+    const order = arena.compareKey(addresses[at]!, key);
     if (order === 0) return { page, at, isFound: true };
     if (order < 0) low = at + 1;
     else high = at;
+    at = at === near ? (order < 0 ? low : high - 1) : (low + high) >>> 1;
   }
   return { page, at: low, isFound: false };
 }

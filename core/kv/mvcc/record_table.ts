@@ -3,9 +3,14 @@
 
 import { invariant } from "../../assert.ts";
 import { HEAP_OVERHEAD_BYTES_BY_ITEM } from "../memory/overhead.ts";
-import type { Address, Arena, ArenaReader } from "../records/arena.ts";
+import type { Address } from "../records/address.ts";
+import type { Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { encodeRecordIntoArena, type NewRecord, StoredRecord } from "../records/stored_record.ts";
+import {
+  encodeRecordIntoArena,
+  type NewRecord,
+  type StoredRecord,
+} from "../records/stored_record.ts";
 import {
   type Pair,
   type PairVisitor,
@@ -24,6 +29,9 @@ import {
 /** The pages of the index, keyed by their `start`. The first page starts at {@linkcode KEY_FIRST}. */
 type PageTreeView = TreeReaderWithFloor<RecordAddressPage>;
 
+/** The memory of an address, with its share of a partly filled page. */
+const HEAP_BYTES_PER_ADDRESS = 16;
+
 /** Read access to the current records or a view of them. */
 export class RecordReader implements TreeReader<StoredRecord> {
   /** The number of keys. */
@@ -36,6 +44,9 @@ export class RecordReader implements TreeReader<StoredRecord> {
    */
   protected lastKey: Key | null = null;
   #lastLocation: KeyLocationInPage | null = null;
+  /** Where the last scan has stopped. The next one often resumes there. */
+  #scanPage: RecordAddressPage | null = null;
+  #scanAt = 0;
 
   /** Creates a reader of the `size` records in `pages`. */
   constructor(pages: PageTreeView, arena: ArenaReader, size: number) {
@@ -60,10 +71,17 @@ export class RecordReader implements TreeReader<StoredRecord> {
     const first = this.locate(start);
     this.#pages.scan(first.page.start, (_, page) => {
       const { addresses } = page;
-      for (let at = page === first.page ? first.at : 0; at < addresses.length; at++) {
-        if (!visit(this.read(addresses[at]!))) return false;
+      let at = page === first.page ? first.at : 0;
+      try {
+        while (at < addresses.length && visit(this.read(addresses[at]!))) at++;
+        return at === addresses.length;
+      } catch (thrown) {
+        this.#arena.readAhead?.(addresses.slice(at));
+        throw thrown;
+      } finally {
+        this.#scanPage = page;
+        this.#scanAt = at;
       }
-      return true;
     });
   }
 
@@ -84,7 +102,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
     const page = isInPage ? location.page : this.#pages.lower(location?.page.start ?? null)?.[1];
     if (page === undefined || page.addresses.length === 0) return undefined;
     const at = (isInPage ? location.at : page.addresses.length) - 1;
-    const record = this.read(page.addresses[at]!);
+    const record = this.#readBackwards(page, at);
     this.lastKey = record.key;
     this.#lastLocation = { page, at, isFound: true };
     return [record.key, record];
@@ -109,15 +127,29 @@ export class RecordReader implements TreeReader<StoredRecord> {
    */
   protected locate(key: Key): KeyLocationInPage {
     if (key !== this.lastKey) {
+      const page = this.#pages.floor(key)!;
+      const near = page === this.#scanPage ? this.#scanAt : undefined;
+      this.#lastLocation = locateKeyInPage(page, key, { arena: this.#arena, near });
       this.lastKey = key;
-      this.#lastLocation = locateKeyInPage(this.#pages.floor(key)!, key, this.#arena);
     }
     return this.#lastLocation!;
   }
 
   /** Decodes the record at an address. Passing its `key`, if known, saves decoding that. */
   protected read(address: Address, key: Key | null = null): StoredRecord {
-    return new StoredRecord(this.#arena.blockOf(address), address, key);
+    return this.#arena.read(address, key);
+  }
+
+  /** Reads a record of a descending scan. */
+  #readBackwards(page: RecordAddressPage, at: number): StoredRecord {
+    this.#scanPage = page;
+    this.#scanAt = at;
+    try {
+      return this.read(page.addresses[at]!);
+    } catch (thrown) {
+      this.#arena.readAhead?.(page.addresses.slice(0, at).reverse());
+      throw thrown;
+    }
   }
 }
 
@@ -143,6 +175,11 @@ export class RecordTable extends RecordReader {
    */
   get indexBytes(): number {
     return this.#keyBytes + this.size * HEAP_OVERHEAD_BYTES_BY_ITEM.treeKey;
+  }
+
+  /** The memory that the index really takes. */
+  get heapBytes(): number {
+    return this.size * HEAP_BYTES_PER_ADDRESS;
   }
 
   /** Returns the address of the record of `key`, or undefined. */
@@ -202,9 +239,9 @@ export class RecordTable extends RecordReader {
   }
 
   /** Returns a view of the current records in constant time. Later writes do not affect it. */
-  view(): RecordReader {
+  view(arena: ArenaReader): RecordReader {
     this.#epoch++;
-    return new RecordReader(this.#pages.view(), this.#arena.view(), this.size);
+    return new RecordReader(this.#pages.view(), arena, this.size);
   }
 
   #remove(

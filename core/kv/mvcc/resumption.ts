@@ -13,14 +13,20 @@
 // of revisions. It may also fail for a prefix or an absent key among thousands of deleted ones, and
 // for a first event whose `prev_kv` is compacted.
 
-import { type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../../steps.ts";
-import { type Key, keyAfter } from "../records/key.ts";
+import {
+  type Steps,
+  waitingFor,
+  type WaitingSteps,
+  WORK_UNITS_PER_STEP,
+  workUnitsForBytes,
+} from "../../steps.ts";
+import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
+import type { DeletedRange } from "./compacted_deletions.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { isOneKey, recordAtRevision } from "./range.ts";
-import type { HistoryReader } from "./history.ts";
-import type { RecordReader } from "./record_table.ts";
+import { KvView } from "./store_view.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
 /**
@@ -63,20 +69,23 @@ export function missedEventsIfResumable(
 
 /**
  * Computes, in steps, the span of revisions around the compaction point in which a watch scope has
- * no event. It reads the state as it is at the first step.
+ * no event. It reads the state as it is at the first step. Returns null if its view fails.
  */
 export function* findEventFreeSpan(
   state: KvState,
   scope: WatchScope,
-): Steps<EventFreeRevisionSpan> {
+): WaitingSteps<EventFreeRevisionSpan | null> {
   if (state.resumeFloor > state.compactRevision) {
     return { after: state.compactRevision, events: null, next: state.compactRevision + 1 };
   }
-  const evidence = new EventFreeSpanFinder(state, scope);
-  evidence.readDeletions(state);
-  yield* evidence.readOldVersions();
-  yield* evidence.readRecords();
-  return yield* evidence.finish();
+  using view = new KvView(state);
+  const finder = new EventFreeSpanFinder(view, scope, state.resumeFloor);
+  try {
+    return yield* waitingFor(view, finder.find(state.deletions.overlapping(scope)));
+  } catch (thrown) {
+    if (thrown === view.failure) return null;
+    throw thrown;
+  }
 }
 
 /**
@@ -86,75 +95,92 @@ export function* findEventFreeSpan(
 class EventFreeSpanFinder {
   readonly #scope: WatchScope;
   readonly #compactRevision: number;
-  readonly #records: RecordReader;
-  readonly #history: HistoryReader;
+  readonly #view: KvView;
   #after: number;
-  /** The changes of the revision `#after`; null if they are not certain. */
-  #changes: [Key, StoredRecord | null][] | null = null;
+  /** The changes of the revision `#after`, with the `modRevision` of each put; null if not certain. */
+  #changes: [Key, number | null][] | null = null;
   #next: number;
 
-  constructor(state: KvState, scope: WatchScope) {
+  constructor(view: KvView, scope: WatchScope, resumeFloor: number) {
     this.#scope = scope;
-    this.#compactRevision = state.compactRevision;
-    this.#records = state.records.view();
-    this.#history = state.history.view();
-    this.#after = state.resumeFloor - 1;
-    this.#next = state.revision + 1;
+    this.#compactRevision = view.compactRevision;
+    this.#view = view;
+    this.#after = resumeFloor - 1;
+    this.#next = view.revision + 1;
   }
 
-  readDeletions({ deletions }: KvState): void {
+  *find(deletions: readonly DeletedRange[]): Steps<EventFreeRevisionSpan> {
+    yield* this.#readDeletions(deletions);
+    yield* this.#readOldVersions();
+    yield* this.#readRecords();
+    return yield* this.#finish();
+  }
+
+  *#readDeletions(deletions: readonly DeletedRange[]): Steps<void> {
     const scope = this.#scope;
     // If the watched key existed at the compaction point, it was not deleted between its creation
     // and that point, even if a merged range around it shows later deletions.
-    const only = isOneKey(scope) ? this.#recordAt(scope.start, this.#compactRevision) : undefined;
+    const only = isOneKey(scope)
+      ? yield* this.#view.untilRead(() => this.#recordAt(scope.start, this.#compactRevision))
+      : undefined;
     const revisionMax = (only?.createRevision ?? Infinity) - 1;
-    for (const { start, deleteRevision, putRevision, isExact } of deletions.overlapping(scope)) {
+    for (const { start, deleteRevision, putRevision, isExact } of deletions) {
       this.#addUncertain("put", Math.min(putRevision, revisionMax));
       if (isExact) this.#addDeletion(start, deleteRevision);
       else this.#addUncertain("delete", Math.min(deleteRevision, revisionMax));
     }
   }
 
-  *readOldVersions(): Steps<void> {
-    const history = this.#history;
+  *#readOldVersions(): Steps<void> {
+    const { history } = this.#view;
     const { start, end } = this.#scope;
     let key = history.ceilingKey(start);
     while (key !== undefined && (end === null || key < end)) {
-      let past = history.last(key, Infinity);
-      for (; past !== undefined; past = history.last(key, past.record.modRevision - 1)) {
-        const { record, endRevision } = past;
-        if (this.#recordAt(key, endRevision) === undefined) this.#addDeletion(key, endRevision);
-        this.#addPut(record);
-        yield WORK_PER_OLD_VERSION;
-      }
+      yield* this.#readOldVersionsOf(key);
       key = history.ceilingKey(keyAfter(key));
     }
   }
 
-  *readRecords(): Steps<void> {
-    let { start } = this.#scope;
-    for (let left = this.#records.count(start, this.#scope.end); left > 0;) {
-      const size = Math.min(left, WORK_UNITS_PER_STEP);
-      const page: StoredRecord[] = [];
-      this.#records.scanRecords(start, (record) => page.push(record) < size);
-      for (const record of page) this.#addPut(record);
-      start = keyAfter(page.at(-1)!.key);
-      left -= size;
-      yield size;
+  *#readOldVersionsOf(key: Key): Steps<void> {
+    const view = this.#view;
+    for (let revision = Infinity;;) {
+      const past = yield* view.untilRead(() => view.history.last(key, revision));
+      if (past === undefined) return;
+      const { record: { modRevision }, endRevision } = past;
+      const successor = yield* view.untilRead(() => this.#recordAt(key, endRevision));
+      if (successor === undefined) this.#addDeletion(key, endRevision);
+      this.#addPut(key, modRevision);
+      revision = modRevision - 1;
+      yield WORK_PER_OLD_VERSION;
     }
   }
 
-  *finish(): Steps<EventFreeRevisionSpan> {
+  *#readRecords(): Steps<void> {
+    const { start, end } = this.#scope;
+    const all = { start, end, keysOnly: true, limit: WORK_UNITS_PER_STEP, bytesMax: Infinity };
+    for (let after: Key | null = KEY_FIRST; after !== null;) {
+      const page = this.#view.range({ ...all, after });
+      for (const { key, modRevision } of page?.records ?? []) this.#addPut(key, modRevision);
+      if (page !== null) after = page.next;
+      yield page?.records.length ?? 0;
+    }
+  }
+
+  *#finish(): Steps<EventFreeRevisionSpan> {
+    const view = this.#view;
     const events = [];
-    for (const [key, stored] of this.#changes?.sort(([a], [b]) => a < b ? -1 : 1) ?? []) {
-      events.push({ key, record: stored?.toRecord() ?? null });
-      yield 1 + workUnitsForBytes(stored?.sizeBytes ?? 0);
+    for (const [key, revision] of this.#changes?.sort(([a], [b]) => a < b ? -1 : 1) ?? []) {
+      const record = revision === null
+        ? null
+        : yield* view.untilRead(() => this.#recordAt(key, revision)!.toRecord());
+      events.push({ key, record });
+      yield 1 + workUnitsForBytes(key.length + (record?.value.length ?? 0));
     }
     return { after: this.#after, events: this.#changes && events, next: this.#next };
   }
 
-  #addPut(record: StoredRecord): void {
-    if (this.#narrow("put", record.modRevision)) this.#changes?.push([record.key, record]);
+  #addPut(key: Key, modRevision: number): void {
+    if (this.#narrow("put", modRevision)) this.#changes?.push([key, modRevision]);
   }
 
   #addDeletion(key: Key, revision: number): void {
@@ -180,11 +206,7 @@ class EventFreeSpanFinder {
   }
 
   #recordAt(key: Key, revision: number): StoredRecord | undefined {
-    return recordAtRevision({ history: this.#history }, {
-      key,
-      live: this.#records.get(key),
-      revision,
-    });
+    return recordAtRevision(this.#view, { key, live: this.#view.records.get(key), revision });
   }
 }
 

@@ -5,7 +5,7 @@
  * do not.
  */
 export function partitionPoint<Item>(
-  items: readonly Item[],
+  items: ArrayLike<Item>,
   isMet: (item: Item) => boolean,
 ): number {
   let low = 0;

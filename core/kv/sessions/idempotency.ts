@@ -80,6 +80,8 @@ export class IdempotencyTable {
   #contentBytes = 0;
   #keyBytes = 0;
   #replyBytes = 0;
+  /** The memory of all replies that were ever recorded. */
+  recordedBytes = 0;
   #lastEarlyEviction: EarlyEviction | null = null;
 
   /** The number of keys, including expired ones. */
@@ -210,6 +212,7 @@ export class IdempotencyTable {
     this.#contentBytes += contentBytes;
     this.#keyBytes += keyMemoryBytesOf(kept);
     this.#replyBytes += replyMemoryBytesOf(kept);
+    this.recordedBytes += replyMemoryBytesOf(kept);
     return kept;
   }
 

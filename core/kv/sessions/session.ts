@@ -65,6 +65,8 @@ export class SessionTable {
   /** The size of the keys and values in all results. */
   #contentBytes = 0;
   #memoryBytes = 0;
+  /** The memory of all replies that were ever recorded. */
+  recordedBytes = 0;
 
   get size(): number {
     return this.#sessions.size;
@@ -128,6 +130,7 @@ export class SessionTable {
     const isTooLarge = budget?.dropsRepliesFirst &&
       HEAP_OVERHEAD_BYTES_BY_ITEM.session + replyMemoryBytes(kept) > budget.sessionBytes;
     storeReply(session, isTooLarge ? { ...kept, encoded: null } : kept);
+    this.recordedBytes += replyMemoryBytes(kept);
     advanceSequence(session, sequence);
     if (budget !== null) dropRepliesOverBudget(session, budget.sessionBytes, sequence);
     this.#contentBytes += session.contentBytes - contentBytes;

@@ -9,11 +9,10 @@ import type { PastRecord } from "../mvcc/history.ts";
 import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { Key } from "../records/key.ts";
 import type { KeyMetadata } from "../records/record.ts";
-import { StoredRecord } from "../records/stored_record.ts";
 import type { CachedReply } from "../sessions/cached_reply.ts";
 import type { SessionRef } from "../commands/request_key.ts";
 import type { SessionWithoutReplies } from "../sessions/session.ts";
-import { emptyState, type KvState, type RevisionTimeMark } from "../state.ts";
+import type { KvState, RevisionTimeMark } from "../state.ts";
 import type { SnapshotHead } from "./snapshot_head.ts";
 
 /**
@@ -21,10 +20,15 @@ import type { SnapshotHead } from "./snapshot_head.ts";
  * order.
  */
 export class StateBuilder {
-  readonly #state = emptyState();
+  readonly #state: KvState;
   readonly #marks: RevisionTimeMark[] = [];
   readonly #timesMs: number[] = [];
   #lastOldVersion: PastRecord | null = null;
+
+  /** @param state An empty state, which the builder fills. */
+  constructor(state: KvState) {
+    this.#state = state;
+  }
 
   setHead(head: SnapshotHead): void {
     Object.assign(this.#state, head);
@@ -63,7 +67,7 @@ export class StateBuilder {
   addOldVersion({ key, endRevision }: { key: Key; endRevision: number }, bytes: Uint8Array): void {
     const { arena, history } = this.#state;
     const address = arena.add(bytes);
-    const past = { record: new StoredRecord(arena.blockOf(address), address, key), endRevision };
+    const past = { record: arena.read(address, key), endRevision };
     this.#noteDeletion(past);
     this.#lastOldVersion = past;
     history.add(past);
@@ -90,12 +94,11 @@ export class StateBuilder {
     this.#state.deletions.restore(range);
   }
 
-  /** Returns the state after the last item. */
-  finish(): KvState {
+  /** Completes the state after the last item. */
+  finish(): void {
     this.#noteDeletion(null);
     this.#state.marks = this.#state.marks.concat(this.#marks);
     this.#state.times = RevisionTimes.upTo(this.#state.revision, this.#timesMs);
-    return this.#state;
   }
 
   /**

@@ -117,12 +117,14 @@ export class SnapshotCoordinator {
       }
     }
     const state = this.#captured;
+    const view = state?.slices.view;
+    if (view !== undefined) view.isVital = true;
     // After a crash, a snapshot of entries that are not on this disk would be ahead of the log.
     if (state === null || state.point.last.index > this.#node.durableIndex) return;
     this.#captured = null;
     this.#isSaving = true;
     const slices = verifiedSlices(state.slices, this.#machine);
-    this.#output.addTask({ kind: "save_snapshot", point: state.point, slices });
+    this.#output.addTask({ kind: "save_snapshot", point: state.point, slices, view });
   }
 
   /** Handles a stored snapshot: the log is deleted up to the snapshot before it. */
@@ -152,6 +154,11 @@ export class SnapshotCoordinator {
     this.#failAll("snapshot_unloadable");
     this.#node.onSnapshotFailed();
     this.#policy.onUnloadable();
+  }
+
+  /** Handles a snapshot whose view has failed. The next one begins at once, and requests wait for it. */
+  onInterrupted(): void {
+    this.#policy.onInterrupted();
   }
 
   /** Handles a received snapshot that replaced the state. */

@@ -317,6 +317,12 @@ export class SnapshotPolicy {
     this.#wasUnloadable = true;
   }
 
+  /** Handles a snapshot that must begin again. */
+  onInterrupted(): void {
+    this.#saving = false;
+    this.#bytesSince = Infinity;
+  }
+
   /** Handles a received snapshot that replaced the state. */
   onInstalled(meta: SnapshotMeta): void {
     this.#olderBytes = this.#newest?.sizeBytes ?? 0;

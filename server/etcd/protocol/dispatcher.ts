@@ -1,7 +1,7 @@
 // Begins and ends the calls of etcd's API, for gRPC and the gateway alike.
 
 import { LIMITS } from "@raftkv/core";
-import type { Caller } from "@raftkv/core/kv";
+import type { Caller, KvView } from "@raftkv/core/kv";
 import { parseBearerToken, requestIdIfSafeToLog } from "../../auth/tokens.ts";
 import { shouldShedFromStandingQueue } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
@@ -190,6 +190,7 @@ export class OpenCall implements Call {
   readonly timeoutMs: number | null;
   readonly requiresLeader: boolean;
   hasProposed = false;
+  view: KvView | undefined;
   readonly #clock: Clock;
   readonly #startMs: number;
   readonly #onSignaled: (call: OpenCall) => void;

@@ -69,6 +69,7 @@ class GrpcCallServer {
   #span: Span | undefined;
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
+  #call: OpenCall | undefined;
 
   constructor(
     dispatcher: Dispatcher,
@@ -97,7 +98,7 @@ class GrpcCallServer {
     try {
       const method = this.#dispatcher.implementationOf(name);
       const sender = { caller: this.#caller, client: stream };
-      const call = this.#dispatcher.open(name, sender, stream.headers);
+      const call = this.#call = this.#dispatcher.open(name, sender, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
       if (kind === "bidirectional") {
         return void this.#serveLongRunning(method, this.#requests(), call);
@@ -126,6 +127,8 @@ class GrpcCallServer {
       this.#end(null);
     } catch (thrown) {
       this.#fail(thrown);
+    } finally {
+      if (kind === "unary") this.#call?.view?.[Symbol.dispose]();
     }
   }
 
@@ -213,13 +216,15 @@ class GrpcCallServer {
 
   async #sendInWindow(response: Message, call: OpenCall): Promise<void> {
     const { service } = this.#dispatcher;
-    const needed = responseMemoryRequest(this.#route.response, response, { service, call });
+    const { view } = call;
+    const needed = responseMemoryRequest(this.#route.response, response, call);
     const window = await service.budget.responses.acquire({
       ...needed,
       connection: this.#stream.connection,
       call,
       onEvicted: () => this.#stream.evict(CLIENT_STOPPED_READING_ERROR),
     });
+    if (view !== undefined) view.onFailed = () => this.#stream.evict(this.#errorOf(view.failure));
     try {
       await this.#sendInChunks(response, { window, isQuick: isQuickToEncode(needed) });
     } finally {
@@ -237,6 +242,8 @@ class GrpcCallServer {
       const blocked = chunk === null ? null : this.#stream.send(chunk);
       if (blocked !== null) await blocked;
       window?.onTaken();
+      const loading = this.#call?.view?.loading;
+      if (loading) await loading;
       if (this.#stream.failure !== null) return;
       if (!isQuick && this.#scheduler.isSpent) await this.#scheduler.pause();
     }
@@ -253,8 +260,12 @@ class GrpcCallServer {
     return true;
   }
 
+  #errorOf(thrown: unknown): GrpcError {
+    return this.#dispatcher.errorOf(thrown, this.#caller);
+  }
+
   #fail(thrown: unknown): GrpcError {
-    const error = this.#dispatcher.errorOf(thrown, this.#caller);
+    const error = this.#errorOf(thrown);
     this.#count(httpStatusOf(error.code));
     this.#end(error);
     return error;

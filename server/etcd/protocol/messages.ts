@@ -56,7 +56,7 @@ type DecodedValue<Type> = Type extends `${infer Item}[]` ? readonly DecodedValue
 
 type EncodableValue<Type> = Type extends `${infer Item}[]` ?
     | readonly EncodableValue<Item>[]
-    | (Item extends "KeyValue" ? PagedList<EncodableValue<Item>> : never)
+    | (Item extends "KeyValue" | "Event" ? PagedList<EncodableValue<Item>> : never)
   : Type extends `${infer Member}?` ? EncodableValue<Member>
   : Type extends MessageName ? Encodable<Type>
   : Type extends "bytes" ? Uint8Array | string

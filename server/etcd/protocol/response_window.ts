@@ -1,21 +1,20 @@
 // The memory that a large response of etcd's API holds until it is sent, over gRPC or the gateway:
-// its window (reserved memory for encoding) and its pin (old data that it keeps alive). See
+// its window (reserved memory for encoding) and its pin (the values that a write returns). See
 // ../../flow/mod.ts.
 
 import { RESPONSE_MEMORY_WINDOW_BYTES, type ResponseMemoryRequest } from "../../flow/mod.ts";
-import type { ServingNode } from "../../service/services.ts";
 import { encodedSizeUpToCutoff, type Message, type MessageType } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import type { Call } from "./service.ts";
 
 /**
  * Returns the memory to reserve for a response that is sent in chunks, and the data that it keeps
- * alive. The values of a read stay in the store, and so need no reservation.
+ * alive. The window of a read covers the values that it has copied from its view.
  */
 export function responseMemoryRequest(
   type: MessageType,
   response: Message,
-  { service, call }: { readonly service: ServingNode; readonly call: Call },
+  call: Call,
 ): Pick<ResponseMemoryRequest, "sizeBytes" | "pin" | "overdraws"> {
   const objectBytes = OBJECT_OVERHEAD_BYTES * countSubmessagesInMemory(type, response);
   if (call.hasProposed === true) {
@@ -32,9 +31,9 @@ export function responseMemoryRequest(
   const isShort = objectBytes < RESPONSE_MEMORY_WINDOW_BYTES / 2 &&
     encodedSizeUpToCutoff(type, response, { sizeBytesMax: RESPONSE_MEMORY_WINDOW_BYTES }) <
       RESPONSE_MEMORY_WINDOW_BYTES;
-  const sizeBytes = objectBytes +
-    (isShort ? RESPONSE_MEMORY_WINDOW_BYTES / 2 : RESPONSE_MEMORY_WINDOW_BYTES);
-  return { sizeBytes, pin: service.pinView() };
+  if (isShort) return { sizeBytes: objectBytes + RESPONSE_MEMORY_WINDOW_BYTES / 2 };
+  const copiedBytes = Math.min(call.view?.copiedBytes ?? 0, COPIED_BYTES_MAX);
+  return { sizeBytes: objectBytes + RESPONSE_MEMORY_WINDOW_BYTES + copiedBytes };
 }
 
 /**
@@ -48,6 +47,9 @@ export function isQuickToEncode({ sizeBytes }: Pick<ResponseMemoryRequest, "size
 }
 
 const QUICK_ENCODE_SUBMESSAGES_MAX = 16;
+
+/** A response holds no more of the values that its view has copied. Beyond that, it has pages. */
+const COPIED_BYTES_MAX = 4 * RESPONSE_MEMORY_WINDOW_BYTES;
 
 /**
  * Counts the nested messages of a response that are in memory at the same time. The encoder reads

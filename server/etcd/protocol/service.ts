@@ -1,6 +1,6 @@
 // The methods of etcd's API, as gRPC and the JSON gateway call them.
 
-import type { Caller } from "@raftkv/core/kv";
+import type { Caller, KvView } from "@raftkv/core/kv";
 import type { Decoded, Encodable } from "./messages.ts";
 import type { Method, MethodName, METHODS } from "./methods.ts";
 import type { MessageName } from "./schema.ts";
@@ -22,6 +22,11 @@ export interface Call {
   readonly signal: AbortSignal;
   /** Whether the method has proposed a write. Its response may then neither wait nor be refused. */
   hasProposed?: boolean;
+  /**
+   * The view that the method reads, and from which its response is encoded. The server of a unary call
+   * disposes of it, and a stream does so itself.
+   */
+  view?: KvView | undefined;
 }
 
 /** A method with one request and one response. */

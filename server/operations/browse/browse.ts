@@ -189,7 +189,7 @@ function scanCall(
     rangeReadPermission(parseKeyRange({ prefix })),
     async (reader, { service }) => {
       const revision = requireReadableRevision(reader, request.revision);
-      const scan = new Scan(reader, service, callOptionsOf(request));
+      using scan = new Scan(reader, service, callOptionsOf(request));
       return { json: await respond(scan, { prefix, revision, limit }), revision };
     },
   );

@@ -7,7 +7,7 @@ import {
   CompactedFailure,
   type DiffAnswer,
 } from "@raftkv/core/api";
-import type { Key, KeyRange, KvView } from "@raftkv/core/kv";
+import type { Key, KeyRange, KvReader } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
 import { keyOfEvent } from "../watch_message.ts";
 import type { Scan } from "./scan.ts";
@@ -35,14 +35,17 @@ export async function readDiff(
       // Count each key at exactly one of its events, so that no set of keys is needed: the event
       // that wrote its version at `to`, or, if the key is gone by then, the event that ended its
       // version at `from`.
-      const last = view.get(keyOfEvent(event), to);
+      const last = await scan.get(keyOfEvent(event), { revision: to, keysOnly: true });
       const counts = last === undefined
         ? event.before !== null && event.before.modRevision <= from
         : last.modRevision === revision;
       if (counts && ++count <= limit) keys.push(keyOfEvent(event));
     }
   }
-  const changes = keys.sort().map((key) => modRevisionsBeforeAndAfter(view, key, { from, to }));
+  const changes: ChangeJson[] = [];
+  for (const key of keys.sort()) {
+    changes.push(await modRevisionsBeforeAndAfter(scan, key, { from, to }));
+  }
   return { changes, count, ...revisionWithTime(view, to) };
 }
 
@@ -74,21 +77,19 @@ export async function readChanges(
 
 /** Returns a revision with its time, if that is known. */
 export function revisionWithTime(
-  { times }: KvView,
+  { times }: Pick<KvReader, "times">,
   revision: number,
 ): { readonly revision: number; readonly timeMs?: number } {
   const timeMs = times.timeOf(revision);
   return timeMs === undefined ? { revision } : { revision, timeMs };
 }
 
-function modRevisionsBeforeAndAfter(
-  view: KvView,
+async function modRevisionsBeforeAndAfter(
+  scan: Scan,
   key: Key,
   { from, to }: RevisionInterval,
-): ChangeJson {
-  return {
-    key: keyText(key),
-    before: view.get(key, from)?.modRevision ?? 0,
-    after: view.get(key, to)?.modRevision ?? 0,
-  };
+): Promise<ChangeJson> {
+  const at = async (revision: number) =>
+    (await scan.get(key, { revision, keysOnly: true }))?.modRevision ?? 0;
+  return { key: keyText(key), before: await at(from), after: await at(to) };
 }

@@ -73,7 +73,8 @@ async function countKeysByUndoingChanges(
 ): Promise<KeyCountsByPrefix | null> {
   const { view } = scan;
   const { prefix, prefixes, revision } = request;
-  const counts = new Map(prefixes.map((each) => [each, view.count(rangeOfPrefix(each))]));
+  const counts: KeyCountsByPrefix = new Map();
+  for (const each of prefixes) counts.set(each, await scan.count(rangeOfPrefix(each)));
   const add = createKeyCountUpdater(counts, request);
   let budget = UNDONE_CHANGES_BUDGET_MIN + counts.get(prefix)! / CHANGE_COST_IN_SCANNED_KEYS;
   const since = { from: revision, to: view.revision };

@@ -1,6 +1,6 @@
 // The JSON of the keys and folders in a list.
 
-import { estimateLiveKeyMemoryBytes, keyAfter, type KvRecord } from "@raftkv/core/kv";
+import { estimateLiveKeyMemoryBytes, type KvRecord } from "@raftkv/core/kv";
 import { keyOnlyItemJson, keyToJsonString } from "../../json/kv_json.ts";
 import type { Child } from "./children.ts";
 import type { AdjacentPageBounds } from "./paging.ts";
@@ -60,16 +60,12 @@ async function detailedItemJson(
   { key }: KvRecord,
   { revision, indexIn }: ItemJsonOptions,
 ): Promise<string> {
-  await scan.maybePause();
-  const { view } = scan;
-  // Unlike `get`, a range does not copy the value.
-  const one = { start: key, end: keyAfter(key), revision, asViews: true, limit: 1, bytesMax: 1 };
-  const record = view.range(one).records[0]!;
+  const record = (await scan.get(key, { revision }))!;
   const details = JSON.stringify({
     preview: previewOf(record, indexIn),
     sizeBytes: record.value.length,
     memoryBytes: estimateLiveKeyMemoryBytes(record),
-    timeMs: view.times.timeOf(record.modRevision),
+    timeMs: scan.view.times.timeOf(record.modRevision),
   });
   return `${keyOnlyItemJson(record).slice(0, -1)},${details.slice(1)}`;
 }

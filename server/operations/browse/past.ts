@@ -2,7 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
-import type { Key, KeyChange, KvView } from "@raftkv/core/kv";
+import type { Key, KeyChange, KvReader } from "@raftkv/core/kv";
 import {
   finishTextIfOneStep,
   joinWithCommas,
@@ -23,27 +23,28 @@ export const history = storeOperation("history", {
     readCall(request, { kind: "key", mode: "read", key }, (reader) => {
       const revision = requireReadableRevision(reader, request.revision);
       return {
-        json: finishTextIfOneStep(keyHistoryJson(reader.view(), { key, revision, limit })),
+        json: finishTextIfOneStep(keyHistoryJson(reader, { key, revision, limit })),
         revision,
       };
     }),
 });
 
+/** It reads the store only in its first step. */
 function* keyHistoryJson(
-  view: KvView,
+  reader: KvReader,
   { key, revision, limit }: {
     readonly key: Key;
     readonly revision: number;
     readonly limit: number;
   },
 ): TextBuildingSteps {
-  const { compactRevision } = view;
+  const { compactRevision, times } = reader;
   const changes: KeyChange[] = [];
-  let change = view.lastChange(key, revision);
+  let change = reader.lastChange(key, revision);
   for (let bytes = 0; change && changes.length < limit && bytes < LIMITS.listBytesMax;) {
     changes.push(change);
     bytes += key.length + (change.record?.value.length ?? 0);
-    change = view.lastChange(key, change.revision - 1);
+    change = reader.lastChange(key, change.revision - 1);
   }
   // The oldest version may have been written before the first readable revision.
   const next = change === undefined ? null : Math.max(change.revision, compactRevision);
@@ -51,7 +52,7 @@ function* keyHistoryJson(
     changes,
     ({ revision, record }) =>
       withPrefixAndSuffix(record === null ? "null" : itemJson(record, { keysOnly: false }), [
-        `${JSON.stringify(revisionWithTime(view, revision)).slice(0, -1)},"kv":`,
+        `${JSON.stringify(revisionWithTime({ times }, revision)).slice(0, -1)},"kv":`,
         "}",
       ]),
   );
@@ -86,9 +87,8 @@ export const revisionAt = storeOperation("revisionAt", {
         const message = `The time is in the future: the cluster's time is ${formatIsoTime(nowMs)}.`;
         throw new ApiError("invalid_argument", message);
       }
-      const view = reader.view();
-      const revision = timeMs >= nowMs ? view.revision : view.times.revisionAt(timeMs) ??
-        throwTimeNotInHistory(view, timeMs);
+      const revision = timeMs >= nowMs ? reader.revision : reader.times.revisionAt(timeMs) ??
+        throwTimeNotInHistory(reader, timeMs);
       return { json: JSON.stringify({ revision, timeMs }) };
     });
   },
@@ -101,7 +101,7 @@ export const revisionAt = storeOperation("revisionAt", {
 const FUTURE_TIME_TOLERANCE_MS = 5_000;
 
 function throwTimeNotInHistory(
-  { compactRevision, times: { earliestMs } }: KvView,
+  { compactRevision, times: { earliestMs } }: KvReader,
   timeMs: number,
 ): never {
   const reason = earliestMs === Infinity

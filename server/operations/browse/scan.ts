@@ -1,17 +1,20 @@
 // Long reads of keys and of their history, in slices between which the node does its other work.
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
-import type {
-  Key,
-  KeyRange,
-  KvEvent,
-  KvReader,
-  KvRecord,
-  KvView,
-  RangeRequest,
-  WatchSource,
+import {
+  type Key,
+  keyAfter,
+  type KeyRange,
+  type KvEvent,
+  type KvReader,
+  type KvRecord,
+  type KvView,
+  type ViewRangeRequest,
 } from "@raftkv/core/kv";
+import type { RevisionFeed } from "../../service/watches/revision_feed.ts";
 import type { Host } from "../../host/host.ts";
+
+type EventSource = Pick<RevisionFeed, "compactRevision" | "eventsAt">;
 
 const EVENTS_PER_PAGE = 256;
 const PAGE_BYTES = 131_072;
@@ -20,16 +23,16 @@ const PAGE_BYTES = 131_072;
  * One long read of the store, which pauses regularly. Its methods fail with `timeout` once its
  * deadline has passed.
  */
-export class Scan {
+export class Scan implements Disposable {
   /** An immutable view of the store as of the start of the scan. */
   readonly view: KvView;
   readonly #host: Host;
-  readonly #history: WatchSource;
+  readonly #history: EventSource;
   readonly #deadlineMs: number;
 
   constructor(
     reader: KvReader,
-    { host, events }: { readonly host: Host; readonly events: WatchSource },
+    { host, events }: { readonly host: Host; readonly events: EventSource },
     { timeoutMs }: { readonly timeoutMs: number },
   ) {
     this.view = reader.view();
@@ -39,14 +42,31 @@ export class Scan {
   }
 
   /** Yields all records of a range, at most `limit` at a time. */
-  async *pages(range: Omit<RangeRequest, "bytesMax">): AsyncGenerator<readonly KvRecord[]> {
+  async *pages(range: Omit<ViewRangeRequest, "bytesMax">): AsyncGenerator<readonly KvRecord[]> {
     for (let after: Key | null | undefined = range.after; after !== null;) {
-      await this.maybePause();
-      const position = after === undefined ? {} : { after };
-      const page = this.view.range({ ...range, ...position, bytesMax: PAGE_BYTES });
+      const request: ViewRangeRequest = {
+        ...range,
+        ...after === undefined ? {} : { after },
+        bytesMax: PAGE_BYTES,
+      };
+      const page = await this.#read(() => this.view.range(request));
       yield page.records;
       after = page.next;
     }
+  }
+
+  /** Returns the record of a key at a revision, or undefined. */
+  async get(
+    key: Key,
+    options: Pick<ViewRangeRequest, "revision" | "keysOnly">,
+  ): Promise<KvRecord | undefined> {
+    const one = { ...options, start: key, end: keyAfter(key), limit: 1, bytesMax: Infinity };
+    return (await this.#read(() => this.view.range(one))).records[0];
+  }
+
+  /** Returns the number of keys in a range, at the revision of the view. */
+  count(range: KeyRange): Promise<number> {
+    return this.#read(() => this.view.count(range));
   }
 
   /**
@@ -63,12 +83,26 @@ export class Scan {
       await this.maybePause();
       const events: KvEvent[] = [];
       this.#requireKept(revision);
-      for (const event of Iterator.from(this.#history.eventsAt(revision, isWanted))) {
-        if (events.push(event) % EVENTS_PER_PAGE !== 0) continue;
+      for (const event of this.#history.eventsAt(revision, isWanted)) {
+        if (event instanceof Promise) await event;
+        else if (events.push(event) % EVENTS_PER_PAGE !== 0) continue;
         await this.maybePause();
         this.#requireKept(revision);
       }
       if (events.length > 0) yield { revision, events };
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.view[Symbol.dispose]();
+  }
+
+  async #read<Result>(read: () => Result | null): Promise<Result> {
+    for (;;) {
+      await this.maybePause();
+      const result = read();
+      if (result !== null) return result;
+      await this.view.loading;
     }
   }
 

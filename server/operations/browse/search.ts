@@ -24,7 +24,6 @@ export async function* findMatchingKeys(scan: Scan, request: SearchRequest): Asy
     descending: before !== undefined,
     revision,
     keysOnly: !values,
-    asViews: true,
     limit: 1_000,
   });
   for await (const page of pages) {

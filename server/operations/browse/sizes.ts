@@ -53,7 +53,8 @@ export async function readLargestChildren(
       if (current?.record !== null || !record.key.startsWith(current.key)) {
         // All candidates are complete here. Dropping the small ones bounds the memory.
         if (candidates.length >= 2 * limit) candidates = largestByMemory(candidates, limit);
-        const child = childContaining(record, parent);
+        // A value would keep its whole page in memory.
+        const child = childContaining({ ...record, value: NO_VALUE }, parent);
         current = { key: child.key, record: child.record, sizes: zeroSizes() };
         candidates.push(current);
       }
@@ -82,8 +83,10 @@ function folderRecordPages(
   scan: Scan,
   { prefix, revision }: ParentFolder,
 ): AsyncGenerator<readonly KvRecord[]> {
-  return scan.pages({ ...rangeOfPrefix(prefix), revision, asViews: true, limit: 1_000 });
+  return scan.pages({ ...rangeOfPrefix(prefix), revision, limit: 1_000 });
 }
+
+const NO_VALUE = new Uint8Array(0);
 
 function zeroSizes(): Sizes {
   return { count: 0, sizeBytes: 0, memoryBytes: 0 };

@@ -8,6 +8,7 @@ import {
   type Command,
   type CommandResult,
   type KvReader,
+  type KvView,
   type Permission,
   permissionsOf,
   type Refused,
@@ -35,10 +36,10 @@ export interface ServiceResponse {
    */
   readonly json: ChunkedText;
   /**
-   * The same JSON in short parts, for streaming from an immutable view of the store. Only a large
-   * page of a range has it.
+   * Opens a view, and returns the same JSON in short parts that are read from it. Null if the store
+   * no longer has the revision. Only a large page of a range has this.
    */
-  readonly parts?: Iterable<string>;
+  readonly openParts?: () => { readonly view: KvView; readonly parts: Iterable<string> } | null;
   /** For the read of one key: the size of the value that `json` keeps in memory until it is written. */
   readonly valueBytes?: number;
   /** The store revision that the response reflects; by default the node's current revision. */

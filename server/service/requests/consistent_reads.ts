@@ -6,7 +6,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { KvReader } from "@raftkv/core/kv";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../services.ts";
-import { stateLostFailure } from "./refusals.ts";
+import { catchingUpFailure, stateLostFailure } from "./refusals.ts";
 import { type ResponseInfo, timingSpansOfRead } from "../response_info.ts";
 import type { RevisionFeed } from "../watches/revision_feed.ts";
 import { ThreadTimePacer } from "../../flow/mod.ts";
@@ -121,19 +121,27 @@ export class ConsistentReads {
 
   /**
    * Runs a read now, or queues it if the node is busy. A read whose timeout expires in the queue
-   * fails as `overloaded`.
+   * fails as `overloaded`. While the store has freed its keys for a snapshot, the read waits for that.
    */
   #pace(
-    { options, startMs }: { readonly options: CallOptions; readonly startMs: number },
+    read: { readonly options: CallOptions; readonly startMs: number },
     callbacks: Callbacks<KvReader>,
     served: () => ResponseInfo,
   ): void {
+    const { options, startMs } = read;
     const { reader, host: { clock } } = this.#node;
     let hasWaited = false;
     this.#pacer.run(() => {
       if (hasWaited && clock.nowMs() > startMs + options.timeoutMs) {
         callbacks.reject(new ApiError("overloaded", "The read timed out in the queue."));
-      } else callbacks.resolve(reader, served());
+      } else if (reader.restoring === null) callbacks.resolve(reader, served());
+      else {
+        const timeout = Promise.withResolvers<never>();
+        const leftMs = startMs + options.timeoutMs - clock.nowMs();
+        const timer = clock.setTimer(leftMs, () => timeout.reject(catchingUpFailure()));
+        Promise.race([reader.restoring, timeout.promise]).finally(() => timer.cancel())
+          .then(() => this.#pace(read, callbacks, served), callbacks.reject);
+      }
     }, options.client);
     hasWaited = true;
   }

@@ -31,7 +31,13 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
-import { runSteps, type Steps, WORK_UNITS_PER_STEP, workUnitsForBytes } from "../../steps.ts";
+import {
+  runSteps,
+  type Steps,
+  type WaitingSteps,
+  WORK_UNITS_PER_STEP,
+  workUnitsForBytes,
+} from "../../steps.ts";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
 import { countKeysBefore } from "./range_index.ts";
@@ -335,11 +341,15 @@ export class MultiWatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   *#build(
     watch: Watch,
     { revision, keys, from, to }: RevisionChangedKeys,
-  ): Steps<Message[] | null> {
+  ): WaitingSteps<Message[] | null> {
     const query = { revision, previous: watch.previous, keys: keys.slice(from, to) };
     const events: KvEvent[] = [];
     let leftCount = query.keys.length;
     for (const event of this.#node.events.history.events(query)) {
+      if (event instanceof Promise) {
+        yield event;
+        continue;
+      }
       leftCount--;
       if (watch.kinds.includes(event.kind)) events.push(event);
       const valueBytes = event.kind === "put" ? event.record.value.length : 0;

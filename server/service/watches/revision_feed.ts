@@ -107,7 +107,11 @@ export class RevisionFeed {
     return this.#machine.compactRevision;
   }
 
-  eventsAt(revision: number, isWanted: (key: Key) => boolean): Iterator<KvEvent, undefined> {
+  /** Returns the events of a revision for the wanted keys, as `EventHistory.events` does. */
+  eventsAt(
+    revision: number,
+    isWanted: (key: Key) => boolean,
+  ): Iterable<KvEvent | Promise<void>> {
     const keys = this.history.keysAt(revision)?.filter(isWanted) ?? [];
     return this.history.events({ revision, keys, previous: "first" });
   }
@@ -227,6 +231,7 @@ export class RevisionFeed {
   stop(): void {
     this.isStopped = true;
     this.#wakeReadsUpTo(Infinity);
+    this.history.release(Infinity);
     for (const session of this.sessions) session.recheck();
   }
 

@@ -1,6 +1,6 @@
 // Builds a message once for all watches that ask for it at about the same time.
 
-import { type RunOptions, runSteps, type Steps, workUnitsForBytes } from "../../steps.ts";
+import { type RunOptions, runSteps, type WaitingSteps, workUnitsForBytes } from "../../steps.ts";
 
 /** The result of a computation, and the work units that it took. */
 interface ResultWithWorkUnits<Result> {
@@ -32,7 +32,7 @@ export class SharedComputationCache {
    * Runs a computation in steps, or returns the promise of the one that another caller has started
    * under the same name.
    */
-  run<Result>(name: string, steps: Steps<Result>): Promise<ResultWithWorkUnits<Result>> {
+  run<Result>(name: string, steps: WaitingSteps<Result>): Promise<ResultWithWorkUnits<Result>> {
     const begin = () => runSteps(this.#count(name, steps), this.#options);
     return this.#results.getOrInsertComputed(name, begin) as Promise<ResultWithWorkUnits<Result>>;
   }
@@ -47,11 +47,14 @@ export class SharedComputationCache {
     }
   }
 
-  *#count<Result>(name: string, steps: Steps<Result>): Steps<ResultWithWorkUnits<Result>> {
+  *#count<Result>(
+    name: string,
+    steps: WaitingSteps<Result>,
+  ): WaitingSteps<ResultWithWorkUnits<Result>> {
     let work = 0;
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) {
-      work += step.value;
+      if (typeof step.value === "number") work += step.value;
       yield step.value;
     }
     this.trim(CACHE_WEIGHT_MAX);

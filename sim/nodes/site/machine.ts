@@ -22,6 +22,7 @@
 //   a start.
 // - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
 //   report a backup that the run has corrupted.
+// - With a budget of a few KiB for its views, a node may end those of its scheduled backups.
 // - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReports`. The
 //   decision to remove or replace a member does so.
 // - A stray, which is a node whose data directory does not belong to the current store, may exit
@@ -187,7 +188,8 @@ export class Machine {
   start(): void {
     this.isEnabled = true;
     if (this.run !== null) return;
-    const { world, network } = this.#site;
+    const { world, network, plan: { storeMemory } } = this.#site;
+    this.drive.onScratchRead = () => world.hit("a view reads from the scratch file");
     const flags = { ...this.#site.flags, listen: network.hostOf(this.address), ...this.flags };
     this.#note(`starts ${Object.entries(this.flags).flat().join(" ")}`);
     network.silent.delete(this.address);
@@ -214,11 +216,15 @@ export class Machine {
       start: (options) =>
         this.#site.application.start(this, {
           ...options,
+          ...storeMemory && { storeMemory },
+          beforeRun: (parts) => {
+            run.stateMachine = parts.machine;
+            this.#site.onStarted(this, parts);
+          },
           onOpened: async (store) => {
             // A fault may spoil some of the reads.
             do this.wholeLog = await readWholeLog(store); while (this.wholeLog === null);
           },
-          beforeRun: (parts) => this.#site.onStarted(this, parts),
         }),
       onEvent: (event) => this.#onEvent(run, event),
       onExit: (exit) => this.#onExit(run, exit),
@@ -319,6 +325,10 @@ export class Machine {
     if (kind === "damaged" || kind === "repaired") run.lacksData = kind === "damaged";
     if (kind === "repaired") this.#site.world.hit("peers repair a damaged node");
     if (kind === "has_room") this.#site.world.hit("a full disk has space again");
+    if (kind === "slow_read_ended") run.hasEndedReads = true;
+    if (event.kind === "backup_failed" && event.reason.includes("cannot keep the old state")) {
+      if (this.#site.plan.storeMemory !== null) return;
+    }
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
     if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {

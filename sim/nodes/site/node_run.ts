@@ -37,6 +37,10 @@ export class NodeRun {
   node: StoreNode | null = null;
   /** The node's status after the last event of the simulation; null while the node starts. */
   status: NodeStatus | null = null;
+  /** The node's state machine; null while it starts. */
+  stateMachine: unknown = null;
+  /** Whether the node has reported that it ended a read to stay within its memory. */
+  hasEndedReads = false;
   /** The id of the node's data directory; null while it starts. */
   incarnation: string | null = null;
   /** The last reason that the node has reported for waiting to join or to be promoted. */

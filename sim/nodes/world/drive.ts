@@ -3,12 +3,13 @@
 // reads and replaces its files directly.
 
 import { basename, dirname } from "node:path/posix";
-import type { Disk, FileReader, FileWriter } from "@raftkv/server";
+import type { Disk, FileReader, FileWriter, UnnamedFile } from "@raftkv/server";
 import { type DiskWait, vfsWithLatency } from "@raftkv/sim";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import type { Prng } from "./prng.ts";
 import type { Process } from "./process.ts";
+import type { ScratchFault } from "./scratch_faults.ts";
 
 /** The message of an injected I/O error. */
 export const IO_ERROR_MESSAGE = "Input/output error";
@@ -36,6 +37,10 @@ export class Drive {
   onNamed: (path: string) => void = () => {};
   /** Called when a node has removed a file outside its data directory. */
   onRemoved: (path: string) => void = () => {};
+  /** A fault of the scratch file alone. */
+  scratchFault: ScratchFault | null = null;
+  /** Called when a node has read from its scratch file. */
+  onScratchRead: () => void = () => {};
   readonly #prng: Prng;
   readonly #modifiedMs = new Map<string, number>();
 
@@ -58,8 +63,7 @@ export class Drive {
   /** Ends the added delay, the I/O errors and the lack of space. Corrupt files stay corrupt. */
   clearFaults(): void {
     this.extraMs = 0;
-    this.fails = null;
-    this.onLogRead = null;
+    this.fails = this.scratchFault = this.onLogRead = null;
     this.files.capacityBytes = CAPACITY_BYTES;
   }
 
@@ -80,6 +84,11 @@ export class Drive {
       modifiedMs: this.#modifiedMs,
       dateMs: () => process.dateMs(),
       observer: this,
+      scratchFault: async () => {
+        while (this.scratchFault?.kind === "hung") await process.wait(HANG_POLL_MS);
+        const fault = this.scratchFault;
+        return fault !== null && this.#prng.chance(fault.share) ? fault.kind : null;
+      },
     });
   }
 
@@ -138,7 +147,9 @@ interface MountedDiskOptions {
   /** The time at which each file was last opened for writing, by path. */
   readonly modifiedMs: Map<string, number>;
   readonly dateMs: () => number;
-  readonly observer: Pick<Drive, "onNamed" | "onRemoved">;
+  readonly observer: Pick<Drive, "onNamed" | "onRemoved" | "onScratchRead">;
+  /** Waits while the scratch file hangs, and returns the fault that hits its next operation. */
+  readonly scratchFault: () => Promise<ScratchFault["kind"] | null>;
 }
 
 class MountedDisk implements Disk {
@@ -191,6 +202,32 @@ class MountedDisk implements Disk {
     };
   }
 
+  async openUnnamed(directory: string): Promise<UnnamedFile> {
+    const { wait, observer, scratchFault } = this.#mount;
+    const folder = await this.#directory(directory);
+    if (await scratchFault() === "unwritable") throw new Error(IO_ERROR_MESSAGE);
+    const file = await folder.create("scratch");
+    await folder.remove("scratch");
+    return {
+      async readAt(offsetBytes, space) {
+        const count = await file.readAt(offsetBytes, space);
+        const fault = await scratchFault();
+        if (fault === "unreadable") throw new Error(IO_ERROR_MESSAGE);
+        if (fault === "damaged") space[offsetBytes % space.length]! ^= 4;
+        observer.onScratchRead();
+        return count;
+      },
+      async writeAt(offsetBytes, bytes) {
+        await wait("change");
+        if (await scratchFault() === "unwritable") throw new Error(IO_ERROR_MESSAGE);
+        file.writeAt(offsetBytes, bytes);
+      },
+      sync: () => file.syncData(),
+      truncate: (sizeBytes) => file.truncate(sizeBytes),
+      close: () => Promise.resolve(file.close()),
+    };
+  }
+
   readTail(path: string, bytesMax: number): Uint8Array | null {
     const { files } = this.#mount;
     if (!files.fileNames(dirname(path)).includes(basename(path))) return null;
@@ -221,6 +258,10 @@ class MountedDisk implements Disk {
     await this.#mount.wait("read");
     const { capacityBytes, usedBytes } = this.#mount.files;
     return Math.max(0, capacityBytes - usedBytes);
+  }
+
+  volumeBytes(): Promise<number> {
+    return Promise.resolve(CAPACITY_BYTES);
   }
 
   volumeOf(): Promise<number> {

@@ -38,8 +38,9 @@ export function virtualHost(
     disk: drive.mount(process),
     network: createHostNetwork(process, network),
     resources: {
+      collectGarbage: () => {},
       memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),
-      usage: () => ({ residentBytes: 0, heapUsedBytes: 0, cpuMs: 0 }),
+      usage: () => ({ residentBytes: 0, heapUsedBytes: 0, bufferBytes: 0, cpuMs: 0 }),
       freeDescriptors: (_path, countMax) => countMax,
     },
   };

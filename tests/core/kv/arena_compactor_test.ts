@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { type Key, KEY_FIRST, keyFromBytes } from "@raftkv/core/kv";
 import { Arena } from "../../../core/kv/records/arena.ts";
+import { ArenaView } from "../../../core/kv/records/arena_view.ts";
 import { ArenaCompactor } from "../../../core/kv/mvcc/arena_compactor.ts";
 import { History } from "../../../core/kv/mvcc/history.ts";
 import { RecordTable } from "../../../core/kv/mvcc/record_table.ts";
@@ -35,7 +36,8 @@ Deno.test(
 Deno.test("a view taken before compaction moved records still reads all of them", heavy, () => {
   const store = new Overwritten();
   for (let i = 0; i < 3 * KEYS; i++) store.overwrite();
-  const [records, history] = [store.records.view(), store.history.view()];
+  using view = new ArenaView(store.arena.views);
+  const [records, history] = [store.records.view(view), store.history.view(view)];
   const shown = valuesOf((visit) => records.scan(KEY_FIRST, (_, record) => visit(record)));
   const past = valuesOf((visit) => history.scan(null, ({ record }) => visit(record)));
   for (let i = 0; i < 5 * KEYS; i++) store.overwrite();

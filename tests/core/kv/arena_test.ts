@@ -1,13 +1,9 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../core/assert.ts";
-import {
-  type Address,
-  Arena,
-  type ArenaReader,
-  offsetInBlockOf,
-} from "../../../core/kv/records/arena.ts";
+import { type Address, blockNumberOf, offsetInBlockOf } from "../../../core/kv/records/address.ts";
+import { Arena } from "../../../core/kv/records/arena.ts";
+import { ArenaView } from "../../../core/kv/records/arena_view.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
-import { heavy } from "../../support/heavy.ts";
 
 Deno.test("Arena preserves written bytes, and keeps its capacity under twice the live bytes", () => {
   const random = pcg32(1);
@@ -29,53 +25,46 @@ Deno.test("Arena preserves written bytes, and keeps its capacity under twice the
   assert(arena.capacityBytes <= 1_048_576);
 });
 
-Deno.test(
-  "a view still reads its records after they are freed and their memory is reused",
-  heavy,
-  () => {
-    const random = pcg32(2);
-    const arena = new Arena();
-    const seen: { readonly view: ArenaReader; readonly held: readonly Written[] }[] = [];
-    // Enough for blocks of the size that is used again.
-    const lasting = Array.from({ length: 40_000 }, () => write(arena, random));
-    let held: Written[] = [];
-    for (let round = 0; round < 6; round++) {
-      for (let i = 0; i < 15_000; i++) held.push(write(arena, random));
-      seen.push({ view: arena.view(), held });
-      for (const one of held) free(arena, one);
-      held = [];
-    }
-    for (const { view, held } of seen) for (const one of held) assertHeld(view, one);
-    for (const one of lasting) assertHeld(arena, one);
-  },
-);
-
-Deno.test("Arena reuses freed blocks that no view can read", heavy, () => {
-  const random = pcg32(3);
+Deno.test("a retired block is kept until the last view that needs it ends, in any order of ends", () => {
+  const random = pcg32(2);
   const arena = new Arena();
-  const held = Array.from({ length: 40_000 }, () => write(arena, random));
-  const buffers = new Set<Uint8Array>();
-  const before = arena.writtenBytes;
-  for (let i = 0; i < 200_000; i++) {
-    const one = write(arena, random);
-    buffers.add(arena.blockOf(one.address));
-    free(arena, held[i % held.length] as Written);
-    held[i % held.length] = one;
+  const open: { readonly view: ArenaView; readonly held: readonly Written[] }[] = [];
+  const blocks = new Map<number, Uint8Array>();
+  for (let round = 0; round < 200; round++) {
+    const held = Array.from({ length: 60 }, () => write(arena, random));
+    for (const { address } of held) blocks.set(blockNumberOf(address), arena.bytesOf(address));
+    open.push({ view: new ArenaView(arena.views), held });
+    for (const one of held) free(arena, one);
+    arena.views.freeUnneeded();
+    if (open.length > 8) open.splice(random() * open.length, 1)[0]!.view[Symbol.dispose]();
+    for (const { held } of open) for (const one of held) assertHeld(arena, one);
   }
-  const blocks = (arena.writtenBytes - before) / 1_048_576;
-  assert(buffers.size < blocks / 2, `${buffers.size} buffers for ${blocks} blocks`);
+  assert(arena.views.keptBytes > 0);
+  for (const { view } of open) view[Symbol.dispose]();
+  assertEquals(arena.views.keptBytes, 0);
+  assertEquals(blocks.values().filter(({ length }) => length > 0).toArray().length, 1);
+});
+
+Deno.test("a freed block is detached, so a stale reference cannot show other bytes", () => {
+  const arena = new Arena();
+  const address = arena.add(new Uint8Array(200_000).fill(7));
+  const stale = arena.bytesOf(address).subarray(5, 10);
+  arena.free(address, 200_000);
+  arena.views.freeUnneeded();
+  arena.add(new Uint8Array(200_000).fill(8));
+  assertThrows(() => stale.slice(), TypeError, "detached");
 });
 
 Deno.test("a large record gets a block of its exact size, which is released when it is freed", () => {
   const arena = new Arena();
   const large = new Uint8Array(700_000).fill(7);
   const address = arena.add(large);
-  assertEquals(arena.blockOf(address).length, large.length);
+  assertEquals(arena.bytesOf(address).length, large.length);
   assertEquals(offsetInBlockOf(address), 0);
   arena.free(address, large.length);
   assertEquals(arena.capacityBytes, 0);
   assert(!arena.has(address));
-  assertThrows(() => arena.blockOf(address), InvariantViolation);
+  assertThrows(() => arena.bytesOf(address), InvariantViolation);
 });
 
 Deno.test("an arena with one small record allocates only 4 KiB", () => {
@@ -98,8 +87,8 @@ function free(arena: Arena, { address, bytes }: Written): void {
   arena.free(address, bytes.length);
 }
 
-function assertHeld(arena: ArenaReader, { address, bytes }: Written): void {
+function assertHeld(arena: Arena, { address, bytes }: Written): void {
   const at = offsetInBlockOf(address);
-  const held = arena.blockOf(address).subarray(at, at + bytes.length);
+  const held = arena.views.block(blockNumberOf(address)).bytes.subarray(at, at + bytes.length);
   assert(held.every((byte, i) => byte === bytes[i]), `other bytes at ${address}`);
 }

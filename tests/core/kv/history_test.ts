@@ -158,7 +158,10 @@ Deno.test("a view keeps its history after a later compaction", () => {
   for (let i = 0; i < 20; i++) log.commit(machine, put("a", "later"));
   assertEquals(machine.pastSize, 20);
   for (let i = 0; i < 300; i++) {
-    assertEquals(view.get(keyOf("a"), i + 2)?.value, bytesOfText(`${i}`));
+    assertEquals(
+      view.range({ ...EVERYTHING, revision: i + 2 })!.records[0]!.value,
+      bytesOfText(`${i}`),
+    );
   }
 });
 

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { type Key, keyFromBytes } from "@raftkv/core/kv";
+import { ArenaView } from "../../../core/kv/records/arena_view.ts";
 import { Arena } from "../../../core/kv/records/arena.ts";
 import {
   History,
@@ -32,7 +33,7 @@ Deno.test("a view of a long history is unaffected by later writes and drops", ()
   const past = new Written();
   const key = KEYS[3] as Key;
   for (let i = 0; i < 300; i++) past.end(key);
-  const view = past.history.view();
+  const view = past.view();
   const shown = past.list();
   past.drop(150);
   for (let i = 0; i < 300; i++) past.end(key);
@@ -47,7 +48,7 @@ Deno.test("adding or dropping a version of a key copies amortized O(1) other ver
   let copied = 0;
   for (let i = 0; i < 3_000; i++) {
     const before = past.fieldsOf(key);
-    past.history.view();
+    past.view();
     past.end(key);
     past.drop(1);
     if (past.fieldsOf(key) !== before) copied += 1_000;
@@ -64,6 +65,10 @@ class Written {
   readonly #records = new RecordTable(this.#arena);
   #ended: { readonly key: Key; readonly modRevision: number; readonly endRevision: number }[] = [];
   #revision = 0;
+
+  view() {
+    return this.history.view(new ArenaView(this.#arena.views));
+  }
 
   /** Writes a version of a key, and ends it. */
   end(key: Key): void {

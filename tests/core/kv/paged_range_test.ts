@@ -2,9 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import {
-  createPagedRangeReader,
+  createEtcdViewReader,
   type EtcdRange,
-  type EtcdReader,
   KvStateMachine,
   readEtcdRange,
   STATE_VERSIONS,
@@ -18,17 +17,25 @@ import { heavy } from "../../support/heavy.ts";
 const KEYS = 2_500;
 
 /** Returns a store in which the orders of keys, revisions and values differ. */
-function filled(): EtcdReader {
+function filled(): KvStateMachine {
   const [machine, log] = [new KvStateMachine(), new Log()];
   log.apply(machine, { kind: "set_version", version: STATE_VERSIONS.etcd });
   for (let batch = 0; batch < 30; batch++) {
     const puts = Array.from({ length: 100 }, (_, at) => {
       const number = 100 * batch + at;
-      return put(`k/${number * 7 % KEYS}`, `${number % 13}`);
+      return put(
+        `k/${number * 7 % KEYS}`,
+        `${number % 13}`.padStart(number % 3 === 0 ? 1 : 40, "5"),
+      );
     });
     log.apply(machine, txn(...puts));
   }
-  return machine.view();
+  return machine;
+}
+
+function readerOf(machine: KvStateMachine, recordsMax: number, bytesMax = Infinity) {
+  return createEtcdViewReader(machine.view(), { compactRevision: 0 }, { recordsMax, bytesMax })
+    .readRange;
 }
 
 Deno.test(
@@ -50,7 +57,7 @@ Deno.test(
     for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
       const asked = range(under("k/"), each);
       const whole = runRemainingSteps(readEtcdRange(reader, asked));
-      const { pages, count, more } = runRemainingSteps(createPagedRangeReader(2)(reader, asked));
+      const { pages, count, more } = runRemainingSteps(readerOf(reader, 2)(asked));
       assertEquals(
         [count, more, summaryOf([...pages!.read()].flat())],
         [whole.count, whole.more, summaryOf(whole.records)],
@@ -61,19 +68,27 @@ Deno.test(
 );
 
 Deno.test("the ranges of one request share a budget of records in memory, and larger ones are paged", () => {
-  const [reader, read] = [filled(), createPagedRangeReader(1_000)];
+  const read = readerOf(filled(), 1_000);
   const results = [600, 600, 400, 1].map((limit) =>
-    runRemainingSteps(read(reader, range(under("k/"), { limit })))
+    runRemainingSteps(read(range(under("k/"), { limit })))
   );
   assertEquals(results.map(({ records }) => records.length), [600, 0, 400, 0]);
-  const { pages } = runRemainingSteps(read(reader, range(under("k/"))));
+  const { pages } = runRemainingSteps(read(range(under("k/"))));
   assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
 });
 
+Deno.test("the ranges of one request also share a budget of bytes, since their values are copies", () => {
+  const read = readerOf(filled(), 1_000, 4_000);
+  const results = [100, 500, 100, 1].map((limit) =>
+    runRemainingSteps(read(range(under("k/"), { limit })))
+  );
+  assertEquals(results.map(({ records }) => records.length), [100, 0, 100, 0]);
+});
+
 Deno.test("a request caches only its most recently sorted range, and rereads it without sorting", () => {
-  const [reader, read] = [filled(), createPagedRangeReader(0)];
+  const read = readerOf(filled(), 0);
   const [first, second] = [1, 2].map(() =>
-    runRemainingSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!
+    runRemainingSteps(read(range(under("k/"), { sortTarget: "mod" }))).pages!
   );
   const sorts = [first, first, second, first].map((pages) =>
     [...pages!.read()].some(({ length }) => length === 0)

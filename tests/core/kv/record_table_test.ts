@@ -46,10 +46,11 @@ Deno.test(
   heavy,
   () => {
     const random = pcg32(1);
-    const table = new RecordTable(new Arena());
+    const arena = new Arena();
+    const table = new RecordTable(arena);
     const model = new Map<Key, number>();
     for (let round = 0; round < 12; round++) {
-      const [view, before] = [table.view(), new Map(model)];
+      const [view, before] = [table.view(arena), new Map(model)];
       const putShare = round % 3 === 2 ? 0.01 : 0.9;
       for (let step = 1; step <= 3 * KEYS; step++) {
         const key = draw(random);
@@ -75,13 +76,14 @@ Deno.test(
 );
 
 Deno.test("merging a page into the previous one does not change an existing view", () => {
-  const table = new RecordTable(new Arena());
+  const arena = new Arena();
+  const table = new RecordTable(arena);
   const keys = Array.from({ length: 400 }, (_, number) => `${1_000 + number}` as Key);
   for (const key of keys) write(table, key, 1);
   const left = new Set(keys);
   // With a view before each deletion, the page before is always one that a view shares.
   for (const key of keys.filter((_, at) => at % 8 !== 0)) {
-    const [view, before] = [table.view(), [...left]];
+    const [view, before] = [table.view(arena), [...left]];
     table.delete(key);
     left.delete(key);
     const scanned: Key[] = [];

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import {
   type Command,
+  type EventFreeRevisionSpan,
   EventHistory,
   type Key,
   keyAfter,
@@ -11,6 +12,7 @@ import {
   type Operation,
   prefixEnd,
   STATE_VERSIONS,
+  type Steps,
   type WatchScope,
 } from "@raftkv/core/kv";
 import { runRemainingSteps } from "@raftkv/core";
@@ -65,7 +67,10 @@ class Store {
   }
 
   spanOf(watch: KeyRange & Partial<WatchScope>) {
-    return new EventHistory(this.machine, () => []).quietSpanOf({ kinds: BOTH, ...watch });
+    // Nothing is spilled, so no step waits.
+    return new EventHistory(this.machine, () => []).quietSpanOf({ kinds: BOTH, ...watch }) as Steps<
+      EventFreeRevisionSpan
+    >;
   }
 
   /** Returns the events that a resumed watch gets, or null if it is refused. */

@@ -110,9 +110,8 @@ Deno.test("lastChange walks a key's changes back only as far as the compacted re
     log.commit(machine, operation, ...others);
   }
   const changes = () => {
-    const view = machine.view();
     const found = [];
-    for (let at = view.revision, change; (change = view.lastChange(keyOf("k"), at));) {
+    for (let at = machine.revision, change; (change = machine.lastChange(keyOf("k"), at));) {
       found.push(change.record === null ? -change.revision : change.revision);
       at = change.revision - 1;
     }

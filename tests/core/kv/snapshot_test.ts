@@ -141,10 +141,10 @@ Deno.test("a frame with a huge length is refused before memory is allocated", ()
 Deno.test("a view taken before a restore keeps showing the old state", () => {
   const machine = smallMachine();
   const view = machine.view();
-  const records = view.range(EVERYTHING).records;
+  const records = view.range(EVERYTHING)!.records;
   restoreInto(machine, snapshotBytes(new KvStateMachine()));
   assertEquals(machine.size, 0);
-  assertEquals(view.range(EVERYTHING).records, records);
+  assertEquals(view.range(EVERYTHING)!.records, records);
 });
 
 function restoreInto(machine: KvStateMachine, bytes: Uint8Array): void {

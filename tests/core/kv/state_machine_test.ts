@@ -7,7 +7,6 @@ import {
   KEY_FIRST,
   type KvRecord,
   KvStateMachine,
-  type KvView,
   type Operation,
   type PutOperation,
   type RangeRequest,
@@ -107,12 +106,11 @@ Deno.test("a view keeps reading its own revision after later writes", () => {
   const machine = new KvStateMachine();
   const log = new Log();
   for (let i = 0; i < 500; i++) log.commit(machine, put(`k${i}`, "old"));
-  const view: KvView = machine.view();
+  using view = machine.view();
   for (let i = 0; i < 500; i += 2) log.commit(machine, put(`k${i}`, "new"), del(`k${i + 1}`));
   assertEquals(view.revision, 501);
-  assertEquals(view.size, 500);
-  assertEquals(view.get(keyOf("k1"))?.value, bytesOfText("old"));
-  for (const { value } of view.range(EVERYTHING).records) assertEquals(value, bytesOfText("old"));
+  assertEquals(view.count(EVERYTHING), 500);
+  for (const { value } of view.range(EVERYTHING)!.records) assertEquals(value, bytesOfText("old"));
   assertEquals(machine.get(keyOf("k1")), undefined);
 });
 

@@ -1,6 +1,8 @@
 // The checker of memory: a node stays within the rule of `docs/sizing.md`.
 
 import { assert } from "@std/assert";
+import { residentBytesMaxOf } from "@raftkv/server/memory";
+import { BUDGET_BYTES_MIN } from "../../../server/flow/limits.ts";
 
 const MIB = 2 ** 20;
 
@@ -35,6 +37,6 @@ export class MemoryChecker {
   }
 
   get #boundBytes(): number {
-    return 256 * MIB + 4 * this.#storeBytes;
+    return residentBytesMaxOf(this.#storeBytes, BUDGET_BYTES_MIN);
   }
 }

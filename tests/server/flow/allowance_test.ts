@@ -2,11 +2,7 @@
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { loadNodeConfig } from "../../../server/config/config.ts";
-import {
-  allowanceWithin,
-  quotaWithin,
-  residentBytesMaxOf,
-} from "../../../server/config/memory_limits.ts";
+import { allowanceWithin } from "../../../server/config/memory_limits.ts";
 import type { HttpRequest } from "../../../server/listener/message.ts";
 import { BUDGET_WAIT_MS_MAX, ByteBudget, type Reservation } from "../../../server/flow/mod.ts";
 import { until } from "../../support/harness/until.ts";
@@ -130,20 +126,6 @@ Deno.test("an idle keep-alive connection does not retain the last request's body
   }, { listener: { handle } });
 });
 
-Deno.test("from 576 MiB on, the default quota and the request memory allowance together fit exactly into the node's memory", () => {
-  for (
-    const [memoryMiB, allowanceMiB] of [[576, 16], [1_024, 21], [2_048, 64], [6_656, 256], [
-      65_536,
-      256,
-    ]] as const
-  ) {
-    const memoryBytes = memoryMiB * MIB;
-    assertEquals(allowanceWithin(memoryBytes), allowanceMiB * MIB);
-    const quotaBytes = quotaWithin({ memoryBytes, heapBytes: Infinity });
-    assertEquals(residentBytesMaxOf(quotaBytes, allowanceMiB * MIB), memoryBytes);
-  }
-});
-
 Deno.test("memory size flags accept binary units like MiB and reject other formats", () => {
   const load = (flags: Record<string, string>) => loadNodeConfig({ flags, env: {}, file: null });
   const config = load({
@@ -161,13 +143,7 @@ Deno.test("memory size flags accept binary units like MiB and reject other forma
   }
 });
 
-Deno.test("the default quota of a small machine grows with its memory, up to where the rule takes over", () => {
-  const quotaOf = (memoryMiB: number) =>
-    quotaWithin({ memoryBytes: memoryMiB * MIB, heapBytes: Infinity }) / MIB;
-  assertEquals([256, 416, 460, 512, 576, 580].map(quotaOf), [8, 8, 19, 32, 32, 33]);
-  for (let memoryMiB = 1; memoryMiB < 8_192; memoryMiB++) {
-    // The allowance grows in whole MiB, which can take one MiB of the quota back.
-    const isStep = allowanceWithin((memoryMiB + 1) * MIB) > allowanceWithin(memoryMiB * MIB);
-    assert(quotaOf(memoryMiB + 1) >= quotaOf(memoryMiB) - (isStep ? 1 : 0), `${memoryMiB} MiB`);
-  }
+Deno.test("the allowance grows with the memory, from 16 to 256 MiB", () => {
+  const allowanceOf = (memoryMiB: number) => allowanceWithin(memoryMiB * MIB) / MIB;
+  assertEquals([576, 1_024, 2_048, 6_656, 65_536].map(allowanceOf), [16, 21, 64, 256, 256]);
 });

@@ -90,24 +90,12 @@ Deno.test("stalled responses are not evicted while they hold little memory; othe
   assertEquals(await news(), ["frozen evicted", "fast"]);
 });
 
-const viewAt = (freedBytes?: number): PinnedMemory => ({
-  kind: "view",
-  stateBytes: 1_000,
-  freedBytes,
-});
+const STATE: PinnedMemory = { kind: "state", sizeBytes: 1_000 };
 const values = (sizeBytes: number): PinnedMemory => ({ kind: "values", sizeBytes });
 
 const PINS: Record<string, readonly [pins: PinnedMemory[], evicted: number[]]> = {
-  "any number of views of an unchanged store are kept": [[7, 7, 7, 7].map(viewAt), []],
-  "two views of the store are kept however old they are": [[0, 1e9].map(viewAt), []],
-  "views are kept while they retain at most one copy of the store plus the budget": [
-    [0, 400, 1_100].map(viewAt),
-    [],
-  ],
-  "above the limit, the view that retains the most is evicted": [[0, 400, 1_101].map(viewAt), [1]],
-  "each view of a custom state machine counts as a full copy": [[viewAt(), viewAt(), viewAt()], [
-    1,
-  ]],
+  "two backups of a program's state are kept": [[STATE, STATE], []],
+  "a third backup of a program's state evicts the oldest": [[STATE, STATE, STATE], [0]],
   "values returned by writes count toward the limit": [[60, 30, 20].map(values), [0]],
 };
 

@@ -1,7 +1,7 @@
 // A client that stops reading delays only itself, on each interface of a real node. The budget's clock stands
 // still, so no eviction can let a response in.
 
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { SNAPSHOT_READ } from "@raftkv/core/kv-connect";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
@@ -241,8 +241,8 @@ Deno.test("the response to a write is sent even when all response buffer memory 
   assert((await finish()).includes(Buffer.from(BYTES)));
 });
 
-/** Stores 20 large values, and begins three backups. Before each, it overwrites the first keys 40 times in all. */
-async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: number }) {
+/** Stores 20 large values, and begins three backups. Before each, it overwrites each twice. */
+async function backupsUnderWrites(subject: Subject) {
   subject.setBudget(MIB);
   const writer = subject.grpc();
   const put = (at: number) =>
@@ -251,7 +251,7 @@ async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: nu
   const backups: (() => Promise<Buffer>)[] = [];
   while (backups.length < 3) {
     for (let count = 0; count < 40; count++) {
-      const { header } = await put(count % keyCount);
+      const { header } = await put(count % 20);
       await writer.call("compact", { revision: header!.revision });
     }
     backups.push(await mounted("/v1/snapshot")(subject));
@@ -261,22 +261,11 @@ async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: nu
 }
 
 Deno.test(
-  "stalled backup downloads that retain more than two copies of the store are evicted, but not the newest",
+  "stalled backup downloads survive however much of the store is overwritten, while the node has memory",
   heavy,
   async () => {
     await using subject = await startSubject();
-    const backups = await backupsUnderWrites(subject, { keyCount: 20 });
-    await backups.pop()!();
-    await assertRejects(() => Promise.all(backups.map((finish) => finish())), Error, "too slowly");
-  },
-);
-
-Deno.test(
-  "stalled backup downloads survive many writes to one key, since each retains only one old value",
-  heavy,
-  async () => {
-    await using subject = await startSubject();
-    for (const finish of await backupsUnderWrites(subject, { keyCount: 1 })) {
+    for (const finish of await backupsUnderWrites(subject)) {
       assert((await finish()).includes("k/19"));
     }
   },

@@ -46,8 +46,9 @@ Deno.test("a custom machine's apply gets the leader's wall-clock time, even afte
 async function startLarge(found: { readonly foundMemoryBytes?: number }) {
   const resources = {
     ...systemHost.resources,
+    collectGarbage: () => {},
     memoryLimits: () => ({ memoryBytes: 4_096 * MIB, heapBytes: 1_024 * MIB }),
-    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, cpuMs: 0 }),
+    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, bufferBytes: 0, cpuMs: 0 }),
   };
   const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
   const node = await startNodeOn({ ...systemHost, resources }, config);

@@ -45,15 +45,15 @@ async function send(kv: EmbeddedKv, path: string, init?: RequestInit): Promise<[
 
 /** Returns the quota and the size of the log between snapshots, in MiB. */
 function fitted(memoryMiB: number, heapMiB: number, flags = {}): number[] {
-  const limits = { memoryBytes: memoryMiB * MIB, heapBytes: heapMiB * MIB };
+  const limits = { memoryBytes: memoryMiB * MIB, heapBytes: heapMiB * MIB, diskBytes: 0 };
   const config = fitToMemory(loadNodeConfig({ flags, env: {}, file: null }), limits);
   return [config.quotaBytes! / MIB, snapshotLogBytesMinOf(config) / MIB];
 }
 
 Deno.test("fitToMemory derives the default quota from memory and heap, which lowers the snapshot threshold of a node without a directory", () => {
   const data = ":memory:";
-  assertEquals(fitted(1_024, 4_096), [134, 64]);
-  assertEquals(fitted(1_024, 4_096, { data }), [134, 33.5]);
+  assertEquals(fitted(1_024, 4_096), [135, 64]);
+  assertEquals(fitted(1_024, 4_096, { data }), [135, 33.75]);
   assertEquals(fitted(65_536, 4_096, { data }), [1_322, 64]);
   assertEquals(fitted(65_536, 54, { data }), [8, 8]);
   assertEquals(fitted(65_536, 4_096, { data, "memory-bytes": "512MiB" }), [32, 8]);

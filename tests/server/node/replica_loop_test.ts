@@ -2,7 +2,7 @@
  * The event loop of a node: the order of messages and writes, and failures of the disk.
  */
 
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { pcg32, type Storage, StorageFullError, type Transport } from "@raftkv/core";
 import { DecodeError, decodeMessage } from "@raftkv/core/codec";
 import {
@@ -74,7 +74,7 @@ class Harness {
   /** Whether the snapshot that is being written is waited for; null if none is. */
   isUrgent: (() => boolean) | null = null;
   /** The slices of that snapshot. */
-  slices: Iterable<Uint8Array> = [];
+  slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array> = [];
   /** Lets the store report that snapshot as durable. */
   endSnapshot = () => {};
   /** The argument of each compaction. */
@@ -314,7 +314,7 @@ async function beginningSnapshot(): Promise<Harness> {
 Deno.test("a stop ends the slices of a snapshot with the error for which a store discards it", async () => {
   const harness = await beginningSnapshot();
   void harness.loop.stop();
-  assertThrows(() => [...harness.slices], DecodeError);
+  await assertRejects(() => Array.fromAsync(harness.slices), DecodeError);
 });
 
 // [S-11]
@@ -323,7 +323,7 @@ Deno.test("a stop does not abandon a snapshot that frees a full disk", async () 
   harness.loop.push({ kind: "disk_room", isShort: true });
   await harness.until(() => harness.isUrgent!());
   void harness.loop.stop();
-  assert([...harness.slices].length > 0);
+  assert((await Array.fromAsync(harness.slices)).length > 0);
 });
 
 // [S-11]
@@ -333,7 +333,7 @@ Deno.test("a node whose log has failed does not abandon its snapshot", async () 
   await harness.disk.asked(1);
   harness.disk.fail(0, new Error("Input/output error"));
   await harness.until(() => harness.fatal.length > 0);
-  assert([...harness.slices].length > 0);
+  assert((await Array.fromAsync(harness.slices)).length > 0);
 });
 
 Deno.test("a snapshot that ends during a stop is followed by a compaction", async () => {

@@ -61,7 +61,7 @@ class Node extends FakeService {
       },
     });
     const [start, kinds] = ["k" as Key, ["put", "delete"] as const];
-    const scope = { start, end: prefixEnd(start), kinds, previous: "all" } as const;
+    const scope = { start, end: prefixEnd(start), kinds, previous: "first" } as const;
     for (let id = 0; id < count; id++) {
       session.add({ id, session, ...scope, next, isCurrent: false } satisfies RangeWatch);
     }

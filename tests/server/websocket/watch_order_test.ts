@@ -39,7 +39,9 @@ function expected({ events }: FakeService, { watch }: Subject): number[] {
   const revisions: number[] = [];
   for (let revision = watch.next; revision <= events.revision; revision++) {
     const changes = Iterator.from(events.eventsAt(revision, (key) => isKeyInRange(watch, key)));
-    if (changes.some(({ kind }) => watch.kinds.includes(kind))) revisions.push(revision);
+    if (changes.some((event) => "kind" in event && watch.kinds.includes(event.kind))) {
+      revisions.push(revision);
+    }
   }
   return revisions;
 }

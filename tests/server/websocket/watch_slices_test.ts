@@ -42,7 +42,9 @@ class Meter implements Disposable {
     const meter = this;
     history.events = function* (query) {
       meter.mostMidway = Math.max(meter.mostMidway, ++meter.midway);
-      for (const event of read(query)) yield meter.#metered(event);
+      for (const event of read(query)) {
+        yield event instanceof Promise ? event : meter.#metered(event);
+      }
       meter.midway--;
       return undefined;
     };

@@ -11,8 +11,8 @@ export const CONTENTS: readonly Mutant[] = [
     row: "own 280",
     bug: "stored values are never hashed",
     file: "core/kv/content_hash.ts",
-    anchor: "hash.addBytes(record.bytes);",
-    replacement: "hash.addInteger(record.modRevision);",
+    anchor: "hash.addBytes(record.bytes);\n      return record.sizeBytes;",
+    replacement: "hash.addInteger(record.modRevision);\n      return record.sizeBytes;",
     killer: nodeSeeds(["I74"], FOCUS),
   },
   {

@@ -46,8 +46,8 @@ export const ETCD: readonly Mutant[] = [
     row: "own 93",
     bug: "a sort reverses equal records",
     file: "core/kv/etcd/sorted_records.ts",
-    anchor: "this.#compare(a, b) <= 0",
-    replacement: "this.#compare(a, b) < 0",
+    anchor: "records.push(order <= 0",
+    replacement: "records.push(order < 0",
     killer: SIMULATOR,
   },
   {

@@ -7,9 +7,9 @@ export const KV: readonly Mutant[] = [
   {
     row: "K1",
     bug: "a snapshot tells an applied index that its data have already gone beyond",
-    file: "core/kv/snapshot/snapshot.ts",
-    anchor: "createSection(state.records.view(),",
-    replacement: "createSection(state.records,",
+    file: "core/kv/mvcc/store_view.ts",
+    anchor: "    this.records = records.view(this);",
+    replacement: "    this.records = records;",
     killer: { harness: "sim", seeds: 40, rules: ["I13", "I45", "I26"] },
   },
   {

@@ -171,9 +171,9 @@ export const NODES: readonly Mutant[] = [
     row: "own 231",
     bug: "a watch resumes from before a compacted put",
     file: "core/kv/mvcc/resumption.ts",
-    anchor: "for (const record of page) this.#addPut(record);",
+    anchor: "of page?.records ?? []) this.#addPut(key, modRevision);",
     replacement:
-      "for (const record of page) if (record.modRevision > this.#compactRevision) this.#addPut(record);",
+      "of page?.records ?? []) if (modRevision > this.#compactRevision) this.#addPut(key, modRevision);",
     killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history"] }),
   },
   {

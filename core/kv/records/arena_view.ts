@@ -1,0 +1,228 @@
+// Reads the arena as it was when a view was opened, wherever its blocks are now.
+//
+// A read never waits. If it meets a spilled record, it *misses*: the view notes what is wanted, and the
+// reader returns what it has so far. Whoever drives the reader then awaits `loading`, and lets it go on.
+
+import { invariant } from "../../assert.ts";
+import type { StateView } from "../../replica/state_view.ts";
+import { type Address, blockNumberOf, offsetInBlockOf } from "./address.ts";
+import { type ArenaReader, SHARED_BLOCK_RECORD_BYTES_MAX } from "./arena.ts";
+import type { Block, SpilledBlock } from "./block.ts";
+import type { Key } from "./key.ts";
+import { partitionPoint } from "./sorted.ts";
+import { compareKeyAt, StoredRecord } from "./stored_record.ts";
+import type { ViewEntry, ViewRegistry } from "./view_registry.ts";
+
+/** What a read throws if it misses. `ArenaView.attempt` catches it. */
+export const MISS: Error = new Error("A record of the view is not loaded");
+
+/** A chunk of a spilled block that a view has read, or is to read. */
+interface LoadedChunk {
+  readonly source: SpilledBlock;
+  readonly index: number;
+  /** The offset of the chunk in its block. */
+  readonly start: number;
+  readonly sizeBytes: number;
+  bytes: Uint8Array | null;
+  /** The last attempt that has needed it. */
+  attempt: number;
+}
+
+/** After a miss, the view loads up to this many chunks, or bytes, of what its reader needs next. */
+const READ_AHEAD_CHUNKS_MAX = 128;
+const READ_AHEAD_BYTES_MAX = 524_288;
+
+/** More misses than this, with nothing loaded in between, show that a reader does not wait. */
+const MISSES_WITHOUT_LOAD_MAX = 1_000_000;
+
+/** A view of the arena. Its owner must dispose of it. */
+export class ArenaView implements ArenaReader, StateView {
+  isVital = false;
+  failure: Error | null = null;
+  onFailed: () => void = () => {};
+  /** The size of the view's chunks. */
+  loadedBytes = 0;
+  /** The size of all values that `valuesOf` has copied. */
+  copiedBytes = 0;
+  readonly #views: ViewRegistry;
+  #entry: ViewEntry | null;
+  /** The chunks by the address of their first record. */
+  readonly #chunks = new Map<number, LoadedChunk>();
+  #wanted: LoadedChunk[] = [];
+  #load: PromiseWithResolvers<void> | null = null;
+  #attempt = 0;
+  #misses = 0;
+  #hasAdvanced = false;
+  /** The blocks of the values that the reader got last without a copy. */
+  #lent: readonly Block[] = [];
+
+  /** @param heapBytes The size of the tables on the heap that the view holds. */
+  constructor(views: ViewRegistry, heapBytes = 0) {
+    this.#views = views;
+    this.#entry = views.open(this, heapBytes);
+  }
+
+  get loading(): Promise<void> | null {
+    if (this.#load === null && this.#wanted.length > 0) this.#beginLoad();
+    return this.#load?.promise ?? null;
+  }
+
+  /** The promise of the load in progress. Unlike `loading`, it begins none. */
+  get pendingLoad(): Promise<void> | null {
+    return this.#load?.promise ?? null;
+  }
+
+  /**
+   * Runs a synchronous read. Returns null if it misses. What it has loaded stays in memory until a
+   * read has advanced, so a read that is repeated after each load ends at some point.
+   *
+   * @throws {Error} the view's `failure`
+   */
+  attempt<Result>(read: () => Result): Result | null {
+    if (this.failure !== null) throw this.failure;
+    invariant(this.#entry !== null, "a view is not read after its end");
+    this.#attempt++;
+    try {
+      const result = read();
+      this.onAdvanced();
+      return result;
+    } catch (thrown) {
+      if (thrown !== MISS) throw thrown;
+      invariant(++this.#misses < MISSES_WITHOUT_LOAD_MAX, "the reader of a view waits for a load");
+      return null;
+    }
+  }
+
+  /** Notes that a read which has missed will go on from a later record. */
+  onAdvanced(): void {
+    this.#hasAdvanced = true;
+  }
+
+  read(address: Address, key: Key | null = null): StoredRecord {
+    const block = this.#views.block(blockNumberOf(address));
+    if (block.spilled === null) return new StoredRecord(block.bytes, address, key);
+    const { bytes, start } = this.#loadedChunkOf(block, address);
+    return new StoredRecord(bytes!, address, key, offsetInBlockOf(address) - start);
+  }
+
+  compareKey(address: Address, key: Key): number {
+    const block = this.#views.block(blockNumberOf(address));
+    if (block.spilled === null) return compareKeyAt(block.bytes, offsetInBlockOf(address), key);
+    const { bytes, start } = this.#loadedChunkOf(block, address);
+    return compareKeyAt(bytes!, offsetInBlockOf(address) - start, key);
+  }
+
+  readAhead(addresses: Iterable<Address>): void {
+    let count = 0;
+    let sizeBytes = 0;
+    for (const address of addresses) {
+      const block = this.#views.block(blockNumberOf(address));
+      if (block.spilled !== null) sizeBytes += this.#chunkOf(block, address).sizeBytes;
+      if (++count === READ_AHEAD_CHUNKS_MAX || sizeBytes >= READ_AHEAD_BYTES_MAX) return;
+    }
+  }
+
+  /**
+   * Returns the values of records for a reader, which may keep them. They are copies, since their
+   * blocks may be freed at any time. Only a value with a block of its own is lent, which keeps no more
+   * memory than a copy would.
+   */
+  valuesOf(records: readonly StoredRecord[], bytesMax = Infinity): Uint8Array[] {
+    const sizeOf = (record: StoredRecord) => Math.min(record.valueBytes, bytesMax);
+    const isLent = (record: StoredRecord) => sizeOf(record) > SHARED_BLOCK_RECORD_BYTES_MAX;
+    const lent = records.filter(isLent);
+    if (lent.length > 0) this.#lend(lent);
+    const copies = new Uint8Array(
+      records.reduce((sum, record) => sum + (isLent(record) ? 0 : sizeOf(record)), 0),
+    );
+    this.copiedBytes += copies.length;
+    let end = 0;
+    return records.map((record) => {
+      const { value } = record;
+      if (isLent(record)) return value;
+      copies.set(value.length > bytesMax ? value.subarray(0, bytesMax) : value, end);
+      return copies.subarray(end, end += sizeOf(record));
+    });
+  }
+
+  /** Ends the view early. Its next read throws `failure`. */
+  fail(failure: Error): void {
+    if (this.#entry === null) return;
+    this.failure = failure;
+    this[Symbol.dispose]();
+    this.onFailed();
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#entry === null) return;
+    this.#lend([]);
+    this.#views.close(this.#entry);
+    this.#entry = null;
+    this.#addLoadedBytes(-this.loadedBytes);
+    this.#chunks.clear();
+    this.#wanted = [];
+    this.#endLoad();
+  }
+
+  #lend(records: readonly StoredRecord[]): void {
+    for (const block of this.#lent) block.borrowers--;
+    this.#lent = records.map(({ address }) => this.#views.block(blockNumberOf(address)));
+    for (const block of this.#lent) {
+      block.borrowers++;
+      block.wasLent = true;
+    }
+  }
+
+  #loadedChunkOf(block: Block, address: Address): LoadedChunk {
+    const chunk = this.#chunkOf(block, address);
+    if (chunk.bytes !== null) return chunk;
+    if (this.#hasAdvanced) this.#dropEarlierChunks();
+    this.#hasAdvanced = false;
+    throw MISS;
+  }
+
+  /** Returns the chunk of a record in a spilled block. If it is new, the next load reads it. */
+  #chunkOf(block: Block, address: Address): LoadedChunk {
+    const source = block.spilled!;
+    const offset = offsetInBlockOf(address);
+    const index = partitionPoint(source.chunkEnds, (end) => end <= offset);
+    const start = source.chunkEnds[index - 1] ?? 0;
+    let chunk = this.#chunks.get(block.first + start);
+    if (chunk === undefined) {
+      const sizeBytes = source.chunkEnds[index]! - start;
+      chunk = { source, index, start, sizeBytes, bytes: null, attempt: 0 };
+      this.#chunks.set(block.first + start, chunk);
+      this.#wanted.push(chunk);
+      this.#addLoadedBytes(sizeBytes);
+    }
+    chunk.attempt = this.#attempt;
+    return chunk;
+  }
+
+  #dropEarlierChunks(): void {
+    for (const [first, { bytes, attempt, sizeBytes }] of this.#chunks) {
+      if (bytes === null || attempt === this.#attempt) continue;
+      this.#chunks.delete(first);
+      this.#addLoadedBytes(-sizeBytes);
+    }
+  }
+
+  #addLoadedBytes(sizeBytes: number): void {
+    this.loadedBytes += sizeBytes;
+    this.#views.loadedBytes += sizeBytes;
+  }
+
+  #beginLoad(): void {
+    this.#load = Promise.withResolvers();
+    const reads = this.#wanted.splice(0).map(async (chunk) => {
+      chunk.bytes = await chunk.source.read(chunk.index);
+    });
+    Promise.all(reads).then(() => this.#endLoad(), (error) => this.fail(error));
+  }
+
+  #endLoad(): void {
+    this.#misses = 0;
+    this.#load?.resolve();
+    this.#load = null;
+  }
+}

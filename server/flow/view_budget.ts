@@ -1,0 +1,222 @@
+// Keeps the store and its views within one budget of memory.
+//
+// A view keeps the blocks that the store retires while it is open. What the state leaves of the
+// budget is theirs. Beyond that, in this order:
+//
+// 1. Their blocks are spilled to the scratch file, oldest first. Nobody waits for that.
+// 2. If the file is absent, slow, failing or out of room, they soon exceed the budget by its slack.
+//    The views of readers then fail, oldest first.
+// 3. The view of the node's own snapshot is vital, and does not fail for that. If it alone keeps too
+//    much, the node applies no entry until the file has caught up or the snapshot is complete.
+//
+// If the file loses blocks of the vital view, the snapshot begins again without the file.
+
+import { ApiError } from "@raftkv/core/api";
+import type { Block, KvStateMachine, RegisteredView } from "@raftkv/core/kv";
+import type { Host } from "../host/host.ts";
+import { ScratchFile } from "./scratch_file.ts";
+
+/** The memory of a store and its views. */
+export interface StoreMemoryLimits {
+  /** What the state and its views take together before blocks are spilled. */
+  readonly budgetBytes: number;
+  /** By how much they may exceed the budget while blocks are being written. */
+  readonly slackBytes: number;
+}
+
+/** The data directory, as the place of the scratch file. */
+interface ScratchDirectory {
+  readonly path: string;
+  /** Returns how much of its disk the log and the snapshots will not need. */
+  readonly spareBytes: () => Promise<number>;
+  /** Whether the log or a snapshot has found the disk full. */
+  readonly isFull: () => boolean;
+}
+
+interface ViewBudgetOptions extends StoreMemoryLimits {
+  readonly host: Pick<Host, "clock" | "disk">;
+  readonly machine: KvStateMachine;
+  /** Null if the node has no data directory. */
+  readonly directory: ScratchDirectory | null;
+  /** Called when the node may apply entries again. */
+  readonly onResumed: () => void;
+  /** Called for each view that fails, with a sentence that says why. */
+  readonly onFailure: (reason: string) => void;
+}
+
+/**
+ * The scratch file may take this many times the size of the store. That holds what a snapshot, a
+ * scheduled backup and a download need while every key is overwritten.
+ */
+export const SCRATCH_BYTES_PER_STORE_BYTE = 3;
+
+/** The most that one write takes. A busy node completes one write in each turn of its event loop. */
+const WRITE_BYTES_MAX = 4_194_304;
+
+/** After a write has failed or found no room, the next one waits this long. */
+const WRITE_RETRY_MS = 1_000;
+
+/** A reader's view fails if the file takes this long to return what it needs next. */
+const LOAD_MS_MAX = 30_000;
+
+const SLOW_FILE_REASON = "Its scratch file does not keep up with the writes";
+const NO_ROOM_REASON = "Its scratch file has no room";
+
+/** Spills blocks, fails views and holds back entries, so that a store stays within its memory. */
+export class ViewBudget {
+  readonly #options: ViewBudgetOptions;
+  readonly #machine: KvStateMachine;
+  readonly #file: ScratchFile | null;
+  /** The pending write or truncation of the file. */
+  #operation: Promise<void> | null = null;
+  #retryAtMs = 0;
+  /** Why blocks are not spilled in time, as far as that is known. */
+  #obstacle: string;
+  /** The largest size of the store since the file was empty. */
+  #storeBytesMax = 0;
+  /** The last vital view whose blocks were to be spilled, and the one that has replaced it after a failure. */
+  #vital: RegisteredView | undefined;
+  #vitalAfterFailure: RegisteredView | undefined;
+  readonly #loadsSinceMs = new WeakMap<Promise<void>, number>();
+  #isClosed = false;
+
+  constructor(options: ViewBudgetOptions) {
+    const { host, machine, directory, slackBytes } = this.#options = options;
+    this.#machine = machine;
+    machine.budgetBytes = options.budgetBytes;
+    this.#obstacle = directory === null
+      ? "It has no directory for a scratch file"
+      : SLOW_FILE_REASON;
+    this.#file = directory && new ScratchFile({
+      open: () => host.disk.openUnnamed(directory.path),
+      spareBytes: directory.spareBytes,
+      unsyncedBytesMax: slackBytes,
+      onUnreadable: (cause) => this.#failure(`Cannot read its scratch file: ${messageOf(cause)}`),
+    });
+  }
+
+  /** The space that the scratch file takes on the disk. */
+  get scratchBytes(): number {
+    return this.#file?.sizeBytes ?? 0;
+  }
+
+  /** Enforces the budget. The node calls it after each cycle. */
+  enforce(): void {
+    if (this.#isClosed) return;
+    const machine = this.#machine;
+    const { views } = machine;
+    const { slackBytes } = this.#options;
+    if (this.#excessBytes > 0) this.#maybeSpill();
+    else if (this.#file?.canShrink) this.#maybeShrink();
+    while (this.#excessBytes > slackBytes) {
+      const reader = views.oldestReaderOf("memory") ?? views.oldestReaderOfHeap(slackBytes / 2);
+      if (reader === undefined) break;
+      reader.fail(this.#failure(this.#obstacle));
+    }
+    const wasShort = machine.isShortOfMemory;
+    machine.isShortOfMemory = this.#excessBytes > slackBytes && views.vital !== undefined;
+    if (wasShort && !machine.isShortOfMemory) this.#options.onResumed();
+  }
+
+  /** The periodic check: gives the disk back to the log, and ends readers that the file keeps waiting. */
+  review(nowMs: number): void {
+    const { views } = this.#machine;
+    if (this.scratchBytes === 0) return;
+    if (this.#options.directory!.isFull()) {
+      for (const view of views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));
+    }
+    for (const { view } of [...views.entries()]) {
+      const load = view.isVital ? null : view.pendingLoad;
+      if (load === null || nowMs < this.#loadsSinceMs.getOrInsert(load, nowMs) + LOAD_MS_MAX) {
+        continue;
+      }
+      view.fail(this.#failure("Its scratch file does not respond"));
+    }
+  }
+
+  /** Ends the views that need the file, and closes it. The replica has stopped. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const view of this.#machine.views.viewsInFile()) view.fail(new ApiError("stopping"));
+    await this.#operation;
+    await this.#file?.close().catch(() => {});
+  }
+
+  /**
+   * By how much the views exceed their part of the budget. They may always keep one copy of the
+   * heap's tables, which cannot be spilled, so that a backup of a full store can succeed.
+   */
+  get #excessBytes(): number {
+    const { views: { keptBytes, keptHeapBytes }, residentBytes, heapBytes } = this.#machine;
+    const spareBytes = this.#options.budgetBytes - residentBytes;
+    return keptBytes - Math.max(spareBytes, Math.min(keptHeapBytes, heapBytes));
+  }
+
+  #maybeSpill(): void {
+    const { host: { clock }, directory } = this.#options;
+    const { views, sizeBytes } = this.#machine;
+    if (this.#file === null || this.#operation !== null || clock.nowMs() < this.#retryAtMs) return;
+    if (directory!.isFull()) return void (this.#obstacle = NO_ROOM_REASON);
+    if (this.#isRepeatingSnapshot()) return;
+    const blocks: Block[] = [];
+    let leftBytes = Math.min(this.#excessBytes, WRITE_BYTES_MAX);
+    for (const block of views.spillable()) {
+      blocks.push(block);
+      if ((leftBytes -= block.sizeBytes) <= 0) break;
+    }
+    if (blocks.length === 0) return;
+    this.#storeBytesMax = Math.max(this.scratchBytes === 0 ? 0 : this.#storeBytesMax, sizeBytes);
+    this.#begin(this.#spill(this.#file, blocks));
+  }
+
+  /** Whether the snapshot in progress replaces a failed one. It must not depend on the file again. */
+  #isRepeatingSnapshot(): boolean {
+    const { vital } = this.#machine.views;
+    if (vital === undefined) return false;
+    if (this.#vital?.failure) this.#vitalAfterFailure = vital;
+    this.#vital = vital;
+    return vital === this.#vitalAfterFailure;
+  }
+
+  async #spill(file: ScratchFile, blocks: readonly Block[]): Promise<void> {
+    const { views } = this.#machine;
+    const bytesMax = SCRATCH_BYTES_PER_STORE_BYTE * this.#storeBytesMax + WRITE_BYTES_MAX;
+    const copies = await file.write(blocks, bytesMax);
+    if (copies !== null) {
+      this.#obstacle = SLOW_FILE_REASON;
+      return copies.forEach((copy, at) => views.onSpilled(blocks[at]!, copy));
+    }
+    const oldest = views.oldestReaderOf("file");
+    if (oldest !== undefined) oldest.fail(this.#failure(NO_ROOM_REASON));
+    else this.#pause(NO_ROOM_REASON);
+  }
+
+  #maybeShrink(): void {
+    if (this.#operation !== null || this.#options.host.clock.nowMs() < this.#retryAtMs) return;
+    this.#begin(this.#file!.shrink());
+  }
+
+  #begin(operation: Promise<void>): void {
+    this.#operation = operation
+      .catch((error) => this.#pause(`Cannot write its scratch file: ${messageOf(error)}`))
+      .then(() => {
+        this.#operation = null;
+        this.enforce();
+      });
+  }
+
+  #pause(obstacle: string): void {
+    this.#obstacle = obstacle;
+    this.#retryAtMs = this.#options.host.clock.nowMs() + WRITE_RETRY_MS;
+  }
+
+  #failure(reason: string): ApiError {
+    this.#options.onFailure(reason);
+    const message = `The node cannot keep the old state that this read needs: ${reason}.`;
+    return new ApiError("overloaded", message, "not_applied");
+  }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,48 @@
+// Connects the budget of a store's views to the data directory and the replica of a node.
+
+import { LogThrottle } from "@raftkv/core/reminder";
+import { spareBytesBesideData } from "../backups/disk_space.ts";
+import { snapshotLogBytesMinOf } from "../config/config.ts";
+import { type StoreMemoryLimits, ViewBudget } from "../flow/mod.ts";
+import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
+import type { NodePart } from "./node_parts.ts";
+import type { StoreServiceOptions } from "./store_service.ts";
+
+/** Creates the budget, gives it to the state machine, and returns the part that runs it. */
+export function createViewBudget(
+  { host, config, machine, replica, push, onEvent }: StoreServiceOptions,
+  limits: StoreMemoryLimits,
+): NodePart {
+  const path = config.dataDirectory;
+  const throttle = new LogThrottle();
+  const budget = new ViewBudget({
+    ...limits,
+    host,
+    machine,
+    directory: path === null ? null : {
+      path,
+      spareBytes: () =>
+        spareBytesBesideData(path, {
+          disk: host.disk,
+          data: {
+            directory: path,
+            boundBytes: worstCaseDiskBytes(
+              { snapshotLogBytesMin: snapshotLogBytesMinOf(config) },
+              machine.sizeBytes,
+            ),
+            isFull: replica.isShortOfRoom,
+          },
+        }),
+      isFull: () => replica.isShortOfRoom,
+    },
+    onResumed: () => push({ kind: "tick" }),
+    onFailure(reason) {
+      if (throttle.isDue(host.clock.nowMs())) onEvent({ kind: "slow_read_ended", reason });
+    },
+  });
+  return {
+    onCycle: () => budget.enforce(),
+    review: (nowMs) => budget.review(nowMs),
+    close: () => budget.close(),
+  };
+}

@@ -1,0 +1,256 @@
+// The budget of a store's views, with a scratch file that the tests make slow, small or faulty.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { loadedSlices, type WithView } from "@raftkv/core/replica";
+import { ViewBudget } from "../../../server/flow/mod.ts";
+import type { Host, UnnamedFile } from "../../../server/host/host.ts";
+import { systemDisk } from "../../../server/host/system_disk.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { pcg32 } from "../../../core/random.ts";
+import { joined, Log, put } from "../../core/kv/apply.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+
+const KEYS = 200;
+const VALUE_BYTES = 10_000;
+const STORE_BYTES = KEYS * VALUE_BYTES;
+const BUDGET_BYTES = 1.25 * STORE_BYTES;
+const SLACK_BYTES = STORE_BYTES / 3;
+
+/** A file in memory. */
+class FakeFile implements UnnamedFile {
+  readonly bytes = new Uint8Array(8 * STORE_BYTES);
+  /** While it is set, writes wait for it. */
+  hang: PromiseWithResolvers<void> | null = null;
+  failsWrites = false;
+  unsyncedBytes = 0;
+  unsyncedBytesMax = 0;
+
+  readAt(offsetBytes: number, space: Uint8Array): Promise<number> {
+    space.set(this.bytes.subarray(offsetBytes, offsetBytes + space.length));
+    return Promise.resolve(space.length);
+  }
+
+  async writeAt(offsetBytes: number, bytes: Uint8Array): Promise<void> {
+    await this.hang?.promise;
+    if (this.failsWrites) throw new Error("Input/output error");
+    this.bytes.set(bytes, offsetBytes);
+    this.unsyncedBytesMax = Math.max(this.unsyncedBytesMax, this.unsyncedBytes += bytes.length);
+  }
+
+  sync = () => Promise.resolve(void (this.unsyncedBytes = 0));
+  truncate = (sizeBytes: number) => Promise.resolve(void this.bytes.fill(0, sizeBytes));
+  close = () => Promise.resolve();
+}
+
+/** A full store, with the part of a node that enforces its budget. */
+class Node {
+  readonly machine = new KvStateMachine();
+  readonly file = new FakeFile();
+  readonly budget: ViewBudget;
+  readonly failures: string[] = [];
+  spareBytes = Infinity;
+  isDiskFull = false;
+  nowMs = 0;
+  resumes = 0;
+  /** The most that the state and its views have taken after a cycle. */
+  peakBytes = 0;
+  readonly #log = new Log();
+  readonly #random = pcg32(1);
+
+  constructor({ hasDirectory = true } = {}) {
+    const host = {
+      clock: { ...systemHost.clock, nowMs: () => this.nowMs },
+      disk: { ...systemDisk, openUnnamed: () => Promise.resolve(this.file) },
+    } as Pick<Host, "clock" | "disk">;
+    const directory = {
+      path: "data",
+      spareBytes: () => Promise.resolve(this.spareBytes - this.budget.scratchBytes),
+      isFull: () => this.isDiskFull,
+    };
+    this.budget = new ViewBudget({
+      host,
+      machine: this.machine,
+      budgetBytes: BUDGET_BYTES,
+      slackBytes: SLACK_BYTES,
+      directory: hasDirectory ? directory : null,
+      onResumed: () => this.resumes++,
+      onFailure: (reason) => this.failures.push(reason),
+    });
+    for (let key = 0; key < KEYS; key++) this.#put(key);
+  }
+
+  /** Overwrites random keys, one in each cycle. Returns how many it did before it had to wait. */
+  async overwrite(count = 4 * KEYS): Promise<number> {
+    const { machine } = this;
+    for (let done = 0; done < count; done++) {
+      if (machine.isShortOfMemory) return done;
+      this.#put(Math.floor(this.#random() * KEYS));
+      this.#log.apply(machine, { kind: "compact", revision: machine.revision });
+      await this.cycle();
+      this.peakBytes = Math.max(this.peakBytes, machine.residentBytes + machine.views.keptBytes);
+    }
+    return count;
+  }
+
+  async cycle(): Promise<void> {
+    this.budget.enforce();
+    this.budget.review(this.nowMs);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+
+  /** Begins a backup, or the node's own snapshot. `read` tells whether it has the right bytes. */
+  backUp({ isVital = false } = {}) {
+    const expected = joined([...this.machine.snapshot()]).toHex();
+    const slices: WithView<Iterable<Uint8Array>> = this.machine.snapshot();
+    const view = slices.view!;
+    view.isVital = isVital;
+    const read = async () =>
+      joined(await Array.fromAsync(loadedSlices(slices, view))).toHex() === expected;
+    return { view, read };
+  }
+
+  assertWithinBudget(): void {
+    // A cycle may add a block of the arena before the budget sees it.
+    assert(this.peakBytes <= BUDGET_BYTES + SLACK_BYTES + 2 ** 19, `${this.peakBytes}`);
+  }
+
+  #put(key: number): void {
+    this.#log.commit(this.machine, put(`${key}`, `${this.machine.revision}`.padEnd(VALUE_BYTES)));
+  }
+}
+
+Deno.test("backups of a store that is overwritten stay within the budget, and no writer waits", async () => {
+  const node = new Node();
+  const backups = [];
+  for (let pass = 0; pass < 3; pass++) {
+    backups.push(node.backUp());
+    assertEquals(await node.overwrite(), 4 * KEYS);
+  }
+  node.assertWithinBudget();
+  assert(node.budget.scratchBytes > 2 * STORE_BYTES);
+  assert(node.file.unsyncedBytesMax <= SLACK_BYTES + 2 ** 20, `${node.file.unsyncedBytesMax}`);
+  for (const { read } of backups) assert(await read());
+  await node.cycle();
+  assertEquals([node.failures, node.machine.views.keptBytes, node.budget.scratchBytes], [[], 0, 0]);
+});
+
+const OBSTACLES: Record<string, readonly [prepare: () => Node, reason: RegExp]> = {
+  absent: [() => new Node({ hasDirectory: false }), /no directory/],
+  hung: [() => withNode((node) => node.file.hang = Promise.withResolvers()), /does not keep up/],
+  failing: [() => withNode((node) => node.file.failsWrites = true), /Input\/output error/],
+  "short of room": [() => withNode((node) => node.spareBytes = 0), /no room/],
+};
+
+function withNode(change: (node: Node) => void): Node {
+  const node = new Node();
+  change(node);
+  return node;
+}
+
+for (const [state, [prepare, reason]] of Object.entries(OBSTACLES)) {
+  Deno.test(`if the scratch file is ${state}, the oldest reader fails first, and no writer waits`, async () => {
+    const node = prepare();
+    const older = node.backUp();
+    while (older.view.failure === null) assertEquals(await node.overwrite(1), 1);
+    const newer = node.backUp();
+    await node.overwrite(1);
+    assert(await newer.read());
+    const error = await assertRejects(older.read, ApiError);
+    assertEquals(error.code, "overloaded");
+    assertMatch(error.message, reason);
+    node.assertWithinBudget();
+  });
+
+  Deno.test(`if the scratch file is ${state}, writers wait for the node's own snapshot`, async () => {
+    const node = prepare();
+    const snapshot = node.backUp({ isVital: true });
+    assert(await node.overwrite() < 4 * KEYS);
+    node.assertWithinBudget();
+    assert(await snapshot.read());
+    await node.cycle();
+    assertEquals([node.machine.isShortOfMemory, node.resumes, node.failures], [false, 1, []]);
+  });
+}
+
+Deno.test("writers go on as soon as a slow scratch file has caught up with the node's own snapshot", async () => {
+  const node = withNode(({ file }) => file.hang = Promise.withResolvers());
+  const snapshot = node.backUp({ isVital: true });
+  await node.overwrite();
+  assert(node.machine.isShortOfMemory);
+  node.file.hang!.resolve();
+  await node.cycle();
+  assertEquals(await node.overwrite(), 4 * KEYS);
+  assert(await snapshot.read());
+});
+
+Deno.test("a scratch file with room for one backup gives it to the newer one", async () => {
+  const node = withNode((node) => node.spareBytes = 1.75 * STORE_BYTES);
+  const older = node.backUp();
+  await node.overwrite();
+  const newer = node.backUp();
+  await node.overwrite();
+  assert(node.budget.scratchBytes <= node.spareBytes);
+  await assertRejects(older.read, ApiError, "no room");
+  assert(await newer.read());
+});
+
+Deno.test("the scratch file gives its space back when the log finds the disk full", async () => {
+  const node = new Node();
+  const backup = node.backUp();
+  await node.overwrite();
+  node.isDiskFull = true;
+  await node.cycle();
+  await node.cycle();
+  assertEquals(node.budget.scratchBytes, 0);
+  await assertRejects(backup.read, ApiError, "no room");
+});
+
+Deno.test("a flipped bit in the scratch file fails a backup, and never enters it", async () => {
+  const node = new Node();
+  const backup = node.backUp();
+  await node.overwrite();
+  for (let at = 0; at < node.budget.scratchBytes; at += VALUE_BYTES) node.file.bytes[at + 99]! ^= 1;
+  await assertRejects(backup.read, ApiError, "Checksum does not match");
+  assertEquals(node.machine.views.keptBytes, 0);
+});
+
+Deno.test("a snapshot that replaces one with damaged blocks does not use the scratch file", async () => {
+  const node = new Node();
+  const first = node.backUp({ isVital: true });
+  await node.overwrite();
+  node.file.bytes.fill(0);
+  await assertRejects(first.read, ApiError);
+  const second = node.backUp({ isVital: true });
+  assert(await node.overwrite() < 4 * KEYS);
+  assert(await second.read());
+  await node.cycle();
+  node.backUp({ isVital: true });
+  assertEquals(await node.overwrite(), 4 * KEYS);
+});
+
+Deno.test("a reader fails if the scratch file does not return its blocks within 30 s", async () => {
+  const node = new Node();
+  const backup = node.backUp();
+  await node.overwrite();
+  node.file.readAt = () => new Promise(() => {});
+  const failed = assertRejects(backup.read, ApiError, "does not respond");
+  for (node.nowMs of [0, 0, 29_999]) await node.cycle();
+  assertEquals(backup.view.failure, null);
+  node.nowMs = 30_000;
+  await node.cycle();
+  await failed;
+});
+
+Deno.test("the scratch file on a real disk has no name, and returns what was written", async () => {
+  using directory = new TemporaryDirectory();
+  const file = await systemDisk.openUnnamed(directory.path);
+  assertEquals([...Deno.readDirSync(directory.path)], []);
+  await file.writeAt(5, Uint8Array.of(1, 2, 3));
+  await file.sync();
+  await file.truncate(7);
+  const space = new Uint8Array(4);
+  assertEquals([await file.readAt(4, space), space], [3, Uint8Array.of(0, 1, 2, 0)]);
+  await file.close();
+});

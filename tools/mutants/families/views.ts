@@ -1,0 +1,86 @@
+// Bugs in the views of the store, their budget and the scratch file.
+
+import { type Killer, type Mutant, nodeSeeds } from "../mutant.ts";
+
+const test = (file: string, name: string): Killer => ({ harness: "test", file, name });
+const budget = (name: string) => test("server/flow/view_budget_test.ts", name);
+const spilled = (name: string) => test("core/kv/spilled_views_test.ts", name);
+
+const BUDGET = "server/flow/view_budget.ts";
+const REGISTRY = "core/kv/records/view_registry.ts";
+
+/** All of them. */
+export const VIEWS: readonly Mutant[] = [
+  {
+    row: "own 640",
+    bug: "the blocks that views keep do not count toward the budget",
+    file: REGISTRY,
+    anchor: "return this.#inMemoryBytes + this.loadedBytes",
+    replacement: "return this.loadedBytes",
+    killer: budget("backups of a store that is overwritten stay within the budget"),
+  },
+  {
+    row: "own 641",
+    bug: "writers do not wait while the node's own snapshot keeps too much",
+    file: BUDGET,
+    anchor: "this.#excessBytes > slackBytes && views.vital !== undefined;",
+    replacement: "false;",
+    killer: budget("writers go on as soon as a slow scratch file has caught up"),
+  },
+  {
+    row: "own 642",
+    bug: "a block of the current state is spilled",
+    file: REGISTRY,
+    anchor: "    this.#blocks.set(block.number, block);\n",
+    replacement: "    this.#blocks.set(block.number, block);\n    this.#inMemory.add(block);\n",
+    killer: budget("backups of a store that is overwritten stay within the budget"),
+  },
+  {
+    row: "own 643",
+    bug: "the end of a view frees a block that an older one needs",
+    file: REGISTRY,
+    anchor: "if (older !== null && needs(older, block)) older.blocks.push(block);\n      else ",
+    replacement: "",
+    killer: budget("backups of a store that is overwritten stay within the budget"),
+  },
+  {
+    row: "own 644",
+    bug: "a view reads the first record of a spilled chunk in place of a later one",
+    file: "core/kv/records/arena_view.ts",
+    anchor: "key, offsetInBlockOf(address) - start);",
+    replacement: "key, 0);",
+    killer: spilled("a snapshot and a content hash do not depend on what is spilled"),
+  },
+  {
+    row: "own 645",
+    bug: "a read of the scratch file ignores the checksum",
+    file: "server/flow/scratch_file.ts",
+    anchor: " && crc32(bytes) === checksums[chunk]",
+    replacement: "",
+    killer: budget("a flipped bit in the scratch file fails a backup"),
+  },
+  {
+    row: "own 646",
+    bug: "the newest reader fails in place of the oldest",
+    file: REGISTRY,
+    anchor: "block && this.entries().find((entry) => needs(entry, block))?.view",
+    replacement: "block && this.#newest?.view",
+    killer: budget("a scratch file with room for one backup gives it to the newer one"),
+  },
+  {
+    row: "own 647",
+    bug: "the scratch file keeps its space while the log finds the disk full",
+    file: BUDGET,
+    anchor: "for (const view of views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));",
+    replacement: "",
+    killer: budget("the scratch file gives its space back when the log finds the disk full"),
+  },
+  {
+    row: "own 648",
+    bug: "the view of a long read is never released",
+    file: "core/kv/records/arena_view.ts",
+    anchor: "    this.#views.close(this.#entry);\n",
+    replacement: "    if (this.isVital) this.#views.close(this.#entry);\n",
+    killer: nodeSeeds(["I97"], { only: [] }),
+  },
+];
