@@ -27,10 +27,10 @@ Deno.test("ElectionChecker throws on an election that no injected fault explains
 Deno.test("MemoryChecker throws if resident memory exceeds its bound or was never measured", () => {
   const checker = new MemoryChecker();
   assertThrows(() => checker.check(), Error, "No node");
-  checker.onStore(10 * 2 ** 20);
-  checker.onResident(296 * 2 ** 20);
+  checker.onStore(8 * 2 ** 20);
+  checker.onResident(330 * 2 ** 20);
   checker.check();
-  checker.onResident(296 * 2 ** 20 + 1);
+  checker.onResident(330 * 2 ** 20 + 1);
   checker.onResident(1);
   assertThrows(() => checker.check(), Error, "above its bound");
 });
