@@ -11,7 +11,7 @@ import { historyOf, LAST_RELEASE, withRelease } from "./release.ts";
 
 const MIB = 2 ** 20;
 /** Its default quota is 8 MiB. */
-const SMALL = ["--memory-share", `${400 * MIB}`];
+const SMALL = ["--memory-share", `${340 * MIB}`];
 const VALUE = "v".repeat(MIB / 2);
 
 Deno.test(

@@ -99,7 +99,7 @@ function limitedAt(place: "own" | "root"): readonly string[] {
 }
 
 async function hasQuotaOf1GiB(kv: Kv): Promise<void> {
-  assertEquals((await until("the status", () => kv.status())).memory?.quotaBytes, 134 * 2 ** 20);
+  assertEquals((await until("the status", () => kv.status())).memory?.quotaBytes, 512 * 2 ** 20);
 }
 
 Deno.test(
