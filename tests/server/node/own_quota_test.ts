@@ -9,8 +9,8 @@ import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 const MIB = 2 ** 20;
-/** The default quotas are 134 and 8 MiB. */
-const [LARGE, SMALL] = [1_024 * MIB, 400 * MIB];
+/** The default quotas are 512 and 8 MiB. */
+const [LARGE, SMALL] = [1_024 * MIB, 340 * MIB];
 const VALUE = "v".repeat(MIB / 2 - 2_000);
 
 async function open(data: string, foundMemoryBytes: number, flags = {}) {
@@ -55,7 +55,7 @@ for (const [source, logBytes] of [["log", 99 * MIB], ["snapshot", 1]] as const) 
       const flags = { "snapshot-log-bytes-min": `${logBytes}` };
       {
         await using node = await open(data.path, LARGE, flags);
-        await node.hasQuota(134);
+        await node.hasQuota(512);
         await node.add("a", 10);
       }
       {
