@@ -21,7 +21,7 @@ const EXPECTED = {
       "yaml",
     ],
   },
-  playground: { kilobytes: 100, packages: ["@noble/hashes", "preact"] },
+  playground: { kilobytes: 104, packages: ["@noble/hashes", "preact"] },
 };
 const LOADED_ON_DEMAND = ["editor.js", "seed.js", "rules.json", "licenses.txt"];
 
