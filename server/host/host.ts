@@ -226,8 +226,10 @@ export class PortTakenError extends Error {
 export interface Resources {
   /** Returns the memory that the process may use. */
   memoryLimits(): MemoryLimits;
-  /** Returns what the process uses now. */
+  /** Returns the memory that the process uses now. */
   usage(): ProcessUsage;
+  /** Returns the CPU time that the process has used so far, in user and kernel mode. */
+  cpuMs(): number;
   /** Runs a full garbage collection, which stops the thread. */
   collectGarbage(): void;
   /**
@@ -249,13 +251,11 @@ export interface MemoryLimits {
   readonly heapBytes: number;
 }
 
-/** The memory and CPU time that a process uses. */
+/** The memory that a process uses. */
 export interface ProcessUsage {
   readonly residentBytes: number;
   /** The used part of V8's heap. */
   readonly heapUsedBytes: number;
   /** The size of the buffers outside the heap, including those that are garbage. */
   readonly bufferBytes: number;
-  /** The CPU time that the process has used so far, in user and kernel mode. */
-  readonly cpuMs: number;
 }

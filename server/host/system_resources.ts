@@ -12,13 +12,11 @@ export const systemResources: Resources = {
   memoryLimits: readMemoryLimits,
   usage() {
     const { rss, heapUsed, external } = Deno.memoryUsage();
+    return { residentBytes: rss, heapUsedBytes: heapUsed, bufferBytes: external };
+  },
+  cpuMs() {
     const { user, system } = process.cpuUsage();
-    return {
-      residentBytes: rss,
-      heapUsedBytes: heapUsed,
-      bufferBytes: external,
-      cpuMs: (user + system) / 1_000,
-    };
+    return (user + system) / 1_000;
   },
   collectGarbage: () => (collector ??= obtainCollector())(),
   freeDescriptors: countFreeDescriptors,

@@ -14,7 +14,9 @@ const GARBAGE_SHARE_OF_MEMORY = 1 / 16;
 const GARBAGE_PER_HEAP_BYTE = 1 / 2;
 
 /** Returns the part of a node that bounds the garbage of its process. */
-export function createGarbageLimit(resources: Omit<Resources, "freeDescriptors">): NodePart {
+export function createGarbageLimit(
+  resources: Pick<Resources, "memoryLimits" | "usage" | "collectGarbage">,
+): NodePart {
   const { memoryBytes } = resources.memoryLimits();
   let checkAtMs = 0;
   /** The size of heap and buffers that causes a collection. It follows their low since the last one. */

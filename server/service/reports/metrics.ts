@@ -253,7 +253,7 @@ function nodeMetrics(
 }
 
 function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): readonly string[] {
-  const { residentBytes, heapUsedBytes, cpuMs } = resources.usage();
+  const { residentBytes, heapUsedBytes } = resources.usage();
   return [
     formatMetric("process_resident_memory_bytes", "Resident memory.", residentBytes),
     formatMetric("process_heap_bytes", "The used part of V8's heap.", heapUsedBytes),
@@ -267,7 +267,7 @@ function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): 
       "The limit of V8's heap.",
       memoryLimits.heapBytes,
     ),
-    formatMetric("process_cpu_seconds_total", "CPU time.", cpuMs / 1e3),
+    formatMetric("process_cpu_seconds_total", "CPU time.", resources.cpuMs() / 1e3),
     formatMetric(
       "process_start_time_seconds",
       "The start time of the process.",

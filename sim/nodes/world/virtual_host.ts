@@ -40,7 +40,8 @@ export function virtualHost(
     resources: {
       collectGarbage: () => {},
       memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),
-      usage: () => ({ residentBytes: 0, heapUsedBytes: 0, bufferBytes: 0, cpuMs: 0 }),
+      usage: () => ({ residentBytes: 0, heapUsedBytes: 0, bufferBytes: 0 }),
+      cpuMs: () => 0,
       freeDescriptors: (_path, countMax) => countMax,
     },
   };

@@ -48,7 +48,7 @@ async function startLarge(found: { readonly foundMemoryBytes?: number }) {
     ...systemHost.resources,
     collectGarbage: () => {},
     memoryLimits: () => ({ memoryBytes: 4_096 * MIB, heapBytes: 1_024 * MIB }),
-    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, bufferBytes: 0, cpuMs: 0 }),
+    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, bufferBytes: 0 }),
   };
   const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
   const node = await startNodeOn({ ...systemHost, resources }, config);

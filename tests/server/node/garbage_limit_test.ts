@@ -20,7 +20,6 @@ function collectionsIn(
       residentBytes: residentMiB * MIB,
       heapUsedBytes: heapMiB * MIB,
       bufferBytes: bufferMiB * MIB,
-      cpuMs: 0,
     }),
     collectGarbage() {
       collections.push(at);
