@@ -5,7 +5,6 @@
 // `Blob` it writes a reference into the memory of the process, which this module replaces with the
 // bytes.
 
-import { Buffer } from "node:buffer";
 import v8 from "node:v8";
 import { withoutNodeForms } from "@raftkv/core/deno-kv";
 import { reachableObjectsOf } from "./trim_views.ts";
@@ -95,11 +94,9 @@ function deserializeFromNode(bytes: Uint8Array): unknown {
   }
 }
 
-/** Whether a serialized value may refer to a `Blob` of this process. */
-export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean {
-  // Deno searches a string natively, but a buffer in JavaScript.
-  return denoInternalCore !== undefined &&
-    Buffer.from(buffer, byteOffset, length).toString("latin1").includes("mimeType");
+/** Whether a serialized value, decoded as Latin-1, may refer to a `Blob` of this process. */
+export function mayHaveBlob(serialized: string): boolean {
+  return denoInternalCore !== undefined && serialized.includes("mimeType");
 }
 
 /**

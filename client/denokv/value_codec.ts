@@ -1,5 +1,6 @@
 // Values in the three encodings of Deno KV.
 
+import { Buffer } from "node:buffer";
 import { types } from "node:util";
 import { asFormat15 } from "@raftkv/core/deno-kv";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";
@@ -10,12 +11,8 @@ import { trimViews } from "./trim_views.ts";
 /** An encoded value. It is a promise only if the value holds a `Blob`, whose bytes must be read. */
 export type EncodedValueOrPromise = Required<KvValue> | Promise<Required<KvValue>>;
 
-/**
- * The tag of an `ArrayBuffer` view in V8's format. `V8_BUFFER_VIEW_SUBTAGS` has the subtags of the
- * typed arrays and `DataView`.
- */
-const V8_BUFFER_VIEW_TAG = 0x56;
-const V8_BUFFER_VIEW_SUBTAGS = "bBCwWdDhfFqQ?";
+/** The tag of an `ArrayBuffer` view in V8's format, and the subtag of a typed array or `DataView`. */
+const V8_BUFFER_VIEW = /V[bBCwWdDhfFqQ?]/;
 
 /**
  * Encodes a copy of a value.
@@ -41,24 +38,15 @@ export function decodeValue(data: Uint8Array, encoding: number | undefined): unk
 function encodeV8(value: unknown): EncodedValueOrPromise {
   const encodedOf = (data: Uint8Array) => ({ data: asFormat15(data), encoding: ENCODING.v8 });
   const serialized = serialize(value);
-  const hasBlobs = mayHaveBlob(serialized);
-  if (typeof value !== "object" || !(hasBlobs || mayHaveView(serialized))) {
-    return encodedOf(serialized);
-  }
+  if (typeof value !== "object") return encodedOf(serialized);
+  // Deno searches a string natively, but a buffer in JavaScript.
+  const text = Buffer.from(serialized.buffer, serialized.byteOffset, serialized.length)
+    .toString("latin1");
+  const hasBlobs = mayHaveBlob(text);
+  if (!hasBlobs && !V8_BUFFER_VIEW.test(text)) return encodedOf(serialized);
   // The clone has exactly what V8 serialized, whatever getters and classes the original has, and is
   // safe to change.
   const clone = trimViews(deserialize(serialized, { isClone: true }));
   const reading = hasBlobs ? inlineBlobBytes(clone) : null;
   return reading?.then(() => encodedOf(serialize(clone))) ?? encodedOf(serialize(clone));
-}
-
-function mayHaveView(serialized: Uint8Array): boolean {
-  for (
-    let at = serialized.indexOf(V8_BUFFER_VIEW_TAG);
-    at >= 0;
-    at = serialized.indexOf(V8_BUFFER_VIEW_TAG, at + 1)
-  ) {
-    if (V8_BUFFER_VIEW_SUBTAGS.includes(String.fromCharCode(serialized[at + 1] ?? 0))) return true;
-  }
-  return false;
 }
