@@ -6,6 +6,7 @@
  */
 
 export { invariant, InvariantViolation, unreachable } from "./assert.ts";
+export { errorMessageOf } from "./error_message.ts";
 export { LIMITS, VALUE_DEPTH_MAX } from "./limits.ts";
 export {
   type Peer,

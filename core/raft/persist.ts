@@ -24,7 +24,7 @@ export interface PersistBatch {
   readonly repairs: readonly Entry[];
 }
 
-/** What a node must know of the entries that stay on disk at its start. */
+/** The facts that a node needs about the entries that stay on disk at its start. */
 export interface LogOutline {
   /** The last of these entries. */
   readonly last: LogPosition;

@@ -1,6 +1,9 @@
-// Computes how much disk space backups and the scratch file may take. If they share a volume with the data directory,
-// the log and the snapshots have priority. A node reserves nothing for other nodes on that volume.
+// Computes how much disk space backups and the scratch file may take. If they share a volume with
+// the data directory, the log and the snapshots have priority. A node reserves nothing for other
+// nodes on that volume.
 
+import { type NodeConfig, snapshotLogBytesMinOf } from "../config/config.ts";
+import { worstCaseDiskBytes } from "../config/disk_rule.ts";
 import type { Disk } from "../host/host.ts";
 import { directorySizeBytes } from "../monitor/disk_gauge.ts";
 
@@ -13,6 +16,17 @@ export interface DataDirectorySpaceNeeds {
    * Whether the node has found the data directory's disk full, or too full for the next snapshot.
    */
   readonly isFull: boolean;
+}
+
+/** Returns the needs of a node's data directory; null if it has none. */
+export function dataDirectoryNeedsOf(
+  config: NodeConfig,
+  { stateBytes, isFull }: { readonly stateBytes: number; readonly isFull: boolean },
+): DataDirectorySpaceNeeds | null {
+  const { dataDirectory: directory } = config;
+  if (directory === null) return null;
+  const snapshotLogBytesMin = snapshotLogBytesMinOf(config);
+  return { directory, boundBytes: worstCaseDiskBytes({ snapshotLogBytesMin }, stateBytes), isFull };
 }
 
 /**

@@ -7,10 +7,12 @@
  */
 
 import { BUDGET_BYTES_MIN } from "../flow/limits.ts";
-import { SCRATCH_BYTES_PER_STORE_BYTE, type StoreMemoryLimits } from "../flow/view_budget.ts";
+import type { StoreMemoryLimits } from "../flow/view_budget.ts";
 import type { MemoryLimits } from "../host/host.ts";
+import { storeBytesMaxOn } from "./disk_rule.ts";
 
 export { readMemoryLimits } from "../host/system_resources.ts";
+export { diskBytesMaxOf } from "./disk_rule.ts";
 export type { MemoryLimits };
 
 const MIB = 2 ** 20;
@@ -21,10 +23,10 @@ const MIB = 2 ** 20;
  */
 const RUNTIME_BYTES = 192 * MIB;
 
-/** What an embedded node leaves for an app of 100 MiB, and for more garbage without the V8 flags. */
+/** The memory that an embedded node leaves for an app of 100 MiB, and for more garbage without the V8 flags. */
 const APP_BYTES = 320 * MIB;
 
-/** What a node leaves to the system. That can also reclaim the pages of the runtime's code. */
+/** The memory that a node leaves to the system, which can also reclaim the pages of the runtime's code. */
 const SYSTEM_BYTES = 16 * MIB;
 
 /** The budget of the store and its views, as a multiple of the quota. */
@@ -53,13 +55,9 @@ const MEMORY_PER_REQUEST_BUDGET_BYTE = 3 * MEMORY_PER_REQUEST_BYTE;
 /** The upper limit of {@linkcode allowanceWithin}, however much memory a node has. */
 export const BUDGET_BYTES_MAX = 268_435_456;
 
-/** The disk space of a node: a fixed part, and five times the store for the log and the snapshots. */
-const DISK_BASE_BYTES = 200 * MIB;
-const DISK_PER_STORE_BYTE = 5 + SCRATCH_BYTES_PER_STORE_BYTE;
-
 const DERIVED_QUOTA_BYTES_MIN = 8 * MIB;
 
-/** What a node's default quota depends on. */
+/** The limits on which a node's default quota depends. */
 export interface QuotaLimits extends MemoryLimits {
   /** The size of the data directory's volume; 0 if there is no directory, or the size is unknown. */
   readonly diskBytes: number;
@@ -92,7 +90,7 @@ export function quotaWithin(limits: QuotaLimits): number {
     ownBytes / 2,
     (ownBytes - SYSTEM_BYTES - residentBytesMaxOf(0, BUDGET_BYTES_MIN)) / MEMORY_PER_QUOTA_BYTE,
     heapBytes,
-    (diskBytes - DISK_BASE_BYTES) / DISK_PER_STORE_BYTE,
+    storeBytesMaxOn(diskBytes),
   );
   const bytes = Math.max(fittingBytes, quotaWithoutDisk(limits), DERIVED_QUOTA_BYTES_MIN);
   return Math.floor(bytes / MIB) * MIB;
@@ -115,11 +113,6 @@ function quotaWithoutDisk({ memoryBytes, heapBytes }: MemoryLimits): number {
 export function residentBytesMaxOf(quotaBytes: number, allowanceBytes: number): number {
   return RUNTIME_BYTES + MEMORY_PER_QUOTA_BYTE * quotaBytes +
     MEMORY_PER_REQUEST_BYTE * allowanceBytes;
-}
-
-/** Returns the manual's rule for the disk space of a node. */
-export function diskBytesMaxOf(storeBytes: number): number {
-  return DISK_BASE_BYTES + DISK_PER_STORE_BYTE * storeBytes;
 }
 
 /** Returns the memory for a store and its views. */

@@ -11,6 +11,7 @@
 //
 // If the file loses blocks of the vital view, the snapshot begins again without the file.
 
+import { errorMessageOf } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Block, KvStateMachine, RegisteredView } from "@raftkv/core/kv";
 import type { Host } from "../host/host.ts";
@@ -18,7 +19,7 @@ import { ScratchFile } from "./scratch_file.ts";
 
 /** The memory of a store and its views. */
 export interface StoreMemoryLimits {
-  /** What the state and its views take together before blocks are spilled. */
+  /** The memory that the state and its views take together before blocks are spilled. */
   readonly budgetBytes: number;
   /** By how much they may exceed the budget while blocks are being written. */
   readonly slackBytes: number;
@@ -91,7 +92,8 @@ export class ViewBudget {
       open: () => host.disk.openUnnamed(directory.path),
       spareBytes: directory.spareBytes,
       unsyncedBytesMax: slackBytes,
-      onUnreadable: (cause) => this.#failure(`Cannot read its scratch file: ${messageOf(cause)}`),
+      onUnreadable: (cause) =>
+        this.#failure(`Cannot read its scratch file: ${errorMessageOf(cause)}`),
     });
   }
 
@@ -198,7 +200,7 @@ export class ViewBudget {
 
   #begin(operation: Promise<void>): void {
     this.#operation = operation
-      .catch((error) => this.#pause(`Cannot write its scratch file: ${messageOf(error)}`))
+      .catch((error) => this.#pause(`Cannot write its scratch file: ${errorMessageOf(error)}`))
       .then(() => {
         this.#operation = null;
         this.enforce();
@@ -215,8 +217,4 @@ export class ViewBudget {
     const message = `The node cannot keep the old state that this read needs: ${reason}.`;
     return new ApiError("overloaded", message, "not_applied");
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,6 @@
 // The events of a node in the form of its log. `raftkv serve --json` prints them, and a supervisor reads them.
 
+import { errorMessageOf } from "@raftkv/core";
 import type { NodeEvent } from "../monitor/node_events.ts";
 
 /** An event of a node in the JSON form that `raftkv serve --json` prints, one per line. */
@@ -99,8 +100,4 @@ export function eventToReport(event: NodeEvent): NodeReport {
       return { event: kind, ...fields } as NodeReport;
     }
   }
-}
-
-function errorMessageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,10 +1,8 @@
 // Connects the schedule of backups to the state and the data directory of a node.
 
 import type { BackedUpStateMachine } from "../backups/directory.ts";
-import type { DataDirectorySpaceNeeds } from "../backups/disk_space.ts";
+import { dataDirectoryNeedsOf } from "../backups/disk_space.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
-import { snapshotLogBytesMinOf } from "../config/config.ts";
-import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
 import type { Services, ServingNode } from "../service/services.ts";
 import type { NodeServiceOptions } from "./replicated_machine.ts";
 
@@ -14,15 +12,8 @@ export function createScheduledBackups<Result>(
   { host, config, replicated, replica, onEvent }: NodeServiceOptions<Result>,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
-  const dataNeeds = (): DataDirectorySpaceNeeds | null =>
-    config.dataDirectory === null ? null : {
-      directory: config.dataDirectory,
-      boundBytes: worstCaseDiskBytes(
-        { snapshotLogBytesMin: snapshotLogBytesMinOf(config) },
-        service.stateBytes,
-      ),
-      isFull: replica.isShortOfRoom,
-    };
+  const dataNeeds = () =>
+    dataDirectoryNeedsOf(config, { stateBytes: service.stateBytes, isFull: replica.isShortOfRoom });
   const backedUp: BackedUpStateMachine = {
     get revision() {
       return replicated.machine.revision;

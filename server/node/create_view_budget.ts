@@ -1,10 +1,8 @@
 // Connects the budget of a store's views to the data directory and the replica of a node.
 
 import { LogThrottle } from "@raftkv/core/reminder";
-import { spareBytesBesideData } from "../backups/disk_space.ts";
-import { snapshotLogBytesMinOf } from "../config/config.ts";
+import { dataDirectoryNeedsOf, spareBytesBesideData } from "../backups/disk_space.ts";
 import { type StoreMemoryLimits, ViewBudget } from "../flow/mod.ts";
-import { worstCaseDiskBytes } from "../service/reports/host_status.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { StoreServiceOptions } from "./store_service.ts";
 
@@ -15,24 +13,15 @@ export function createViewBudget(
 ): NodePart {
   const path = config.dataDirectory;
   const throttle = new LogThrottle();
+  const dataNeeds = () =>
+    dataDirectoryNeedsOf(config, { stateBytes: machine.sizeBytes, isFull: replica.isShortOfRoom });
   const budget = new ViewBudget({
     ...limits,
     host,
     machine,
     directory: path === null ? null : {
       path,
-      spareBytes: () =>
-        spareBytesBesideData(path, {
-          disk: host.disk,
-          data: {
-            directory: path,
-            boundBytes: worstCaseDiskBytes(
-              { snapshotLogBytesMin: snapshotLogBytesMinOf(config) },
-              machine.sizeBytes,
-            ),
-            isFull: replica.isShortOfRoom,
-          },
-        }),
+      spareBytes: () => spareBytesBesideData(path, { disk: host.disk, data: dataNeeds() }),
       isFull: () => replica.isShortOfRoom,
     },
     onResumed: () => push({ kind: "tick" }),

@@ -17,7 +17,7 @@ import type { EntryRun, ScannedRepair } from "../wal/entry_run.ts";
 export class RecoveredLog {
   /** The terms of the entries. */
   readonly terms: TermIndex;
-  /** Where the entries are. */
+  /** The locations of the entries. */
   readonly locations: EntryLocations = new EntryLocations();
   #termStarts: LogOutline["terms"] = [];
   #configurations: readonly Entry[] = [];

@@ -38,7 +38,7 @@ export interface OpenedLogAndSnapshots {
   readonly stateVersion?: number | undefined;
   /** Terms of the stored entries. */
   readonly terms: TermIndex;
-  /** Where the stored entries are. */
+  /** The locations of the stored entries. */
   readonly locations: EntryLocations;
   /** The last durable term and vote. */
   readonly hardState: HardState;

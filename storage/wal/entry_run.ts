@@ -27,7 +27,7 @@ export class EntryRun {
   readonly terms: LogOutline["terms"][number][] = [];
   readonly configurations: Entry[] = [];
   readonly corrupt: LogPosition[] = [];
-  /** Where the intact entries are. */
+  /** The locations of the intact entries. */
   readonly extents: Extent[] = [];
 
   constructor(first: LogIndex, previousTerm: Term | null) {

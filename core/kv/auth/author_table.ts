@@ -32,7 +32,7 @@ export class AuthorTable {
   #memoryBytes = 0;
 
   /**
-   * What the keys and authors count against the quota. It depends on the log alone, and is more than
+   * The bytes that the keys and authors count against the quota. It depends on the log alone, and is more than
    * they take.
    */
   get memoryBytes(): number {

@@ -31,7 +31,7 @@ export class LeaseTable implements LeaseReader {
   }
 
   /**
-   * What the leases and their keys count against the quota. It depends on the log alone, and is
+   * The bytes that the leases and their keys count against the quota. It depends on the log alone, and is
    * more than {@linkcode LeaseTable.heapBytes}.
    */
   get memoryBytes(): number {

@@ -35,7 +35,7 @@ export interface EventQuery {
   /** Keys that the revision has changed, in order. */
   readonly keys: readonly Key[];
   /**
-   * Which events include the key's previous value: none, or those within the first MiB of previous
+   * The events that include the key's previous value: none, or those within the first MiB of previous
    * values.
    */
   readonly previous: "none" | "first";

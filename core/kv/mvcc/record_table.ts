@@ -44,7 +44,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
    */
   protected lastKey: Key | null = null;
   #lastLocation: KeyLocationInPage | null = null;
-  /** Where the last scan has stopped. The next one often resumes there. */
+  /** The position at which the last scan has stopped. The next one often resumes there. */
   #scanPage: RecordAddressPage | null = null;
   #scanAt = 0;
 

@@ -13,7 +13,7 @@ import { partitionPoint } from "./sorted.ts";
 import { compareKeyAt, StoredRecord } from "./stored_record.ts";
 import type { ViewEntry, ViewRegistry } from "./view_registry.ts";
 
-/** What a read throws if it misses. `ArenaView.attempt` catches it. */
+/** The error that a read throws if it misses. `ArenaView.attempt` catches it. */
 export const MISS: Error = new Error("A record of the view is not loaded");
 
 /** A chunk of a spilled block that a view has read, or is to read. */

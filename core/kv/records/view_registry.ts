@@ -8,7 +8,7 @@
 import { invariant } from "../../assert.ts";
 import { Block, type SpilledBlock } from "./block.ts";
 
-/** What the registry and its host need of an open view. */
+/** An open view, as the registry and its host see it. */
 export interface RegisteredView {
   /** Whether it is that of the node's own snapshot. */
   readonly isVital: boolean;

@@ -3,7 +3,8 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { ContentStatus } from "@raftkv/core/replica";
-import type { NodeGauges, ReportSources } from "./sources.ts";
+import { worstCaseDiskBytes } from "../../config/disk_rule.ts";
+import type { ReportSources } from "./sources.ts";
 
 /**
  * Returns the status of the node's machine, without waiting for its disk; null if `sources.node` is
@@ -54,15 +55,4 @@ function contentDifferenceField(
   const sides = difference.sides.map((members) => ({ members }));
   const agreed = agreement && { agreedRevision: agreement.revision };
   return { difference: { sides, hasMajority: difference.hasMajority, ...agreed } };
-}
-
-/**
- * Returns the disk space that the log and the snapshots may need, by the rule under "Disk" in
- * docs/sizing.md.
- */
-export function worstCaseDiskBytes(
-  { snapshotLogBytesMin }: Pick<NodeGauges, "snapshotLogBytesMin">,
-  stateBytes: number,
-): number {
-  return 5 * stateBytes + 2 * snapshotLogBytesMin + 72 * 2 ** 20;
 }

@@ -4,7 +4,7 @@
 // reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
 // and any other a gauge. Keep a new count or histogram in `Monitor`.
 
-import { worstCaseDiskBytes } from "./host_status.ts";
+import { worstCaseDiskBytes } from "../../config/disk_rule.ts";
 import {
   clusterBackupStatus,
   type NodeGauges,
