@@ -70,6 +70,11 @@ export function livenessSeeds(rules: readonly string[], focus: Focus): Killer {
   return { harness: "liveness", seeds: FOCUSED_SEEDS, rules, ...focus };
 }
 
+/** Returns a test by its file in `tests/` and a part of its name. */
+export function namedTest(file: string, name: string): Killer {
+  return { harness: "test", file, name };
+}
+
 /** A bug to put in. */
 export interface Mutant extends Edit {
   /** Its row in tools/mutants/CHECKLIST.md; unique in its family with its letter. */

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { KvStateMachine } from "@raftkv/core/kv";
+import { type Block, KvStateMachine } from "@raftkv/core/kv";
 import { loadedSlices, type WithView } from "@raftkv/core/replica";
 import { ViewBudget } from "../../../server/flow/mod.ts";
 import type { Host, UnnamedFile } from "../../../server/host/host.ts";
@@ -56,6 +56,7 @@ class Node {
   resumes = 0;
   /** The most that the state and its views have taken after a cycle. */
   peakBytes = 0;
+  readonly #blocks: Block[] = [];
   readonly #log = new Log();
   readonly #random = pcg32(1);
 
@@ -78,6 +79,9 @@ class Node {
       onResumed: () => this.resumes++,
       onFailure: (reason) => this.failures.push(reason),
     });
+    const { views } = this.machine;
+    const addBlock = views.addBlock.bind(views);
+    views.addBlock = (sizeBytes) => this.#blocks[this.#blocks.push(addBlock(sizeBytes)) - 1]!;
     for (let key = 0; key < KEYS; key++) this.#put(key);
   }
 
@@ -89,7 +93,9 @@ class Node {
       this.#put(Math.floor(this.#random() * KEYS));
       this.#log.apply(machine, { kind: "compact", revision: machine.revision });
       await this.cycle();
-      this.peakBytes = Math.max(this.peakBytes, machine.residentBytes + machine.views.keptBytes);
+      const countedBytes = machine.residentBytes + machine.views.keptBytes;
+      const blockBytes = this.#blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
+      this.peakBytes = Math.max(this.peakBytes, countedBytes, blockBytes);
     }
     return count;
   }
@@ -134,6 +140,14 @@ Deno.test("backups of a store that is overwritten stay within the budget, and no
   for (const { read } of backups) assert(await read());
   await node.cycle();
   assertEquals([node.failures, node.machine.views.keptBytes, node.budget.scratchBytes], [[], 0, 0]);
+});
+
+Deno.test("a backup keeps the blocks that it shares with a newer one that has ended", async () => {
+  const node = new Node();
+  const [older, newer] = [node.backUp(), node.backUp()];
+  await node.overwrite();
+  assert(await newer.read());
+  assert(await older.read());
 });
 
 const OBSTACLES: Record<string, readonly [prepare: () => Node, reason: RegExp]> = {

@@ -1,9 +1,8 @@
 // Bugs in what a node answers from its own state: too early in a turn, after its start, or cut off.
 
-import type { Killer, Mutant } from "../mutant.ts";
+import { type Mutant, namedTest } from "../mutant.ts";
 
-const test = (file: string, name: string): Killer => ({ harness: "test", file, name });
-const cutOff = (name: string) => test("server/etcd/partition_test.ts", name);
+const cutOff = (name: string) => namedTest("server/etcd/partition_test.ts", name);
 
 const BEFORE_ITS_SLICE = {
   file: "core/replica/replica.ts",
@@ -18,7 +17,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 170",
     bug: "a read is served once its index is committed, before its slice is applied",
     ...BEFORE_ITS_SLICE,
-    killer: test(
+    killer: namedTest(
       "core/replica/read_index_requests_test.ts",
       "a read is served as soon as its read index is applied, not",
     ),
@@ -41,7 +40,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "core/kv/mvcc/record_table.ts",
     anchor: "this.#writable(before).addresses.push",
     replacement: "before.addresses.push",
-    killer: test(
+    killer: namedTest(
       "core/kv/record_table_test.ts",
       "merging a page into the previous one does not change an existing view",
     ),
@@ -100,7 +99,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "core/raft/state.ts",
     anchor: " || !log.matches(lastApplied)) return;",
     replacement: ") return;",
-    killer: test(
+    killer: namedTest(
       "core/replica/catch_up_test.ts",
       "a persisted lastApplied position that does not match the log",
     ),
@@ -111,7 +110,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "storage/directory/applied_record.ts",
     anchor: "      await removeAppliedRecord(this.#directory);\n",
     replacement: "",
-    killer: test(
+    killer: namedTest(
       "storage/applied_record_test.ts",
       "on a full disk the recorded applied index is either current",
     ),
@@ -122,7 +121,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/service/requests/consistent_reads.ts",
     anchor: "this.#node.hasState() || wanted.isOfMembers === true",
     replacement: "true",
-    killer: test(
+    killer: namedTest(
       "server/node/restart_test.ts",
       "a node without its applied-index file refuses stale reads",
     ),
@@ -133,7 +132,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/node/node_shutdown.ts",
     anchor: "await loop.finish()",
     replacement: "await loop.stop().then(() => true)",
-    killer: test(
+    killer: namedTest(
       "server/node/restart_test.ts",
       "after a clean stop, a node restarted without a quorum serves",
     ),

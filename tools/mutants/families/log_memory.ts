@@ -1,10 +1,9 @@
 // Bugs in how entries leave memory and come back, and in the limit of the log on disk.
 
-import type { Killer, Mutant } from "../mutant.ts";
+import { type Mutant, namedTest } from "../mutant.ts";
 
-const test = (file: string, name: string): Killer => ({ harness: "test", file, name });
-const readBack = (name: string) => test("core/raft/read_back_test.ts", name);
-const stored = (name: string) => test("storage/read_entries_test.ts", name);
+const readBack = (name: string) => namedTest("core/raft/read_back_test.ts", name);
+const stored = (name: string) => namedTest("storage/read_entries_test.ts", name);
 
 const READ_BACK = "core/raft/log/read_back.ts";
 
@@ -74,7 +73,7 @@ export const LOG_MEMORY: readonly Mutant[] = [
     file: "core/replica/replica.ts",
     anchor: "holdsAppends: logRoomBytes <= 0 && !this.#stopping",
     replacement: "holdsAppends: false",
-    killer: test(
+    killer: namedTest(
       "core/replica/snapshots_test.ts",
       "a follower whose log has outgrown its snapshot",
     ),

@@ -1,10 +1,9 @@
 // Bugs in the views of the store, their budget and the scratch file.
 
-import { type Killer, type Mutant, nodeSeeds } from "../mutant.ts";
+import { type Mutant, namedTest, nodeSeeds } from "../mutant.ts";
 
-const test = (file: string, name: string): Killer => ({ harness: "test", file, name });
-const budget = (name: string) => test("server/flow/view_budget_test.ts", name);
-const spilled = (name: string) => test("core/kv/spilled_views_test.ts", name);
+const budget = (name: string) => namedTest("server/flow/view_budget_test.ts", name);
+const spilled = (name: string) => namedTest("core/kv/spilled_views_test.ts", name);
 
 const BUDGET = "server/flow/view_budget.ts";
 const REGISTRY = "core/kv/records/view_registry.ts";
@@ -41,7 +40,7 @@ export const VIEWS: readonly Mutant[] = [
     file: REGISTRY,
     anchor: "if (older !== null && needs(older, block)) older.blocks.push(block);\n      else ",
     replacement: "",
-    killer: budget("backups of a store that is overwritten stay within the budget"),
+    killer: budget("a backup keeps the blocks that it shares with a newer one"),
   },
   {
     row: "own 644",
@@ -77,10 +76,18 @@ export const VIEWS: readonly Mutant[] = [
   },
   {
     row: "own 648",
-    bug: "the view of a long read is never released",
-    file: "core/kv/records/arena_view.ts",
-    anchor: "    this.#views.close(this.#entry);\n",
-    replacement: "    if (this.isVital) this.#views.close(this.#entry);\n",
-    killer: nodeSeeds(["I97"], { only: [] }),
+    bug: "the view of a streamed response is never released",
+    file: "server/flow/streamed_response.ts",
+    anchor: "    view?.[Symbol.dispose]();\n",
+    replacement: "",
+    killer: nodeSeeds(["I97"], { only: ["spilled-reads"] }),
+  },
+  {
+    row: "own 649",
+    bug: "buffers that are garbage cause no collection",
+    file: "server/node/garbage_limit.ts",
+    anchor: "usage.heapUsedBytes + usage.bufferBytes <=",
+    replacement: "usage.heapUsedBytes <=",
+    killer: namedTest("server/node/garbage_limit_test.ts", "buffers count as garbage"),
   },
 ];
