@@ -1,7 +1,7 @@
 // Collects garbage when the process is short of memory. Without the V8 flags, V8 keeps several hundred MiB
 // of dead strings and buffers in a burst, also beyond the limit of a container.
 
-import type { ProcessUsage, Resources } from "../host/host.ts";
+import type { MemoryLimits, ProcessUsage, Resources } from "../host/host.ts";
 import type { NodePart } from "./node_parts.ts";
 
 const CHECK_INTERVAL_MS = 50;
@@ -13,11 +13,11 @@ const RESIDENT_SHARE_MIN = 3 / 4;
 const GARBAGE_SHARE_OF_MEMORY = 1 / 16;
 const GARBAGE_PER_HEAP_BYTE = 1 / 2;
 
-/** Returns the part of a node that bounds the garbage of its process. */
+/** Returns the part of a node that bounds the garbage of its process, given the limits of that. */
 export function createGarbageLimit(
-  resources: Pick<Resources, "memoryLimits" | "usage" | "collectGarbage">,
+  resources: Pick<Resources, "usage" | "collectGarbage">,
+  { memoryBytes }: Pick<MemoryLimits, "memoryBytes">,
 ): NodePart {
-  const { memoryBytes } = resources.memoryLimits();
   let checkAtMs = 0;
   /** The size of heap and buffers that causes a collection. It follows their low since the last one. */
   let limitBytes = Infinity;

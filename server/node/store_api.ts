@@ -139,7 +139,7 @@ function createStoreApi(
       { review: () => sockets.review(), close: () => sockets.close() },
       { close: () => direct.close() },
       createViewBudget(options, memory),
-      createGarbageLimit(options.host.resources),
+      createGarbageLimit(options.host.resources, monitor.memoryLimits),
       { review: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
     ],
   };

@@ -44,17 +44,18 @@ Deno.test("a custom machine's apply gets the leader's wall-clock time, even afte
 
 /** Starts a node with 512 MiB, whose process has 500 of the machine's 4,096. */
 async function startLarge(found: { readonly foundMemoryBytes?: number }) {
+  const heap = { usedBytes: MIB };
   const resources = {
     ...systemHost.resources,
-    collectGarbage: () => {},
+    collectGarbage: () => void (heap.usedBytes = MIB),
     memoryLimits: () => ({ memoryBytes: 4_096 * MIB, heapBytes: 1_024 * MIB }),
-    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, bufferBytes: 0 }),
+    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: heap.usedBytes, bufferBytes: 0 }),
   };
   const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
   const node = await startNodeOn({ ...systemHost, resources }, config);
   const get = (path: string) => node.fetch(new Request(node.url + path));
   await until("readiness", async () => (await get("/readyz")).ok);
-  return { url: node.url, get, [Symbol.asyncDispose]: () => node.close() };
+  return { url: node.url, get, heap, [Symbol.asyncDispose]: () => node.close() };
 }
 
 Deno.test("a process near its memory limit gets a health warning but fails no probe", async () => {
@@ -67,6 +68,12 @@ Deno.test("a process near its memory limit gets a health warning but fails no pr
   const metrics = await (await node.get("/metrics")).text();
   assertMatch(metrics, /^raftkv_process_memory_limit_bytes 536870912$/m);
   assertMatch(metrics, /^raftkv_process_heap_limit_bytes 1073741824$/m);
+});
+
+Deno.test("a served node collects garbage near its own memory limit, although the machine has more", async () => {
+  await using node = await startLarge({ foundMemoryBytes: 4_096 * MIB });
+  node.heap.usedBytes = 100 * MIB;
+  await until("a collection", () => node.heap.usedBytes === MIB);
 });
 
 Deno.test("the memory used by an embedding program raises no health finding against its node's memory limit", async () => {

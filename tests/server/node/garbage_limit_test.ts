@@ -15,7 +15,6 @@ function collectionsIn(
   const collections: number[] = [];
   let [at, residentMiB, heapMiB, bufferMiB] = [0, 0, 0, 0];
   const part = createGarbageLimit({
-    memoryLimits: () => ({ memoryBytes: 1_024 * MIB, heapBytes: 4_096 * MIB }),
     usage: () => ({
       residentBytes: residentMiB * MIB,
       heapUsedBytes: heapMiB * MIB,
@@ -25,7 +24,7 @@ function collectionsIn(
       collections.push(at);
       heapMiB = liveMiB;
     },
-  });
+  }, { memoryBytes: 1_024 * MIB });
   for ([at, [residentMiB, heapMiB, bufferMiB = 0]] of samples.entries()) part.onCycle!(at * 50);
   return collections;
 }
