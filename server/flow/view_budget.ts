@@ -62,6 +62,7 @@ const LOAD_MS_MAX = 30_000;
 
 const SLOW_FILE_REASON = "Its scratch file does not keep up with the writes";
 const NO_ROOM_REASON = "Its scratch file has no room";
+const MANY_READS_REASON = "Too many long reads run at once";
 
 /** Spills blocks, fails views and holds back entries, so that a store stays within its memory. */
 export class ViewBudget {
@@ -111,9 +112,10 @@ export class ViewBudget {
     if (this.#excessBytes > 0) this.#maybeSpill();
     else if (this.#file?.canShrink) this.#maybeShrink();
     while (this.#excessBytes > slackBytes) {
-      const reader = views.oldestReaderOf("memory") ?? views.oldestReaderOfHeap(slackBytes / 2);
+      const ofBlocks = views.oldestReaderOf("memory");
+      const reader = ofBlocks ?? views.oldestReaderOfHeap(slackBytes / 2);
       if (reader === undefined) break;
-      reader.fail(this.#failure(this.#obstacle));
+      reader.fail(this.#failure(reader === ofBlocks ? this.#obstacle : MANY_READS_REASON));
     }
     const wasShort = machine.isShortOfMemory;
     machine.isShortOfMemory = this.#excessBytes > slackBytes && views.vital !== undefined;

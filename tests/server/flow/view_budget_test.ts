@@ -100,6 +100,13 @@ class Node {
     return count;
   }
 
+  /** Changes only the tables on the heap. */
+  grantLeases(count: number): void {
+    for (let done = 0; done < count; done++) {
+      this.#log.apply(this.machine, { kind: "lease_grant", lease: 0, ttlMs: 60_000 });
+    }
+  }
+
   async cycle(): Promise<void> {
     this.budget.enforce();
     this.budget.review(this.nowMs);
@@ -148,6 +155,19 @@ Deno.test("a backup keeps the blocks that it shares with a newer one that has en
   await node.overwrite();
   assert(await newer.read());
   assert(await older.read());
+});
+
+Deno.test("if views keep too many copies of the tables on the heap, the oldest readers fail", async () => {
+  const node = new Node();
+  node.grantLeases(2_000);
+  const backups = [];
+  while (node.failures.length === 0 && backups.length < 20) {
+    backups.push(node.backUp());
+    node.grantLeases(300);
+    await node.cycle();
+  }
+  await assertRejects(backups[0]!.read, ApiError, "Too many long reads");
+  assert(await backups.at(-1)!.read());
 });
 
 const OBSTACLES: Record<string, readonly [prepare: () => Node, reason: RegExp]> = {

@@ -90,4 +90,12 @@ export const VIEWS: readonly Mutant[] = [
     replacement: "usage.heapUsedBytes <=",
     killer: namedTest("server/node/garbage_limit_test.ts", "buffers count as garbage"),
   },
+  {
+    row: "own 650",
+    bug: "views may keep any number of copies of the tables on the heap",
+    file: BUDGET,
+    anchor: " ?? views.oldestReaderOfHeap(slackBytes / 2)",
+    replacement: "",
+    killer: budget("if views keep too many copies of the tables on the heap"),
+  },
 ];
