@@ -230,7 +230,7 @@ export interface Resources {
   usage(): ProcessUsage;
   /** Returns the CPU time that the process has used so far, in user and kernel mode. */
   cpuMs(): number;
-  /** Runs a full garbage collection, which stops the thread. */
+  /** Begins a full garbage collection, which runs in small steps between other work. */
   collectGarbage(): void;
   /**
    * Returns how many more files the process may open, counting no further than `countMax`.

@@ -1,8 +1,7 @@
 // The limits of this process, and what it uses of them.
 
 import process from "node:process";
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapStatistics } from "node:v8";
 import { isOutOfFiles } from "@raftkv/storage";
 import { cgroupMemoryLimitBytes } from "./cgroup.ts";
 import type { MemoryLimits, Resources } from "./host.ts";
@@ -18,18 +17,27 @@ export const systemResources: Resources = {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1_000;
   },
-  collectGarbage: () => (collector ??= obtainCollector())(),
+  collectGarbage: beginIncrementalCollection,
   freeDescriptors: countFreeDescriptors,
 };
 
-let collector: (() => void) | undefined;
+/** From half of the heap's limit on, a new buffer would cause a collection in one step. */
+const BALLAST_TO_HEAP_LIMIT_RATIO = 0.4;
 
-/** Returns V8's `gc`. Only a context that is created while the flag is set has that global. */
-function obtainCollector(): () => void {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc");
-  setFlagsFromString("--no-expose-gc");
-  return collect;
+/**
+ * V8 has no call for this, but it begins marking if a new buffer finds that others have grown past its
+ * limit. The ballast is never touched, so it takes only address space.
+ */
+function beginIncrementalCollection(): void {
+  try {
+    const ballast = new ArrayBuffer(
+      BALLAST_TO_HEAP_LIMIT_RATIO * getHeapStatistics().heap_size_limit,
+    );
+    new ArrayBuffer(1);
+    ballast.transfer(0);
+  } catch {
+    // V8 has collected all garbage before it gave up the allocation.
+  }
 }
 
 /**

@@ -6,7 +6,7 @@ import type { NodePart } from "./node_parts.ts";
 
 const CHECK_INTERVAL_MS = 50;
 
-/** A collection stops the thread, so there is none while the process uses less of its memory. */
+/** A collection costs CPU time, so there is none while the process uses less of its memory. */
 const RESIDENT_SHARE_MIN = 3 / 4;
 
 /** The garbage may take this share of the memory, and more beside a large heap, which is slow to mark. */
@@ -33,7 +33,7 @@ export function createGarbageLimit(
       if (usage.residentBytes < RESIDENT_SHARE_MIN * memoryBytes) return;
       if (usage.heapUsedBytes + usage.bufferBytes <= limitBytes) return;
       resources.collectGarbage();
-      limitBytes = limitAfter(resources.usage());
+      limitBytes = limitAfter(usage);
     },
   };
 }

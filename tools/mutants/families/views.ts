@@ -98,4 +98,12 @@ export const VIEWS: readonly Mutant[] = [
     replacement: "",
     killer: budget("if views keep too many copies of the tables on the heap"),
   },
+  {
+    row: "own 651",
+    bug: "the host begins no garbage collection",
+    file: "server/host/system_resources.ts",
+    anchor: "BALLAST_TO_HEAP_LIMIT_RATIO = 0.4",
+    replacement: "BALLAST_TO_HEAP_LIMIT_RATIO = 0",
+    killer: namedTest("server/node/garbage_limit_test.ts", "the real host collects old garbage"),
+  },
 ];
