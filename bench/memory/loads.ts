@@ -37,17 +37,18 @@ const burstsOn = (memoryMiB: number, ...steps: Step[]): Load => ({
 
 const stormOn = (memoryMiB: number, kind: KeyKind): Load => ({
   ...burstsOn(memoryMiB, (site) => storm(site, kind)),
-  backupIntervalMs: 60_000,
+  backupIntervalMs: 10_000,
   hasDefaultTiming: true,
   isRestored: true,
 });
 
 /** Returns the storms that the default quota of a machine must pass. */
-function stormsOn(memoryMiB: number): [string, Load][] {
-  const kinds = { documents: DOCUMENTS, sessions: SESSIONS, small: SMALL };
-  return Object.entries(kinds).map((
-    [name, kind],
-  ) => [`storm-${name}-${memoryMiB}`, stormOn(memoryMiB, kind)]);
+function stormsOn(memoryMiB: number, { isApp = false } = {}): Record<string, Load> {
+  const kinds = Object.entries({ documents: DOCUMENTS, sessions: SESSIONS, small: SMALL });
+  return Object.fromEntries(kinds.map(([name, kind]) => [
+    `storm-${isApp ? "app-" : ""}${name}-${memoryMiB}`,
+    { ...stormOn(memoryMiB, kind), isApp },
+  ]));
 }
 
 /** All loads by their names. A number in a name is the memory of the machine in MiB. */
@@ -65,6 +66,8 @@ export const LOADS: Readonly<Record<string, Load>> = {
   "full-overwrites": burstsOn(1_024, fillWithDocuments, overwriteLargeKey),
   "full-smallest": burstsOn(460, fillWithDocuments, burstOver(overHttp1), overwriteLargeKey),
   "slow-backups-1024": { memoryMiB: 1_024, steps: [(site) => slowBackups(site, DOCUMENTS)] },
-  ...Object.fromEntries([460, 1_024].flatMap(stormsOn)),
-  "storm-app-1024": { ...stormOn(1_024, DOCUMENTS), isApp: true },
+  ...stormsOn(460),
+  ...stormsOn(512),
+  ...stormsOn(1_024),
+  ...stormsOn(1_024, { isApp: true }),
 };

@@ -40,11 +40,17 @@ export class Member extends ServedNode {
     });
     this.backupDir = backupDir;
   }
+
+  /** Whether it has installed a snapshot of the leader since its start. */
+  get hasInstalledSnapshot(): boolean {
+    return this.heard.some(({ report }) => report.event === "snapshot_installed");
+  }
 }
 
 /** An app that embeds a node, and runs without V8 flags. */
 export class AppMember extends Member {
   readonly #args: readonly string[];
+  #hasInstalledSnapshot = false;
 
   constructor(place: Place, { memoryMiB = 0, ...settings }: Settings) {
     super(place, settings);
@@ -58,9 +64,15 @@ export class AppMember extends Member {
     this.#args = [JSON.stringify(options), `${memoryMiB * 2 ** 20}`];
   }
 
+  override get hasInstalledSnapshot(): boolean {
+    return this.#hasInstalledSnapshot;
+  }
+
   override start(): void {
     const main = new URL("./app.ts", import.meta.url).href;
-    this.spawn(Deno.execPath(), ["run", "-qA", main, ...this.#args]);
+    this.spawn(Deno.execPath(), ["run", "-qA", main, ...this.#args], {
+      onLine: (line) => this.#hasInstalledSnapshot ||= line === "snapshot_installed",
+    });
   }
 }
 

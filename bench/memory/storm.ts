@@ -4,17 +4,20 @@ import { setTimeout } from "node:timers/promises";
 import type { Site } from "./site.ts";
 import { burst, overHttp1 } from "./burst.ts";
 import { type KeyKind, Keys } from "./keys.ts";
+import type { Member } from "./member.ts";
 
 const STORM_MS_MAX = 60_000;
 /** Longer than an election timeout, so that the leader stops keeping the log for the follower. */
 const FROZEN_MS = 6_000;
+/** Beside the storm, a snapshot of 512 MiB takes about half a minute on two cores. */
+const SNAPSHOT_MS_MAX = 180_000;
 /** A smaller store is overwritten as often as one with this many keys. */
 const KEYS_MIN = 20_000;
 
 /**
  * Fills the store, and overwrites it twice at full speed. A backup is downloaded slowly for three quarters of
  * that. A follower misses the first seconds, and installs a snapshot while 64 clients write and read 1 MB.
- * Throws if an overwrite fails, or if the term changes.
+ * Throws if an overwrite fails, if the term changes, or if the follower needs no snapshot.
  */
 export async function storm(site: Site, kind: KeyKind): Promise<void> {
   const leader = await site.leader();
@@ -30,13 +33,13 @@ export async function storm(site: Site, kind: KeyKind): Promise<void> {
     await setTimeout(FROZEN_MS);
     // A node keeps the log behind its last snapshot but one.
     for (let count = 0; count < 2; count++) {
-      await leader.client.takeSnapshot({ timeoutMs: 600_000 });
+      await leader.client.takeSnapshot({ timeoutMs: SNAPSHOT_MS_MAX });
     }
     follower.resume();
   };
   await Promise.all([
     keys.overwriteWhile(forTurns(2)),
-    downloadSlowlyWhile(leader.url, forTurns(1.5)),
+    downloadSlowlyWhile(leader, forTurns(1.5)),
     fallBehind(),
     setTimeout(FROZEN_MS).then(() =>
       burst(leader.url, overHttp1, { clients: 64, writes: 6, reads: 4 })
@@ -46,26 +49,30 @@ export async function storm(site: Site, kind: KeyKind): Promise<void> {
   await site.backedUpSince(startMs);
   const elections = (await leader.status()).term! - term!;
   if (elections > 0) throw new Error(`The storm has caused ${elections} elections`);
+  if (!follower.hasInstalledSnapshot) throw new Error("The follower has needed no snapshot");
 }
 
 /** Fills the store, and starts three slow downloads of a backup. It overwrites all keys after each. */
 export async function slowBackups(site: Site, kind: KeyKind): Promise<void> {
-  const { client, url } = await site.leader();
-  const keys = await Keys.fill(client, kind);
+  const leader = await site.leader();
+  const keys = await Keys.fill(leader.client, kind);
   const downloads: Promise<void>[] = [];
   for (let turn = 2; turn <= 5; turn++) {
-    if (turn > 2) downloads.push(downloadSlowlyWhile(url, () => keys.written < 5 * keys.count));
+    if (turn > 2) downloads.push(downloadSlowlyWhile(leader, () => keys.written < 5 * keys.count));
     await keys.overwriteWhile(() => keys.written < turn * keys.count);
   }
   await Promise.all(downloads);
 }
 
 /** Reads ten chunks of a backup a second while `isSlow` holds, and then the rest at once. */
-async function downloadSlowlyWhile(url: string, isSlow: () => boolean): Promise<void> {
-  const { body } = await fetch(`${url}/v1/snapshot`);
+async function downloadSlowlyWhile(node: Member, isSlow: () => boolean): Promise<void> {
+  const { body } = await fetch(`${node.url}/v1/snapshot`);
   try {
     for await (const _ of body!) if (isSlow()) await setTimeout(100);
   } catch {
-    console.log("The node has ended a slow download");
+    const reasons = node.heard.flatMap(({ report }) =>
+      report.event === "slow_read_ended" ? report.reason : []
+    );
+    console.log(`The node has ended a slow download: ${[...new Set(reasons)].join("; ")}`);
   }
 }
