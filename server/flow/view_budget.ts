@@ -46,8 +46,8 @@ interface ViewBudgetOptions extends StoreMemoryLimits {
 }
 
 /**
- * The scratch file may take this many times the size of the store. That holds what a snapshot, a
- * scheduled backup and a download need while every key is overwritten.
+ * The scratch file may take this many times the size of the store. A view needs up to one store
+ * and its dead records, so that always holds two views, and usually three.
  */
 export const SCRATCH_BYTES_PER_STORE_BYTE = 3;
 
