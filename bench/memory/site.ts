@@ -101,7 +101,8 @@ export class Site extends ProcessCluster<Member> {
     while (!await wait()) {
       const ended = this.nodes.find(({ hasEnded }) => hasEnded);
       if (ended !== undefined) {
-        throw new Error(`${ended.id} has ended: ${(await ended.ended()).said}`);
+        const { code, said } = await ended.ended();
+        throw new Error(`${ended.id} has ended with exit code ${code}: ${said}`);
       }
     }
   }
