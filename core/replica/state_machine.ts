@@ -96,7 +96,10 @@ export interface StateMachine<Result> {
    */
   decodeResult(bytes: Uint8Array): Result;
 
-  /** Returns the present state in slices, generated on demand. Entries may be applied meanwhile. An empty slice stands for a miss of the view. */
+  /**
+   * Returns the present state in slices, generated on demand. Entries may be applied meanwhile. An
+   * empty slice stands for a miss of the view.
+   */
   snapshot(): WithView<Iterable<Uint8Array>>;
 
   /** Begins to restore a snapshot. The present state remains until `finish`. */

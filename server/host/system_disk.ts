@@ -61,8 +61,9 @@ async function openWriter(path: string, mode: "append" | "replace"): Promise<Fil
 async function openUnnamed(directory: string): Promise<UnnamedFile> {
   const path = `${directory}/scratch`;
   await using opened = new AsyncDisposableStack();
-  const options = { write: true, create: true, truncate: true, mode: FILE_MODE };
-  const writer = opened.use(await Deno.open(path, options));
+  const writer = opened.use(await Deno.open(path, { write: true, create: true, mode: FILE_MODE }));
+  // A crash may leave the name behind, but only before the first write.
+  if ((await writer.stat()).size > 0) throw new Error(`${path} is another program's file`);
   const reader = opened.use(await open(path, "r+"));
   await Deno.remove(path);
   const both = opened.move();

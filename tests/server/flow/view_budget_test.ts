@@ -288,3 +288,14 @@ Deno.test("the scratch file on a real disk has no name, and returns what was wri
   assertEquals([await file.readAt(4, space), space], [3, Uint8Array.of(0, 1, 2, 0)]);
   await file.close();
 });
+
+Deno.test("the scratch file takes over an empty file with its name, but no other", async () => {
+  using directory = new TemporaryDirectory();
+  const path = `${directory.path}/scratch`;
+  Deno.writeTextFileSync(path, "notes");
+  await assertRejects(() => systemDisk.openUnnamed(directory.path), Error, "another program's");
+  assertEquals(Deno.readTextFileSync(path), "notes");
+  Deno.truncateSync(path);
+  await (await systemDisk.openUnnamed(directory.path)).close();
+  assertEquals([...Deno.readDirSync(directory.path)], []);
+});
