@@ -4,7 +4,7 @@ import { InvariantViolation } from "../../assert.ts";
 import { workUnitsForBytes } from "../../steps.ts";
 import type { RangeResult } from "../commands/operation_result.ts";
 import { compareBytes } from "../apply/compare.ts";
-import type { KvView } from "../mvcc/store_view.ts";
+import type { KvView, ViewRangeRequest } from "../mvcc/store_view.ts";
 import { keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
@@ -39,8 +39,12 @@ export interface PagedRangeResult extends RangeResult {
 
 /** Reads the records of a long range on demand, page by page. */
 interface RecordPages {
-  /** Returns the records from the start of the range, one page per iteration. A page may be empty. */
-  readonly read: () => Iterable<readonly KvRecord[]>;
+  /**
+   * Returns the records from the start of the range, one page per iteration. A page may be empty,
+   * and its values may be freed when the next one is read. With `isMeasuring`, a value may be
+   * other bytes of the same length.
+   */
+  readonly read: (options?: { readonly isMeasuring?: boolean }) => Iterable<readonly KvRecord[]>;
   /**
    * How many records are in memory while the range is read: one page, or all results if they must
    * be sorted.
@@ -59,15 +63,17 @@ export function createEtcdViewReader(
   store: Pick<EtcdReader, "compactRevision" | "keysAt">,
   held: { readonly recordsMax: number; readonly bytesMax: number },
 ): EtcdViewReader {
-  const readerWith = (valueBytesMax: number): EtcdReader => ({
+  const readerWith = (
+    values: Pick<ViewRangeRequest, "valueBytesMax" | "isMeasuring" | "isTransient">,
+  ): EtcdReader => ({
     ...store,
     revision: view.revision,
     count: (range) => view.count(range),
     range: (request) =>
-      view.range({ ...request, bytesMax: Math.min(VIEW_PAGE_BYTES, held.bytesMax), valueBytesMax }),
+      view.range({ ...request, bytesMax: Math.min(VIEW_PAGE_BYTES, held.bytesMax), ...values }),
   });
-  const reader = readerWith(Infinity);
-  const sorter = new CachingRangeSorter(reader, readerWith(SORTED_VALUE_BYTES));
+  const reader = readerWith({});
+  const sorter = new CachingRangeSorter(reader, readerWith({ valueBytesMax: SORTED_VALUE_BYTES }));
   let leftCount = held.recordsMax;
   let leftBytes = held.bytesMax;
 
@@ -103,7 +109,10 @@ export function createEtcdViewReader(
     const { count } = counted ??= yield* countOnly();
     const more = count > limit && (yield* hasMoreMatchesThanLimit(reader, range));
     const isSorted = range.sortTarget !== "key";
-    const read = () => isSorted ? sorter.pages(range) : filteredPagesInKeyOrder(reader, range);
+    const read: RecordPages["read"] = (options = {}) =>
+      isSorted
+        ? sorter.pages(range)
+        : filteredPagesInKeyOrder(readerWith({ ...options, isTransient: true }), range);
     const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
     return { ...counted, more, pages: { read, heldCount } };
   }

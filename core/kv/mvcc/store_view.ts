@@ -14,6 +14,10 @@ import type { RevisionTimesReader } from "./revision_times.ts";
 export interface ViewRangeRequest extends Omit<RangeRequest, "asViews"> {
   /** Longer values are cut to this size. */
   readonly valueBytesMax?: number;
+  /** Whether the reader needs only the lengths of the values. They then consist of zeros. */
+  readonly isMeasuring?: boolean;
+  /** Whether the values are freed when the next such page is read. */
+  readonly isTransient?: boolean;
 }
 
 /** Goes through the records of a view, or through its old versions, in several calls. */
@@ -66,7 +70,12 @@ export class KvView extends ArenaView {
   range(request: ViewRangeRequest): RangePage | null {
     const page = this.attempt(() => findRangePage(this, request));
     if (page === null) return null;
-    const values = this.valuesOf(page.records, request.keysOnly ? 0 : request.valueBytesMax);
+    const values = request.isMeasuring && !request.keysOnly
+      ? page.records.map(({ valueBytes }) => zerosOf(valueBytes))
+      : this.valuesOf(page.records, {
+        bytesMax: request.keysOnly ? 0 : request.valueBytesMax,
+        isTransient: request.isTransient,
+      });
     for (const { length } of values) this.returnedBytes += length;
     const records = page.records.map((record, at) => record.withValue(values[at]!));
     return { records, next: page.next };
@@ -133,4 +142,11 @@ export class KvView extends ArenaView {
       },
     };
   }
+}
+
+let zeros = new Uint8Array(0);
+
+function zerosOf(length: number): Uint8Array {
+  if (zeros.length < length) zeros = new Uint8Array(2 * length);
+  return zeros.subarray(0, length);
 }

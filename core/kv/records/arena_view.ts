@@ -4,6 +4,8 @@
 // reader returns what it has so far. Whoever drives the reader then awaits `loading`, and lets it go on.
 
 import { invariant } from "../../assert.ts";
+import { freeIfTransient } from "../../codec/free_bytes.ts";
+import { allocateTransientBytes } from "../../codec/transient_bytes.ts";
 import type { StateView } from "../../replica/state_view.ts";
 import { type Address, blockNumberOf, offsetInBlockOf } from "./address.ts";
 import { type ArenaReader, SHARED_BLOCK_RECORD_BYTES_MAX } from "./arena.ts";
@@ -55,6 +57,8 @@ export class ArenaView implements ArenaReader, StateView {
   #hasAdvanced = false;
   /** The blocks of the values that the reader got last without a copy. */
   #lent: readonly Block[] = [];
+  /** The last copies of values that the reader needs only until the next ones. */
+  #transient: Uint8Array | null = null;
 
   /** @param heapBytes The size of the tables on the heap that the view holds. */
   constructor(views: ViewRegistry, heapBytes = 0) {
@@ -126,15 +130,29 @@ export class ArenaView implements ArenaReader, StateView {
    * Returns the values of records for a reader, which may keep them. They are copies, since their
    * blocks may be freed at any time. Only a value with a block of its own is lent, which keeps no more
    * memory than a copy would.
+   *
+   * @param options With `isTransient`, the next such call frees the copies. That saves most of the
+   *   garbage collection of a long read.
    */
-  valuesOf(records: readonly StoredRecord[], bytesMax = Infinity): Uint8Array[] {
+  valuesOf(
+    records: readonly StoredRecord[],
+    { bytesMax = Infinity, isTransient = false }: {
+      readonly bytesMax?: number | undefined;
+      readonly isTransient?: boolean | undefined;
+    } = {},
+  ): Uint8Array[] {
     const sizeOf = (record: StoredRecord) => Math.min(record.valueBytes, bytesMax);
     const isLent = (record: StoredRecord) => sizeOf(record) > SHARED_BLOCK_RECORD_BYTES_MAX;
     const lent = records.filter(isLent);
     if (lent.length > 0) this.#lend(lent);
-    const copies = new Uint8Array(
-      records.reduce((sum, record) => sum + (isLent(record) ? 0 : sizeOf(record)), 0),
+    const sizeBytes = records.reduce(
+      (sum, record) => sum + (isLent(record) ? 0 : sizeOf(record)),
+      0,
     );
+    if (isTransient && this.#transient !== null) freeIfTransient(this.#transient);
+    const copies = isTransient
+      ? this.#transient = allocateTransientBytes(sizeBytes)
+      : new Uint8Array(sizeBytes);
     this.copiedBytes += copies.length;
     let end = 0;
     return records.map((record) => {

@@ -152,8 +152,12 @@ export function sizeOfValue(
 }
 
 /** Returns the values of a field in pages. Only a paged list has more than one. */
-export function fieldValuePages(field: Field, value: unknown): Iterable<readonly unknown[]> {
-  if (value instanceof PagedList) return value.read();
+export function fieldValuePages(
+  field: Field,
+  value: unknown,
+  { isMeasuring = false } = {},
+): Iterable<readonly unknown[]> {
+  if (value instanceof PagedList) return value.read({ isMeasuring });
   return [field.isList ? value as readonly unknown[] : [value]];
 }
 

@@ -1,7 +1,7 @@
 // Encodes and decodes etcd's messages as Protocol Buffers, each after the prefix that gRPC gives it.
 
 import protobufjs from "protobufjs/minimal.js";
-import { bytesOf, varintBytes } from "@raftkv/core/codec";
+import { bytesOf, copyIfTransient, varintBytes } from "@raftkv/core/codec";
 import { MESSAGE_PREFIX_BYTES } from "../../listener/grpc.ts";
 import {
   CHUNK_BYTES,
@@ -173,7 +173,7 @@ function* measureInSteps(
   for (const field of type.fields) {
     const value = message[field.name];
     if (!shouldEncodeField(field, value)) continue;
-    for (const page of fieldValuePages(field, value)) {
+    for (const page of fieldValuePages(field, value, { isMeasuring: true })) {
       for (const item of page) {
         let itemBytes = sizeOfValue(field, item);
         if (itemBytes > CHUNK_BYTES && field.type !== null) {
@@ -212,7 +212,7 @@ function* writeInChunks(
           writer.uint32(field.tag).uint32(item.length);
           yield* flushSharedWriter();
           for (let at = 0; at < item.length; at += CHUNK_BYTES) {
-            yield item.subarray(at, at + CHUNK_BYTES);
+            yield copyIfTransient(item.subarray(at, at + CHUNK_BYTES));
           }
           writer.pos = 0;
         } else writeValue(field, item);

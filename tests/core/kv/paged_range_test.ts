@@ -59,7 +59,7 @@ Deno.test(
       const whole = runRemainingSteps(readEtcdRange(reader, asked));
       const { pages, count, more } = runRemainingSteps(readerOf(reader, 2)(asked));
       assertEquals(
-        [count, more, summaryOf([...pages!.read()].flat())],
+        [count, more, Array.from(pages!.read(), summaryOf).filter(Boolean).join(" ")],
         [whole.count, whole.more, summaryOf(whole.records)],
         JSON.stringify(each),
       );

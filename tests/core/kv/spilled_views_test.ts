@@ -132,7 +132,7 @@ Deno.test(
       const { count, more, pages, records } = await store.run(waitingFor(view, steps));
       const found = [...records];
       for (const page of pages?.read() ?? []) {
-        found.push(...page);
+        found.push(...page.map((record) => ({ ...record, value: record.value.slice() })));
         await view.loading;
       }
       assertEquals([count, more, summaryOf(found)], expected, JSON.stringify(asked));
