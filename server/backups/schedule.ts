@@ -167,8 +167,9 @@ export class ScheduledBackups {
       return isSaved;
     } catch (error) {
       // Without a quorum no backup is possible. That is not reported here, since other alarms cover
-      // it and the age of the last backup grows.
-      const lacksQuorum = error instanceof ApiError && error.code !== "internal";
+      // it and the age of the last backup grows. A backup whose view has failed is `overloaded`.
+      const lacksQuorum = error instanceof ApiError &&
+        !["internal", "overloaded"].includes(error.code);
       if (this.#stopped.signal.aborted || lacksQuorum) return false;
       this.#fail(describeBackupFailure(error));
       return false;

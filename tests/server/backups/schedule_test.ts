@@ -43,6 +43,22 @@ Deno.test("members that share a backup directory write one backup per interval, 
   assertEquals([await second.maybeSave(), await first.maybeSave()], [true, false]);
 });
 
+Deno.test("a backup whose view the node ends is reported with the reason", async () => {
+  using site = new BackupSite();
+  const backups = site.start();
+  await site.runHours(backups, 1);
+  site.store.put();
+  const open = site.disk.openWriter;
+  site.disk.openWriter = (...args) => {
+    const failure = new ApiError("overloaded", "Its scratch file has no room");
+    for (const { view } of [...site.store.machine.views.entries()]) view.fail(failure);
+    return open(...args);
+  };
+  assertEquals(await backups.maybeSave(), false);
+  assertStringIncludes(backups.state.failure ?? "", "Its scratch file has no room");
+  assertEquals(site.events.at(-1)?.kind, "backup_failed");
+});
+
 Deno.test("a backup that fails verification is discarded and reported, and no older backup is deleted", async () => {
   using site = new BackupSite();
   const backups = site.start();
