@@ -66,6 +66,12 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
   if ((await writer.stat()).size > 0) throw new Error(`${path} is another program's file`);
   const reader = opened.use(await open(path, "r+"));
   await Deno.remove(path);
+  // The file may outgrow a limit that fits all others. The write must then fail, not end the process.
+  if (Deno.build.os !== "windows") {
+    const ignore = () => {};
+    Deno.addSignalListener("SIGXFSZ", ignore);
+    opened.defer(() => Deno.removeSignalListener("SIGXFSZ", ignore));
+  }
   const both = opened.move();
   return {
     readAt: async (offsetBytes, space) =>

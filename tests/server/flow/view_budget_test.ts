@@ -10,6 +10,8 @@ import { systemDisk } from "../../../server/host/system_disk.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { pcg32 } from "../../../core/random.ts";
 import { joined, Log, put } from "../../core/kv/apply.ts";
+import { resultOfScript } from "../../runtime/fault.ts";
+import { LINUX, needs } from "../../support/needs.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 const KEYS = 200;
@@ -299,3 +301,20 @@ Deno.test("the scratch file takes over an empty file with its name, but no other
   await (await systemDisk.openUnnamed(directory.path)).close();
   assertEquals([...Deno.readDirSync(directory.path)], []);
 });
+
+Deno.test(
+  "[system] a write to the scratch file beyond the file size limit fails, and the process goes on",
+  needs(LINUX),
+  async () => {
+    const module = new URL("../../../server/host/system_disk.ts", import.meta.url);
+    const config = new URL("../../../deno.json", import.meta.url);
+    const message = await resultOfScript(
+      `const { systemDisk } = await import("${module}");
+    const file = await systemDisk.openUnnamed(".");
+    const error = await file.writeAt(0, new Uint8Array(2 ** 21)).catch((error) => error);
+    console.log(JSON.stringify(error.message));`,
+      { flags: ["-A", `--config=${config.pathname}`], limits: "ulimit -f 1024" },
+    );
+    assertMatch(`${message}`, /too large/);
+  },
+);
