@@ -324,7 +324,7 @@ export interface HostJson extends TypeOf<"Host"> {
   readonly disk?: {
     /** The total size of the files in the data directory. */
     readonly usedBytes: number;
-    /** The disk space that the log and snapshots may need at the store's current size. */
+    /** The disk space that the data directory may need at the store's current size. */
     readonly boundBytes: number;
     /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
     readonly freeBytes?: number;

@@ -13,10 +13,13 @@ export function worstCaseDiskBytes(
   return 5 * stateBytes + 2 * snapshotLogBytesMin + 72 * 2 ** 20;
 }
 
-/** Returns the disk space of a node with default settings, including its scratch file. */
-export function diskBytesMaxOf(storeBytes: number): number {
-  return worstCaseDiskBytes({ snapshotLogBytesMin: SNAPSHOT_LOG_BYTES_MIN_DEFAULT }, storeBytes) +
-    SCRATCH_BYTES_PER_STORE_BYTE * storeBytes;
+/** Returns the disk space of a node, including its scratch file. */
+export function diskBytesMaxOf(
+  storeBytes: number,
+  { snapshotLogBytesMin = SNAPSHOT_LOG_BYTES_MIN_DEFAULT, hasScratchFile = true } = {},
+): number {
+  return worstCaseDiskBytes({ snapshotLogBytesMin }, storeBytes) +
+    (hasScratchFile ? SCRATCH_BYTES_PER_STORE_BYTE * storeBytes : 0);
 }
 
 /** Returns the size of the largest store that fits a disk. It is negative if none does. */

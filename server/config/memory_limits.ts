@@ -32,8 +32,8 @@ const SYSTEM_BYTES = 16 * MIB;
 /** The budget of the store and its views, as a multiple of the quota. */
 const BUDGET_PER_QUOTA_BYTE = 9 / 8;
 
-/** The same for a node without a directory. It has no scratch file, but a smaller quota. */
-const BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK = 2;
+/** The same for a node without a scratch file. Its quota is smaller, and leaves room for one view. */
+const BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK = 2 * BUDGET_PER_QUOTA_BYTE;
 
 /** By how much views may exceed the budget: a share of it, but at least a few writes of the scratch file. */
 const SLACK_SHARE = 1 / 16;
@@ -109,7 +109,7 @@ function quotaWithoutDisk({ memoryBytes, heapBytes }: MemoryLimits): number {
   return Math.min(leftBytes / copiesOfStore, (heapBytes - 128 * MIB) / 3);
 }
 
-/** Returns the manual's rule for the resident memory of a node with a directory. */
+/** Returns the manual's rule for the resident memory of a node with a scratch file. */
 export function residentBytesMaxOf(quotaBytes: number, allowanceBytes: number): number {
   return RUNTIME_BYTES + MEMORY_PER_QUOTA_BYTE * quotaBytes +
     MEMORY_PER_REQUEST_BYTE * allowanceBytes;
@@ -117,12 +117,12 @@ export function residentBytesMaxOf(quotaBytes: number, allowanceBytes: number): 
 
 /** Returns the memory for a store and its views. */
 export function storeMemoryLimitsOf(
-  { quotaBytes = Infinity, dataDirectory }: {
+  { quotaBytes = Infinity, hasScratchFile = false }: {
     readonly quotaBytes?: number;
-    readonly dataDirectory: string | null;
+    readonly hasScratchFile?: boolean;
   },
 ): StoreMemoryLimits {
   const budgetBytes = quotaBytes *
-    (dataDirectory === null ? BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK : BUDGET_PER_QUOTA_BYTE);
+    (hasScratchFile ? BUDGET_PER_QUOTA_BYTE : BUDGET_PER_QUOTA_BYTE_WITHOUT_DISK);
   return { budgetBytes, slackBytes: Math.max(SLACK_BYTES_MIN, SLACK_SHARE * budgetBytes) };
 }

@@ -37,7 +37,7 @@ interface ScratchDirectory {
 interface ViewBudgetOptions extends StoreMemoryLimits {
   readonly host: Pick<Host, "clock" | "disk">;
   readonly machine: KvStateMachine;
-  /** Null if the node has no data directory. */
+  /** Null if the node has no scratch file. */
   readonly directory: ScratchDirectory | null;
   /** Called when the node may apply entries again. */
   readonly onResumed: () => void;
@@ -87,7 +87,7 @@ export class ViewBudget {
     this.#machine = machine;
     machine.budgetBytes = options.budgetBytes;
     this.#obstacle = directory === null
-      ? "It has no directory for a scratch file"
+      ? "A scratch file needs a directory and --allow-sys=statfs"
       : SLOW_FILE_REASON;
     this.#file = directory && new ScratchFile({
       open: () => host.disk.openUnnamed(directory.path),

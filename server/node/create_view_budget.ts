@@ -8,10 +8,10 @@ import type { StoreServiceOptions } from "./store_service.ts";
 
 /** Creates the budget, gives it to the state machine, and returns the part that runs it. */
 export function createViewBudget(
-  { host, config, machine, replica, push, onEvent }: StoreServiceOptions,
+  { host, config, machine, monitor, replica, push, onEvent }: StoreServiceOptions,
   limits: StoreMemoryLimits,
 ): NodePart {
-  const path = config.dataDirectory;
+  const path = config.hasScratchFile ? config.dataDirectory : null;
   const throttle = new LogThrottle();
   const dataNeeds = () =>
     dataDirectoryNeedsOf(config, { stateBytes: machine.sizeBytes, isFull: replica.isShortOfRoom });
@@ -29,6 +29,7 @@ export function createViewBudget(
       if (throttle.isDue(host.clock.nowMs())) onEvent({ kind: "slow_read_ended", reason });
     },
   });
+  if (path !== null) monitor.disk.scratchFile = budget;
   return {
     onCycle: () => budget.enforce(),
     review: (nowMs) => budget.review(nowMs),

@@ -3,8 +3,8 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { ContentStatus } from "@raftkv/core/replica";
-import { worstCaseDiskBytes } from "../../config/disk_rule.ts";
-import type { ReportSources } from "./sources.ts";
+import { diskBytesMaxOf } from "../../config/disk_rule.ts";
+import type { NodeGauges, ReportSources } from "./sources.ts";
 
 /**
  * Returns the status of the node's machine, without waiting for its disk; null if `sources.node` is
@@ -12,12 +12,12 @@ import type { ReportSources } from "./sources.ts";
  */
 export function hostStatusOf(sources: ReportSources): HostJson | null {
   const { service, replica: { isShortOfRoom, contents }, quota } = sources;
-  const { host, monitor, guard, stateBytes, unsavedState } = service;
+  const { host, monitor, guard, unsavedState } = service;
   const node = sources.node?.();
   if (node === undefined) return null;
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
-  const boundBytes = worstCaseDiskBytes(node, stateBytes);
+  const boundBytes = diskBoundBytesOf(service, node);
   const backups = sources.backups?.directory ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
@@ -46,6 +46,15 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
     ...contentDifferenceField(contents),
   };
+}
+
+/** Returns the disk space that the data directory may need at the store's current size. */
+export function diskBoundBytesOf(
+  { stateBytes, monitor }: ReportSources["service"],
+  { snapshotLogBytesMin }: NodeGauges,
+): number {
+  const hasScratchFile = monitor.disk.scratchFile !== null;
+  return diskBytesMaxOf(stateBytes, { snapshotLogBytesMin, hasScratchFile });
 }
 
 function contentDifferenceField(

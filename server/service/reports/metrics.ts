@@ -4,7 +4,7 @@
 // reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
 // and any other a gauge. Keep a new count or histogram in `Monitor`.
 
-import { worstCaseDiskBytes } from "../../config/disk_rule.ts";
+import { diskBoundBytesOf } from "./host_status.ts";
 import {
   clusterBackupStatus,
   type NodeGauges,
@@ -39,7 +39,9 @@ export async function metricsText(sources: ReportSources): Promise<string> {
     ...requestMetrics(monitor),
     ...backupMetrics(sources),
     ...store === undefined ? machineMetrics(sources) : storeMetrics(sources, store),
-    ...node === undefined ? [] : nodeMetrics(node, { stateBytes, usedBytes }),
+    ...node === undefined
+      ? []
+      : nodeMetrics(node, { boundBytes: diskBoundBytesOf(sources.service, node), usedBytes }),
     ...processMetrics(host, monitor),
   ].join("");
 }
@@ -211,7 +213,7 @@ function storeMetrics(
 
 function nodeMetrics(
   node: NodeGauges,
-  { stateBytes, usedBytes }: { readonly stateBytes: number; readonly usedBytes: number | null },
+  { boundBytes, usedBytes }: { readonly boundBytes: number; readonly usedBytes: number | null },
 ): readonly string[] {
   const { certificate } = node;
   const expiry: readonly Series[] = certificate === null
@@ -236,8 +238,8 @@ function nodeMetrics(
     formatMetric("raftkv_disk_used_bytes", "The size of the data directory.", usedBytes ?? []),
     formatMetric(
       "raftkv_disk_bound_bytes",
-      "The space that log and snapshots may need.",
-      worstCaseDiskBytes(node, stateBytes),
+      "The space that the data directory may need.",
+      boundBytes,
     ),
     formatMetric(
       "raftkv_tls_certificate_expiry_timestamp_seconds",

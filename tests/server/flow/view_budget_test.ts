@@ -10,7 +10,7 @@ import { systemDisk } from "../../../server/host/system_disk.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { pcg32 } from "../../../core/random.ts";
 import { joined, Log, put } from "../../core/kv/apply.ts";
-import { resultOfScript } from "../../runtime/fault.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 import { LINUX, needs } from "../../support/needs.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
@@ -173,7 +173,7 @@ Deno.test("if views keep too many copies of the tables on the heap, the oldest r
 });
 
 const OBSTACLES: Record<string, readonly [prepare: () => Node, reason: RegExp]> = {
-  absent: [() => new Node({ hasDirectory: false }), /no directory/],
+  absent: [() => new Node({ hasDirectory: false }), /needs a directory/],
   hung: [() => withNode((node) => node.file.hang = Promise.withResolvers()), /does not keep up/],
   failing: [() => withNode((node) => node.file.failsWrites = true), /Input\/output error/],
   "short of room": [() => withNode((node) => node.spareBytes = 0), /no room/],
@@ -307,14 +307,13 @@ Deno.test(
   needs(LINUX),
   async () => {
     const module = new URL("../../../server/host/system_disk.ts", import.meta.url);
-    const config = new URL("../../../deno.json", import.meta.url);
-    const message = await resultOfScript(
-      `const { systemDisk } = await import("${module}");
-    const file = await systemDisk.openUnnamed(".");
-    const error = await file.writeAt(0, new Uint8Array(2 ** 21)).catch((error) => error);
-    console.log(JSON.stringify(error.message));`,
-      { flags: ["-A", `--config=${config.pathname}`], limits: "ulimit -f 1024" },
-    );
-    assertMatch(`${message}`, /too large/);
+    using directory = new TemporaryDirectory();
+    const program = `
+      import { systemDisk } from "${module}";
+      const file = await systemDisk.openUnnamed(Deno.args[0]);
+      await file.writeAt(2 ** 32, new Uint8Array(1)).catch(({ message }) => console.log(message));`;
+    const deno = [Deno.execPath(), "eval", program, directory.path];
+    const output = await runOrThrow("sh", ["-c", 'ulimit -f 2000000; exec "$@"', "sh", ...deno]);
+    assertMatch(output, /too large/);
   },
 );
