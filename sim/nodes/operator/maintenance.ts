@@ -156,6 +156,11 @@ function maybePutWithinQuota(
   });
 }
 
+async function quotaOfCluster(job: ProcedureRun): Promise<number> {
+  const { memory } = await job.retry("the status", () => job.operator.command((kv) => kv.status()));
+  return memory?.quotaBytes ?? 0;
+}
+
 /**
  * Restarts a member empty, with a quota below the store's size, and later gives it the usual quota.
  */
@@ -168,7 +173,9 @@ async function rejoinWithSmallQuota(job: ProcedureRun): Promise<void> {
   await wipeAndRestart(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
   await troubleshootUntilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
   const hasRoom = await maybePutWithinQuota(job, { key: "small", value: 1 });
-  if (site.store.configurations.isSettledVoter(machine.nodeId) || !hasRoom) {
+  // An import may have filled the store up to the usual quota meanwhile.
+  const isCounted = !hasRoom && await quotaOfCluster(job) <= SMALL_QUOTA_BYTES;
+  if (site.store.configurations.isSettledVoter(machine.nodeId) || isCounted) {
     site.world.fail(
       "quota",
       `${machine.name} has too little memory, and it votes or its quota counts`,

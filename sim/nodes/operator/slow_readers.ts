@@ -9,6 +9,8 @@
 // 1. Two clients request long responses, and stop reading them.
 // 2. Their responses use up the node's budget for requests in flight.
 // 3. A third client's read times out, which breaks I38.
+//
+// Exception: With a budget of a few KiB, the node may end a slow read, and reports that (I98).
 
 import { Failure, noResponseFailure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
@@ -43,7 +45,7 @@ export const SLOW_READERS_PROCEDURE: Procedure = {
       site.world.fail("majority", `Slow readers delay a read at ${member.name}: ${read.message}`);
     }
     await job.retry("a small write", () => curl.put(KEY, 1));
-    await Promise.all(bodies.map((body) => readSlowlyAndCheck(job, body)));
+    await Promise.all(bodies.map((body) => readSlowlyAndCheck(job, member, body)));
     site.world.hit("a read passes slow readers");
   },
 };
@@ -64,14 +66,20 @@ async function requestLongResponse(
  * Reads a body late and with pauses, and checks that it holds the value from before the overwrite.
  */
 async function readSlowlyAndCheck(
-  { site: { world }, prng }: ProcedureRun,
+  { site: { world, plan }, prng }: ProcedureRun,
+  member: Machine,
   body: ReadableStream<Uint8Array>,
 ): Promise<void> {
   await world.sleep(prng.logUniform(100, 10_000));
   let text = "";
-  for await (const piece of body) {
-    text += new TextDecoder().decode(piece);
-    await world.sleep(prng.logUniform(1, 100));
+  try {
+    for await (const piece of body) {
+      text += new TextDecoder().decode(piece);
+      await world.sleep(prng.logUniform(1, 100));
+    }
+  } catch (error) {
+    if (plan.storeMemory === null || !member.run?.hasEndedReads) throw error;
+    return world.hit("a node ends a slow read");
   }
   const count = text.split(`"${btoa(LARGE_TEXT_VALUE)}"`).length - 1;
   if (count !== VALUE_COPIES_PER_RESPONSE) {
