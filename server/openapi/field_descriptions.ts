@@ -160,7 +160,7 @@ export const FIELD_DESCRIPTIONS: Readonly<Record<string, string>> = {
   "ExpiringTokens.leftMs": "The number of milliseconds until the first of these tokens expires.",
   "ExpiringTokens.names": "The names of the first ten tokens to expire; empty unless the caller has the right `tokens`.",
   "Disk.usedBytes": "The total size of the files in the data directory.",
-  "Disk.boundBytes": "The disk space that the log and snapshots may need at the store's current size.",
+  "Disk.boundBytes": "The disk space that the data directory may need at the store's current size.",
   "Disk.freeBytes": "The free space on the disk; absent unless the node runs with `--allow-sys=statfs`.",
   "ProcessMemory.residentBytes": "The resident set size (RSS) of the node's process.",
   "ProcessMemory.residentBytesMax": "The amount of memory that the process may use.",

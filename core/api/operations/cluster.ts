@@ -446,7 +446,7 @@ export const CLUSTER_SHAPES = {
   Disk: {
     /** The total size of the files in the data directory. */
     usedBytes: "integer",
-    /** The disk space that the log and snapshots may need at the store's current size. */
+    /** The disk space that the data directory may need at the store's current size. */
     boundBytes: "integer",
     /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
     freeBytes: "integer?",

@@ -23,7 +23,7 @@ const SCRAPE_WAIT_MS_MAX = 500;
 
 /** Returns all metrics. */
 export async function metricsText(sources: ReportSources): Promise<string> {
-  const { host, monitor, stateBytes } = sources.service;
+  const { host, monitor } = sources.service;
   const node = sources.node?.();
   const store = sources.store?.();
   const [peers, usedBytes] = await Promise.all([
