@@ -327,6 +327,8 @@ export class ScheduledBackups {
 
 function describeBackupFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
+  // The reason becomes a part of other sentences.
+  if (error instanceof ApiError) return error.message.replace(/\.$/, "");
   // On Windows, only the name of the error shows this cause.
   if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
     return "Not a directory: --backup-dir names a file, or a path below one";

@@ -50,12 +50,12 @@ Deno.test("a backup whose view the node ends is reported with the reason", async
   site.store.put();
   const open = site.disk.openWriter;
   site.disk.openWriter = (...args) => {
-    const failure = new ApiError("overloaded", "Its scratch file has no room");
+    const failure = new ApiError("overloaded", "Its scratch file has no room.");
     for (const { view } of [...site.store.machine.views.entries()]) view.fail(failure);
     return open(...args);
   };
   assertEquals(await backups.maybeSave(), false);
-  assertStringIncludes(backups.state.failure ?? "", "Its scratch file has no room");
+  assertMatch(backups.state.failure ?? "", /^Its scratch file has no room, in /);
   assertEquals(site.events.at(-1)?.kind, "backup_failed");
 });
 
