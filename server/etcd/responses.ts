@@ -36,8 +36,8 @@ export function rangeResponse(
   header: ResponseHeader,
 ): RangeResponse {
   if (pages === undefined) return { header, kvs: records.map(keyValueOf), more, count };
-  const read: PagedList<KeyValue>["read"] = (options) =>
-    Iterator.from(pages.read(options)).map((page) => page.map(keyValueOf));
+  const read: PagedList<KeyValue>["read"] = (values) =>
+    Iterator.from(pages.read(values)).map((page) => page.map(keyValueOf));
   return { header, kvs: new PagedList(read, pages.heldCount), more, count };
 }
 

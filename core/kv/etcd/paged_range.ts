@@ -5,6 +5,7 @@ import { workUnitsForBytes } from "../../steps.ts";
 import type { RangeResult } from "../commands/operation_result.ts";
 import { compareBytes } from "../apply/compare.ts";
 import type { KvView, ViewRangeRequest } from "../mvcc/store_view.ts";
+import type { PageValues } from "../records/arena_view.ts";
 import { keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
@@ -39,12 +40,8 @@ export interface PagedRangeResult extends RangeResult {
 
 /** Reads the records of a long range on demand, page by page. */
 interface RecordPages {
-  /**
-   * Returns the records from the start of the range, one page per iteration. A page may be empty,
-   * and its values may be freed when the next one is read. With `isMeasuring`, a value may be
-   * other bytes of the same length.
-   */
-  readonly read: (options?: { readonly isMeasuring?: boolean }) => Iterable<readonly KvRecord[]>;
+  /** Returns the records from the start of the range, one page per iteration. A page may be empty. */
+  readonly read: (values: PageValues) => Iterable<readonly KvRecord[]>;
   /**
    * How many records are in memory while the range is read: one page, or all results if they must
    * be sorted.
@@ -64,7 +61,7 @@ export function createEtcdViewReader(
   held: { readonly recordsMax: number; readonly bytesMax: number },
 ): EtcdViewReader {
   const readerWith = (
-    values: Pick<ViewRangeRequest, "valueBytesMax" | "isMeasuring" | "isTransient">,
+    values: Pick<ViewRangeRequest, "valueBytesMax" | "values">,
   ): EtcdReader => ({
     ...store,
     revision: view.revision,
@@ -109,10 +106,8 @@ export function createEtcdViewReader(
     const { count } = counted ??= yield* countOnly();
     const more = count > limit && (yield* hasMoreMatchesThanLimit(reader, range));
     const isSorted = range.sortTarget !== "key";
-    const read: RecordPages["read"] = (options = {}) =>
-      isSorted
-        ? sorter.pages(range)
-        : filteredPagesInKeyOrder(readerWith({ ...options, isTransient: true }), range);
+    const read: RecordPages["read"] = (values) =>
+      isSorted ? sorter.pages(range) : filteredPagesInKeyOrder(readerWith({ values }), range);
     const heldCount = Math.min(count, limit, isSorted ? Infinity : STREAMED_PAGE_KEYS);
     return { ...counted, more, pages: { read, heldCount } };
   }

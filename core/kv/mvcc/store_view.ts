@@ -1,7 +1,7 @@
 // The keys and their history at one point in time, for reads that outlast an entry.
 
 import type { Steps } from "../../steps.ts";
-import { ArenaView } from "../records/arena_view.ts";
+import { ArenaView, type PageValues } from "../records/arena_view.ts";
 import { KEY_FIRST, keyAfter } from "../records/key.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
@@ -14,10 +14,8 @@ import type { RevisionTimesReader } from "./revision_times.ts";
 export interface ViewRangeRequest extends Omit<RangeRequest, "asViews"> {
   /** Longer values are cut to this size. */
   readonly valueBytesMax?: number;
-  /** Whether the reader needs only the lengths of the values. They then consist of zeros. */
-  readonly isMeasuring?: boolean;
-  /** Whether the values are freed when the next such page is read. */
-  readonly isTransient?: boolean;
+  /** Default: `kept`. */
+  readonly values?: PageValues;
 }
 
 /** Goes through the records of a view, or through its old versions, in several calls. */
@@ -70,12 +68,8 @@ export class KvView extends ArenaView {
   range(request: ViewRangeRequest): RangePage | null {
     const page = this.attempt(() => findRangePage(this, request));
     if (page === null) return null;
-    const values = request.isMeasuring && !request.keysOnly
-      ? page.records.map(({ valueBytes }) => zerosOf(valueBytes))
-      : this.valuesOf(page.records, {
-        bytesMax: request.keysOnly ? 0 : request.valueBytesMax,
-        isTransient: request.isTransient,
-      });
+    const bytesMax = request.keysOnly ? 0 : request.valueBytesMax;
+    const values = this.valuesOf(page.records, request.values, bytesMax);
     for (const { length } of values) this.returnedBytes += length;
     const records = page.records.map((record, at) => record.withValue(values[at]!));
     return { records, next: page.next };
@@ -142,11 +136,4 @@ export class KvView extends ArenaView {
       },
     };
   }
-}
-
-let zeros = new Uint8Array(0);
-
-function zerosOf(length: number): Uint8Array {
-  if (zeros.length < length) zeros = new Uint8Array(2 * length);
-  return zeros.subarray(0, length);
 }

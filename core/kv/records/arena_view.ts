@@ -18,6 +18,16 @@ import type { ViewEntry, ViewRegistry } from "./view_registry.ts";
 /** The error that a read throws if it misses. `ArenaView.attempt` catches it. */
 export const MISS: Error = new Error("A record of the view is not loaded");
 
+/**
+ * What a reader needs of the values of a page:
+ *
+ * - `kept`: their bytes, for as long as it likes.
+ * - `transient`: their bytes, until it reads the next such page. That saves most of the garbage
+ *   collection of a long read.
+ * - `lengths`: only their lengths. They then consist of zeros.
+ */
+export type PageValues = "kept" | "transient" | "lengths";
+
 /** A chunk of a spilled block that a view has read, or is to read. */
 interface LoadedChunk {
   readonly source: SpilledBlock;
@@ -127,21 +137,17 @@ export class ArenaView implements ArenaReader, StateView {
   }
 
   /**
-   * Returns the values of records for a reader, which may keep them. They are copies, since their
-   * blocks may be freed at any time. Only a value with a block of its own is lent, which keeps no more
-   * memory than a copy would.
-   *
-   * @param options With `isTransient`, the next such call frees the copies. That saves most of the
-   *   garbage collection of a long read.
+   * Returns the values of records for a reader. They are copies, since their blocks may be freed at
+   * any time. Only a value with a block of its own is lent, which keeps no more memory than a copy would.
    */
   valuesOf(
     records: readonly StoredRecord[],
-    { bytesMax = Infinity, isTransient = false }: {
-      readonly bytesMax?: number | undefined;
-      readonly isTransient?: boolean | undefined;
-    } = {},
+    values: PageValues = "kept",
+    bytesMax = Infinity,
   ): Uint8Array[] {
     const sizeOf = (record: StoredRecord) => Math.min(record.valueBytes, bytesMax);
+    if (values === "lengths" || bytesMax === 0) return records.map((each) => zerosOf(sizeOf(each)));
+    const isTransient = values === "transient";
     const isLent = (record: StoredRecord) => sizeOf(record) > SHARED_BLOCK_RECORD_BYTES_MAX;
     const lent = records.filter(isLent);
     if (lent.length > 0) this.#lend(lent);
@@ -243,4 +249,14 @@ export class ArenaView implements ArenaReader, StateView {
     this.#load?.resolve();
     this.#load = null;
   }
+}
+
+let zeros = new Uint8Array(0);
+/** The last result of `zerosOf`. The values of a range often have one length. */
+let lastZeros = zeros;
+
+function zerosOf(length: number): Uint8Array {
+  if (lastZeros.length === length) return lastZeros;
+  if (zeros.length < length) zeros = new Uint8Array(2 * length);
+  return lastZeros = zeros.subarray(0, length);
 }

@@ -3,6 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { varintBytes } from "@raftkv/core/codec";
+import type { PageValues } from "@raftkv/core/kv";
 import { PagedList } from "./paged_list.ts";
 import { ENUMS, type MessageName, MESSAGES } from "./schema.ts";
 
@@ -155,9 +156,9 @@ export function sizeOfValue(
 export function fieldValuePages(
   field: Field,
   value: unknown,
-  { isMeasuring = false } = {},
+  values: PageValues = "transient",
 ): Iterable<readonly unknown[]> {
-  if (value instanceof PagedList) return value.read({ isMeasuring });
+  if (value instanceof PagedList) return value.read(values);
   return [field.isList ? value as readonly unknown[] : [value]];
 }
 

@@ -59,7 +59,7 @@ Deno.test(
       const whole = runRemainingSteps(readEtcdRange(reader, asked));
       const { pages, count, more } = runRemainingSteps(readerOf(reader, 2)(asked));
       assertEquals(
-        [count, more, Array.from(pages!.read(), summaryOf).filter(Boolean).join(" ")],
+        [count, more, Array.from(pages!.read("transient"), summaryOf).filter(Boolean).join(" ")],
         [whole.count, whole.more, summaryOf(whole.records)],
         JSON.stringify(each),
       );
@@ -74,7 +74,11 @@ Deno.test("the ranges of one request share a budget of records in memory, and la
   );
   assertEquals(results.map(({ records }) => records.length), [600, 0, 400, 0]);
   const { pages } = runRemainingSteps(read(range(under("k/"))));
-  assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
+  assert(
+    [...pages!.read("transient")].every(({ length }) =>
+      length <= pages!.heldCount && length < KEYS
+    ),
+  );
 });
 
 Deno.test("the ranges of one request also share a budget of bytes, since their values are copies", () => {
@@ -91,7 +95,7 @@ Deno.test("a request caches only its most recently sorted range, and rereads it 
     runRemainingSteps(read(range(under("k/"), { sortTarget: "mod" }))).pages!
   );
   const sorts = [first, first, second, first].map((pages) =>
-    [...pages!.read()].some(({ length }) => length === 0)
+    [...pages!.read("transient")].some(({ length }) => length === 0)
   );
   assertEquals(sorts, [true, false, true, true]);
 });
