@@ -167,9 +167,8 @@ export class ScheduledBackups {
       return isSaved;
     } catch (error) {
       // Without a quorum no backup is possible. That is not reported here, since other alarms cover
-      // it and the age of the last backup grows. A backup whose view has failed is `overloaded`.
-      const lacksQuorum = error instanceof ApiError &&
-        !["internal", "overloaded"].includes(error.code);
+      // it and the age of the last backup grows.
+      const lacksQuorum = error instanceof ApiError && error.code !== "internal";
       if (this.#stopped.signal.aborted || lacksQuorum) return false;
       this.#fail(describeBackupFailure(error));
       return false;
@@ -264,7 +263,9 @@ export class ScheduledBackups {
       // The free space was unknown or has shrunk. Delete the oldest backup, so that the next
       // attempt has its space.
       if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForSpace();
-      throw error;
+      const ended = slices.view?.failure;
+      // The reason becomes a part of other sentences.
+      throw ended ? new Error(ended.message.replace(/\.$/, "")) : error;
     }
   }
 
@@ -327,8 +328,6 @@ export class ScheduledBackups {
 
 function describeBackupFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // The reason becomes a part of other sentences.
-  if (error instanceof ApiError) return error.message.replace(/\.$/, "");
   // On Windows, only the name of the error shows this cause.
   if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
     return "Not a directory: --backup-dir names a file, or a path below one";
