@@ -16,8 +16,8 @@ const MEASUREMENT_INTERVAL_MS = 5_000;
  * disk hangs can still report its status.
  */
 export class DiskGauge {
-  /** The owner of the node's scratch file, which has no name in the directory; null if it has none. */
-  scratchFile: { readonly scratchBytes: number } | null = null;
+  /** Returns the size of the node's scratch file, which has no name in the directory. */
+  scratchBytes: () => number = () => 0;
   readonly #host: Host;
   #latest: DiskSpace | null = null;
   /**
@@ -56,8 +56,7 @@ export class DiskGauge {
     const { clock, disk } = this.#host;
     this.#dueMs = Infinity;
     try {
-      const usedBytes = await directorySizeBytes(disk, directory) +
-        (this.scratchFile?.scratchBytes ?? 0);
+      const usedBytes = await directorySizeBytes(disk, directory) + this.scratchBytes();
       const freeBytes = await disk.freeBytes(directory);
       this.#latest = freeBytes === null ? { usedBytes } : { usedBytes, freeBytes };
     } catch {

@@ -29,7 +29,7 @@ export function createViewBudget(
       if (throttle.isDue(host.clock.nowMs())) onEvent({ kind: "slow_read_ended", reason });
     },
   });
-  if (path !== null) monitor.disk.scratchFile = budget;
+  monitor.disk.scratchBytes = () => budget.scratchBytes;
   return {
     onCycle: () => budget.enforce(),
     review: (nowMs) => budget.review(nowMs),

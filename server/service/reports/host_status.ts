@@ -17,7 +17,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
   if (node === undefined) return null;
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
-  const boundBytes = diskBoundBytesOf(service, node);
+  const boundBytes = diskBytesMaxOf(service.stateBytes, node);
   const backups = sources.backups?.directory ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
@@ -46,15 +46,6 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
     ...contentDifferenceField(contents),
   };
-}
-
-/** Returns the disk space that the data directory may need at the store's current size. */
-export function diskBoundBytesOf(
-  { stateBytes, monitor }: ReportSources["service"],
-  { snapshotLogBytesMin }: NodeGauges,
-): number {
-  const hasScratchFile = monitor.disk.scratchFile !== null;
-  return diskBytesMaxOf(stateBytes, { snapshotLogBytesMin, hasScratchFile });
 }
 
 function contentDifferenceField(

@@ -4,13 +4,13 @@
 // reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
 // and any other a gauge. Keep a new count or histogram in `Monitor`.
 
-import { diskBoundBytesOf } from "./host_status.ts";
 import {
   clusterBackupStatus,
   type NodeGauges,
   type ReportSources,
   type StoreGauges,
 } from "./sources.ts";
+import { diskBytesMaxOf } from "../../config/disk_rule.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
 import { formatMetric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
@@ -39,9 +39,10 @@ export async function metricsText(sources: ReportSources): Promise<string> {
     ...requestMetrics(monitor),
     ...backupMetrics(sources),
     ...store === undefined ? machineMetrics(sources) : storeMetrics(sources, store),
-    ...node === undefined
-      ? []
-      : nodeMetrics(node, { boundBytes: diskBoundBytesOf(sources.service, node), usedBytes }),
+    ...node === undefined ? [] : nodeMetrics(node, {
+      boundBytes: diskBytesMaxOf(sources.service.stateBytes, node),
+      usedBytes,
+    }),
     ...processMetrics(host, monitor),
   ].join("");
 }

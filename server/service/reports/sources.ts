@@ -31,6 +31,7 @@ export interface NodeGauges extends CredentialsStatus {
   readonly pendingRequests: number;
   readonly dataDirectory: string | null;
   readonly snapshotLogBytesMin: number;
+  readonly hasScratchFile: boolean;
   readonly retention: RetentionPolicy;
   /** Whether other machines can reach the port. */
   readonly isReachable: boolean;

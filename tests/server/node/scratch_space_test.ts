@@ -31,6 +31,6 @@ Deno.test("the size of a data directory includes its scratch file", async () => 
   using directory = new TemporaryDirectory();
   Deno.writeFileSync(`${directory.path}/log`, new Uint8Array(100));
   const gauge = new DiskGauge(systemHost);
-  gauge.scratchFile = { scratchBytes: 20 };
+  gauge.scratchBytes = () => 20;
   assertEquals(await gauge.usedBytes(directory.path, 60_000), 120);
 });
