@@ -33,6 +33,7 @@ export function createGarbageLimit(
       if (usage.residentBytes < RESIDENT_SHARE_MIN * memoryBytes) return;
       if (usage.heapUsedBytes + usage.bufferBytes <= limitBytes) return;
       resources.collectGarbage();
+      // Marking takes many checks, and each further call would hurry it into a long pause.
       limitBytes = limitAfter(usage);
     },
   };

@@ -1,6 +1,7 @@
 // The snapshots of a program's machine beyond those that the replica asks for: dry runs, which report
 // a state that snapshots cannot keep, the snapshot at a stop, and backups.
 
+import { errorMessageOf } from "@raftkv/core";
 import { ApiError, type HostJson } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
@@ -95,7 +96,7 @@ export class ProgramSnapshots {
       await store.compact(appliedIndex);
     } catch (error) {
       if (error instanceof LostLogError) throw error;
-      this.#reportUnsaved(errorMessageOf(error));
+      this.#reportUnsaved(reasonOf(error));
     }
   }
 
@@ -115,11 +116,10 @@ export function backupSlicesOf(machine: AnyProgramMachine): Iterable<Uint8Array>
   try {
     return machine.backup();
   } catch (error) {
-    throw new ApiError("internal", `Cannot save a backup: ${errorMessageOf(error)}`, "not_applied");
+    throw new ApiError("internal", `Cannot save a backup: ${reasonOf(error)}`, "not_applied");
   }
 }
 
-function errorMessageOf(error: unknown): string {
-  if (error instanceof DecodeError) return error.reason;
-  return error instanceof Error ? error.message : String(error);
+function reasonOf(error: unknown): string {
+  return error instanceof DecodeError ? error.reason : errorMessageOf(error);
 }
