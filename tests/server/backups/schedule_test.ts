@@ -87,11 +87,13 @@ Deno.test("if --backup-dir is a regular file, the backup fails with an error nam
   assertEquals(Deno.readTextFileSync(site.directory), "mine");
 });
 
-Deno.test("a node without a leader skips the backup without a failure, and stopping mid-backup leaves no partial file", async () => {
+Deno.test("a leaderless or busy node skips the backup without a failure, and stopping mid-backup leaves no partial file", async () => {
   using site = new BackupSite();
   const backups = site.start();
-  site.store.failure = new ApiError("no_leader");
-  assertEquals([await backups.maybeSave(), backups.state.failure], [false, null]);
+  for (const code of ["no_leader", "overloaded"] as const) {
+    site.store.failure = new ApiError(code);
+    assertEquals([await backups.maybeSave(), backups.state.failure], [false, null]);
+  }
   site.store.failure = null;
   const saving = backups.maybeSave();
   await backups.stop();

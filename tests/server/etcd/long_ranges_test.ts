@@ -47,7 +47,7 @@ Deno.test("a large Range result, alone or in a Txn, is a lazy PagedList unaffect
   for (const kvs of [alone.kvs, responses![0]!.responseRange!.kvs]) {
     assert(kvs instanceof PagedList);
     const values = Array.from(
-      kvs.read(),
+      kvs.read("transient"),
       (page) => page.map(({ value }) => new TextDecoder().decode(value as Uint8Array)),
     ).flat();
     assertEquals([values.length, new Set(values)], [2_000, new Set(["old"])]);

@@ -15,6 +15,7 @@ Deno.test("metricsText still returns the other metrics when peer statuses and di
     pendingRequests: 3,
     retention: DEFAULT_RETENTION_POLICY,
     snapshotLogBytesMin: 4,
+    hasScratchFile: false,
     dataDirectory: `${directory.path}/absent`,
     certificate: { subject: "CN=n1", expiresMs: 5_000 },
     unusable: [],
