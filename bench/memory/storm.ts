@@ -32,9 +32,7 @@ export async function storm(site: Site, kind: KeyKind): Promise<void> {
     follower.pause();
     await setTimeout(FROZEN_MS);
     // A node keeps the log behind its last snapshot but one.
-    for (let count = 0; count < 2; count++) {
-      await leader.client.takeSnapshot({ timeoutMs: SNAPSHOT_MS_MAX });
-    }
+    for (let count = 0; count < 2; count++) await takeSnapshot(leader);
     follower.resume();
   };
   await Promise.all([
@@ -62,6 +60,21 @@ export async function slowBackups(site: Site, kind: KeyKind): Promise<void> {
     await keys.overwriteWhile(() => keys.written < turn * keys.count);
   }
   await Promise.all(downloads);
+}
+
+/**
+ * Waits for a snapshot of all that the node has applied. That follows the one in progress, and the two
+ * can outlast a request, which a node ends after a minute.
+ */
+async function takeSnapshot(node: Member): Promise<void> {
+  const { appliedIndex } = await node.status();
+  const endMs = performance.now() + SNAPSHOT_MS_MAX;
+  while ((await node.status()).snapshotIndex! < appliedIndex!) {
+    if (performance.now() > endMs) throw new Error("The leader has not finished a snapshot");
+    await node.client.takeSnapshot().catch((error) => {
+      if (error.code !== "timeout") throw error;
+    });
+  }
 }
 
 /** Reads ten chunks of a backup a second while `isSlow` holds, and then the rest at once. */
