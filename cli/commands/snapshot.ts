@@ -1,7 +1,7 @@
 // `raftkv snapshot`: backs up and restores the whole store.
 
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { requestEach } from "../connect/connection.ts";
+import { requestEach, timeoutMsOf } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Saves, inspects and restores backups, and lets nodes write snapshots. */
@@ -136,7 +136,8 @@ export const snapshotCommand: Command = {
       name: "take",
       summary: "Make each node write a snapshot to its own disk",
       details: [
-        "Each node also deletes the log before its previous snapshot.",
+        "Each node also deletes the log before its previous snapshot. --timeout is 30s by default. A " +
+        "node finishes a snapshot that it has begun, also after that time.",
       ],
       run: take,
     }),
@@ -145,7 +146,11 @@ export const snapshotCommand: Command = {
 
 /** Makes each endpoint write a snapshot. The exit code is 1 unless all of them do. */
 async function take(invocation: Invocation): Promise<ExitCode> {
-  const nodes = await requestEach(invocation, (client) => client.takeSnapshot());
+  const nodes = await requestEach(invocation, async (client) => {
+    // This request has the short timeout, so that a node that is down is reported soon.
+    await client.health();
+    return await client.takeSnapshot({ timeoutMs: timeoutMsOf(invocation, { isBulk: true }) });
+  });
   const lines = nodes.map((node) =>
     "error" in node
       ? `${node.endpoint}  no snapshot: ${node.error}`

@@ -225,6 +225,19 @@ Deno.test("snapshot take makes a node write a snapshot immediately, and reports 
   assert(files.some(({ name }) => /^snapshot-\d+\.bin$/.test(name)), "it is on disk");
 });
 
+Deno.test("snapshot take gives a node longer than other commands do, since a store can be large", async () => {
+  await using site = new InProcessCluster({ security: "none" });
+  const node = await site.start();
+  const timeouts: number[] = [];
+  await using relay = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+    const { pathname, search, searchParams } = new URL(request.url);
+    if (request.method === "POST") timeouts.push(parseInt(searchParams.get("timeout")!));
+    return node.fetch(new Request(node.url + pathname + search, { method: request.method }));
+  });
+  const { code } = await raftkv(["snapshot", "take", "--node", `127.0.0.1:${relay.addr.port}`]);
+  assertEquals([code, timeouts.map((timeoutMs) => timeoutMs > 5_000)], [0, [true]]);
+});
+
 Deno.test(
   "a second snapshot take makes each node delete the log segment that the earlier snapshot covers",
   heavy,
