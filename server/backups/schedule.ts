@@ -260,12 +260,12 @@ export class ScheduledBackups {
       onEvent({ kind: "backup_saved", file, revision });
       return true;
     } catch (error) {
+      // A view can end for the lack of space on another volume. Its reason becomes a part of sentences.
+      if (slices.view?.failure) throw new Error(slices.view.failure.message.replace(/\.$/, ""));
       // The free space was unknown or has shrunk. Delete the oldest backup, so that the next
       // attempt has its space.
       if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForSpace();
-      const ended = slices.view?.failure;
-      // The reason becomes a part of other sentences.
-      throw ended ? new Error(ended.message.replace(/\.$/, "")) : error;
+      throw error;
     }
   }
 

@@ -43,19 +43,21 @@ Deno.test("members that share a backup directory write one backup per interval, 
   assertEquals([await second.maybeSave(), await first.maybeSave()], [true, false]);
 });
 
-Deno.test("a backup whose view the node ends is reported with the reason", async () => {
+Deno.test("a backup whose view the node ends is reported with the reason, and deletes no other", async () => {
   using site = new BackupSite();
   const backups = site.start();
-  await site.runHours(backups, 1);
+  await site.runHours(backups, 3);
+  const kept = await site.revisions();
   site.store.put();
   const open = site.disk.openWriter;
   site.disk.openWriter = (...args) => {
-    const failure = new ApiError("overloaded", "Its scratch file has no room.");
+    const failure = new ApiError("overloaded", "Its scratch file has no room (os error 28).");
     for (const { view } of [...site.store.machine.views.entries()]) view.fail(failure);
     return open(...args);
   };
   assertEquals(await backups.maybeSave(), false);
-  assertMatch(backups.state.failure ?? "", /^Its scratch file has no room, in /);
+  assertMatch(backups.state.failure ?? "", /^Its scratch file has no room \(os error 28\), in /);
+  assertEquals(await site.revisions(), kept);
   assertEquals(site.events.at(-1)?.kind, "backup_failed");
 });
 
