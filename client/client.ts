@@ -21,6 +21,7 @@ import {
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
 import { type Call, callOf, pickOperationFields } from "./wire/operation.ts";
+import { requireWholeBackup } from "./wire/whole_backup.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/claim.ts";
@@ -261,7 +262,7 @@ export interface Client extends Kv {
 
   /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
-   * fails if the connection breaks, the signal is aborted or the client is closed. With
+   * fails if the file ends early, the signal is aborted or the client is closed. With
    * `consistency: "stale"` a node needs no majority, and the file may lack acknowledged writes.
    *
    * @example
@@ -492,11 +493,10 @@ export function statelessMethods(requester: Requester): StatelessMethods {
         { ...callOf("metrics", {}, "any"), check: (body) => typeof body === "string" },
         options,
       ),
-    backup: (options = {}) =>
-      requester.stream(
-        { op: "snapshot", fields: pickOperationFields("snapshot", options) },
-        options,
-      ),
+    backup: async (options = {}) => {
+      const fields = pickOperationFields("snapshot", options);
+      return requireWholeBackup(await requester.stream({ op: "snapshot", fields }, options));
+    },
     auditLog: (options = {}) => requester.stream({ op: "auditLog", fields: {} }, options),
     takeSnapshot: (options) => admin(callOf("takeSnapshot", {}, "any"), options),
     raiseRevision: async (revision, options = {}) => {

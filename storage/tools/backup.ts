@@ -21,8 +21,8 @@
  * It is written as a stream, to a file or a connection, so its size is known last. A truncated file
  * has no digest, and a changed one has another.
  *
- * Every later format must keep the magic and the version, and end in the digest. An older
- * `raftkv snapshot save` checks a backup by these alone.
+ * Every later format must keep the magic, the version, the size of the envelope, the chunks and what
+ * follows them. An older client and `raftkv snapshot save` check a backup by these alone.
  *
  * @module
  */

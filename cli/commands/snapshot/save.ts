@@ -203,6 +203,8 @@ async function* withIdleTimeout(body: ReadableStream<Uint8Array>): AsyncGenerato
     }
   } catch (error) {
     if (error instanceof CommandFailure) throw error;
+    // The client has found that the file ends early. The check of the file reports that as damage.
+    if (error instanceof KvError) return;
     const reason = reasonOf(error);
     throw newCommandFailure(`The connection broke before the end: ${reason}`, "connection_broken");
   } finally {
