@@ -63,7 +63,7 @@ async function measure(name: string, load: Load): Promise<boolean> {
 function memoryBoundOf(load: Load, quotaBytes: number): number {
   const memoryBytes = (load.memoryMiB ?? Infinity) * MIB;
   if (load.isApp) return memoryBytes;
-  const allowanceBytes = load.hasBursts ? allowanceWithin(memoryBytes) : 0;
+  const allowanceBytes = load.hasBursts ? allowanceWithin(memoryBytes) : undefined;
   return Math.min(residentBytesMaxOf(quotaBytes, allowanceBytes), memoryBytes);
 }
 

@@ -55,7 +55,7 @@ function stormsOn(memoryMiB: number, { isApp = false } = {}): Record<string, Loa
 export const LOADS: Readonly<Record<string, Load>> = {
   expiring: { quotaMiB: 128, steps: [refresh] },
   small: installOf(100, 128),
-  large: { ...installOf(250_000, 1), memoryMiB: 512, hasBursts: true },
+  large: installOf(250_000, 1),
   "long-log": { quotaMiB: 128, steps: [overwriteSmallKeys] },
   "burst-http1": burstsOn(512, burstOver(overHttp1)),
   "burst-http2": burstsOn(512, burstOver(overHttp2)),

@@ -88,7 +88,7 @@ export function quotaWithin(limits: QuotaLimits): number {
   const ownBytes = memoryBytes - (isEmbedded ? APP_BYTES : 0);
   const fittingBytes = Math.min(
     ownBytes / 2,
-    (ownBytes - SYSTEM_BYTES - residentBytesMaxOf(0, BUDGET_BYTES_MIN)) / MEMORY_PER_QUOTA_BYTE,
+    (ownBytes - SYSTEM_BYTES - residentBytesMaxOf(0)) / MEMORY_PER_QUOTA_BYTE,
     heapBytes,
     storeBytesMaxOn(diskBytes),
   );
@@ -109,8 +109,11 @@ function quotaWithoutDisk({ memoryBytes, heapBytes }: MemoryLimits): number {
   return Math.min(leftBytes / copiesOfStore, (heapBytes - 128 * MIB) / 3);
 }
 
-/** Returns the manual's rule for the resident memory of a node with a scratch file. */
-export function residentBytesMaxOf(quotaBytes: number, allowanceBytes: number): number {
+/**
+ * Returns the manual's rule for the resident memory of a node with a scratch file. It always includes
+ * the smallest allowance, which a steady load of writes also uses.
+ */
+export function residentBytesMaxOf(quotaBytes: number, allowanceBytes = BUDGET_BYTES_MIN): number {
   return RUNTIME_BYTES + MEMORY_PER_QUOTA_BYTE * quotaBytes +
     MEMORY_PER_REQUEST_BYTE * allowanceBytes;
 }

@@ -46,14 +46,15 @@ Deno.test("the default quotas and key counts in docs/sizing.md match quotaWithin
 
 Deno.test("the rules in docs/sizing.md are the ones that the benchmark checks", () => {
   const page = read("docs/sizing.md").replaceAll(/\s+/g, " ");
-  const baseBytes = residentBytesMaxOf(0, 0);
+  const baseBytes = residentBytesMaxOf(0);
   const burstMiB = (memoryBytes: number) =>
     (residentBytesMaxOf(0, allowanceWithin(memoryBytes)) - baseBytes) / MIB;
   const diskPerByte = diskBytesMaxOf(1) - diskBytesMaxOf(0);
   for (
     const text of [
-      `${baseBytes / MIB} MiB plus ${residentBytesMaxOf(1, 0) - baseBytes} times its quota`,
-      `at least ${burstMiB(0)} MiB and at most ${burstMiB(Infinity).toLocaleString("en")} MiB`,
+      `${baseBytes / MIB} MiB plus ${residentBytesMaxOf(1) - baseBytes} times its quota`,
+      `a third of the memory above ${2_048 - 3 * burstMiB(2_048 * MIB)} MiB`,
+      `at most ${burstMiB(Infinity).toLocaleString("en")} MiB`,
       `${diskBytesMaxOf(0) / MIB} MiB plus ${diskPerByte} times the size of the store`,
     ]
   ) assertStringIncludes(page, text);

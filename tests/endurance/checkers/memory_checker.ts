@@ -2,7 +2,6 @@
 
 import { assert } from "@std/assert";
 import { residentBytesMaxOf } from "@raftkv/server/memory";
-import { BUDGET_BYTES_MIN } from "../../../server/flow/limits.ts";
 
 const MIB = 2 ** 20;
 
@@ -37,6 +36,6 @@ export class MemoryChecker {
   }
 
   get #boundBytes(): number {
-    return residentBytesMaxOf(this.#storeBytes, BUDGET_BYTES_MIN);
+    return residentBytesMaxOf(this.#storeBytes);
   }
 }
