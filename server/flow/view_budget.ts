@@ -94,7 +94,9 @@ export class ViewBudget {
       spareBytes: directory.spareBytes,
       unsyncedBytesMax: slackBytes,
       onUnreadable: (cause) =>
-        this.#failure(`Cannot read its scratch file: ${errorMessageOf(cause)}`),
+        this.#failure(
+          `Cannot read the scratch file in its data directory: ${errorMessageOf(cause)}`,
+        ),
     });
   }
 
@@ -202,7 +204,9 @@ export class ViewBudget {
 
   #begin(operation: Promise<void>): void {
     this.#operation = operation
-      .catch((error) => this.#pause(`Cannot write its scratch file: ${errorMessageOf(error)}`))
+      .catch((error) =>
+        this.#pause(`Cannot write the scratch file in its data directory: ${errorMessageOf(error)}`)
+      )
       .then(() => {
         this.#operation = null;
         this.enforce();
