@@ -156,7 +156,7 @@ export function sizeOfValue(
 export function fieldValuePages(
   field: Field,
   value: unknown,
-  values: PageValues = "transient",
+  { values = "transient" }: { readonly values?: PageValues } = {},
 ): Iterable<readonly unknown[]> {
   if (value instanceof PagedList) return value.read(values);
   return [field.isList ? value as readonly unknown[] : [value]];

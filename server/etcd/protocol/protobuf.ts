@@ -173,7 +173,7 @@ function* measureInSteps(
   for (const field of type.fields) {
     const value = message[field.name];
     if (!shouldEncodeField(field, value)) continue;
-    for (const page of fieldValuePages(field, value, "lengths")) {
+    for (const page of fieldValuePages(field, value, { values: "lengths" })) {
       for (const item of page) {
         let itemBytes = sizeOfValue(field, item);
         if (itemBytes > CHUNK_BYTES && field.type !== null) {

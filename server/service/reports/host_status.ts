@@ -4,7 +4,7 @@
 import type { HostJson } from "@raftkv/core/api";
 import type { ContentStatus } from "@raftkv/core/replica";
 import { diskBytesMaxOf } from "../../config/disk_rule.ts";
-import type { NodeGauges, ReportSources } from "./sources.ts";
+import type { ReportSources } from "./sources.ts";
 
 /**
  * Returns the status of the node's machine, without waiting for its disk; null if `sources.node` is

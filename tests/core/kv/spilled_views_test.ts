@@ -131,7 +131,7 @@ Deno.test(
       const steps = createEtcdViewReader(view, { compactRevision: 0 }, held).readRange(asked);
       const { count, more, pages, records } = await store.run(waitingFor(view, steps));
       const found = [...records];
-      for (const page of pages?.read() ?? []) {
+      for (const page of pages?.read("transient") ?? []) {
         found.push(...page.map((record) => ({ ...record, value: record.value.slice() })));
         await view.loading;
       }
