@@ -69,7 +69,7 @@ export class KvView extends ArenaView {
     const page = this.attempt(() => findRangePage(this, request));
     if (page === null) return null;
     const bytesMax = request.keysOnly ? 0 : request.valueBytesMax;
-    const values = this.valuesOf(page.records, request.values, bytesMax);
+    const values = this.valuesOf(page.records, { values: request.values, bytesMax });
     for (const { length } of values) this.returnedBytes += length;
     const records = page.records.map((record, at) => record.withValue(values[at]!));
     return { records, next: page.next };

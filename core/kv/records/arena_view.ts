@@ -19,10 +19,10 @@ import type { ViewEntry, ViewRegistry } from "./view_registry.ts";
 export const MISS: Error = new Error("A record of the view is not loaded");
 
 /**
- * What a reader needs of the values of a page:
+ * Selects how a view gives the values of a page to its reader:
  *
- * - `kept`: their bytes, for as long as it likes.
- * - `transient`: their bytes, until it reads the next such page. That saves most of the garbage
+ * - `kept`: their bytes, which the reader may keep.
+ * - `transient`: their bytes, which the next such page frees. That saves most of the garbage
  *   collection of a long read.
  * - `lengths`: only their lengths. They then consist of zeros.
  */
@@ -142,8 +142,10 @@ export class ArenaView implements ArenaReader, StateView {
    */
   valuesOf(
     records: readonly StoredRecord[],
-    values: PageValues = "kept",
-    bytesMax = Infinity,
+    { values = "kept", bytesMax = Infinity }: {
+      readonly values?: PageValues | undefined;
+      readonly bytesMax?: number | undefined;
+    } = {},
   ): Uint8Array[] {
     const sizeOf = (record: StoredRecord) => Math.min(record.valueBytes, bytesMax);
     if (values === "lengths" || bytesMax === 0) return records.map((each) => zerosOf(sizeOf(each)));
