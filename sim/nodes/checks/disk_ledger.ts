@@ -50,6 +50,8 @@ export class DiskLedger {
   readonly disk = new SimulatedDisk();
   /** Whether a fault has ever corrupted the directory. Corrupt files can remain after a repair. */
   wasDamaged = false;
+  /** Whether a full disk refused the last batch that the latest process tried to write. */
+  wasLastBatchRefused = false;
   /**
    * The length of each log segment up to which a later batch proves its bytes to have been durable.
    */
@@ -103,6 +105,7 @@ export class DiskLedger {
     disk.load(recovered);
     disk.isStateLost = isStateLost(recovered);
     this.#wasOpened = true;
+    this.wasLastBatchRefused = false;
     this.#writing = this.#installing = null;
   }
 
@@ -111,11 +114,13 @@ export class DiskLedger {
     let durableBytes = this.provenBytes;
     store.append = async (batch) => {
       this.#writing = batch;
+      this.wasLastBatchRefused = false;
       try {
         await append(batch);
       } catch (error) {
+        this.wasLastBatchRefused = error instanceof StorageFullError;
         // I34: no start may find a batch that a full disk has refused.
-        if (error instanceof StorageFullError) this.#writing = null;
+        if (this.wasLastBatchRefused) this.#writing = null;
         throw error;
       }
       this.#checkSynced("a batch", this.#files.unsynced("log"));

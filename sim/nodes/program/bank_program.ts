@@ -16,7 +16,7 @@
 //
 // Exceptions:
 // - I67 is not checked for a stop at which the node could not save its state: its program had lost
-//   the state, or its disk was full or had failed.
+//   the state, or its disk refused the last batch or the snapshot, or had failed.
 // - I67 is not checked on a directory that was ever corrupted, which may have lost that snapshot.
 
 import { ApiError } from "@raftkv/core/api";
@@ -123,7 +123,7 @@ export class BankProgram implements Application {
     this.#checkNoReplay(host, machine.revision);
     this.#processes.set(run, { run, release, bank, machine, node });
     const onStopped = () => {
-      const couldSave = !hasLostState && !run.hasDiskFailed && !host.drive.isFull;
+      const couldSave = !hasLostState && !run.hasDiskFailed && !past.ledger?.wasLastBatchRefused;
       if (couldSave) this.#stoppedAt.set(past, machine.revision);
     };
     node.node.finished.then(onStopped, () => {});

@@ -63,7 +63,8 @@ export class RequiredRevisionTracker {
     const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
     this.#revision = Math.max(this.#revision, last?.revision ?? 0);
     // A full disk may have refused the last entries, or the record that they were committed.
-    this.#mustServeStaleReads = isClean && run.hasServedState && !isDiskFull;
+    const mayLackWrites = isDiskFull || this.ledger?.wasLastBatchRefused === true;
+    this.#mustServeStaleReads = isClean && run.hasServedState && !mayLackWrites;
     this.#applied = [];
   }
 }

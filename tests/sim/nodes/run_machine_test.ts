@@ -14,3 +14,9 @@ Deno.test(
   heavy,
   async () => void await checkSeed("machine", 11600122),
 );
+
+Deno.test(
+  "a stop cannot save the state if the disk has room again only after the last write",
+  heavy,
+  async () => void await checkSeed("machine", 960325),
+);
