@@ -44,8 +44,11 @@ const FREED_TO_SNAPSHOT_SIZE_RATIO_MIN = 1.25;
 /** A snapshot that did not fit is tried again when the state has shrunk to this fraction. */
 const RETRY_WHEN_SHRUNK_TO_FRACTION = 0.9;
 
-/** A snapshot that did not fit is tried again after this time: an operator may have freed space. */
-export const SNAPSHOT_RETRY_MS = 10_000;
+/**
+ * A snapshot that did not fit is tried again after this time: an operator may have freed space. A
+ * leader refuses writes until then.
+ */
+export const SNAPSHOT_RETRY_MS = 5_000;
 
 /**
  * How long a full disk waits for a snapshot to free space, before the state machine is asked to

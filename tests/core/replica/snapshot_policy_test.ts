@@ -74,7 +74,7 @@ function measuring(logBytesMin: number, sizeBytes: number) {
   return { machine, policy };
 }
 
-Deno.test("a snapshot that hit a full disk is retried at once, then when the state shrinks, the log grows, or after 10 s", () => {
+Deno.test("a snapshot that hit a full disk is retried at once, then when the state shrinks, the log grows, or after 5 s", () => {
   const { machine, policy } = measuring(100, 50);
   see(policy, 3);
   for (const isDueAgain of [true, false]) {
@@ -82,8 +82,8 @@ Deno.test("a snapshot that hit a full disk is retried at once, then when the sta
     assertEquals(policy.onFailed(0), 5, "the log may go up to the newest");
     assertEquals([policy.isDue(NOTHING, at(0)), policy.isShortOfRoom], [isDueAgain, true]);
   }
-  assertEquals(policy.isDue(NOTHING, at(9_999)), false);
-  assertEquals([policy.mustShrinkState(0), policy.isDue(NOTHING, at(10_000))], [true, true]);
+  assertEquals(policy.isDue(NOTHING, at(4_999)), false);
+  assertEquals([policy.mustShrinkState(0), policy.isDue(NOTHING, at(5_000))], [true, true]);
   machine.sizeBytes = 40;
   assertEquals(policy.isDue(NOTHING, at(0)), true);
   machine.sizeBytes = 50;

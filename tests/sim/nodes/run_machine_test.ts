@@ -20,3 +20,9 @@ Deno.test(
   heavy,
   async () => void await checkSeed("machine", 960325),
 );
+
+Deno.test(
+  "a leader whose snapshot did not fit serves writes soon after the disk has room again",
+  heavy,
+  async () => void await checkSeed("machine", 960886),
+);
