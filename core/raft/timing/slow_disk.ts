@@ -90,14 +90,15 @@ export function isDiskHanging({ durability, nowMs, timing }: TimingState): boole
 }
 
 /**
- * Returns how long to allow a peer for a number of syncs. Each is assumed to take as long as this
- * node's last batch, or `syncMsMin` if that is longer, but at most the longest election timeout, so
- * that one stall cannot delay the next election much.
+ * Returns how long to allow a peer for a number of syncs. Each is assumed to take as long as the
+ * longest of this node's last batch, its usual batch and `syncMsMin`, but at most the longest election
+ * timeout, so that one stall cannot delay the next election much.
  */
 export function allowanceForPeerDiskSyncsMs(
   { durability, timing }: TimingState,
   syncs: number,
   { syncMsMin = 0 } = {},
 ): number {
-  return syncs * Math.min(Math.max(durability.lastWriteMs, syncMsMin), timing.electionTimeoutMsMax);
+  const syncMs = Math.max(durability.lastWriteMs, durability.usualWriteMs, syncMsMin);
+  return syncs * Math.min(syncMs, timing.electionTimeoutMsMax);
 }

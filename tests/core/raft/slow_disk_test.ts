@@ -167,6 +167,18 @@ Deno.test("on slow disks, a candidate extends its election timeout by the voters
 });
 
 // [E-21]
+Deno.test("one quick sync on slow disks does not shorten a candidate's wait for the votes", () => {
+  const harness = new RaftHarness({ term: 3 });
+  for (const previous of [[0, 0], [1, 3]] as const) {
+    harness.receive("n2", append(3, { previous, entries: [3] })).wait(900).sync();
+  }
+  while (harness.node.role !== "pre_candidate") harness.wait(50);
+  harness.receive("n2", preVote(4, true)).wait(300).sync().receive("n2", vote(4, false));
+  assertEquals(harness.wait(1_750).node.role, "candidate");
+  assertEquals(harness.wait(100).node.role, "pre_candidate");
+});
+
+// [E-21]
 Deno.test("a single 30 s disk stall delays a candidate's next campaign by at most 6 s", () => {
   assertEquals(candidate(30_000).wait(6_000).node.role, "pre_candidate");
 });
