@@ -11,7 +11,7 @@ import type { StateRestorer } from "./replica/state_machine.ts";
 /**
  * The durable state of a node: log, term, vote and snapshots.
  *
- * The host calls `append`, `reclaimRoom`, `compact` and `installSnapshot` one at a time; other
+ * The host calls `append`, `reclaimRoom` and `installSnapshot` one at a time; other
  * calls may run concurrently with them. If a call fails with another error than
  * {@linkcode StorageFullError} or `DecodeError`, the host must stop the node, since the state on
  * disk is unknown.

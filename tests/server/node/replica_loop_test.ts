@@ -3,6 +3,7 @@
  */
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { setImmediate } from "node:timers/promises";
 import { pcg32, type Storage, StorageFullError, type Transport } from "@raftkv/core";
 import { DecodeError, decodeMessage } from "@raftkv/core/codec";
 import {
@@ -79,6 +80,8 @@ class Harness {
   endSnapshot = () => {};
   /** The argument of each compaction. */
   readonly compacted: number[] = [];
+  /** Each compaction ends with this promise. */
+  compaction = Promise.resolve();
   #onCycle = () => {};
 
   constructor(ids: readonly string[], machine = new JournalMachine(), host = systemHost) {
@@ -91,7 +94,10 @@ class Harness {
       savedBytes: 0,
       readEntries: unused,
       reclaimRoom: unused,
-      compact: (through) => Promise.resolve(void this.compacted.push(through)),
+      compact: (through) => {
+        this.compacted.push(through);
+        return this.compaction;
+      },
       saveSnapshot: (point, slices, isUrgent = () => false) => {
         this.slices = slices;
         this.isUrgent = isUrgent;
@@ -341,6 +347,21 @@ Deno.test("a snapshot that ends during a stop is followed by a compaction", asyn
   const finished = harness.loop.finish();
   harness.endSnapshot();
   assertEquals([await finished, harness.compacted], [true, [0]]);
+});
+
+Deno.test("a batch does not wait for a compaction, but a stop does", async () => {
+  const harness = await beginningSnapshot();
+  const compaction = Promise.withResolvers<void>();
+  harness.compaction = compaction.promise;
+  harness.endSnapshot();
+  while (harness.compacted.length === 0) await setImmediate();
+  harness.loop.push(voteRequest(3));
+  await harness.disk.asked(1);
+  harness.disk.finish(0);
+  const stopped = harness.loop.stop().then(() => "stopped");
+  assertEquals(await Promise.race([stopped, setImmediate("waits")]), "waits");
+  compaction.resolve();
+  await stopped;
 });
 
 /** Returns a follower that has applied two entries, while its disk writes only the first. */
