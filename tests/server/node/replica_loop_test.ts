@@ -359,6 +359,8 @@ Deno.test("a batch does not wait for a compaction, but a stop does", async () =>
   await harness.disk.asked(1);
   harness.disk.finish(0);
   const stopped = harness.loop.stop().then(() => "stopped");
+  // The replica has begun another snapshot meanwhile.
+  harness.endSnapshot();
   assertEquals(await Promise.race([stopped, setImmediate("waits")]), "waits");
   compaction.resolve();
   await stopped;
