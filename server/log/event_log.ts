@@ -2,7 +2,7 @@
 
 import type { LogLevel } from "../config/config.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
+import { levelOf } from "./levels.ts";
 import { eventToReport, type NodeReport } from "./reports.ts";
 import { describeReport } from "./sentences.ts";
 
@@ -57,8 +57,7 @@ export class EventLog {
 
   /** Writes the line of a report if its level is high enough. */
   addReport(report: NodeReport): void {
-    const { tentativeLevel = "debug" } = this.#options;
-    const level = isTentativeFailure(report) ? tentativeLevel : LEVEL_BY_EVENT[report.event];
+    const level = levelOf(report, this.#options.tentativeLevel ?? "debug");
     if (LEVELS_BY_SEVERITY.indexOf(level) < LEVELS_BY_SEVERITY.indexOf(this.#options.level)) return;
     // A reason may quote text from a file or another node, so remove control characters.
     const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");

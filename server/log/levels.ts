@@ -1,11 +1,10 @@
 // The level at which a node logs each event.
 
+import type { StepDownReason } from "@raftkv/core/raft";
 import type { LogLevel } from "../config/config.ts";
 import type { NodeReport } from "./reports.ts";
 
-/**
- * The log level of each event. It does not apply to reports for which `isTentativeFailure` is true.
- */
+/** The usual log level of each event. `levelOf` has the exceptions. */
 export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   request: "debug",
   applied: "debug",
@@ -19,7 +18,9 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   catching_up: "info",
   votes: "info",
   leader_elected: "info",
+  leader_lost: "info",
   peer_up: "info",
+  peer_down: "info",
   has_majority: "info",
   reloaded: "info",
   stopped: "info",
@@ -35,8 +36,6 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   join_stalled: "warn",
   awaits_promotion: "warn",
   list_ignored: "warn",
-  leader_lost: "warn",
-  peer_down: "warn",
   peer_unreachable: "warn",
   no_majority: "warn",
   awaits_founders: "warn",
@@ -63,3 +62,18 @@ export function isTentativeFailure(report: NodeReport): boolean {
   return report.event === "joining" ||
     (report.event === "peer_down" && report.isTentative === true);
 }
+
+/**
+ * Returns the level of a report. What also occurs in a healthy start or a planned stop is no warning.
+ * If it lasts, the node emits a separate one.
+ */
+export function levelOf(report: NodeReport, tentativeLevel: LogLevel): LogLevel {
+  if (isTentativeFailure(report)) return tentativeLevel;
+  const isForced = report.event === "leader_lost" && FORCED_STEP_DOWNS.has(report.reason);
+  return isForced ? "warn" : LEVEL_BY_EVENT[report.event];
+}
+
+/** The reasons for which a leader steps down that show a fault. */
+const FORCED_STEP_DOWNS: ReadonlySet<string | undefined> = new Set<StepDownReason>(
+  ["no_quorum", "slow_disk", "stalled_disk", "corrupt_log"],
+);

@@ -370,7 +370,7 @@ async function warnOfUnreachable(
     const cause = "from" in result ? `${result.from} responds there` : result.reason;
     const reason = `Its advertised URL ${url} does not lead to it from here (${cause}). ` +
       "If it is running, check its --advertise and the firewall";
-    request.onEvent({ kind: "peer_down", peer: id, reason });
+    request.onEvent({ kind: "peer_unreachable", peer: id, reason });
   }));
 }
 

@@ -199,7 +199,7 @@ export class RemovalCheck {
     const peer = replica.peers.find(({ id, url }) => url === memberUrl && !transport.isUp(id));
     if (peer === undefined || this.#reported.has(memberUrl)) return;
     this.#reported.add(memberUrl);
-    onEvent({ kind: "peer_down", peer: peer.id, reason: PEER_URL_HAS_OTHER_STORE_MESSAGE });
+    onEvent({ kind: "peer_unreachable", peer: peer.id, reason: PEER_URL_HAS_OTHER_STORE_MESSAGE });
   }
 }
 

@@ -1,6 +1,7 @@
 // Reports the state of a node's peer connections. Nodes never start, or learn of a new member, at
-// the same instant, so some attempts to connect fail in every healthy cluster. One rule tells those
-// from a fault, whatever their reason: a failure is tentative until it has lasted for `FAULT_REPORT_DELAY_MS`.
+// the same instant, so some attempts to connect fail in every healthy cluster, and links close at
+// every planned stop. One rule tells those from a fault, whatever their reason: a peer is unreachable
+// only once the failure has lasted for `FAULT_REPORT_DELAY_MS`.
 
 import { type Configuration, type Member, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { NodeEvent } from "./node_events.ts";
@@ -33,8 +34,8 @@ interface LinkObserverOptions {
 }
 
 /**
- * A failed connection attempt, by this node or by another that it refused, after which no link
- * between the two has opened.
+ * A broken link, or a failed connection attempt by this node or by another that it refused, after
+ * which no link between the two has opened.
  */
 interface ConnectFailure {
   readonly peer: NodeId;
@@ -82,8 +83,9 @@ export class LinkObserver {
 
   /** Reports a link that broke, or an attempt of this node that failed. */
   onDown(peer: NodeId, reason: string): void {
-    if (this.#links.delete(peer)) this.#options.onEvent({ kind: "peer_down", peer, reason });
-    else this.#onFailedAttempt(peer, reason);
+    if (!this.#links.delete(peer)) return this.#onFailedAttempt(peer, reason);
+    this.#addFailure(peer, reason);
+    this.#options.onEvent({ kind: "peer_down", peer, reason });
   }
 
   /**
@@ -93,9 +95,9 @@ export class LinkObserver {
   onRefused(peer: NodeId, reason: string): void {
     const openedMs = this.#links.get(peer);
     // Just after a link has opened, both ends may have dialled at once. Much later, only a second
-    // process with the same id would dial, so that is not tentative.
+    // process with the same id would dial, so that is a fault at once.
     if (openedMs === undefined || !this.#hasLasted(openedMs)) this.#onFailedAttempt(peer, reason);
-    else this.#options.onEvent({ kind: "peer_down", peer, reason });
+    else this.#options.onEvent({ kind: "peer_unreachable", peer, reason });
   }
 
   /**
@@ -125,12 +127,13 @@ export class LinkObserver {
   }
 
   #onFailedAttempt(peer: NodeId, reason: string): void {
-    const { isPeer, onEvent } = this.#options;
-    if (!this.#links.has(peer)) {
-      const failure = { peer, reason, atMs: this.#runMs, wasPeer: isPeer(peer) };
-      this.#failures = [...this.#failures, failure];
-    }
-    onEvent({ kind: "peer_down", peer, reason, isTentative: true });
+    if (!this.#links.has(peer)) this.#addFailure(peer, reason);
+    this.#options.onEvent({ kind: "peer_down", peer, reason, isTentative: true });
+  }
+
+  #addFailure(peer: NodeId, reason: string): void {
+    const failure = { peer, reason, atMs: this.#runMs, wasPeer: this.#options.isPeer(peer) };
+    this.#failures = [...this.#failures, failure];
   }
 
   #reviewFailures(): void {

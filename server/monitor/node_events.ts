@@ -92,8 +92,8 @@ export type NodeEvent =
   /** The connection to a peer is up. */
   | { readonly kind: "peer_up"; readonly peer: NodeId }
   /**
-   * The connection to a peer broke, or one of the two refused it. With `isTentative`, an attempt to connect
-   * has failed, as some do at every start and join; `peer_unreachable` follows if that lasts.
+   * The connection to a peer has ended, as at every stop. With `isTentative`, an attempt to connect has
+   * failed, as some do at every start and join. `peer_unreachable` follows if either lasts.
    */
   | {
     readonly kind: "peer_down";
@@ -101,7 +101,10 @@ export type NodeEvent =
     readonly reason: string;
     readonly isTentative?: boolean;
   }
-  /** Five seconds after an attempt failed for `reason`, the node still has no connection to the peer. */
+  /**
+   * The node has had no connection to the peer for five seconds, or has found that the peer's URL or id
+   * belongs to another process.
+   */
   | { readonly kind: "peer_unreachable"; readonly peer: NodeId; readonly reason: string }
   /**
    * For five seconds the node has had no connection to a majority of the voters, and no leader reaches it.

@@ -39,14 +39,14 @@ export class RecentEvents {
         return;
       }
       case "peer_unreachable":
-        return this.#confirmFailure(event.peer);
+        return this.#confirmFailure({ ...event, kind: "peer_down", timeMs });
     }
   }
 
-  #confirmFailure(peer: string): void {
-    const index = this.#lastIndexOf(peer);
+  #confirmFailure(failure: EventJson & { readonly kind: "peer_down" }): void {
+    const index = this.#lastIndexOf(failure.peer);
     const last = this.#events[index];
-    if (last?.kind !== "peer_down") return;
+    if (last?.kind !== "peer_down") return this.#push(failure);
     const { isTentative: _, ...confirmed } = last;
     this.#events[index] = confirmed;
   }

@@ -54,7 +54,9 @@ export class FirstLeaderWaiter implements AsyncDisposable {
     const { node, report } = event;
     if (report.event === "started") this.#running.add(node);
     if (report.event === "faulty_credentials") this.#faults.set(node, report.reason);
-    if (report.event === "peer_down") this.#unreachable.set(report.peer, report.reason);
+    if (report.event === "peer_down" || report.event === "peer_unreachable") {
+      this.#unreachable.set(report.peer, report.reason);
+    }
     if (report.event === "peer_up") this.#unreachable.delete(report.peer);
     if (report.event === "leader_elected") {
       const url = this.#nodes.find(({ id }) => id === nameOf(report.leader))?.url;

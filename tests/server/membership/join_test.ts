@@ -339,8 +339,8 @@ Deno.test("a joining node warns of a member whose advertised URL it cannot reach
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a", { advertise: site.url("vacant") });
   await site.startAt("b", { join: site.url("a") });
-  const warning = site.events.find(({ kind }) => kind === "peer_down");
-  assert(warning?.kind === "peer_down" && warning.peer === first.nodeId);
+  const warning = site.events.find(({ kind }) => kind === "peer_unreachable");
+  assert(warning?.kind === "peer_unreachable" && warning.peer === first.nodeId);
   assert(
     warning.reason.startsWith(
       `Its advertised URL ${site.url("vacant")} does not lead to it`,

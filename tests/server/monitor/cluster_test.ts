@@ -195,7 +195,7 @@ async function losesMajority({ cluster, leader, follower }: Scene, root: string)
     raftkv_server_proposals_failed_total: before.raftkv_server_proposals_failed_total! + 1,
     [`raftkv_network_active_peers{peer="${leader.id}"}`]: 0,
   });
-  await logs(follower, { event: "peer_down", level: "warn" });
+  await logs(follower, { event: "peer_down", level: "info" });
 }
 
 function bearing(token: string): { readonly headers: Record<string, string> } {

@@ -81,15 +81,25 @@ Deno.test("a lost link is never tentative, even right after a refused attempt of
   assertEquals(scene.after(60_000).slice(1), [
     tentative(N2, "crossing"),
     { kind: "peer_down", peer: N2, reason: "closed" },
+    { kind: "peer_unreachable", peer: N2, reason: "closed" },
   ]);
 });
 
-Deno.test("a refusal beside a link that has long been open is not tentative", () => {
+Deno.test("a lost link that opens again within five seconds has no sequel", () => {
+  const scene = new Scene();
+  scene.connect(N2);
+  scene.disconnect(N2, "closed");
+  scene.after(4_500);
+  scene.connect(N2);
+  assertEquals(scene.after(60_000), [{ kind: "peer_up", peer: N2 }]);
+});
+
+Deno.test("a refusal beside a link that has long been open is a fault at once", () => {
   const scene = new Scene();
   scene.connect(N2);
   scene.after(5_000);
   scene.observer.onRefused(N2, "a clone");
-  assertEquals(scene.after(60_000), [{ kind: "peer_down", peer: N2, reason: "a clone" }]);
+  assertEquals(scene.after(60_000), [{ kind: "peer_unreachable", peer: N2, reason: "a clone" }]);
 });
 
 Deno.test("a failed attempt has no sequel if its peer has left the cluster, or the node stops", () => {

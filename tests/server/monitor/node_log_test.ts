@@ -7,7 +7,7 @@ import { rowsOf } from "../../docs/tables.ts";
 import { PAGE } from "./deployed.ts";
 
 const APPLIED: NodeReport = { event: "applied", requestId: "a", index: 3, revision: 2 };
-const LOST: NodeReport = { event: "leader_lost", leader: "n2", term: 7 };
+const LOST: NodeReport = { event: "leader_lost", leader: "n1", term: 7, reason: "slow_disk" };
 
 async function linesOf(
   reports: readonly NodeReport[],
@@ -29,7 +29,7 @@ Deno.test("a log line has time, level and node id, and omits the time when the s
     /^[\dT:.-]{23}Z DEBUG n1 applied requestId=a index=3 revision=2$/,
   );
   assertEquals(await linesOf([LOST], { keepsTime: true }), [
-    "WARN  n1 lost its leader n2 in term 7",
+    "WARN  n1 stepped down, and is in term 7: its disk is much slower than those of its followers",
   ]);
 });
 
@@ -48,10 +48,10 @@ const ATTEMPTS: readonly NodeReport[] = [
   { event: "peer_down", peer: "n2", reason: "Refused", isTentative: true },
 ];
 
-Deno.test("the text log shows failed attempts only at the level debug, and a lost link as a warning", async () => {
+Deno.test("the text log shows failed attempts only at the level debug, and a lost link as information", async () => {
   const reports = [...ATTEMPTS, { event: "peer_down", peer: "n2", reason: "Closed" } as const];
   assertEquals(await linesOf(reports, { level: "info", keepsTime: true }), [
-    "WARN  n1 no connection to n2: Closed",
+    "INFO  n1 no connection to n2: Closed",
   ]);
   assertEquals(await linesOf(ATTEMPTS, { keepsTime: true }), [
     "DEBUG n1 waiting to join the cluster: http://a.test: Refused",

@@ -106,7 +106,7 @@ Deno.test(
 );
 
 Deno.test(
-  "a member that heals logs no warning, and the others only their lost connection",
+  "a member that heals at once causes no warning on any node",
   heavy,
   async () => {
     for (const seed of SEEDS) {
@@ -119,11 +119,6 @@ Deno.test(
         site.store.dismissed.add(former);
         emptied.wipe(site.store.revision);
         await site.world.sleep(500);
-        const losses = journals.flatMap(({ warnings }) => warnings.splice(0));
-        assertEquals(losses.map((line) => line.includes(`no connection to ${former}: `)), [
-          true,
-          true,
-        ]);
         emptied.start();
         await site.world.sleep(QUIET_MS);
         assert(site.leader!.configuration!.voters.includes(emptied.nodeId!));
@@ -192,6 +187,34 @@ Deno.test(
         );
       }
     }, FOUNDERS),
+);
+
+Deno.test(
+  "a rolling restart causes no warning, and a node that stays down causes one on each peer",
+  heavy,
+  async () => {
+    for (const seed of SEEDS) {
+      await withMachines(async (site) => {
+        await found(site);
+        const journals = journalsOf(site.members);
+        for (const machine of [site.leader!, ...site.members]) {
+          await machine.stop();
+          await site.world.sleep(2_000);
+          machine.start();
+          await site.world.sleep(QUIET_MS);
+        }
+        assertEquals(journals.flatMap(({ warnings }) => warnings), []);
+        const { nodeId } = site.leader!;
+        await site.leader!.stop();
+        await site.world.sleep(QUIET_MS);
+        const warnings = journals.flatMap((each) => each.warnings);
+        assertEquals(warnings.map((line) => line.includes(`no connection to ${nodeId}: `)), [
+          true,
+          true,
+        ]);
+      }, { ...FOUNDERS, seed });
+    }
+  },
 );
 
 Deno.test(
