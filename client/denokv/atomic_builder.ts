@@ -10,6 +10,7 @@ import {
   RELATIONS,
   STATUS,
 } from "@raftkv/core/kv-connect";
+import type { UnfinishedWrite } from "./connection.ts";
 import type { Database } from "./database.ts";
 import type {
   AtomicCheck,
@@ -43,6 +44,8 @@ interface PendingEnqueue {
   readonly message: EncodedValueOrPromise;
   readonly options: KvEnqueueOptions;
 }
+
+const NO_VALUE = { data: new Uint8Array(), encoding: 0 };
 
 type Inspect = (value: unknown, options: unknown) => string;
 
@@ -114,11 +117,8 @@ export class AtomicBuilder implements AtomicOperation {
     });
   }
 
-  /**
-   * Encodes the checks and mutations as an `AtomicWrite`. Returns a promise only if a `Blob` must
-   * be read.
-   */
-  #encode(nowMs: number): AtomicWrite | Promise<AtomicWrite> {
+  /** Encodes the checks and mutations as an `AtomicWrite`. */
+  #encode(nowMs: number): AtomicWrite | UnfinishedWrite {
     const checks = checkLimit(this.#checks, "checks").map(encodeCheck);
     const changes = checkLimit([...this.#changes], "mutations");
     const messages = [...this.#messages];
@@ -141,7 +141,11 @@ export class AtomicBuilder implements AtomicOperation {
       ...changes.map(({ value }) => value),
       ...messages.map(({ message }) => message),
     ];
-    return values.every(isResolved) ? writeOf(values) : Promise.all(values).then(writeOf);
+    if (values.every(isResolved)) return writeOf(values);
+    const whole = Promise.all(values).then(writeOf);
+    // The next line throws the same errors for invalid keys.
+    whole.catch(() => {});
+    return { whole, mutations: writeOf(values.map(() => NO_VALUE)).mutations ?? [] };
   }
 
   /** Throws if the operation is awaited without `commit()`, which would silently write nothing. */

@@ -140,7 +140,8 @@ export class ClusterKv implements DenoKv {
     const { closing, queueWriter: writer } = this.#database;
     if (closing.aborted) throw new Error("Queue already closed");
     await this.#database.use((connection) =>
-      new Consumer({ connection, writer, handler, options, closing }).run()
+      new Consumer({ connection: connection.forListener(), writer, handler, options, closing })
+        .run()
     );
   }
 

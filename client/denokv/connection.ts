@@ -1,13 +1,14 @@
 // Exchanges messages with one database of a cluster.
 
 import { KvError, type KvErrorCode, type Timers } from "@raftkv/client";
-import { type KvConnectClient, onAbort } from "@raftkv/client/kv-connect";
+import { type KvConnectClient, onAbort, type QueueingOptions } from "@raftkv/client/kv-connect";
 import {
   ATOMIC_WRITE,
   ATOMIC_WRITE_OUTPUT,
   type AtomicWrite,
   type AtomicWriteOutput,
   type KvEntry,
+  type Mutation,
   type ReadRange,
   type ReadRangeOutput,
   SNAPSHOT_READ,
@@ -15,6 +16,7 @@ import {
   WATCH,
   WATCH_OUTPUT,
 } from "@raftkv/core/kv-connect";
+import { PendingWrites } from "./pending_writes.ts";
 import { checkLimit } from "./refusal.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
@@ -38,8 +40,22 @@ export interface ClientReference {
   readonly release: () => Promise<void>;
 }
 
+/** A write that is complete only once a `Blob` in one of its values has been read. */
+export interface UnfinishedWrite {
+  /** Its mutations without their values. */
+  readonly mutations: readonly Mutation[];
+  readonly whole: Promise<AtomicWrite>;
+}
+
+/** The part of a connection that a queue's listener uses. */
+export type ListenerConnection = Pick<
+  Connection,
+  "timers" | "random" | "dateMs" | "waitReason" | "read" | "write" | "watch"
+>;
+
 /**
  * Sends the reads, writes and watches of one database handle, and encodes and decodes their messages.
+ * A read sees the writes to its keys that began before it.
  */
 export class Connection {
   readonly timers: Timers;
@@ -54,6 +70,7 @@ export class Connection {
   readonly #name: string;
   readonly #release: () => Promise<void>;
   readonly #closed = new AbortController();
+  readonly #pending = new PendingWrites();
   #released: Promise<void> | undefined;
 
   constructor({ client, caller, release }: ClientReference, name: string) {
@@ -68,31 +85,32 @@ export class Connection {
   }
 
   /** Reads ranges at one revision. */
-  async read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
-    for (const { start = "", end = "" } of checkLimit(ranges, "ranges")) {
-      for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
-    }
-    this.#closed.signal.throwIfAborted();
-    const message = SNAPSHOT_READ.encode({ ranges });
-    const response = this.#client.read(this.#name, message, { caller: this.#caller });
-    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response)).ranges ?? [];
+  read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
+    return this.#read(ranges, { caller: this.#caller, after: this.#pending.endOfWritesIn(ranges) });
+  }
+
+  /** Applies a write at most once. */
+  write(write: AtomicWrite | UnfinishedWrite): Promise<AtomicWriteOutput> {
+    const output = this.#write(write, { caller: this.#caller });
+    this.#pending.add(write.mutations ?? [], output);
+    return output;
   }
 
   /**
-   * Applies a write at most once. `write` may be a promise while a `Blob` in one of its values is
-   * being read.
-   *
-   * @param options With `skipsQueue`, it does not wait behind the program's backlog of writes.
+   * Returns the connection of a queue's listener. Its calls wait for none of the program's, since a
+   * claim would expire behind an import.
    */
-  async write(
-    write: AtomicWrite | Promise<AtomicWrite>,
-    { skipsQueue }: { readonly skipsQueue?: boolean } = {},
-  ): Promise<AtomicWriteOutput> {
-    this.#closed.signal.throwIfAborted();
-    const encode = (ready: AtomicWrite) => ATOMIC_WRITE.encode(ready);
-    const message = write instanceof Promise ? write.then(encode) : encode(write);
-    const response = this.#client.write(this.#name, message, { caller: this.#caller, skipsQueue });
-    return ATOMIC_WRITE_OUTPUT.decode(await invalidRequestAsTypeError(response));
+  forListener(): ListenerConnection {
+    const { timers, random, dateMs, waitReason } = this;
+    return {
+      timers,
+      random,
+      dateMs,
+      waitReason,
+      read: (ranges) => this.#read(ranges, { skipsQueue: true }),
+      write: (write) => this.#write(write, { skipsQueue: true }),
+      watch: (keys, signal) => this.watch(keys, signal),
+    };
   }
 
   /**
@@ -122,6 +140,29 @@ export class Connection {
   close(): Promise<void> {
     this.#closed.abort(new DOMException("The client is closed", "AbortError"));
     return this.#released ??= this.#release();
+  }
+
+  async #read(
+    ranges: readonly ReadRange[],
+    options: Parameters<KvConnectClient["read"]>[2],
+  ): Promise<readonly ReadRangeOutput[]> {
+    for (const { start = "", end = "" } of checkLimit(ranges, "ranges")) {
+      for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
+    }
+    this.#closed.signal.throwIfAborted();
+    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }), options);
+    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response)).ranges ?? [];
+  }
+
+  async #write(
+    write: AtomicWrite | UnfinishedWrite,
+    options: QueueingOptions,
+  ): Promise<AtomicWriteOutput> {
+    this.#closed.signal.throwIfAborted();
+    const encode = (whole: AtomicWrite) => ATOMIC_WRITE.encode(whole);
+    const message = "whole" in write ? write.whole.then(encode) : encode(write);
+    const response = this.#client.write(this.#name, message, options);
+    return ATOMIC_WRITE_OUTPUT.decode(await invalidRequestAsTypeError(response));
   }
 }
 

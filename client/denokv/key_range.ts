@@ -85,3 +85,8 @@ function commonPrefix(one: string, other: string): string {
   while (length < one.length && one[length] === other[length]) length++;
   return one.slice(0, length);
 }
+
+/** Returns the range of the keys that extend an encoded key by further parts. */
+export function rangeUnderPrefix(prefix: string): Bounds {
+  return { start: `${prefix}\0`, end: `${prefix}\xff` };
+}

@@ -50,6 +50,20 @@ export interface DatabaseMetadata {
   readonly endpoints: readonly { readonly url: string }[];
 }
 
+/** How a read or write waits for its turn. */
+export interface QueueingOptions {
+  /**
+   * Identifies one of several callers that share the client. Each then has its own queue, so that the
+   * others do not wait for the whole of its bursts.
+   */
+  readonly caller?: object | undefined;
+  /**
+   * Whether the call skips the queue for the 64 slots, as those of a queue's listener must. The caller
+   * sends only a few such calls at a time.
+   */
+  readonly skipsQueue?: boolean | undefined;
+}
+
 type ReadAndWriteLimiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
@@ -120,17 +134,25 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. If several callers share the
-   * client, each passes its own object as `caller`. Each caller then has its own queue, so that the
-   * others do not wait for the whole of its bursts.
+   * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`.
+   *
+   * @param options `after` is the end of earlier writes, for which the read waits. Meanwhile its
+   *   timeout restarts whenever a write succeeds, as theirs does.
    */
-  read(
+  async read(
     database: string,
     message: Uint8Array,
-    { caller }: { readonly caller?: object | undefined } = {},
+    { after, ...queueing }: QueueingOptions & { readonly after?: Promise<unknown> | undefined } =
+      {},
   ): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#limit("reads", caller, async (timeoutMs) => {
+    let timeoutMs = this.#timeoutMs;
+    if (after !== undefined) {
+      const arrivalMs = this.timers.nowMs();
+      await after;
+      timeoutMs = Math.max(1, Math.ceil(this.#limiters.writes.leftMs(arrivalMs, timeoutMs)));
+    }
+    return await this.#limit("reads", { ...queueing, timeoutMs }, async (timeoutMs) => {
       const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= HTTP_AFTER_LARGE_READ_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
@@ -157,18 +179,7 @@ export class KvConnectClient implements AsyncDisposable {
   write(
     database: string,
     message: Uint8Array | Promise<Uint8Array>,
-    { caller, skipsQueue }: {
-      /**
-       * Identifies one of several callers that share the client, so that it gets its own queue of
-       * writes.
-       */
-      readonly caller?: object | undefined;
-      /**
-       * Whether the write skips the queue for the 64 write slots, as the renewal of a queue
-       * message's claim must. The caller sends one such write at a time.
-       */
-      readonly skipsQueue?: boolean | undefined;
-    } = {},
+    queueing: QueueingOptions = {},
   ): Promise<Uint8Array> {
     const callOf = (message: Uint8Array): Call<Uint8Array> => ({
       op: "atomicWrite",
@@ -182,7 +193,7 @@ export class KvConnectClient implements AsyncDisposable {
     // The caller gets this error when the write's turn comes.
     if (call instanceof Promise) call.catch(() => {});
     const send = (timeoutMs: number) => this.#requester.write(call, { timeoutMs });
-    return skipsQueue ? send(this.#timeoutMs) : this.#limit("writes", caller, send);
+    return this.#limit("writes", queueing, send);
   }
 
   /**
@@ -231,7 +242,7 @@ export class KvConnectClient implements AsyncDisposable {
   #read<T>(call: Call<T>): Promise<T> {
     return this.#limit(
       "reads",
-      undefined,
+      {},
       (timeoutMs) => this.#requester.read(call, { timeoutMs }),
     );
   }
@@ -239,16 +250,17 @@ export class KvConnectClient implements AsyncDisposable {
   /** Runs work once there is a free slot, both in the caller's own limiter and in the client's. */
   #limit<T>(
     kind: keyof ReadAndWriteLimiters,
-    caller: object | undefined,
+    { caller, skipsQueue, timeoutMs = this.#timeoutMs }: QueueingOptions & { timeoutMs?: number },
     work: (timeoutMs: number) => Promise<T>,
   ): Promise<T> {
+    if (skipsQueue) return work(timeoutMs);
     const run = (timeoutMs: number) => this.#limiters[kind].run({ timeoutMs }, work);
-    if (caller === undefined) return run(this.#timeoutMs);
+    if (caller === undefined) return run(timeoutMs);
     const { reads, writes } = this.#limiters;
     const own = this.#callers.get(caller) ??
       { reads: this.#limiter(reads), writes: this.#limiter(writes) };
     this.#callers.set(caller, own);
-    return own[kind].run({ timeoutMs: this.#timeoutMs }, run);
+    return own[kind].run({ timeoutMs }, run);
   }
 
   #limiter(next?: Limiter): Limiter {

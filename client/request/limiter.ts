@@ -55,6 +55,11 @@ export class Limiter {
     return this.#running === 0;
   }
 
+  /** Returns the time that is left to a call which arrived at `arrivalMs` and has waited here since. */
+  leftMs(arrivalMs: number, timeoutMs: number): number {
+    return Math.max(arrivalMs, this.#successMs) + timeoutMs - this.#options.timers.nowMs();
+  }
+
   /**
    * Waits for a free slot, and runs the work with the time that it has left.
    *
@@ -99,7 +104,7 @@ export class Limiter {
     signal?.throwIfAborted();
     const { timers, next = this } = this.#options;
     const arrivalMs = timers.nowMs();
-    const leftMs = () => Math.max(arrivalMs, next.#successMs) + timeoutMs - timers.nowMs();
+    const leftMs = () => next.leftMs(arrivalMs, timeoutMs);
     return new Promise((resolve, reject) => {
       const end = (settle: () => void) => {
         this.#unlink(waiter);

@@ -8,7 +8,7 @@ import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
 import { LogThrottle } from "@raftkv/core/reminder";
-import type { Connection } from "../connection.ts";
+import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
@@ -42,7 +42,7 @@ import type { QueueWriter } from "./queue_writer.ts";
 import { Reaper } from "./reaper.ts";
 
 interface ConsumerContext {
-  readonly connection: Connection;
+  readonly connection: ListenerConnection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly options: KvListenOptions;

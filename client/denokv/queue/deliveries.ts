@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import { ClaimLostError } from "@raftkv/client";
 import type { Mutation } from "@raftkv/core/kv-connect";
-import type { Connection } from "../connection.ts";
+import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery } from "../deno_kv.ts";
 import { encodeValue } from "../value_codec.ts";
 import { backoffMsOf, giveUpMutations, withFailedAttemptCounted } from "./attempts.ts";
@@ -23,7 +23,7 @@ import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
 interface DeliveryRunnerContext {
-  readonly connection: Connection;
+  readonly connection: ListenerConnection;
   readonly writer: QueueWriter;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly onError: (error: unknown) => void;

@@ -1,6 +1,6 @@
 // The claims that a consumer holds: renews them, and checks that the store still has their messages.
 
-import type { Connection } from "../connection.ts";
+import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
 import { InterruptibleSleep } from "./alarm.ts";
 import { type Claim, HeldClaim } from "./held_claim.ts";
@@ -9,7 +9,7 @@ import type { Outbox } from "./outbox.ts";
 import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
 interface HeldClaimsContext {
-  readonly connection: Connection;
+  readonly connection: ListenerConnection;
   readonly outbox: Outbox;
   readonly leaseMs: number;
   /** Aborted when the consumer no longer waits for its running handlers. */

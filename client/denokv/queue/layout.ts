@@ -23,7 +23,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import type { KvKey } from "../deno_kv.ts";
 import { decodeKey, encodeKey } from "../key_codec.ts";
-import type { Bounds } from "../key_range.ts";
+import { type Bounds, rangeUnderPrefix } from "../key_range.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
 import {
   formatTimeKeyPart,
@@ -169,8 +169,4 @@ export function copyMutation({ value: data, encoding }: QueueEntry, key: string)
 /** Returns the mutation that deletes a key. */
 export function remove(key: string): Mutation {
   return { mutationType: MUTATION_TYPE.delete, key };
-}
-
-function rangeUnderPrefix(prefix: string): Bounds {
-  return { start: `${prefix}\0`, end: `${prefix}\xff` };
 }

@@ -1,14 +1,12 @@
 // Batches the small changes of a consumer. Changes that arrive during one write form the next
 // write.
 //
-// These writes bypass the client's queue for the program's own writes, so that a bulk import does
-// not delay the renewal of a claim. All of the consumer's changes go this way, because they must
-// keep their order: a renewal is a set without a check, and would bring back a lease that a later
-// change has removed.
+// The changes keep their order: a renewal is a set without a check, and would bring back a lease that
+// a later change has removed.
 
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
-import type { Connection } from "../connection.ts";
+import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
 import { CONSUMER_RETRY_PAUSE_MS, InterruptibleSleep, isTransient } from "./alarm.ts";
 
@@ -39,14 +37,14 @@ export const WRITE_BYTES_MAX = 524_288;
 
 /** Writes a consumer's changes to the store in order, in batches, and retries them through outages. */
 export class Outbox {
-  readonly #connection: Connection;
+  readonly #connection: ListenerConnection;
   readonly #closing: AbortSignal;
   readonly #pause: InterruptibleSleep;
   readonly #waiting: PendingChange[] = [];
   #isSending = false;
 
   /** @param closing Stops the retries when it is aborted. */
-  constructor(connection: Connection, closing: AbortSignal) {
+  constructor(connection: ListenerConnection, closing: AbortSignal) {
     this.#connection = connection;
     this.#closing = closing;
     this.#pause = new InterruptibleSleep(connection.timers, closing);
@@ -81,7 +79,7 @@ export class Outbox {
         const { status, failedChecks = [] } = await this.#connection.write({
           checks: checked.map(({ check }) => check!),
           mutations: batch.flatMap(({ mutations }) => mutations),
-        }, { skipsQueue: true });
+        });
         const ended = status === STATUS.success ? batch : failedChecks.map((at) => checked[at]);
         for (const change of ended) {
           change?.resolve(status === STATUS.success ? "applied" : ifCheckFails);

@@ -7,7 +7,7 @@
 
 import { KvError } from "@raftkv/client";
 import { type Mutation, STATUS } from "@raftkv/core/kv-connect";
-import type { Connection } from "../connection.ts";
+import type { ListenerConnection } from "../connection.ts";
 import { decodeKey } from "../key_codec.ts";
 import { KV_LIMITS } from "../refusal.ts";
 import { encodeValue } from "../value_codec.ts";
@@ -25,7 +25,7 @@ import {
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
 interface ReaperContext {
-  readonly connection: Connection;
+  readonly connection: ListenerConnection;
   readonly writer: QueueWriter;
   /** The length of this consumer's own leases, from which the reaper derives its polling interval. */
   readonly leaseMs: number;

@@ -3,8 +3,8 @@
 // one pass over the history.
 
 import { type EventHistory, type Key, type KeyRange, partitionPoint } from "@raftkv/core/kv";
+import { countKeysBefore } from "@raftkv/core/range-index";
 import { WORK_UNITS_PER_STEP } from "../../steps.ts";
-import { countKeysBefore } from "./range_index.ts";
 
 /** The changes of a run of consecutive revisions, sorted by key. */
 interface SortedChangesOfSpan {

@@ -10,7 +10,7 @@
 // only format the events. A watch is in one of two states:
 //
 // - Asleep: it has read all revisions. The feed (revision_feed.ts) keeps it in an interval tree
-//   (range_index.ts), so a write finds the watches of its keys without visiting the others.
+//   (core/kv/mvcc/range_index.ts), so a write finds the watches of its keys without visiting others.
 //   Sleeping watches share the feed's position.
 // - Awake: it has revisions to read, and is queued with the other watches of its stream
 //   (watch_queue.ts).
@@ -31,6 +31,7 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
+import { countKeysBefore } from "@raftkv/core/range-index";
 import {
   runSteps,
   type Steps,
@@ -40,7 +41,6 @@ import {
 } from "../../steps.ts";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
-import { countKeysBefore } from "./range_index.ts";
 import type { RangeWatch, RevisionFeed } from "./revision_feed.ts";
 import { WatchQueue } from "./watch_queue.ts";
 

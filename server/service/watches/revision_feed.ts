@@ -10,12 +10,12 @@ import {
   type KvStateMachine,
   type WatchScope,
 } from "@raftkv/core/kv";
+import { RangeIndex } from "@raftkv/core/range-index";
 import type { Host } from "../../host/host.ts";
 import { randomlySeededPrng } from "../../host/random.ts";
 import type { WatchOwner } from "../../monitor/client_monitor.ts";
 import { type RunOptions, runSteps, type Steps, WORK_UNITS_PER_STEP } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
-import { RangeIndex } from "./range_index.ts";
 import { SharedComputationCache } from "./shared_work.ts";
 
 /**

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import { isKeyInRange } from "../../../server/operations/browse/scan.ts";
-import { RangeIndex } from "../../../server/service/watches/range_index.ts";
+import { RangeIndex } from "@raftkv/core/range-index";
 import { appUnderTest } from "../app_under_test.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";

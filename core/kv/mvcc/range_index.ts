@@ -1,8 +1,20 @@
-// Finds the ranges that include given keys, at a cost that grows with the matches and with the
-// logarithm of the others. It is an interval tree on a treap.
+/**
+ * Finds the ranges that include given keys or overlap a range, at a cost that grows with the matches
+ * and with the logarithm of the others. It is an interval tree on a treap.
+ *
+ * @module
+ */
 
-import { type Key, type KeyRange, partitionPoint } from "@raftkv/core/kv";
-import type { Random } from "@raftkv/core";
+import type { Random } from "../../random.ts";
+import { partitionPoint } from "../records/sorted.ts";
+
+/** The keys from `start` on, and before `end` unless that is null. */
+export interface KeyRange {
+  /** The first key. */
+  readonly start: string;
+  /** The key after the range. */
+  readonly end: string | null;
+}
 
 interface TreapNode<Item> extends KeyRange {
   readonly item: Item;
@@ -14,7 +26,7 @@ interface TreapNode<Item> extends KeyRange {
    */
   readonly priority: number;
   /** The greatest `end` in the subtree; null if one of its ranges is unbounded. */
-  endMax: Key | null;
+  endMax: string | null;
   left: Subtree<Item>;
   right: Subtree<Item>;
 }
@@ -28,14 +40,17 @@ export class RangeIndex<Item> {
   #root: Subtree<Item> = null;
   #serial = 0;
 
+  /** @param random Draws the priorities of the treap. */
   constructor(random: Random) {
     this.#random = random;
   }
 
+  /** The number of items. */
   get size(): number {
     return this.#nodes.size;
   }
 
+  /** Returns all items. */
   items(): IteratorObject<Item> {
     return this.#nodes.keys();
   }
@@ -63,11 +78,11 @@ export class RangeIndex<Item> {
    * Yields the items whose ranges include one of the keys, in pages. `keys` must be sorted, and
    * null matches every item. The index may change between two pages.
    */
-  *matching(keys: readonly Key[] | null, pageSize: number): Generator<Item[]> {
+  *matching(keys: readonly string[] | null, pageSize: number): Generator<Item[]> {
     let last: Subtree<Item> = null;
     let page: Item[];
     // No range of the subtree includes a key before `first`.
-    const visit = (node: Subtree<Item>, first: Key | undefined): void => {
+    const visit = (node: Subtree<Item>, first: string | undefined): void => {
       if (node === null || (keys !== null && !isKeyBeforeEnd(first, node.endMax))) return;
       if (last !== null && !precedes(last, node)) return visit(node.right, first);
       visit(node.left, first);
@@ -83,14 +98,28 @@ export class RangeIndex<Item> {
       yield page;
     } while (page.length === pageSize);
   }
+
+  /** Returns the items whose ranges have a key in common with `range`. */
+  overlapping(range: KeyRange): Item[] {
+    const items: Item[] = [];
+    const visit = (node: Subtree<Item>): void => {
+      if (node === null || !isKeyBeforeEnd(range.start, node.endMax)) return;
+      visit(node.left);
+      if (!isKeyBeforeEnd(node.start, range.end)) return;
+      if (isKeyBeforeEnd(range.start, node.end)) items.push(node.item);
+      visit(node.right);
+    };
+    visit(this.#root);
+    return items;
+  }
 }
 
 /** Counts the sorted `keys` that are before `bound`. A null bound is after all keys. */
-export function countKeysBefore(keys: readonly Key[], bound: Key | null): number {
+export function countKeysBefore(keys: readonly string[], bound: string | null): number {
   return partitionPoint(keys, (key) => isKeyBeforeEnd(key, bound));
 }
 
-function isKeyBeforeEnd(key: Key | undefined, end: Key | null): boolean {
+function isKeyBeforeEnd(key: string | undefined, end: string | null): boolean {
   return key !== undefined && (end === null || key < end);
 }
 
@@ -138,6 +167,6 @@ function updateSubtreeEndMax<Item>(node: TreapNode<Item>): TreapNode<Item> {
   return node;
 }
 
-function maxEndWithSubtree(end: Key | null, child: Subtree<unknown>): Key | null {
+function maxEndWithSubtree(end: string | null, child: Subtree<unknown>): string | null {
   return end !== null && child !== null && isKeyBeforeEnd(end, child.endMax) ? child.endMax : end;
 }
