@@ -133,8 +133,9 @@ export interface KvListenOptions {
   /** Stops the listener from taking more messages. Running handlers may finish. */
   signal?: AbortSignal;
   /**
-   * Called with errors that do not stop the listener, such as what a handler throws, or the reason
-   * why its result was discarded. If not given, errors are logged to the console.
+   * Called with errors that do not stop the listener, such as what a handler throws, why its
+   * result was discarded, or why the listener has not started within `timeoutMs`. If not given,
+   * errors are logged to the console.
    */
   onError?: (error: unknown) => void;
 }
@@ -329,11 +330,11 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   /**
    * Calls `handler` with messages of the queue. Each message goes to one listener, but several may
    * get it while the store is full. It is delivered again if the handler throws, or if its listener
-   * dies or loses its claim (see `leaseMs`), as long as it has attempts left. Once the listener has
-   * started, it continues through outages.
+   * dies or loses its claim (see `leaseMs`), as long as it has attempts left. The listener waits
+   * through outages, also at its start.
    *
    * Resolves when the database is closed, or after `signal` when the running handlers have ended.
-   * Rejects if the listener cannot start or continue, as when it lacks a permission.
+   * Rejects if waiting cannot help the listener, as when it lacks a permission.
    *
    * @example
    * ```ts

@@ -78,7 +78,10 @@ export class Consumer {
   readonly #pause: InterruptibleSleep;
   readonly #deliveries: DeliveryRunner;
   readonly #reaper: Reaper;
+  readonly #onError: (error: unknown) => void;
   #isSignalled = false;
+  /** Whether the cluster has accepted the watch of the signal key. */
+  #hasWatched = false;
   /**
    * Whether handlers are running for unclaimed messages, because the store is full and refuses claims.
    */
@@ -107,6 +110,7 @@ export class Consumer {
     }
     const reminder = new LogThrottle();
     const log = (error: unknown) => {
+      if (!this.#hasWatched) return console.warn(`RaftKV: A queue's listener waits: ${error}`);
       // Limit the logging. An unclaimed message uses up no attempt, and so fails again and again
       // while the store is full.
       if (this.#lacksClaim && !reminder.isDue(timers.nowMs())) return;
@@ -116,6 +120,7 @@ export class Consumer {
     const stopped = this.#stopped.signal;
     const closing = this.#closed.signal;
     this.#context = context;
+    this.#onError = onError;
     this.#concurrency = concurrency;
     this.#leaseMs = leaseMs;
     this.#signalled = new InterruptibleSleep(timers, stopped);
@@ -166,12 +171,23 @@ export class Consumer {
     this.#stop();
   }
 
+  /** Watches the signal key. It waits for a cluster that is down, and reports the reason once. */
   async #watch(): Promise<void> {
-    for await (
-      const _ of this.#context.connection.watch([WAKE_CONSUMERS_KEY], this.#stopped.signal)
-    ) {
-      this.#isSignalled = true;
-      this.#signalled.ring();
+    const { connection } = this.#context;
+    const stopped = this.#stopped.signal;
+    const pause = new InterruptibleSleep(connection.timers, stopped);
+    for (let isFirst = true; !stopped.aborted; isFirst = false) {
+      try {
+        for await (const _ of connection.watch([WAKE_CONSUMERS_KEY], stopped)) {
+          this.#isSignalled = this.#hasWatched = true;
+          this.#signalled.ring();
+        }
+        return;
+      } catch (error) {
+        if (!isTransient(error)) throw error;
+        if (isFirst) this.#onError(error);
+        await pause.wait(CONSUMER_RETRY_PAUSE_MS);
+      }
     }
   }
 
