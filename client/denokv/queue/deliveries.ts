@@ -18,6 +18,7 @@ import {
   type QueueEntry,
   remove,
   setMutation,
+  storedValueOf,
 } from "./layout.ts";
 import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
@@ -221,6 +222,8 @@ export class DeliveryRunner {
     }
     // The handler may have changed its copy of the value.
     const message = decodeMessageOrMarkUnreadable(entry);
+    // An operator can retry it for a listener in another runtime.
+    if (message.isUnreadable) return [writer.failed(storedValueOf(entry))];
     const failed = withFailedAttemptCounted(message);
     const delayMs = backoffMsOf(message);
     if (delayMs === undefined) {

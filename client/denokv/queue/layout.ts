@@ -51,6 +51,8 @@ export interface Message {
    * be decoded.
    */
   readonly error?: string;
+  /** Marks the stand-in for a message that this runtime cannot decode. It must never be stored. */
+  readonly isUnreadable?: true;
 }
 
 /** An encoded queue entry that was read from the store, with all fields present. */
@@ -104,26 +106,28 @@ export function queueEntriesIn(
 }
 
 /**
- * Decodes the message in an entry. If that fails, returns a message with an `error` and no retries.
- * Its value is the raw bytes if this runtime cannot decode them, or the decoded value if that is
- * not a message.
+ * Decodes the message in an entry. If that fails, returns a stand-in with an `error`. Its value is the
+ * raw bytes if this runtime cannot decode them, or the decoded value if that is not a message.
  */
 export function decodeMessageOrMarkUnreadable({ value, encoding }: QueueEntry): Message {
+  const standIn = (value: unknown, reason: unknown): Message => ({
+    value,
+    error: `${UNREADABLE_ERROR_PREFIX}: ${reason}`,
+    isUnreadable: true,
+  });
   try {
     const message = decodeValue(value, encoding);
-    if ("value" in Object(message)) return message as Message;
-    return {
-      value: message,
-      backoffSchedule: [],
-      error: `${UNREADABLE_ERROR_PREFIX}: It has another form`,
-    };
+    return "value" in Object(message)
+      ? message as Message
+      : standIn(message, "It has another form");
   } catch (error) {
-    return {
-      value: new Uint8Array(value),
-      backoffSchedule: [],
-      error: `${UNREADABLE_ERROR_PREFIX}: ${error}`,
-    };
+    return standIn(new Uint8Array(value), error);
   }
+}
+
+/** Returns the value of an entry as it is stored. */
+export function storedValueOf({ value: data, encoding }: QueueEntry): KvValue {
+  return { data, encoding };
 }
 
 /** The decoded value of a claim's lease key. */
@@ -162,8 +166,8 @@ export function setMutation(key: string, value: KvValue): Mutation {
 }
 
 /** Returns the mutation that copies the value of an entry to a key. */
-export function copyMutation({ value: data, encoding }: QueueEntry, key: string): Mutation {
-  return setMutation(key, { data, encoding });
+export function copyMutation(entry: QueueEntry, key: string): Mutation {
+  return setMutation(key, storedValueOf(entry));
 }
 
 /** Returns the mutation that deletes a key. */

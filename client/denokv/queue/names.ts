@@ -10,7 +10,7 @@ export const WAKE_CONSUMERS_KEY_PART = "signal";
 /** The second part of a queue's key, which gives the state of a message or marks a lease. */
 export type QueueKeyCategory = "ready" | "delayed" | "running" | "leases" | "failed";
 
-/** The beginning of the stored error of a message that a consumer could not decode. */
+/** The beginning of the error of a message that a consumer could not decode. */
 export const UNREADABLE_ERROR_PREFIX = "Cannot read the message";
 
 /** Formats a time as an ISO 8601 key part, so that keys sort by time. */

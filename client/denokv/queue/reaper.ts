@@ -21,6 +21,7 @@ import {
   type QueueEntry,
   queueFolderRange,
   remove,
+  storedValueOf,
 } from "./layout.ts";
 import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
 
@@ -112,7 +113,7 @@ export class Reaper {
    * another reaper has written meanwhile.
    */
   async #reap(lease: QueueEntry): Promise<void> {
-    const { connection } = this.#context;
+    const { connection, writer } = this.#context;
     const range = queueFolderRange("running", String(decodeKey(lease.key)[2]));
     const running = queueEntriesIn(
       (await connection.read([{ ...range, limit: KV_LIMITS.checks - 1 }]))[0],
@@ -125,8 +126,11 @@ export class Reaper {
     if (usesAttempt && first !== undefined && !isShared && backoffMsOf(first) === undefined) {
       return await this.#giveUp(ended, first);
     }
-    const returned = messages.map((message) =>
-      this.#requeueMutation(message, { usesAttempt, isShared })
+    // A listener in another runtime may be able to decode a message that this one cannot.
+    const returned = messages.map((message, at) =>
+      usesAttempt && !message.isUnreadable
+        ? this.#retryMutation(message, { isShared })
+        : writer.waiting(storedValueOf(running[at]!), 0)
     );
     await this.#replace(ended, [...await Promise.all(returned), WAKE_CONSUMERS_MUTATION]);
   }
@@ -164,12 +168,11 @@ export class Reaper {
    * may never have run. So none of them uses up its last attempt, and growing random delays
    * separate them into different claims.
    */
-  async #requeueMutation(
+  async #retryMutation(
     message: Message,
-    { usesAttempt, isShared }: { readonly usesAttempt: boolean; readonly isShared: boolean },
+    { isShared }: { readonly isShared: boolean },
   ): Promise<Mutation> {
     const { connection, writer } = this.#context;
-    if (!usesAttempt) return writer.waiting(await encodeValue(message), 0);
     const backoffMs = backoffMsOf(message);
     const { losses = 0 } = message;
     const growth = backoffMs === undefined ? losses + 1 : losses;

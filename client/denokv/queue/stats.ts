@@ -11,6 +11,7 @@ import {
   splitDelayedRange,
   timeMsOf,
 } from "./layout.ts";
+import { UNREADABLE_ERROR_PREFIX } from "./names.ts";
 
 /** Counts the messages at one revision. */
 export async function readQueueStats(connection: Connection): Promise<KvQueueStats> {
@@ -31,7 +32,9 @@ export async function readQueueStats(connection: Connection): Promise<KvQueueSta
 /** Decodes an entry of the failed messages. */
 export function failedMessageOf(entry: KvEntry): KvFailedMessage<unknown> {
   const stored = queueEntriesIn({ values: [entry] })[0]!;
-  const { value, attempts = 0, error = "" } = decodeMessageOrMarkUnreadable(stored);
+  const { value, attempts = 0, error = UNREADABLE_ERROR_PREFIX } = decodeMessageOrMarkUnreadable(
+    stored,
+  );
   return {
     ...decodeKeyAndVersionstamp(entry),
     value,

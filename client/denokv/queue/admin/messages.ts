@@ -87,8 +87,8 @@ export async function readFailedMessageEntry(
 
 /**
  * Returns the stored object of a failed message if it can be retried; else null. It cannot if its
- * key or value has another form, or if a listener could not decode it. That listener may have
- * stored its raw bytes instead, and no handler must get those as a value.
+ * key or value has another form, or if its error says that a listener has stored raw bytes in place of
+ * a value that it could not decode. No handler must get those.
  */
 export function retryableObjectOf(entry: KeyValueJson): StoredObjectProperties | null {
   const object = parseStoredObject(encodedValueOfEntry(entry));
