@@ -1,5 +1,6 @@
 // The methods of a database.
 
+import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
@@ -30,15 +31,19 @@ import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
 import { QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
 import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
+import { KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { watchStream } from "./watch_stream.ts";
 
 /**
- * The number of keys that `deletePrefix` deletes per write if it needs several. That many fit into
- * one write unless they average more than about 8 KB as stored. A key of at most 2,048 bytes can
- * grow up to sevenfold when it is stored.
+ * The keys that `deletePrefix` deletes per write if it needs several. They must fit into a request as
+ * they are stored, and a key can grow sevenfold by that.
  */
-const DELETE_PREFIX_BATCH_SIZE = 200;
+const DELETE_PREFIX_BATCH_LIMITS: BatchLimits<KvKeyEntry> = {
+  itemsMax: KV_LIMITS.mutations,
+  sizeMax: 200_000,
+  sizeOf: ({ key }) => encodeKey(key).length,
+};
 
 type MaybeEntryTuple<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
 
@@ -171,14 +176,11 @@ export class ClusterKv implements DenoKv {
   }
 
   async #deleteInBatches(prefix: KvKey): Promise<void> {
-    let cursor = "";
-    do {
-      const write = this.atomic();
-      const batch = this.keys({ prefix }, { cursor, limit: DELETE_PREFIX_BATCH_SIZE });
-      for await (const { key } of batch) write.delete(key);
-      await write.commit();
-      cursor = batch.cursor;
-    } while (cursor !== "");
+    const keys = this.keys({ prefix }, { batchSize: KV_LIMITS.entries });
+    for await (const batch of batchesOfStream(keys, DELETE_PREFIX_BATCH_LIMITS)) {
+      await this.atomic().mutate(...batch.map(({ key }) => ({ type: "delete", key }) as const))
+        .commit();
+    }
   }
 }
 
