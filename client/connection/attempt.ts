@@ -5,6 +5,7 @@ import type { StoreIdentity } from "@raftkv/core/identity";
 import { bytesOfBase64 } from "../wire/base64.ts";
 import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
+import type { SocketMultiplexer } from "./socket.ts";
 
 /**
  * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because it
@@ -139,6 +140,11 @@ export interface Attempt {
    * false, if the attempt then moves to HTTP.
    */
   readonly onSocket?: (isHeard: () => boolean) => void;
+  /**
+   * Set if the attempt opens a watch. Called if it is sent on a WebSocket, on which the messages of
+   * the watch then follow with this id.
+   */
+  readonly onWatchSent?: (socket: SocketMultiplexer, id: number) => void;
   /**
    * Called if a new socket has replaced the attempt's socket, because the network dropped the old
    * one or its node has no leader. The request can then retry at once.

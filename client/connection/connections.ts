@@ -56,7 +56,10 @@ export class Connections {
     attempt: Attempt,
     fetch: Fetch = this.#context.fetch,
   ): Promise<AttemptResult> => {
-    const result = this.#channelOf(endpoint, () => true).send(attempt, fetch);
+    const result = this.#channelOf(endpoint, (each) => !attempt.onWatchSent || each.hasRoom).send(
+      attempt,
+      fetch,
+    );
     return attempt.isBackground ? result : this.#inUse(result);
   };
 

@@ -8,7 +8,13 @@ import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity";
 import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
-import { httpFieldLocationsOf, maySendOverWebSocket, messageFieldsOf } from "../wire/operation.ts";
+import { classifyNetworkError } from "../wire/network_failure.ts";
+import {
+  httpFieldLocationsOf,
+  maySendOverWebSocket,
+  messageFieldsOf,
+  type OperationRequest,
+} from "../wire/operation.ts";
 import { stringifyWithRawValues } from "../wire/raw_json.ts";
 import { tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -21,22 +27,43 @@ import {
   serverTimeoutMsOf,
   silenceFailure,
 } from "./attempt.ts";
+import { httpRequestToStore, readAttemptResult } from "./http.ts";
 
+export { Limiter } from "../request/limiter.ts";
+export { RequestScope } from "../time/request_scope.ts";
 export { checkOptionNames, type OptionNames } from "../option_names.ts";
 export { systemTimers } from "../time/timers.ts";
 
-/**
- * Passes a request to the node in the same process. Resolves to null if the node declines to handle it.
- */
-type SendToEmbeddedNode = (request: {
+/** A request to the node in the same process. */
+export interface DirectRequest {
+  /** The name of the operation. */
   readonly op: OperationName;
+  /** The fields outside the body, and the `message` of Deno KV. */
   readonly fields: Readonly<Record<string, unknown>>;
+  /** The other fields as JSON. */
   readonly body: string | undefined;
+  /** The client's access token. */
   readonly token: string | undefined;
+  /** The store that the client expects. */
   readonly store: StoreIdentity;
-}) => Promise<
-  { readonly content: string | FailureBody["error"]; readonly from: ResponseSource } | null
->;
+}
+
+/** The response of the node in the same process. */
+export interface DirectResponse {
+  /** The result as JSON text or as a message of Deno KV, or the error. */
+  readonly content: string | Uint8Array | FailureBody["error"];
+  /** The node that responds. */
+  readonly from: ResponseSource;
+}
+
+/**
+ * Passes the request of an attempt to the node in the same process. Resolves to null if the node
+ * declines to handle it, or to an HTTP response if its Hono app has handled it.
+ */
+export type SendToEmbeddedNode = (
+  request: DirectRequest,
+  attempt: Pick<Attempt, "request" | "signal" | "isRenewal" | "onSocket">,
+) => Promise<DirectResponse | Response | null>;
 
 /**
  * Sends an attempt to an embedded node by a function call. Returns or resolves to null if the
@@ -75,23 +102,52 @@ export function directChannel(send: SendToEmbeddedNode): DirectChannel {
       const onAbort = () => resolve(noResponseResult(silenceFailure(timers.nowMs() - sentMs)));
       signal.addEventListener("abort", onAbort);
       const { fields, body } = splitBodyFromFields(attempt);
-      send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
+      const request = { op: operation.op, fields, body, token: token.current, store };
+      send(request, attempt).then((response) => {
         if (response === null) return resolve(null);
-        const { content, from } = response;
-        resolve(
-          typeof content === "string"
-            ? resultOfSuccessMessage(operation, { body: tryParseJsonKeepingRaw(content), from })
-            : { kind: "failure", failure: { ...content, kind: "responded" }, from },
-        );
+        if ("content" in response) return resolve(resultOf(operation, response));
+        // If a failure of the node cuts the response, the attempt may have had an effect.
+        const lost = (error: unknown) => noResponseResult(classifyNetworkError(error));
+        return readAttemptResult(response, operation.op).catch(lost).then(resolve);
       }).catch(reject);
     });
   };
 }
 
+/** Whether the content of a direct response is an error. */
+export function isDirectFailure(
+  content: DirectResponse["content"],
+): content is FailureBody["error"] {
+  return typeof content !== "string" && "code" in content;
+}
+
+function resultOf(
+  operation: OperationRequest,
+  { content, from }: DirectResponse,
+): AttemptResult | null {
+  if (isDirectFailure(content)) {
+    return { kind: "failure", failure: { ...content, kind: "responded" }, from };
+  }
+  return typeof content === "string"
+    ? resultOfSuccessMessage(operation, { body: tryParseJsonKeepingRaw(content), from })
+    : { kind: "success", body: content, status: 200, from };
+}
+
+/** Returns the path and the options with which `fetch` sends a request that the node has declined. */
+export function httpFormOf(
+  { op, fields: { message, timeout: serverMs, ...fields }, body, token, store }: DirectRequest,
+): { readonly target: string; readonly init: RequestInit } {
+  const operation = { op, fields, ...message instanceof Uint8Array && { message } };
+  const { target, headers, ...init } = httpRequestToStore(operation, { store, serverMs });
+  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const given = body === undefined ? {} : { body };
+  return { target, init: { ...init, ...given, headers: { ...headers, ...authorization } } };
+}
+
 /** Splits an attempt's fields into the JSON body and the other fields, as an HTTP request would. */
 function splitBodyFromFields(
   attempt: Attempt,
-): Pick<Parameters<SendToEmbeddedNode>[0], "fields" | "body"> {
+): Pick<DirectRequest, "fields" | "body"> {
   const { op, fields: given, message } = attempt.operation;
   const all = messageFieldsOf({ op, fields: given }, serverTimeoutMsOf(attempt));
   const fields: Record<string, unknown> = message === undefined ? {} : { message };

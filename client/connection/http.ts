@@ -1,8 +1,8 @@
 // Sends one attempt over HTTP, and reads its response.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
-import { encodeStoreMediaRange } from "@raftkv/core/identity";
-import { httpRequestOf } from "../wire/operation.ts";
+import { encodeStoreMediaRange, type StoreIdentity } from "@raftkv/core/identity";
+import { type HttpRequest, httpRequestOf, type OperationRequest } from "../wire/operation.ts";
 import { isFailureBody, isStream, tryParseJsonKeepingRaw } from "../wire/response_checks.ts";
 import { responseSourceOf } from "../wire/response_source.ts";
 import {
@@ -48,6 +48,19 @@ export interface PreparedHttpExchange {
  */
 const DRAIN_BYTES_MAX = 65_536;
 
+/** Returns the HTTP request of an operation for one store, with the timeout that the node is to use. */
+export function httpRequestToStore(
+  operation: OperationRequest,
+  { store, serverMs }: { readonly store: StoreIdentity; readonly serverMs: unknown },
+): HttpRequest {
+  const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
+  const request = httpRequestOf({ ...operation, fields });
+  const range = encodeStoreMediaRange(store);
+  const headers = { ...request.headers };
+  if (range !== null) headers.accept += `, ${range}`;
+  return { ...request, headers };
+}
+
 /** Prepares the HTTP request of an attempt. */
 export function prepareExchange(
   endpoint: string,
@@ -55,19 +68,16 @@ export function prepareExchange(
   fetches: FetchFunctions,
 ): PreparedHttpExchange {
   const { operation, request, signal, store = {} } = attempt;
-  const serverMs = serverTimeoutMsOf(attempt);
-  const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
-  const { target, ...init } = httpRequestOf({ ...operation, fields });
-  const range = encodeStoreMediaRange(store);
-  const headers = { ...init.headers };
-  if (range !== null) headers.accept += `, ${range}`;
+  const { target, ...init } = httpRequestToStore(operation, {
+    store,
+    serverMs: serverTimeoutMsOf(attempt),
+  });
   const fetch = request === "read" ? fetches.fetch : fetches.fetchOnce ?? fetches.fetch;
   const mayBeResent = request !== "read" && fetches.fetchOnce === null;
   let isSmall = ((init.body as { length: number } | undefined)?.length ?? 0) <= DRAIN_BYTES_MAX;
   const send = async (connection: AbortController) => {
     const response = await fetch(endpoint + target, {
       ...init,
-      headers,
       signal: connection.signal,
     });
     isSmall &&= Number(response.headers.get("content-length") ?? Infinity) <= DRAIN_BYTES_MAX;

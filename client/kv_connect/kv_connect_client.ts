@@ -23,8 +23,9 @@ import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { createRequestStack } from "../parts.ts";
 import { createInterceptionCheck } from "../runtime/choice.ts";
+import { sendWatch } from "./socket_watches.ts";
 import { framesOf, skipToLatestFrames } from "./watch_frames.ts";
-import { WatchPools } from "./watch_pools.ts";
+import { type WatchConnectionPool, WatchPools } from "./watch_pools.ts";
 
 export { backoffMs, onAbort };
 
@@ -64,6 +65,11 @@ export interface QueueingOptions {
   readonly skipsQueue?: boolean | undefined;
 }
 
+/** The pool of a watch, which it enters at its first HTTP request. */
+interface WatchHttpState {
+  pool?: WatchConnectionPool;
+}
+
 type ReadAndWriteLimiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
@@ -75,7 +81,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #endpoints: EndpointPicker;
   readonly #discovery: Discovery;
-  readonly #requesterOn: (fetch: Fetch) => Requester;
+  /** Returns a requester that opens watches, and uses this `fetch` if it needs HTTP. */
+  readonly #watchRequesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
   readonly #limiters: ReadAndWriteLimiters & { readonly watches: Limiter };
@@ -106,8 +113,11 @@ export class KvConnectClient implements AsyncDisposable {
     this.#endpoints = endpoints;
     this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
-    this.#requesterOn = (fetch) =>
-      new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
+    this.#watchRequesterOn = (fetch) =>
+      new Requester({
+        ...context,
+        send: (endpoint, attempt) => sendWatch(attempt, (each) => send(endpoint, each, fetch)),
+      });
     this.#requester = requester;
     this.#limiters = { reads: this.#limiter(), writes: this.#limiter(), watches: this.#limiter() };
     this.#pools = new WatchPools({ ...options, token }, fetch);
@@ -211,16 +221,14 @@ export class KvConnectClient implements AsyncDisposable {
     const signals = [this.#closing.signal, options.signal, left.signal];
     const scope = new RequestScope(this.timers, Infinity, signals);
     if (scope.signal.aborted) return scope.dispose();
-    const pool = this.#pools.enter();
+    const http: WatchHttpState = {};
     // Clean up on abort too, since a caller that stops reading never reaches the `finally` below.
     onAbort(scope.signal, () => {
       scope.dispose();
-      pool.leave();
+      http.pool?.leave();
     });
     try {
-      const requester = this.#requesterOn(pool.fetch);
-      const frames = this.#follow({ ...call, check: isStream }, { requester, scope });
-      yield* pool.isShared ? skipToLatestFrames(frames) : frames;
+      yield* this.#follow({ ...call, check: isStream }, { http, scope });
     } catch (error) {
       if (!scope.signal.aborted) throw error;
     } finally {
@@ -274,15 +282,20 @@ export class KvConnectClient implements AsyncDisposable {
    */
   async *#follow(
     call: Call<ReadableStream<Uint8Array>>,
-    { requester, scope }: { readonly requester: Requester; readonly scope: RequestScope },
+    { http, scope }: { readonly http: WatchHttpState; readonly scope: RequestScope },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { signal } = scope;
     let endpoint = "";
     const onServed = (url: string) => endpoint = url;
+    const fetch: Fetch = (url, init) => {
+      signal.throwIfAborted();
+      return (http.pool ??= this.#pools.enter()).fetch(url, init);
+    };
     const open = (limitMs: number) =>
       this.#limiters.watches.run(
         { timeoutMs: limitMs, signal },
-        (timeoutMs) => requester.read({ ...call, onServed }, { signal, timeoutMs }),
+        (timeoutMs) =>
+          this.#watchRequesterOn(fetch).read({ ...call, onServed }, { signal, timeoutMs }),
       );
     const reopen = () =>
       open(Infinity).catch((error) => {
@@ -294,7 +307,8 @@ export class KvConnectClient implements AsyncDisposable {
     for (;; body = await reopen()) {
       if (body !== null) {
         const stream = this.#discovery.streamScope(endpoint, signal);
-        for await (const frame of framesOf(body, { signal: stream.signal, timers: this.timers })) {
+        const frames = framesOf(body, { signal: stream.signal, timers: this.timers });
+        for await (const frame of http.pool?.isShared ? skipToLatestFrames(frames) : frames) {
           if (this.#endpoints.stores.isOfOtherStore(endpoint)) break;
           this.#discovery.onStreaming(endpoint, { isAnnounced: false });
           failures = 0;

@@ -14,6 +14,14 @@ interface FrameOptions {
   readonly timers: Timers;
 }
 
+/** Returns a message after its length, as the response to a watch has it. */
+export function frameOf(message: Uint8Array): Uint8Array {
+  const frame = new Uint8Array(LENGTH_PREFIX_BYTES + message.length);
+  new DataView(frame.buffer).setUint32(0, message.length, true);
+  frame.set(message, LENGTH_PREFIX_BYTES);
+  return frame;
+}
+
 /** Yields whole messages until the stream ends, breaks or stays silent, or the signal is aborted. */
 export async function* framesOf(
   stream: ReadableStream<Uint8Array>,

@@ -1,4 +1,4 @@
-// Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
+// Spreads the watches that cannot use a WebSocket over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 // With a custom `fetch`, or in a runtime that cannot be told to use HTTP/2, all use the usual one.
 
@@ -7,7 +7,7 @@ import { createClientTransport, type TransportOptions } from "../runtime/transpo
 import { http2Fetch } from "../runtime/choice.ts";
 
 /** A group of watches that use the same `fetch`, and so the same connection pool. */
-interface WatchConnectionPool {
+export interface WatchConnectionPool {
   readonly fetch: Fetch;
   /**
    * Whether the pool's watches share HTTP/2 connections, so that an unread watch would block the

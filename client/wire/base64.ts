@@ -11,6 +11,8 @@ export function base64Of(bytes: Uint8Array): string {
 
 /** Decodes base64 text into bytes. */
 export function bytesOfBase64(text: string): Uint8Array {
+  const native = (Uint8Array as { fromBase64?(text: string): Uint8Array }).fromBase64?.(text);
+  if (native) return native;
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);
   for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);

@@ -108,7 +108,7 @@ export function shouldSendTimeout(op: OperationName, limitMs: number): boolean {
 }
 
 /** An HTTP request without its endpoint. */
-interface HttpRequest {
+export interface HttpRequest {
   /** The path and the query. */
   readonly target: string;
   readonly method: string;

@@ -4,12 +4,16 @@ import type { Fetch, Timers } from "@raftkv/client";
 import {
   type DirectChannel,
   directChannel,
+  type DirectResponse,
+  isDirectFailure,
   systemTimers,
   type WriteOrderingHook,
 } from "@raftkv/client/direct";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
-import { activeTraceHeaders, SAME_TURN_RESPONSE_LENGTH_MAX, type StoreNode } from "@raftkv/server";
+import { SAME_TURN_RESPONSE_LENGTH_MAX, type StoreNode } from "@raftkv/server";
+import { activeTraceHeaders } from "@raftkv/server/trace";
 import { deferredTimers } from "./deferred_timers.ts";
+import { describeNodeEnd, nodeEndedResponse } from "./node_end.ts";
 import type { FlagRewriter } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
@@ -38,13 +42,22 @@ export function inProcessClientOptions(
     const { idempotencyKey } = request.fields;
     const call = node.api.sendDirect!(request, { isOrdered: order.isFirst(idempotencyKey) });
     order.holdDuring(idempotencyKey, call);
-    const response = await call;
-    if (response === null || typeof response.content === "string") return response;
-    const { content, from } = response;
-    if (!mayErrorMentionCliFlag(FAILURES[content.code].status)) return response;
-    return { content: { ...content, message: wording.ofText(content.message) }, from };
+    return rewordDirectResponse(await call, wording);
   });
   return { direct, inOrder: order.inOrder, alarms, fetch, fetchOnce: fetch };
+}
+
+/** Rewords the error in a direct response, so that it names the program's options. */
+export function rewordDirectResponse(
+  response: DirectResponse | null,
+  wording: FlagRewriter,
+): DirectResponse | null {
+  if (response === null) return null;
+  const { content, from } = response;
+  if (!isDirectFailure(content) || !mayErrorMentionCliFlag(FAILURES[content.code].status)) {
+    return response;
+  }
+  return { content: { ...content, message: wording.ofText(content.message) }, from };
 }
 
 /**
@@ -70,14 +83,11 @@ function fetchHoldingWriteQueuePlace(order: WriteOrder, fetch: Fetch): Fetch {
  * Returns a `fetch` that calls the embedded node directly. The client has no other node to try, so
  * once this node has ended, it gets a non-retryable failure that names the cause.
  */
-function inProcessFetch(node: StoreNode, wording: FlagRewriter): Fetch {
+export function inProcessFetch(node: StoreNode, wording: FlagRewriter): Fetch {
   let end: string | null = null;
-  node.finished.then(
-    () => end = "The node is closed",
-    (error) => end = `The node has ended: ${error instanceof Error ? error.message : error}`,
-  );
+  node.finished.then(() => end = describeNodeEnd(null), (error) => end = describeNodeEnd(error));
   return async (url, init) => {
-    if (end !== null) return nodeStoppedResponse(end);
+    if (end !== null) return nodeEndedResponse(end, "not_applied");
     const request = new Request(url, init);
     for (const [name, value] of Object.entries(activeTraceHeaders())) {
       request.headers.set(name, value);
@@ -106,13 +116,6 @@ function withYieldAfterLongBody(response: Response, { api }: StoreNode): Respons
     flush: () => sizeBytes > SAME_TURN_RESPONSE_LENGTH_MAX ? api.yieldToSockets!() : undefined,
   });
   return new Response(response.body?.pipeThrough(delay), response);
-}
-
-function nodeStoppedResponse(message: string): Response {
-  const body: FailureBody = {
-    error: { code: "stopping", message, retryable: false, outcome: "not_applied" },
-  };
-  return Response.json(body, { status: 503 });
 }
 
 /**

@@ -17,7 +17,7 @@ import {
   type RequestedRange,
   snapshotRead,
 } from "../kv_connect/snapshot_read.ts";
-import { openWatch } from "../kv_connect/watches.ts";
+import { openWatch, watchBodyOf } from "../kv_connect/watches.ts";
 import {
   decodeReadToStoreRanges,
   decodeWriteToStoreCommand,
@@ -77,7 +77,7 @@ export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
   post(OPERATIONS.watchKeys.path, async (c) => {
     const call = callOf(c);
     const watch = await runSteps(parseMessage(WATCH, c.get("raftkv").body), call.node.service.host);
-    return replyBytes(c, await openWatch(call, watch), { isEndless: true });
+    return replyBytes(c, watchBodyOf(await openWatch(call, watch)), { isEndless: true });
   });
 
   // A POST to the app's root URL opens the database `default`. The pattern is `/*` because, with

@@ -1,8 +1,9 @@
-// Reads and writes of Deno KV as messages, for WebSockets and for the node's own program.
+// The calls of Deno KV as messages, for WebSockets and for the node's own program.
 // docs/websocket.md describes them.
 
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
-import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
+import type { Caller } from "@raftkv/core/kv";
+import { ATOMIC_WRITE_OUTPUT, WATCH } from "@raftkv/core/kv-connect";
 import * as z from "zod";
 import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/fields.ts";
 import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
@@ -14,10 +15,12 @@ import type { Databases } from "./databases.ts";
 import {
   decodeReadToStoreRanges,
   decodeWriteToStoreCommand,
+  parseMessage,
   READ_TIMEOUT_MS_DEFAULT,
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "./requests.ts";
 import { readRangesAlreadyAuthorized } from "./snapshot_read.ts";
+import { type KeysWatch, openWatch } from "./watches.ts";
 
 /**
  * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
@@ -39,17 +42,10 @@ const ENCODED_MESSAGE_SCHEMA: z.ZodType<Uint8Array> = z.custom<string | Uint8Arr
   return addZodIssue(context, problem, { code: "body_too_large" });
 });
 
-const SNAPSHOT_READ_SCHEMA = messageSchema("snapshotRead", {
-  database: textSchema,
-  message: ENCODED_MESSAGE_SCHEMA,
-  timeout,
-});
-const ATOMIC_WRITE_SCHEMA = messageSchema("atomicWrite", {
-  database: textSchema,
-  message: ENCODED_MESSAGE_SCHEMA,
-  timeout,
-  idempotencyKey,
-});
+const FIELDS = { database: textSchema, message: ENCODED_MESSAGE_SCHEMA, timeout };
+const SNAPSHOT_READ_SCHEMA = messageSchema("snapshotRead", FIELDS);
+const WATCH_SCHEMA = messageSchema("watchKeys", FIELDS);
+const ATOMIC_WRITE_SCHEMA = messageSchema("atomicWrite", { ...FIELDS, idempotencyKey });
 
 /**
  * The result of a read whose response is too large for a message. Such a response needs reserved
@@ -76,7 +72,7 @@ export function denoKvOperations(
       async respond(store, { caller }) {
         const call = { node, database, caller, timeoutMs, isDenoClient: false };
         const output = await readRangesAlreadyAuthorized(call, { store, wanted });
-        if (output instanceof Uint8Array) return base64MessageResponse(output);
+        if (output instanceof Uint8Array) return new MessageResponse(output);
         output.view[Symbol.dispose]();
         return READ_TOO_LARGE_RESPONSE;
       },
@@ -96,7 +92,7 @@ export function denoKvOperations(
         const command = await runSteps(decodeWriteToStoreCommand(database, message), host);
         const named = { ...command, ...requestKeyOf(request) };
         const output = await writes.write(call, named, { sendHead: undefined });
-        return base64MessageResponse(ATOMIC_WRITE_OUTPUT.encode(output));
+        return new MessageResponse(ATOMIC_WRITE_OUTPUT.encode(output));
       },
     };
   };
@@ -106,6 +102,29 @@ export function denoKvOperations(
   }];
 }
 
-function base64MessageResponse(output: Uint8Array): ServiceResponse {
-  return { json: `{"message":"${output.toBase64()}"}` };
+/** Opens the watch that a message with the `op` `watchKeys` asks for. */
+export type KeysWatchOpener = (fields: unknown, caller: Caller) => Promise<KeysWatch>;
+
+/** Returns the function that opens the watches of Deno KV on a WebSocket. */
+export function keysWatchOpener({ node, databaseOf }: Databases): KeysWatchOpener {
+  return async (fields, caller) => {
+    const { database, message, timeout: timeoutMs = READ_TIMEOUT_MS_DEFAULT } = WATCH_SCHEMA.parse(
+      fields,
+    );
+    const call = { node, database: databaseOf(database), caller, timeoutMs, isDenoClient: false };
+    return await openWatch(call, runRemainingSteps(parseMessage(WATCH, message)));
+  };
+}
+
+/** The response with a message of KV Connect. Only a WebSocket needs its JSON. */
+class MessageResponse implements ServiceResponse {
+  readonly message: Uint8Array;
+
+  constructor(message: Uint8Array) {
+    this.message = message;
+  }
+
+  get json(): string {
+    return `{"message":"${this.message.toBase64()}"}`;
+  }
 }

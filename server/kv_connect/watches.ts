@@ -9,15 +9,25 @@ import type { Steps } from "../steps.ts";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry } from "./entries.ts";
 
+/** A watch of some keys of a database, whose client pulls its messages. */
+export interface KeysWatch {
+  /**
+   * Returns the parts of the next `WatchOutput`, which Protocol Buffers merges into one message. A ping
+   * has no parts. Returns null once the watch has ended, and the client must then open a new one.
+   */
+  next(): Promise<readonly Uint8Array[] | null>;
+  close(): void;
+}
+
 /**
- * Serves a `watch`. Its first message reflects every write that was acknowledged before the request.
+ * Opens a watch. Its first message reflects every write that was acknowledged before the request.
  *
  * @throws {ApiError} if it is malformed, or its first read fails
  */
 export async function openWatch(
   call: DatabaseCall,
   { keys: asked = [] }: Watch,
-): Promise<ReadableStream<Uint8Array>> {
+): Promise<KeysWatch> {
   const { node: { service, machine }, caller, database, isDenoClient } = call;
   const { events, guard, monitor, host: { scheduler } } = service;
   const keys = asked.map(({ key: tuple = "" }) =>
@@ -33,19 +43,18 @@ export async function openWatch(
   monitor.streamedWatches++;
   const close = () => void (session.close() && monitor.streamedWatches--);
   let isFirst = true;
-  return new ReadableStream({
-    async pull(controller) {
+  return {
+    async next() {
       const isIdle = !isFirst && (await session.next(KEEP_ALIVE_INTERVAL_MS)).kind === "idle";
       isFirst = false;
       while (machine.restoring !== null) await machine.restoring;
-      if (session.isClosed) return;
       // A node without a leader may miss writes, so it ends the watch, and the client must reconnect.
       const isCutOff = isIdle && service.servingLeaderId === null;
       if (session.isEnded || isCutOff || guard.check(caller, keys) !== null) {
         close();
-        return controller.close();
+        return null;
       }
-      if (isIdle) return controller.enqueue(KEEP_ALIVE_FRAME);
+      if (isIdle) return [];
       session.skip();
       // All records are read before the first pause, and so at one revision.
       const states = await Promise.all(keys.map(({ key, tuple }) => {
@@ -61,25 +70,35 @@ export async function openWatch(
       }));
       // Many watches of a key may have waited for the same state.
       if (scheduler.isSpent) await scheduler.pause();
-      if (session.isClosed) return;
-      for (const part of watchFrameParts(states.map(({ result }) => result))) {
+      return session.isClosed
+        ? null
+        : [ENCODED_SUCCESS_STATUS, ...states.map(({ result }) => result)];
+    },
+    close,
+  };
+}
+
+/** Returns the body of a watch over HTTP, in which each message follows its length. */
+export function watchBodyOf(watch: KeysWatch): ReadableStream<Uint8Array> {
+  let isCancelled = false;
+  return new ReadableStream({
+    async pull(controller) {
+      const parts = await watch.next();
+      if (isCancelled) return;
+      if (parts === null) return controller.close();
+      const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+      const length = Buffer.alloc(4);
+      length.writeUInt32LE(sizeBytes);
+      const frame = [length, ...parts];
+      for (const part of sizeBytes > JOINED_FRAME_BYTES_MAX ? frame : [Buffer.concat(frame)]) {
         controller.enqueue(part);
       }
     },
-    cancel: close,
+    cancel() {
+      isCancelled = true;
+      watch.close();
+    },
   }, { highWaterMark: 0 });
-}
-
-/**
- * Returns the parts of one length-prefixed watch message. Protocol Buffers merges the concatenated
- * `states` into one message.
- */
-function watchFrameParts(states: readonly Uint8Array[]): Uint8Array[] {
-  const sizeBytes = states.reduce((sum, { length }) => sum + length, ENCODED_SUCCESS_STATUS.length);
-  const length = Buffer.alloc(4);
-  length.writeUInt32LE(sizeBytes);
-  const parts = [length, ENCODED_SUCCESS_STATUS, ...states];
-  return sizeBytes > JOINED_FRAME_BYTES_MAX ? parts : [Buffer.concat(parts)];
 }
 
 function* encodeKeyState(key: Key, tuple: string, call: DatabaseCall): Steps<Uint8Array> {
@@ -110,6 +129,4 @@ const ENCODED_SUCCESS_STATUS = WATCH_OUTPUT.encode({ status: STATUS.success });
  * share.
  */
 const JOINED_FRAME_BYTES_MAX = 8_192;
-/** The keep-alive of a watch: a frame of length 0. */
-const KEEP_ALIVE_FRAME = new Uint8Array(4);
 const KEEP_ALIVE_INTERVAL_MS = 5_000;

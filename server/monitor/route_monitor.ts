@@ -22,6 +22,7 @@ import {
 import type { Caller } from "@raftkv/core/kv";
 import { Histogram } from "./prometheus.ts";
 import { rpcAttributesOf } from "./rpc_span.ts";
+import { hasTracer } from "./trace_context.ts";
 import type { Clock } from "../host/host.ts";
 
 /** A request in progress, with what is needed to record its duration and end its trace span. */
@@ -35,13 +36,6 @@ export interface RequestInProgress {
 interface TracedRequest {
   readonly url: string;
   readonly headers: { get(name: string): string | null | undefined };
-}
-
-/** Returns the HTTP headers that make an embedding program's request part of its active trace. */
-export function activeTraceHeaders(): Record<string, string> {
-  const headers = {};
-  propagation.inject(contexts.active(), headers);
-  return headers;
 }
 
 /** A request that has ended. */
@@ -71,10 +65,7 @@ export class RouteMonitor {
   readonly durations = new Histogram();
   readonly #log: RequestLogHook;
   readonly #clock: Clock;
-  // With OTEL_DENO=true, the runtime registers its provider under this name.
-  readonly #tracer = Symbol.for("opentelemetry.js.api.1") in globalThis
-    ? trace.getTracer("raftkv")
-    : null;
+  readonly #tracer = hasTracer() ? trace.getTracer("raftkv") : null;
 
   constructor(
     labels: RouteMonitor["labels"],

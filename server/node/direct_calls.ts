@@ -12,6 +12,7 @@ import { requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { EventLoopYielder, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import { IncrementalJsonParser, requireJsonObject } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
+import { DelayedReads } from "../service/calls/delayed_reads.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
 import {
   authorizeAndAwaitCall,
@@ -52,8 +53,8 @@ export interface DirectRequest {
 
 /** The response to a request that an embedding program has made to its own node. */
 export interface DirectResponse {
-  /** The result as JSON text, or the error. */
-  readonly content: string | FailureBody["error"];
+  /** The result as JSON text or as a message of Deno KV, or the error. */
+  readonly content: string | Uint8Array | FailureBody["error"];
   /** The node that responds. */
   readonly from: {
     readonly clusterId: string;
@@ -62,6 +63,14 @@ export interface DirectResponse {
     readonly leaderId: string | null;
     readonly membersIndex: number;
   };
+}
+
+/** How a node treats one direct call. */
+export interface DirectCallOptions {
+  /** Whether it is a write for which all later writes of its handle wait. */
+  readonly isOrdered?: boolean;
+  /** Returns whether the program has left so many responses unread that a read must wait. */
+  readonly mustReadsWait?: (() => boolean) | undefined;
 }
 
 interface DirectCallsOptions {
@@ -74,6 +83,7 @@ export class DirectCalls {
   readonly #services: Services;
   readonly #options: DirectCallsOptions;
   readonly #yieldTimer: EventLoopYielder;
+  readonly #delayedReads = new WeakMap<() => boolean, DelayedReads>();
   #isClosed = false;
 
   constructor(services: Services, options: DirectCallsOptions) {
@@ -82,12 +92,11 @@ export class DirectCalls {
     this.#yieldTimer = new EventLoopYielder(services.service.host.scheduler.loop);
   }
 
-  /**
-   * Executes a call. Resolves to null if it is declined, so that the client must use the Hono app.
-   *
-   * @param options `isOrdered` marks a write for which all later writes of its handle wait.
-   */
-  async send(request: DirectRequest, { isOrdered = false } = {}): Promise<DirectResponse | null> {
+  /** Executes a call. Resolves to null if it is declined, so that the client must use the Hono app. */
+  async send(
+    request: DirectRequest,
+    { isOrdered = false, mustReadsWait }: DirectCallOptions = {},
+  ): Promise<DirectResponse | null> {
     if (this.#isClosed) return null;
     this.#yieldTimer.onBegin();
     try {
@@ -96,9 +105,11 @@ export class DirectCalls {
         ? null
         : this.#parse(request);
       if (call === null) return null;
-      const response = { content: await this.#execute(call, request), from: this.#source };
-      const isLong = typeof response.content === "string" &&
-        response.content.length > SAME_TURN_RESPONSE_LENGTH_MAX;
+      const paced = call.kind === "read" ? this.#paced(call, mustReadsWait) : call;
+      const content = await this.#execute(paced, request);
+      const response = { content, from: this.#source };
+      const isLong = (typeof content === "string" || content instanceof Uint8Array) &&
+        content.length > SAME_TURN_RESPONSE_LENGTH_MAX;
       // The call still counts during this turn. Otherwise a loop of such calls would take no break.
       if (isLong) await this.#yieldTimer.nextTurn();
       return response;
@@ -147,6 +158,13 @@ export class DirectCalls {
     }
   }
 
+  #paced(call: ReadCall, mustWait: DirectCallOptions["mustReadsWait"]): ReadCall {
+    const whole = withResponseTextBuiltAtOnce(call);
+    if (mustWait === undefined) return whole;
+    return this.#delayedReads.getOrInsertComputed(mustWait, () => new DelayedReads(mustWait))
+      .withBackpressure(whole);
+  }
+
   async #execute(
     call: ServiceCall,
     { op, fields, token }: DirectRequest,
@@ -159,13 +177,13 @@ export class DirectCalls {
     const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
-      const paced = call.kind === "read" ? withResponseTextBuiltAtOnce(call) : call;
-      const { result: { json, revision } } = await authorizeAndAwaitCall(service, paced, caller);
-      const text = typeof json === "string"
-        ? json
-        : await runSteps(json, { scheduler, hasBegun: true });
-      route.end(observation, 200, revision ?? service.events.revision);
-      return text;
+      const { result } = await authorizeAndAwaitCall(service, call, caller);
+      const body = result.message ?? result.json;
+      const content = typeof body === "string" || body instanceof Uint8Array
+        ? body
+        : await runSteps(body, { scheduler, hasBegun: true });
+      route.end(observation, 200, result.revision ?? service.events.revision);
+      return content;
     } catch (thrown) {
       const failure = apiErrorOf(thrown);
       if (failure.code === "internal") this.#options.onInternalError(thrown);

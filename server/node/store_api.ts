@@ -23,7 +23,7 @@ import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
 import { ExpiringTokens } from "../auth/expiring_tokens.ts";
 import { createDatabases } from "../kv_connect/databases.ts";
-import { denoKvOperations } from "../kv_connect/message_operations.ts";
+import { denoKvOperations, keysWatchOpener } from "../kv_connect/message_operations.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -167,7 +167,11 @@ function createProtocolHandlers(
   });
   const operations = new Map<string, MessageOperation>(SOCKET_OPERATIONS);
   for (const each of denoKvOperations(denoKv)) operations.set(each.name, each);
-  const sockets = new WebSocketConnections(services, { onInternalError, operations });
+  const sockets = new WebSocketConnections(services, {
+    onInternalError,
+    operations,
+    watchKeys: keysWatchOpener(denoKv),
+  });
   const direct = new DirectCalls(services, { onInternalError, operations });
   const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
   return { app, sockets, direct, atomicWrites: denoKv.writes, etcd };

@@ -12,7 +12,6 @@ import { type ResponseInfo, servedJsonField } from "../service/response_info.ts"
 import { runRemainingSteps, runSteps } from "../steps.ts";
 import {
   authorizeAndRunCall,
-  type ReadCall,
   requireTokenThen,
   type ServiceResponse,
 } from "../service/calls/service_call.ts";
@@ -20,9 +19,11 @@ import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { bytesChargedToBudget, IncomingFrames, type ParsedClientFrame } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import { DelayedReads, slowReaderFailure } from "./delayed_reads.ts";
+import { DelayedReads, slowReaderFailure } from "../service/calls/delayed_reads.ts";
 import { OutgoingMessages } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
+import { DenoKvWatches } from "./deno_kv_watches.ts";
+import type { KeysWatchOpener } from "../kv_connect/message_operations.ts";
 import type { Caller } from "@raftkv/core/kv";
 import { requestIdIfSafeToLog } from "../auth/tokens.ts";
 import { auth, setSocketTokenSchema } from "../operations/auth.ts";
@@ -36,6 +37,8 @@ export interface ConnectionOptions extends Services {
   readonly limits: WebSocketLimits;
   /** The operations by the `op` of a message. */
   readonly operations: ReadonlyMap<string, MessageOperation>;
+  /** Opens a watch of Deno KV, if the node serves that. */
+  readonly watchKeys?: KeysWatchOpener | undefined;
   /**
    * Whether all clients together have so many unread response bytes that the read requests of slow
    * clients must wait.
@@ -55,6 +58,7 @@ export class Connection {
   readonly #options: ConnectionOptions & { readonly connection: object };
   readonly #pending = new Set<number>();
   readonly #watches: ConnectionWatches;
+  readonly #denoKvWatches: DenoKvWatches;
   readonly #outgoing: OutgoingMessages;
   readonly #incoming: IncomingFrames;
   readonly #delayedReads = new DelayedReads(() => this.#mustReadsWait());
@@ -86,10 +90,8 @@ export class Connection {
       },
     });
     this.#watches = new ConnectionWatches(options.service, this.#caller, this.#outgoing);
-    this.#watches.run().catch((thrown) => {
-      options.onInternalError(thrown);
-      this.close(1011, "A watch has failed");
-    });
+    this.#watches.run().catch((thrown) => this.#onWatchFailed(thrown));
+    this.#denoKvWatches = new DenoKvWatches(this.#outgoing);
     this.#incoming = new IncomingFrames({
       host,
       budget,
@@ -181,12 +183,16 @@ export class Connection {
       switch (op) {
         case "watch":
           return this.#watch(id, fields);
+        case "watchKeys":
+          if (this.#options.watchKeys === undefined) break;
+          return this.#watchKeys(id, (caller) => this.#options.watchKeys!(fields, caller));
         case "cancel":
           return this.#cancel(id, fields);
         case "authenticate": {
           const credential = this.#options.service.guard.credentialOf(
             setSocketTokenSchema.parse(fields).token,
           );
+          if (credential !== this.#caller.credential) this.#denoKvWatches.end();
           this.#caller = { ...this.#caller, credential };
           this.#watches.recheck(this.#caller);
           return this.#startRequest(id, auth, { fields: {}, frame });
@@ -231,7 +237,9 @@ export class Connection {
         const call = operation.parseCall(fields, this.#options);
         authorizeAndRunCall(
           service,
-          call.kind === "read" ? this.#withBackpressure(call) : call,
+          call.kind === "read"
+            ? { ...this.#delayedReads.withBackpressure(call), client: this }
+            : call,
           request,
         );
       } catch (thrown) {
@@ -240,18 +248,6 @@ export class Connection {
     };
     if (frame.isLarge) requireTokenThen(service, { caller, client: this, resolve, reject });
     else resolve();
-  }
-
-  /**
-   * Wraps a read so that the client's unread responses are checked again just before the response
-   * is created. A thousand reads that end in one event-loop turn could otherwise create a gigabyte.
-   */
-  #withBackpressure(call: ReadCall): ReadCall {
-    const respond: ReadCall["respond"] = (reader, context) => {
-      if (this.#mustReadsWait()) return this.#delayedReads.add(call, context);
-      return call.respond(reader, context);
-    };
-    return { ...call, respond, client: this };
   }
 
   /** Sends the response to a request. */
@@ -309,7 +305,7 @@ export class Connection {
    */
   #admit(id: number, sizeBytes: number): void {
     const { requestsMax, requestBytesMax } = this.#options.limits;
-    if (this.#pending.has(id) || this.#watches.has(id)) {
+    if (this.#pending.has(id) || this.#watches.has(id) || this.#denoKvWatches.has(id)) {
       throw new ApiError("invalid_argument", `The id ${id} is in use.`);
     }
     const isTooMuch = this.#pending.size >= requestsMax ||
@@ -328,12 +324,17 @@ export class Connection {
     throw new ApiError("invalid_body", "The field id must be an integer from 0 to 2^53 - 1.");
   }
 
-  #watch(id: number, fields: JsonFields): void {
-    const { service, limits } = this.#options;
+  /** @throws {ApiError} as `#admit` does, or if the socket has too many watches */
+  #admitWatch(id: number): void {
+    const { watchesMax } = this.#options.limits;
     this.#admit(id, 0);
-    if (this.#watches.size >= limits.watchesMax) {
-      throw new ApiError("overloaded", `A socket may have at most ${limits.watchesMax} watches.`);
-    }
+    if (this.#watches.size + this.#denoKvWatches.size < watchesMax) return;
+    throw new ApiError("overloaded", `A socket may have at most ${watchesMax} watches.`);
+  }
+
+  #watch(id: number, fields: JsonFields): void {
+    const { service } = this.#options;
+    this.#admitWatch(id);
     const call = watchCall(service, watch.parse(fields));
     this.#watches.expect(id);
     this.#pending.add(id);
@@ -354,9 +355,27 @@ export class Connection {
     });
   }
 
+  #watchKeys(id: number, open: (caller: Caller) => ReturnType<KeysWatchOpener>): void {
+    this.#admitWatch(id);
+    this.#pending.add(id);
+    const opening = open(this.#caller).finally(() => this.#removePending(id, 0)).then((watch) => {
+      this.#outgoing.send(`{"id":${id},"result":{"watch":${id}}}`);
+      return watch;
+    }, (thrown) => {
+      this.#fail(id, thrown);
+      return null;
+    });
+    this.#denoKvWatches.serve(id, opening).catch((thrown) => this.#onWatchFailed(thrown));
+  }
+
+  #onWatchFailed(thrown: unknown): void {
+    this.#options.onInternalError(thrown);
+    this.close(1011, "A watch has failed");
+  }
+
   #cancel(id: number, fields: JsonFields): void {
     const watchId = cancel.parse(fields).watch;
-    const canceled = this.#watches.cancel(watchId);
+    const canceled = this.#watches.cancel(watchId) || this.#denoKvWatches.cancel(watchId);
     this.#outgoing.send(`{"id":${id},"result":{"watch":${watchId},"canceled":${canceled}}}`);
   }
 
@@ -412,6 +431,7 @@ export class Connection {
     this.#incoming.end();
     this.#outgoing.end();
     this.#watches.end();
+    this.#denoKvWatches.end();
     this.#options.onEnd();
   }
 }

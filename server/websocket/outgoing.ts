@@ -2,6 +2,7 @@
 // client that reads too little is disconnected, so they never take more memory than the limit.
 
 import type { ClientSocket } from "../listener/client_socket.ts";
+import { DRAIN_POLL_MS } from "../service/calls/delayed_reads.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import type { Host, Timer } from "../host/host.ts";
 
@@ -173,5 +174,3 @@ export class OutgoingMessages {
 const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
 const FRAME_FLUSH_THRESHOLD_BYTES = 262_144;
-/** The pause between two checks of whether a client has read. */
-export const DRAIN_POLL_MS = 20;

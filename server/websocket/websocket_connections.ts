@@ -13,6 +13,8 @@ interface WebSocketConnectionsOptions {
   readonly onInternalError: (thrown: unknown) => void;
   /** The operations by `op`, if the node offers more than `SOCKET_OPERATIONS`. */
   readonly operations?: ConnectionOptions["operations"];
+  /** Opens a watch of Deno KV, if the node serves that. */
+  readonly watchKeys?: ConnectionOptions["watchKeys"];
   /** The limits of one client. */
   readonly limits?: WebSocketLimits;
   /**
@@ -71,6 +73,7 @@ export class WebSocketConnections {
       caller,
       limits: this.#limits,
       operations: this.#options.operations ?? SOCKET_OPERATIONS,
+      watchKeys: this.#options.watchKeys,
       refusedAboveBytes: Math.min(this.#limits.unreadBytesMax / 4, this.#allUnreadBytesMax),
       isCrowded: () => this.unreadBytes > this.#allUnreadBytesMax,
       onInternalError: this.#options.onInternalError,

@@ -35,6 +35,8 @@ export interface ServiceResponse {
    * generator that still has to write it.
    */
   readonly json: ChunkedText;
+  /** For Deno KV: the encoded message in `json`, which a direct call returns instead. */
+  readonly message?: Uint8Array;
   /**
    * Opens a view, and returns the same JSON in short parts that are read from it. Null if the store
    * no longer has the revision. Only a large page of a range has this.

@@ -4,7 +4,7 @@
 // user, a node that dies during a call is one that does not respond. A call that the node declines,
 // or that finds no node, goes over HTTP.
 
-import { type DirectChannel, directChannel } from "@raftkv/client/direct";
+import { type DirectChannel, directChannel, isDirectFailure } from "@raftkv/client/direct";
 import type { OptionalRunFeature } from "../plan.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { runningNodeAtFirstEndpoint } from "./node_checks.ts";
@@ -30,7 +30,9 @@ export function directChannelOf(site: VirtualCluster, program: ClientProgram): D
     return new Promise((resolve, reject) =>
       process.after(0, () =>
         node!.api.sendDirect!(request).then((response) => {
-          if (typeof response?.content === "string") site.world.hit("a direct call succeeds");
+          if (response !== null && !isDirectFailure(response.content)) {
+            site.world.hit("a direct call succeeds");
+          }
           program.process.after(0, () => resolve(response));
         }, reject))
     );

@@ -1,14 +1,16 @@
 // Read requests that wait until their client has taken earlier responses. They hold no result meanwhile.
 
 import { ApiError } from "@raftkv/core/api";
-import { sleep } from "../host/clock.ts";
+import { sleep } from "../../host/clock.ts";
 import {
   type CallContext,
   type ReadCall,
   repeatDroppedRead,
   type ServiceResponse,
-} from "../service/calls/service_call.ts";
-import { DRAIN_POLL_MS } from "./outgoing.ts";
+} from "./service_call.ts";
+
+/** The pause between two checks of whether a client has read. */
+export const DRAIN_POLL_MS = 20;
 
 /** Serves delayed reads one at a time, in the order of their arrival. */
 export class DelayedReads {
@@ -24,12 +26,22 @@ export class DelayedReads {
   }
 
   /**
+   * Wraps a read so that the client's unread responses are checked just before the response is
+   * created. A thousand reads that end in one event-loop turn could otherwise create a gigabyte.
+   */
+  withBackpressure(call: ReadCall): ReadCall {
+    const respond: ReadCall["respond"] = (reader, context) =>
+      this.#mustWait() ? this.#add(call, context) : call.respond(reader, context);
+    return { ...call, respond };
+  }
+
+  /**
    * Delays a read that has passed its consistency check until the client has received its earlier
    * responses.
    *
    * @throws {ApiError} `overloaded` after its time limit
    */
-  add(call: ReadCall, { service, caller }: CallContext): Promise<ServiceResponse> {
+  #add(call: ReadCall, { service, caller }: CallContext): Promise<ServiceResponse> {
     const { clock } = service.host;
     const endMs = clock.nowMs() + call.timeoutMs;
     // The read has passed its consistency check, and the state only gets newer.

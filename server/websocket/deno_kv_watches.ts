@@ -1,0 +1,66 @@
+// The watches of Deno KV on one connection, by the id of the message that requested each. A watch is
+// asked for its next state only while the client keeps reading, so a slow client skips states.
+
+import { Buffer } from "node:buffer";
+import type { KeysWatch } from "../kv_connect/watches.ts";
+import type { WatchSink } from "./connection_watches.ts";
+
+/** The watches of Deno KV on one connection. */
+export class DenoKvWatches {
+  readonly #outgoing: WatchSink;
+  /** Each watch has its own object, since a client may use the id of a cancelled one again. */
+  readonly #watches = new Map<number, { open: KeysWatch | null }>();
+
+  constructor(outgoing: WatchSink) {
+    this.#outgoing = outgoing;
+  }
+
+  get size(): number {
+    return this.#watches.size;
+  }
+
+  /** Whether a watch has this id. */
+  has(id: number): boolean {
+    return this.#watches.has(id);
+  }
+
+  /** Sends the messages of a watch until it ends. It can be cancelled while it is still opening. */
+  async serve(id: number, opening: Promise<KeysWatch | null>): Promise<void> {
+    const watch: { open: KeysWatch | null } = { open: null };
+    const isWanted = () => this.#watches.get(id) === watch;
+    this.#watches.set(id, watch);
+    const open = watch.open = await opening;
+    if (open === null) return void (isWanted() && this.#watches.delete(id));
+    while (isWanted()) await this.#sendNext(id, { open, isWanted });
+    open.close();
+  }
+
+  /** Ends a watch. Returns whether there was one. */
+  cancel(id: number): boolean {
+    this.#watches.get(id)?.open?.close();
+    return this.#watches.delete(id);
+  }
+
+  /** Ends all watches, and tells the client, which may open them again. */
+  end(): void {
+    for (const id of this.#watches.keys()) this.#end(id);
+  }
+
+  /** A method of its own, so that an idle watch does not keep its last state in memory. */
+  async #sendNext(
+    id: number,
+    { open, isWanted }: { readonly open: KeysWatch; readonly isWanted: () => boolean },
+  ): Promise<void> {
+    const parts = await open.next();
+    while (isWanted() && this.#outgoing.isCongested) await this.#outgoing.drained();
+    if (!isWanted()) return;
+    if (parts === null) return this.#end(id);
+    const message = Buffer.concat(parts).toBase64();
+    this.#outgoing.sendWithOthers(`{"watch":${id},"type":"keys","message":"${message}"}`);
+  }
+
+  #end(id: number): void {
+    this.cancel(id);
+    this.#outgoing.sendWithOthers(`{"watch":${id},"type":"ended"}`);
+  }
+}
