@@ -58,6 +58,7 @@ export {
   type EmbeddedDenoKv,
   type EmbeddedDenoKvOptions,
   type EmbeddedKv,
+  type EmbeddedNodeEvent,
   type MachineCallOptions,
   type MachineQueryOptions,
   type MachineResult,

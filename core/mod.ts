@@ -6,6 +6,7 @@
  */
 
 export { invariant, InvariantViolation, unreachable } from "./assert.ts";
+export { UnknownFormatError } from "./codec/decode_error.ts";
 export { errorMessageOf } from "./error_message.ts";
 export { LIMITS, VALUE_DEPTH_MAX } from "./limits.ts";
 export {
@@ -17,6 +18,7 @@ export {
 } from "./interfaces.ts";
 export { PendingMap } from "./pending_map.ts";
 export { drawId, pcg32, type Random } from "./random.ts";
+export { LogSetBackError, StateDivergedError } from "./raft/errors.ts";
 export type { Instant, Member, NodeId } from "./raft/mod.ts";
 export {
   APPLIED_VERSION,

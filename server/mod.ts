@@ -22,25 +22,18 @@ export {
   NODE_SETTINGS,
   type NodeConfig,
 } from "./config/config.ts";
-export {
-  ConfigError,
-  type ConfigSources,
-  type Setting,
-  variableOf,
-} from "./config/config_sources.ts";
+export { type ConfigSources, type Setting, variableOf } from "./config/config_sources.ts";
 export {
   type Clock,
   type Disk,
   type FileReader,
   type FileWriter,
   type Host,
-  PortTakenError,
   type UnnamedFile,
 } from "./host/host.ts";
-export { JoinRefusedError, NotAMemberError, RunsTwiceError } from "./membership/stop_errors.ts";
+export * from "./errors.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
 export type { RunningNode } from "./node/running_node.ts";
-export { StateDivergedError } from "@raftkv/core/replica";
 export { type MachineNode, startMachine } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,
@@ -50,20 +43,8 @@ export {
   type StartOptions,
   type StoreNode,
 } from "./node/start_node.ts";
-export { InvariantViolation, StorageFullError } from "@raftkv/core";
-export { UnknownFormatError } from "@raftkv/core/codec";
-export { type LogIndex, LogSetBackError, type NodeId, type Term } from "@raftkv/core/raft";
-export {
-  CorruptLogError,
-  DirectoryInUseError,
-  DirectoryUnusableError,
-  IdentityMismatchError,
-  LostLogError,
-  type NodeIdentity,
-  NoSpaceError,
-  StoreFailedError,
-  UnsupportedFormatError,
-} from "@raftkv/storage";
+export type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
+export type { NodeIdentity } from "@raftkv/storage";
 export { recoveredMembers } from "./node/recovered_state.ts";
 export type { TlsMode } from "./config/security.ts";
 export { parseScheduledBackupNames } from "./backups/files.ts";

@@ -1,4 +1,8 @@
-// Errors of a data directory. Each class calls for a different action by the operator.
+/**
+ * Errors of a data directory. Each class calls for a different action by the operator.
+ *
+ * @module
+ */
 
 import type { NodeIdentity } from "./identity.ts";
 
@@ -173,4 +177,10 @@ export class StoreFailedError extends Error {
     const reason = cause instanceof Error ? cause.message : String(cause);
     super(`Cannot continue with the data directory: ${reason}`, { cause });
   }
+}
+
+/** An operation failed because the disk or the quota is full, or the file size limit is reached. */
+export class NoSpaceError extends Error {
+  /** Always `NoSpaceError`. */
+  override readonly name = "NoSpaceError";
 }

@@ -11,6 +11,7 @@ export {
   DirectoryUnusableError,
   IdentityMismatchError,
   LostLogError,
+  NoSpaceError,
   StoreFailedError,
   UnsupportedFormatError,
 } from "./errors.ts";
@@ -22,7 +23,7 @@ export { openStore, readIdentity } from "./open_store.ts";
 export { readRecoveredLog, type UnchangedStore } from "./read_log.ts";
 export type { ReadProgress } from "./read_progress.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
-export { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs/vfs.ts";
+export { type Directory, type File, type Lock, type Vfs } from "./vfs/vfs.ts";
 export { denoVfs, isOutOfFiles, isOutOfSpace, makeDurably, syncDirectory } from "./vfs/deno_vfs.ts";
 export { sleepMsAfterWork } from "./snapshot/snapshot_throttle.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";

@@ -43,7 +43,7 @@ import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
 import type { LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs, systemRandomBytes } from "./vfs/deno_vfs.ts";
-import { LostLogError, UnsupportedFormatError } from "./errors.ts";
+import { LostLogError, NoSpaceError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
 import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_record.ts";
@@ -74,7 +74,6 @@ import {
   type Directory,
   type Lock,
   lockDirectory,
-  NoSpaceError,
   readFirstBytes,
   type Vfs,
 } from "./vfs/vfs.ts";

@@ -57,6 +57,7 @@ export class Credentials implements Disposable {
   readonly #readers: {
     readonly [Part in keyof ReloadableCredentials]: () => ReloadableCredentials[Part];
   };
+  readonly #appToken: string | null;
   readonly #content: SecretsAndRootToken;
   readonly #onEvent: (event: NodeEvent) => void;
   readonly #timer: Pick<Timer, "cancel"> | undefined;
@@ -90,6 +91,7 @@ export class Credentials implements Disposable {
         secretFile !== undefined ? readSecrets(secretFile) : secret === null ? [] : [secret],
       "root token": () => rootTokenFile === undefined ? rootToken : readToken(rootTokenFile),
     };
+    this.#appToken = config.appToken ?? null;
     this.tlsMode = tls?.mode ?? null;
     const certificates = read.certificates();
     this.#content = { secret: read.secret(), "root token": read["root token"]() };
@@ -126,15 +128,16 @@ export class Credentials implements Disposable {
   }
 
   /**
-   * Maps the hash of each token that the node knows from its own settings (root token, member
-   * tokens) to the built-in credential that it stands for.
+   * Maps the hash of each token that the node knows from its own settings (root token, its app's
+   * token, member tokens) to the built-in credential that it stands for.
    */
   get builtInByHash(): ReadonlyMap<string, string> {
     const { secret: secrets, "root token": root } = this.#content;
     return this.#builtInByHash ??= new Map([
       ...secrets.map((secret) => [hashToken(deriveMemberToken(secret)), VOUCHED.member] as const),
       ...secrets.length > 0 ? [] : [[hashToken(deriveMemberToken()), VOUCHED.visitor] as const],
-      ...root === null ? [] : [[hashToken(root), VOUCHED.root] as const],
+      ...[root, this.#appToken].filter((token) => token !== null)
+        .map((token) => [hashToken(token), VOUCHED.root] as const),
     ]);
   }
 

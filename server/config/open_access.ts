@@ -19,14 +19,27 @@ export const ALLOW_UNAUTHENTICATED_SETTING: Setting<readonly string[]> = {
   },
 };
 
+interface AccessConfig {
+  readonly host: string;
+  readonly allowUnauthenticated?: readonly string[];
+}
+
 /** Whether the node's address makes it require tokens, whatever its store says. */
-export function requiresTokensAtAddress(
-  { host, allowUnauthenticated }: {
-    readonly host: string;
-    readonly allowUnauthenticated?: readonly string[];
-  },
-): boolean {
+export function requiresTokensAtAddress({ host, allowUnauthenticated }: AccessConfig): boolean {
   return !isLoopback(host) && allowUnauthenticated === undefined;
+}
+
+/**
+ * Returns why a node requires tokens whatever its store says, as a sentence without a full stop; null
+ * if it does not.
+ */
+export function tokenRequirementOf(
+  config: AccessConfig & { readonly appToken?: string },
+): string | null {
+  if (config.allowUnauthenticated !== undefined) return null;
+  const unless = "requires tokens, unless it has --allow-unauthenticated";
+  if (config.appToken !== undefined) return `The member of an app ${unless}`;
+  return requiresTokensAtAddress(config) ? `A node that listens beyond loopback ${unless}` : null;
 }
 
 /** Whoever writes `off` or `false` takes the setting for a switch, and does not want an open node. */

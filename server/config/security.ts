@@ -48,6 +48,11 @@ export interface SecurityConfig {
   /** The root token itself, in place of the file. */
   readonly rootToken?: string;
   /**
+   * A token with all rights that was drawn for this start, for the node's own app. Unlike a root token,
+   * it changes nothing in the store.
+   */
+  readonly appToken?: string;
+  /**
    * If given, the node may serve without tokens beyond loopback. While authentication is off, it
    * responds under these host names besides its own; `*` stands for all.
    */

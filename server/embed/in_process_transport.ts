@@ -13,12 +13,12 @@ import { type FailureBody, FAILURES } from "@raftkv/core/api";
 import { SAME_TURN_RESPONSE_LENGTH_MAX, type StoreNode } from "@raftkv/server";
 import { activeTraceHeaders } from "@raftkv/server/trace";
 import { deferredTimers } from "./deferred_timers.ts";
-import { describeNodeEnd, nodeEndedResponse } from "./node_end.ts";
+import { describeNodeEnd, nodeEndedResponse } from "./ended_node.ts";
 import type { FlagRewriter } from "./wording.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** The client options that connect a client to the node in the same process, without a socket. */
-interface InProcessClientOptions {
+export interface InProcessClientOptions {
   readonly direct: DirectChannel;
   readonly inOrder: WriteOrderingHook;
   readonly alarms: Timers;

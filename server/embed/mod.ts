@@ -23,6 +23,7 @@ export {
   type RunningMachine,
   type StateMachineDefinition,
 } from "./define_state_machine.ts";
+export type { EmbeddedNodeEvent } from "./described_events.ts";
 export {
   CommandRefused,
   type MachineCallOptions,

@@ -1,7 +1,8 @@
 // The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
 
 import type { TokenSource } from "@raftkv/client";
-import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
+import type { LogLevel, TlsMode } from "@raftkv/server";
+import type { EmbeddedNodeEvent } from "./described_events.ts";
 
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
@@ -166,9 +167,10 @@ export interface OpenOptions<Token extends TokenSource = string> {
   /**
    * Called with the events of the node, such as elections and lost connections. If not given, the node
    * warns on standard error of a missing majority, a nearly full store or disk, a failed backup,
-   * corrupt data, members whose contents differ, internal errors and its own failure.
+   * corrupt data, members whose contents differ, internal errors and its own failure. If the function
+   * throws, the node fails with that error.
    */
-  readonly onEvent?: (event: NodeEvent) => void;
+  readonly onEvent?: (event: EmbeddedNodeEvent) => void;
   /**
    * With `debug`, `onEvent` also receives an event for each request to a key-value store; `info` if
    * not given.

@@ -1,11 +1,6 @@
 // Opens nodes in this process.
 
-import {
-  type NodeEvent,
-  type RunningNode,
-  startEmbeddedNode,
-  type StartOptions,
-} from "@raftkv/server";
+import { type RunningNode, startEmbeddedNode, type StartOptions } from "@raftkv/server";
 import {
   connect,
   type ConnectedClient,
@@ -17,6 +12,7 @@ import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { DefaultWarnings } from "./default_warnings.ts";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
+import { describingEvents } from "./described_events.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
 import { inProcessClientOptions } from "./in_process_transport.ts";
@@ -176,13 +172,11 @@ async function startNodeWithEventReporting<Started>(
   },
 ): Promise<Started> {
   const warnings = new DefaultWarnings(wording, config.dataDirectory);
-  const report = (event: NodeEvent) => {
-    // Even without a listener: this also rewords the error with which `finished` rejects.
-    const reworded = wording.ofEvent(event);
-    const [warning, present] = [warnings.of(reworded), listeners()];
+  const report = describingEvents({ config, wording }, (event) => {
+    const [warning, present] = [warnings.of(event), listeners()];
     if (warning !== null && present.length === 0) warnWithoutThrowing(warning);
-    for (const onEvent of present) onEvent(reworded);
-  };
+    for (const onEvent of present) onEvent(event);
+  });
   try {
     return await start({ opensPort, onEvent: report });
   } catch (error) {

@@ -3,12 +3,8 @@
 
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import {
-  DirectoryInUseError,
-  type NodeConfig,
-  type NodeEvent,
-  type StoreNode,
-} from "@raftkv/server";
+import { DirectoryInUseError, type NodeConfig, type StoreNode } from "@raftkv/server";
+import type { EmbeddedNodeEvent } from "./described_events.ts";
 
 /** One reference to an embedded node, which several databases of a process may share. */
 interface SharedNodeReference {
@@ -18,7 +14,7 @@ interface SharedNodeReference {
 }
 
 /** A listener for the events of a node. */
-export type OnEvent = (event: NodeEvent) => void;
+export type OnEvent = (event: EmbeddedNodeEvent) => void;
 
 interface SharedNodeUser {
   readonly onEvent: OnEvent | undefined;

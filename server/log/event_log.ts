@@ -58,11 +58,16 @@ export class EventLog {
   /** Writes the line of a report if its level is high enough. */
   addReport(report: NodeReport): void {
     const level = levelOf(report, this.#options.tentativeLevel ?? "debug");
-    if (LEVELS_BY_SEVERITY.indexOf(level) < LEVELS_BY_SEVERITY.indexOf(this.#options.level)) return;
+    if (!isLogged(level, this.#options.level)) return;
     // A reason may quote text from a file or another node, so remove control characters.
     const message = describeReport(report, this.#node).replaceAll(/\p{Cc}+/gu, " ");
     this.#options.write({ level, node: this.#node, message, report });
   }
+}
+
+/** Whether a log with the level `lowest` has the lines of `level`. */
+export function isLogged(level: LogLevel, lowest: LogLevel): boolean {
+  return LEVELS_BY_SEVERITY.indexOf(level) >= LEVELS_BY_SEVERITY.indexOf(lowest);
 }
 
 /**

@@ -22,6 +22,7 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   peer_up: "info",
   peer_down: "info",
   has_majority: "info",
+  auth_enabled: "info",
   reloaded: "info",
   stopped: "info",
   cluster_version: "info",

@@ -4,7 +4,13 @@
  * @module
  */
 
-export { EventLog, type EventLogOptions, formatLineAsText, type LogLine } from "./event_log.ts";
+export {
+  EventLog,
+  type EventLogOptions,
+  formatLineAsText,
+  isLogged,
+  type LogLine,
+} from "./event_log.ts";
 export { isTentativeFailure, LEVEL_BY_EVENT } from "./levels.ts";
 export { eventToReport, type NodeReport } from "./reports.ts";
 export {

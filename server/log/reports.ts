@@ -27,6 +27,7 @@ export type NodeReport =
   }
   | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
   | { readonly event: "votes" }
+  | { readonly event: "auth_enabled" }
   | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
   | {
     readonly event: "leader_lost";

@@ -69,6 +69,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "not_reloaded":
     case "faulty_credentials":
       return describeSettingsReport(report);
+    case "auth_enabled":
+      return "enabled authentication, since it has a root token: all clients of the cluster now need tokens";
     case "request":
     case "applied":
       return formatReportAsKeyValues(report);

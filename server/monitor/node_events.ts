@@ -149,6 +149,8 @@ export type NodeEvent =
   | { readonly kind: "slow_read_ended"; readonly reason: string }
   /** Other machines can reach the node, and it does not require tokens, or TLS. */
   | { readonly kind: "unprotected"; readonly lacks: "tokens" | "tls" }
+  /** The node has enabled authentication for the whole cluster, since it has a root token. */
+  | { readonly kind: "auth_enabled" }
   /** The node uses the new content of its certificates, secret or root token. */
   | { readonly kind: "reloaded"; readonly what: string }
   /**

@@ -27,6 +27,9 @@ export async function checkAccessOfEmptyNode(
   start: StartContext,
   { owner, auth }: Pick<DirectoryState, "owner"> & MachineAuth,
 ): Promise<void> {
+  if (start.config.join.length > 0 || start.config.members.length > 1) {
+    requireSharedCredentials(start);
+  }
   if (owner !== null) return;
   requireSecretForTokensAndPeers(start);
   if (auth === undefined || !dependsOnStoreForTokens(start)) return;
@@ -42,7 +45,8 @@ export async function checkAccessOfEmptyNode(
 /**
  * Checks the snapshot, which the machine has restored, and the log after it.
  *
- * @throws {ConfigError} if the node must require tokens, and its store has authentication off
+ * @throws {ConfigError} if the node must require tokens, and its store has authentication off; or if
+ *   it has peers, and credentials that they do not share
  */
 export function checkAccessOfStore(
   start: StartContext,
@@ -53,6 +57,9 @@ export function checkAccessOfStore(
     readonly logged: readonly Member[] | null;
   },
 ): void {
+  if (logged === null ? identity.origin !== "founder" : logged.length > 1) {
+    requireSharedCredentials(start);
+  }
   if (auth === undefined || !dependsOnStoreForTokens(start)) return;
   // The entry that enabled authentication may be among those that the node has lost or not received.
   const isCatchingUp = identity.origin !== "founder" &&
@@ -66,6 +73,22 @@ export function checkAccessOfStore(
   }
   if (auth().after(changes).isEnabled) return;
   throw openStoreError(start, "its store has authentication off");
+}
+
+/**
+ * Checks the member of an app that has peers. They would refuse a secret that it has drawn itself.
+ * Without a root token it requires tokens, though they may admit anyone.
+ */
+function requireSharedCredentials({ config, credentials }: StartContext): void {
+  const advice = "Not set: Give all members of a cluster the same";
+  if (config.isSecretRandom === true) throw new ConfigError("--secret", `${advice} secret`);
+  if (config.appToken === undefined || credentials.hasRootToken) return;
+  if (config.allowUnauthenticated !== undefined) return;
+  throw new ConfigError(
+    "--root-token",
+    `${advice} root token, which at once locks out all clients without tokens. Or, to let anyone ` +
+      'use the store, set --allow-unauthenticated to its host names, such as "localhost"',
+  );
 }
 
 /**
@@ -84,9 +107,10 @@ function requireSecretForTokensAndPeers({ config, credentials, urls }: StartCont
 
 const OPEN_CLUSTER_PROBE_TIMEOUT_MS = 1_000;
 
-/** Whether the node must require tokens, and has no root token with which it would enable them. */
+/** Whether the node must require tokens, and only its store could have one that it admits. */
 function dependsOnStoreForTokens({ config, credentials }: StartContext): boolean {
-  return requiresTokensAtAddress(config) && !credentials.hasRootToken;
+  return requiresTokensAtAddress(config) && !credentials.hasRootToken &&
+    config.appToken === undefined;
 }
 
 function openStoreError({ config: { host } }: StartContext, problem: string): ConfigError {

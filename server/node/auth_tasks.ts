@@ -89,7 +89,13 @@ export class AuthStartupTasks {
     this.#service.proposeThen(
       { kind: "auth", change: { kind: "settings", enabled: true, audit: null } },
       { ...REQUEST_TIME_LIMIT, caller: { ...ANONYMOUS, credential: VOUCHED.root } },
-      { resolve: this.#onEnd, reject: this.#onEnd },
+      {
+        resolve: ({ kind }) => {
+          if (kind !== "refused") this.#options.onEvent({ kind: "auth_enabled" });
+          this.#onEnd();
+        },
+        reject: this.#onEnd,
+      },
     );
   }
 

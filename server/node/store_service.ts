@@ -11,7 +11,7 @@ import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
-import { requiresTokensAtAddress } from "../config/open_access.ts";
+import { tokenRequirementOf } from "../config/open_access.ts";
 import { Semaphore, WriteQueue } from "../flow/mod.ts";
 
 export interface StoreServiceOptions extends NodeServiceOptions<CommandResult> {
@@ -33,10 +33,7 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
   const guard = new Guard(machine, options.credentials, {
     dateMs: () => ownDateUnlessOutvotedMs(replica, host.clock),
   });
-  if (requiresTokensAtAddress(config)) {
-    guard.tokenRequirement =
-      "A node that listens beyond loopback requires tokens, unless it has --allow-unauthenticated";
-  }
+  guard.tokenRequirement = tokenRequirementOf(config);
   const directory = config.dataDirectory;
   const auditLog = directory === null ? null : new AuditLog({ host, directory, onError });
   machine.onAudited = (applied) => auditLog?.addCommand(applied);

@@ -17,7 +17,8 @@ import {
 } from "@raftkv/core/raft";
 import { isSameNode, type NodeIdentity } from "../identity.ts";
 import { Mutex } from "../mutex.ts";
-import { type Directory, type File, NoSpaceError, readFirstBytes } from "../vfs/vfs.ts";
+import { NoSpaceError } from "../errors.ts";
+import { type Directory, type File, readFirstBytes } from "../vfs/vfs.ts";
 import { encodeFileHeader, parseFileHeader } from "../wal/file_header.ts";
 
 /**

@@ -4,7 +4,8 @@
 // The file holds random bytes, because some file systems allocate no space for zeros. Its content
 // and its presence after a crash do not matter.
 
-import { type Directory, type File, fileSizeBytesOf, NoSpaceError } from "../vfs/vfs.ts";
+import { NoSpaceError } from "../errors.ts";
+import { type Directory, type File, fileSizeBytesOf } from "../vfs/vfs.ts";
 
 /** Name of the file that reserves disk space. */
 export const RESERVE_FILE_NAME = "reserve";

@@ -26,7 +26,8 @@ import {
 import { SnapshotStore } from "../snapshot/snapshot_store.ts";
 import { EntryLocations } from "../wal/entry_locations.ts";
 import { recoverDurableState } from "./durable_state.ts";
-import { closeOnFailure, type Directory, type File, NoSpaceError } from "../vfs/vfs.ts";
+import { NoSpaceError } from "../errors.ts";
+import { closeOnFailure, type Directory, type File } from "../vfs/vfs.ts";
 
 /** The files and the state of an opened directory. */
 export interface OpenedLogAndSnapshots {

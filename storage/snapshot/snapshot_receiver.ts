@@ -6,7 +6,8 @@ import type { SnapshotChunk, SnapshotMeta } from "@raftkv/core/raft";
 import type { NodeIdentity } from "../identity.ts";
 import { SnapshotWriter } from "./snapshot_writer.ts";
 import { STAGED_SNAPSHOT_NAME } from "./snapshot_header.ts";
-import { type Directory, NoSpaceError } from "../vfs/vfs.ts";
+import { NoSpaceError } from "../errors.ts";
+import type { Directory } from "../vfs/vfs.ts";
 
 /**
  * Writes the chunks of an incoming snapshot to a temporary file, for one snapshot at a time. Its

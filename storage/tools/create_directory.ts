@@ -9,7 +9,7 @@ import { invariant, StorageFullError } from "@raftkv/core";
 import type { Entry, HardState, LogPosition, SnapshotMeta, SnapshotPoint } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { AppliedRecordWriter } from "../directory/applied_record.ts";
-import { DirectoryUnusableError } from "../errors.ts";
+import { DirectoryUnusableError, NoSpaceError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
 import { FrameWriter } from "../wal/frame.ts";
 import { addBatchCommitRecord, addEntries } from "../wal/record.ts";
@@ -17,13 +17,7 @@ import { type ActiveSegment, createSegment } from "../wal/segment_files.ts";
 import { SnapshotWriter } from "../snapshot/snapshot_writer.ts";
 import { NO_PREVIOUS_SEGMENT_END, segmentName } from "../wal/segment.ts";
 import { SAVING_SNAPSHOT_NAME, snapshotName } from "../snapshot/snapshot_header.ts";
-import {
-  type Directory,
-  LOCK_FILE_NAME,
-  lockDirectory,
-  NoSpaceError,
-  type Vfs,
-} from "../vfs/vfs.ts";
+import { type Directory, LOCK_FILE_NAME, lockDirectory, type Vfs } from "../vfs/vfs.ts";
 
 /** The snapshot and log with which a member of a new cluster starts. */
 export interface InitialData {

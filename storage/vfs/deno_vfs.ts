@@ -1,8 +1,8 @@
 // The file system of the machine. No other file of this package uses the `Deno` API.
 // The README.md of this folder has the sources for the differences between systems.
 
-import { DirectoryUnusableError } from "../errors.ts";
-import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
+import { DirectoryUnusableError, NoSpaceError } from "../errors.ts";
+import type { Directory, File, Lock, Vfs } from "./vfs.ts";
 
 /** The real file system, accessed through Deno. Only the owner may read the files that it creates. */
 export const denoVfs: Vfs = {

@@ -12,7 +12,8 @@
 import type { Random } from "@raftkv/core/random";
 import { MemoryDirectory } from "./memory_directory.ts";
 import { MemoryInode } from "./memory_inode.ts";
-import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
+import { NoSpaceError } from "../errors.ts";
+import type { Directory, File, Lock, Vfs } from "./vfs.ts";
 
 /** An operation that changes the disk or makes changes durable. */
 export interface DiskOperation {

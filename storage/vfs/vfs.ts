@@ -86,12 +86,6 @@ export interface Lock {
   release(): void;
 }
 
-/** An operation failed because the disk or the quota is full, or the file size limit is reached. */
-export class NoSpaceError extends Error {
-  /** Always `NoSpaceError`. */
-  override readonly name = "NoSpaceError";
-}
-
 /** Reads the first bytes of a file, at most `bytesMax`. */
 export async function readFirstBytes(file: File, bytesMax: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(Math.min(await file.sizeBytes(), bytesMax));

@@ -10,7 +10,7 @@ import { LINUX, needs } from "../support/needs.ts";
 const VARIABLES = "export RAFTKV_LISTEN=127.0.0.1:0 RAFTKV_LOG_LEVEL=warn";
 
 /** A text that only the Worker's module has. */
-const IN_WORKER_MODULE = "answerReadinessCheck";
+const IN_WORKER_MODULE = "startNodeForApp";
 
 function guideBlock(has: string): string {
   return readBlocks("docs/guides/embedding.md").find((text) => text.includes(has))!;

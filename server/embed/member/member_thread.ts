@@ -1,14 +1,11 @@
 // The member's thread as the app's thread sees it.
 
-import type { NodeEvent } from "@raftkv/server";
-import {
-  type MemberStartedMessage,
-  type MessageFromWorker,
-  type MessageToWorker,
-  type PackedError,
-  unpackError,
-} from "./messages.ts";
+import { errorMessageOf } from "@raftkv/core";
+import { AppEnd } from "../channel/app_end.ts";
+import type { EmbeddedNodeEvent } from "../described_events.ts";
+import type { MemberStartedMessage, MessageFromWorker, MessageToWorker } from "./messages.ts";
 import { type MemberOptions, optionsForThread } from "./options.ts";
+import { type PackedError, unpackError } from "./packed_errors.ts";
 
 /**
  * Never called. It makes `deno cache` and `deno compile` include the worker's module, because they
@@ -24,13 +21,15 @@ export class MemberThread {
   readonly started: Promise<MemberStartedMessage> = this.#started.promise;
   /** Resolves when the node has been closed. Rejects if it could not start, or has ended by itself. */
   readonly finished: Promise<void> = this.#finished.promise;
+  /** Carries the calls of the app. */
+  readonly channel: AppEnd = new AppEnd((messages) => this.#send(messages));
   readonly #options: MemberOptions;
   readonly #optionsForThread: ReturnType<typeof optionsForThread>;
   /** Null after the node has ended. */
   #worker: Worker | null;
-  /** The pending calls of `isReady`, by their ids. */
-  readonly #checks = new Map<number, (isReady: boolean) => void>();
-  #nextCheckId = 0;
+  #hasStarted = false;
+  /** What the app's `onEvent` has thrown, for which the member stops. */
+  #thrown: { readonly error: unknown } | null = null;
 
   /** @throws {TypeError} if the options cannot be sent to a Worker */
   constructor(options: MemberOptions) {
@@ -51,14 +50,6 @@ export class MemberThread {
     this.#worker = worker;
   }
 
-  /** Returns whether the node's `/readyz` responds with 200. */
-  isReady(): Promise<boolean> {
-    if (this.#worker === null) return Promise.resolve(false);
-    const id = this.#nextCheckId++;
-    this.#send({ kind: "check_ready", id });
-    return new Promise((resolve) => this.#checks.set(id, resolve));
-  }
-
   /** Closes a node that has started, and waits until it has ended in any way. */
   async close(): Promise<void> {
     this.#send({ kind: "close" });
@@ -70,18 +61,17 @@ export class MemberThread {
   }
 
   #onReport(report: MessageFromWorker): void {
+    if (!("kind" in report)) return this.channel.receive(report);
     switch (report.kind) {
       case "loaded":
         return this.#start(report.variables);
       case "started":
-        return this.#started.resolve(report);
+        this.#hasStarted = this.#thrown === null;
+        return this.#hasStarted ? this.#started.resolve(report) : undefined;
       case "event":
-        return this.#options.onEvent?.(unpackEvent(report.event));
+        return this.#onEvent(unpackEvent(report.event));
       case "log":
         return printWithoutThrowing(report.line);
-      case "ready":
-        this.#checks.get(report.id)?.(report.isReady);
-        return void this.#checks.delete(report.id);
       case "closed":
         return this.#end(null);
       case "failed":
@@ -90,44 +80,61 @@ export class MemberThread {
   }
 
   #start(names: readonly string[]): void {
-    const { env, clientTls, onEvent } = this.#options;
+    const { env, onEvent } = this.#options;
     try {
       this.#send({
         kind: "start",
         options: this.#optionsForThread,
         variables: env ? Object.fromEntries(names.map((name) => [name, env.get(name)])) : null,
-        hasClientCertificate: clientTls?.cert !== undefined,
         takesEvents: onEvent !== undefined,
       });
     } catch (error) {
       // The app lacks the permission to read a variable.
-      this.#end(error as Error);
+      this.#end(error);
+    }
+  }
+
+  /** Calls `onEvent`. If that throws, the member fails with the error, as an embedded node does. */
+  #onEvent(event: EmbeddedNodeEvent): void {
+    if (this.#thrown !== null) return;
+    try {
+      this.#options.onEvent?.(event);
+    } catch (error) {
+      if (event.kind === "failed") return;
+      if (event.kind !== "stopped") this.#reportFailure(error);
+      this.#thrown = { error };
+      this.channel.end(error);
+      this.#send({ kind: "close" });
     }
   }
 
   /** Handles an error that the thread could not report itself: it was uncaught, or a module did not load. */
   #onCrash(reason: string): void {
     const error = new Error(`The member's thread has failed: ${reason}`);
+    this.#reportFailure(error);
     this.#end(error);
-    const { onEvent } = this.#options;
-    // A failed start rejects the app's call, and needs no second report.
-    this.started.then(
-      () => onEvent ? onEvent({ kind: "failed", error }) : printWithoutThrowing(error.message),
-      () => {},
-    );
   }
 
-  #end(error: Error | null): void {
+  #reportFailure(error: unknown): void {
+    // A failed start rejects the app's call, and needs no second report.
+    if (!this.#hasStarted) return;
+    const message = `failed: ${errorMessageOf(error)}`;
+    if (this.#options.onEvent === undefined) printWithoutThrowing(message);
+    else this.#onEvent({ kind: "failed", error, level: "error", message });
+  }
+
+  /** `cause` is null if the node was closed. */
+  #end(cause: unknown): void {
+    const { error } = this.#thrown ?? { error: cause };
     this.#worker?.terminate();
     this.#worker = null;
-    for (const resolve of this.#checks.values()) resolve(false);
-    this.#checks.clear();
+    this.channel.end(error);
     if (error === null) this.#finished.resolve();
     else this.#finished.reject(error);
   }
 }
 
-function unpackEvent(event: NodeEvent): NodeEvent {
+function unpackEvent(event: EmbeddedNodeEvent): EmbeddedNodeEvent {
   return "error" in event ? { ...event, error: unpackError(event.error as PackedError) } : event;
 }
 

@@ -13,5 +13,7 @@
  * @module
  */
 
+export * from "@raftkv/server/errors";
+export type { EmbeddedNodeEvent } from "../described_events.ts";
 export type { MemberOptions } from "./options.ts";
 export { type RunningMember, startMember } from "./start_member.ts";

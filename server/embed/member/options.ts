@@ -1,13 +1,13 @@
 // The options of `startMember`, and the part of them that is sent to the member's thread.
 
-import type { TlsOptions, TokenSource } from "@raftkv/client";
-import type { NodeEvent } from "@raftkv/server";
+import type { TokenSource } from "@raftkv/client";
+import type { EmbeddedNodeEvent } from "../described_events.ts";
 import type { OpenOptions } from "../options.ts";
 
 /**
  * Options of {@linkcode startMember}: the options of `RaftKV.open`, with the differences below. A
- * member without a secret or a root token uses a random one, which no other program knows. To share
- * a cluster with others, it needs both.
+ * member without a root token admits only its app and the store's own tokens. To share a cluster with
+ * others, it needs a secret, and a root token or `allowUnauthenticated`.
  */
 export interface MemberOptions extends Omit<OpenOptions<TokenSource>, "directory"> {
   /** The data directory. It is required, unless `env` has `RAFTKV_DATA`. */
@@ -20,21 +20,15 @@ export interface MemberOptions extends Omit<OpenOptions<TokenSource>, "directory
    * option of the same setting.
    */
   readonly env?: { get(name: string): string | undefined };
-  /**
-   * The path of a file with the root token, in place of `rootToken`. Member and app pick up changes
-   * of the file.
-   */
+  /** The path of a file with the root token, in place of `rootToken`. The member reloads it when it changes. */
   readonly rootTokenFile?: string;
-  /**
-   * The app's certificates in PEM, as `tls` of `connect` takes them. With `tlsMode: "mutual"`, the app
-   * needs `cert` and `key`. `ca` is the content of `tlsCa` if not given.
-   */
-  readonly clientTls?: TlsOptions;
+  /** The token of the app's own calls, or a function that returns it. Without it they have all rights. */
+  readonly token?: TokenSource;
   /**
    * Called on the app's thread with the events of the member. If not given, the member logs them to
-   * standard output, as `raftkv serve` does.
+   * standard output, as `raftkv serve` does. If the function throws, the member fails with that error.
    */
-  readonly onEvent?: (event: NodeEvent) => void;
+  readonly onEvent?: (event: EmbeddedNodeEvent) => void;
 }
 
 /**
@@ -48,7 +42,7 @@ export function optionsForThread(options: MemberOptions): Partial<OpenOptions> {
       'Expected options, such as { directory: "./data", listen: "127.0.0.1:8091" }',
     );
   }
-  const { env, clientTls: _, token: _token, onEvent, onError: _onError, ...others } = options;
+  const { env, token: _token, onEvent, onError: _onError, ...others } = options;
   if (env !== undefined && typeof env?.get !== "function") {
     throw new TypeError("Expected `env` to be `Deno.env`, or another object with a method `get`");
   }

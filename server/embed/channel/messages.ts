@@ -1,0 +1,104 @@
+// The private channel between an app and the node on another thread of its process. It is a
+// `MessagePort`, which no proxy, certificate or address can redirect.
+//
+// It carries what an embedded store passes to its node by function calls: direct calls, and requests
+// to the Hono app. Each has an id. The body of an HTTP response follows in chunks, for which the app
+// grants credit, so an unread stream holds up no other. A transferred `ReadableStream` would not do,
+// since its reads hang when its Worker ends.
+//
+// What can wait in the channel is bounded:
+//
+// - Reads and HTTP requests: by their number for each handle (app_end.ts).
+// - Writes: by the window of their client's session. So no write waits behind reads.
+// - Results: the node delays reads while the app has too many unread bytes (node_end.ts).
+// - Streams: by their credit.
+//
+// Renewals, cancellations and credit never wait.
+
+import type { DirectRequest, DirectResponse } from "@raftkv/client/direct";
+
+/** A direct call. */
+export interface CallMessage {
+  readonly kind: "call";
+  readonly id: number;
+  readonly request: DirectRequest;
+  /** For a write with an idempotency key: its handle, whose writes keep their order. */
+  readonly handle?: number;
+  /** Set for a read that is part of a renewal. */
+  readonly isUrgent?: true;
+  /** The headers that describe the caller's trace. */
+  readonly trace?: Readonly<Record<string, string>>;
+}
+
+/** A request to the Hono app. */
+export interface FetchMessage {
+  readonly kind: "fetch";
+  readonly id: number;
+  readonly url: string;
+  readonly init: RequestInit;
+}
+
+/** A message from the app. */
+export type MessageToNode =
+  | CallMessage
+  | FetchMessage
+  /** Ends a stream, or drops a write that still waits for its turn. */
+  | { readonly kind: "cancel"; readonly id: number }
+  /** Lets the node send further chunks of a stream, until they cost this much. */
+  | { readonly kind: "credit"; readonly id: number; readonly bytes: number }
+  /** The app has received this many further bytes in results. */
+  | { readonly kind: "received"; readonly bytes: number };
+
+/** A message from the node. Each call or request gets one `result`, `head` or `thrown`. */
+export type MessageToApp =
+  | {
+    readonly kind: "result";
+    readonly id: number;
+    /** Null if the node has declined or dropped the call. */
+    readonly content: DirectResponse["content"] | null;
+    /** Left out unless it has changed. */
+    readonly from?: DirectResponse["from"];
+  }
+  | {
+    readonly kind: "head";
+    readonly id: number;
+    readonly status: number;
+    readonly headers: [name: string, value: string][];
+    /** The credit with which the body begins; 0 if there is no body. */
+    readonly windowBytes: number;
+  }
+  | { readonly kind: "chunk"; readonly id: number; readonly bytes: Uint8Array }
+  | { readonly kind: "end"; readonly id: number }
+  /** A request cannot be sent, as with an invalid header, or the body of its response has failed. */
+  | { readonly kind: "thrown"; readonly id: number; readonly reason: string };
+
+/** Returns the credit that a chunk takes: its bytes, and about the memory of its object. */
+export function costOfChunk({ length }: Uint8Array): number {
+  return length + 256;
+}
+
+/** Returns the bytes of a result that count as unread until the app has received it. */
+export function sizeOfResult(content: DirectResponse["content"] | null): number {
+  return typeof content === "string" || content instanceof Uint8Array ? content.length : 0;
+}
+
+/** Returns bytes that can be posted. A structured clone would copy the whole buffer of a view. */
+export function withOwnBuffer(bytes: Uint8Array): Uint8Array {
+  return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+}
+
+/** Returns a function that sends messages. Those that are ready together are posted as one. */
+export function batching<Message>(
+  post: (messages: readonly Message[]) => void,
+): (message: Message) => void {
+  let waiting: Message[] = [];
+  const flush = () => {
+    const messages = waiting;
+    waiting = [];
+    post(messages);
+  };
+  return (message) => {
+    // The fake timers of a test would hold `queueMicrotask`.
+    if (waiting.push(message) === 1) void Promise.resolve().then(flush);
+  };
+}
