@@ -153,7 +153,7 @@ function splitBodyFromFields(
   const fields: Record<string, unknown> = message === undefined ? {} : { message };
   const inBody: Record<string, unknown> = {};
   for (const name of Object.keys(all)) {
-    if (all[name] === undefined) continue;
+    if (all[name] === undefined || name === "op") continue;
     (httpFieldLocationsOf(op).get(name) === "body" ? inBody : fields)[name] = all[name];
   }
   return {

@@ -80,10 +80,10 @@ export function checkAccessOfStore(
  * Without a root token it requires tokens, though they may admit anyone.
  */
 function requireSharedCredentials({ config, credentials }: StartContext): void {
+  if (config.appToken === undefined) return;
   const advice = "Not set: Give all members of a cluster the same";
   if (config.isSecretRandom === true) throw new ConfigError("--secret", `${advice} secret`);
-  if (config.appToken === undefined || credentials.hasRootToken) return;
-  if (config.allowUnauthenticated !== undefined) return;
+  if (credentials.hasRootToken || config.allowUnauthenticated !== undefined) return;
   throw new ConfigError(
     "--root-token",
     `${advice} root token, which at once locks out all clients without tokens. Or, to let anyone ` +

@@ -15,6 +15,7 @@
 //
 // Renewals, cancellations and credit never wait.
 
+import { nextTick } from "node:process";
 import type { DirectRequest, DirectResponse } from "@raftkv/client/direct";
 
 /** A direct call. */
@@ -98,7 +99,7 @@ export function batching<Message>(
     post(messages);
   };
   return (message) => {
-    // The fake timers of a test would hold `queueMicrotask`.
-    if (waiting.push(message) === 1) void Promise.resolve().then(flush);
+    // A tick that a microtask asks for follows all microtasks, and so all writes of a burst.
+    if (waiting.push(message) === 1) void Promise.resolve().then(() => nextTick(flush));
   };
 }

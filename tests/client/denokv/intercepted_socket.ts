@@ -1,4 +1,4 @@
-// Passes the reads and writes on a WebSocket through the same `Intercept` as requests over HTTP, so
+// Passes the requests of Deno KV on a WebSocket through the same `Intercept` as those over HTTP, so
 // that one test can delay, refuse or lose them on both transports.
 
 import type { Intercept } from "../../support/client/intercepted_client.ts";
@@ -16,6 +16,7 @@ type Listener = (event: { readonly data: unknown }) => void;
 const ROUTES: Readonly<Record<string, string>> = {
   snapshotRead: "snapshot_read",
   atomicWrite: "atomic_write",
+  watchKeys: "watch",
 };
 
 /** Returns the messages in a frame. */
@@ -23,13 +24,13 @@ export function messagesOf(frame: string): Message[] {
   return [JSON.parse(frame)].flat();
 }
 
-/** Returns the HTTP path of a read or write of Deno KV, or null for any other message. */
+/** Returns the HTTP path of a request of Deno KV, or null for any other message. */
 export function pathOf({ op = "", database }: Message): string | null {
   return op in ROUTES ? `/deno/${database}/${ROUTES[op]}` : null;
 }
 
 /**
- * A socket whose reads and writes pass `intercept`. The body of each `Response` is the node's
+ * A socket whose requests pass `intercept`. The body of each `Response` is the node's
  * message, so a failure looks as it does over HTTP. If `intercept` rejects, the connection breaks.
  */
 export class InterceptedSocket implements KeptSocket {

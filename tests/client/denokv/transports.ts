@@ -53,9 +53,9 @@ export async function withSockets(body: TransportTest): Promise<void> {
   assertGreater(transport.calls, 0, "No read or write of the test has used a WebSocket");
 }
 
-/** Every client uses the socket of production. As there, watches and large messages use HTTP. */
+/** Every client uses the socket of production. As there, large messages use HTTP. */
 class SocketTransport implements Transport {
-  /** The number of the test's reads and writes that were sent on a socket. */
+  /** The number of the test's requests that were sent on a socket. */
   calls = 0;
 
   async openStore(options: Partial<EmbeddedDenoKvOptions>): Promise<EmbeddedDenoKv> {
