@@ -28,7 +28,7 @@ import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { Consumer } from "./queue/consumer.ts";
-import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
+import { QUEUE_RANGE, remove, spansQueue } from "./queue/layout.ts";
 import { QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
 import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
 import { KV_LIMITS } from "./refusal.ts";
@@ -178,8 +178,9 @@ export class ClusterKv implements DenoKv {
   async #deleteInBatches(prefix: KvKey): Promise<void> {
     const keys = this.keys({ prefix }, { batchSize: KV_LIMITS.entries });
     for await (const batch of batchesOfStream(keys, DELETE_PREFIX_BATCH_LIMITS)) {
-      await this.atomic().mutate(...batch.map(({ key }) => ({ type: "delete", key }) as const))
-        .commit();
+      // `delete` would refuse a key that its versionstamp has taken past the limit.
+      const mutations = batch.map(({ key }) => remove(encodeKey(key)));
+      await this.#database.use((connection) => connection.write({ mutations }));
     }
   }
 }

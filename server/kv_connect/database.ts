@@ -33,14 +33,14 @@ export class Database {
    *
    * @throws {ApiError} if the key is empty, too long, or not a validly encoded tuple
    */
-  keyOf(tuple: string): Key {
+  keyOf(tuple: string, bytesMax: number = REQUEST_MAX.readKeyBytes): Key {
     if (tuple === "") throw new ApiError("invalid_key", "A key must have at least one part.");
-    return this.#wholeKeyOf(tuple) as Key;
+    return this.#wholeKeyOf(tuple, bytesMax) as Key;
   }
 
   /** Returns the store prefix of all keys that extend a Deno KV key by further parts. */
   prefixOf(tuple: string): Key {
-    return `${this.#wholeKeyOf(tuple)}/` as Key;
+    return `${this.#wholeKeyOf(tuple, REQUEST_MAX.readKeyBytes)}/` as Key;
   }
 
   /**
@@ -61,8 +61,8 @@ export class Database {
     return tupleOfPath(key.slice(this.#folder.length));
   }
 
-  #wholeKeyOf(tuple: string): string {
-    if (tuple.length > REQUEST_MAX.readKeyBytes) throw keyTooLongError();
+  #wholeKeyOf(tuple: string, bytesMax: number): string {
+    if (tuple.length > bytesMax) throw keyTooLongError();
     const text = pathOfTuple(tuple);
     if (text === null) throw invalidKeyEncodingError();
     return this.#folder + text;
@@ -88,8 +88,8 @@ function invalidKeyEncodingError(): ApiError {
   return new ApiError("invalid_key", "A key or cursor is not in the encoding of Deno KV.");
 }
 
-/**
- * The maximum size of a range bound. A list cursor may point just after a key of the maximum length
- * that has a versionstamp appended.
- */
-const RANGE_BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;
+/** The size of a key of the maximum length that has a versionstamp appended. */
+export const VERSIONSTAMPED_KEY_BYTES_MAX = REQUEST_MAX.readKeyBytes + 22;
+
+/** A list cursor may point just after any key. */
+const RANGE_BOUND_BYTES_MAX = VERSIONSTAMPED_KEY_BYTES_MAX + 1;

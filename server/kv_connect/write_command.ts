@@ -18,7 +18,7 @@ import {
   MUTATION_TYPE,
   RELATIONS,
 } from "@raftkv/core/kv-connect";
-import type { Database } from "./database.ts";
+import { type Database, VERSIONSTAMPED_KEY_BYTES_MAX } from "./database.ts";
 import { revisionOf, toStoredValue, versionstampOf } from "./entries.ts";
 import { type Steps, workUnitsForBytes } from "../steps.ts";
 
@@ -89,6 +89,7 @@ function mutationKindOf({ mutationType = 0 }: Mutation): KeyMutation["kind"] {
 function storeKeyOfMutation(database: Database, mutation: Mutation): Key {
   const { key: tuple = "" } = mutation;
   const kind = mutationKindOf(mutation);
+  if (kind === "delete") return database.keyOf(tuple, VERSIONSTAMPED_KEY_BYTES_MAX);
   const isPrefix = kind === "delete_prefix" || kind === "set_versionstamped";
   return isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
 }

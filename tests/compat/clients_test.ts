@@ -1,7 +1,9 @@
 // The native client and the Deno KV client of the last release at today's nodes. They run the checks that
-// stand beside them in that release, over a WebSocket and over HTTP.
+// stand beside them in that release, over a WebSocket and over HTTP. And today's watches at its nodes.
 
-import { assertGreater } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
+import { denoSocketOpener } from "@raftkv/client/runtime";
+import { openKv } from "@raftkv/denokv";
 import { runOrThrow } from "../../tools/run.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
@@ -69,5 +71,23 @@ Deno.test(
   () =>
     withRelease(LAST_RELEASE, async ({ directory }) => {
       assertGreater(await checksOf(DENO_KV, directory), 20);
+    }),
+);
+
+Deno.test(
+  "[system] the watches and listeners of today's Deno KV client work with nodes of the last release",
+  needs(historyOf(LAST_RELEASE)),
+  () =>
+    withRelease(LAST_RELEASE, async ({ main }) => {
+      await using cluster = await Cluster.start([], { main });
+      const webSocket = denoSocketOpener(undefined, () => ({}));
+      await using kv = await openKv({ endpoints: cluster.urls, timeoutMs: 60_000, webSocket });
+      await kv.enqueue("job");
+      const readers = Array.from({ length: 1_100 }, (_, at) => kv.watch([[at]]).getReader());
+      await Promise.all(readers.map((reader) => reader.read()));
+      await Promise.all(readers.map((_, at) => kv.set([at], at)));
+      const values = readers.map(async (reader) => (await reader.read()).value?.[0]?.value);
+      assertEquals(await Promise.all(values), [...readers.keys()]);
+      assertEquals(await new Promise((resolve) => kv.listenQueue(resolve)), "job");
     }),
 );

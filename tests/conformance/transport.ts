@@ -1,4 +1,4 @@
-// The interface between the checks and the adapters of the eight transports.
+// The interface between the checks and the adapters of the transports.
 
 import type { RunningNode } from "@raftkv/server";
 import type { OpenOptions } from "@raftkv/embed";

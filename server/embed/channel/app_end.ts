@@ -16,7 +16,6 @@ import { describeNodeEnd, nodeEndedResponse } from "../ended_node.ts";
 import { WriteOrder } from "../write_order.ts";
 import { IncomingBody } from "./incoming_body.ts";
 import {
-  batching,
   type CallMessage,
   type FetchMessage,
   type MessageToApp,
@@ -45,8 +44,8 @@ export class AppEnd {
   /** Why the node has ended; null while it runs. */
   #end: string | null = null;
 
-  constructor(post: (messages: readonly MessageToNode[]) => void, timers: Timers = systemTimers) {
-    this.#send = batching(post);
+  constructor(send: (message: MessageToNode) => void, timers: Timers = systemTimers) {
+    this.#send = send;
     this.#timers = timers;
   }
 
@@ -121,10 +120,9 @@ export class AppEnd {
     { url, init: { signal, ...given } }: Pick<FetchMessage, "url" | "init">,
   ): Promise<Response> {
     const id = ++this.#lastId;
-    const headers = { ...given.headers, ...hasTracer() && activeTraceHeaders() };
     const bytes = given.body instanceof Uint8Array &&
       { body: withOwnBuffer(given.body) as BodyInit };
-    const message = { kind: "fetch", url, init: { ...given, ...bytes, headers } } as const;
+    const message = withTrace({ kind: "fetch", url, init: { ...given, ...bytes } } as const);
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const onAbort = () => {
@@ -176,9 +174,12 @@ function callOf(given: DirectRequest): Omit<CallMessage, "id"> | null {
       request = { ...given, fields: { ...given.fields, [name]: withOwnBuffer(value) } };
     } else if (!PLAIN_TYPES.includes(typeof value)) return null;
   }
-  return hasTracer()
-    ? { kind: "call", request, trace: activeTraceHeaders() }
-    : { kind: "call", request };
+  return withTrace({ kind: "call", request } as const);
+}
+
+/** Adds the caller's trace, which the message would otherwise leave behind on this thread. */
+function withTrace<Message>(message: Message): Message {
+  return hasTracer() ? { ...message, trace: activeTraceHeaders() } : message;
 }
 
 const PLAIN_TYPES = ["string", "number", "boolean"];

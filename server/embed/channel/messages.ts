@@ -15,26 +15,27 @@
 //
 // Renewals, cancellations and credit never wait.
 
-import { nextTick } from "node:process";
 import type { DirectRequest, DirectResponse } from "@raftkv/client/direct";
 
-/** A direct call. */
-export interface CallMessage {
-  readonly kind: "call";
+interface RequestMessage {
   readonly id: number;
+  /** The headers that describe the caller's trace. */
+  readonly trace?: Readonly<Record<string, string>>;
+}
+
+/** A direct call. */
+export interface CallMessage extends RequestMessage {
+  readonly kind: "call";
   readonly request: DirectRequest;
   /** For a write with an idempotency key: its handle, whose writes keep their order. */
   readonly handle?: number;
   /** Set for a read that is part of a renewal. */
   readonly isUrgent?: true;
-  /** The headers that describe the caller's trace. */
-  readonly trace?: Readonly<Record<string, string>>;
 }
 
 /** A request to the Hono app. */
-export interface FetchMessage {
+export interface FetchMessage extends RequestMessage {
   readonly kind: "fetch";
-  readonly id: number;
   readonly url: string;
   readonly init: RequestInit;
 }
@@ -86,20 +87,4 @@ export function sizeOfResult(content: DirectResponse["content"] | null): number 
 /** Returns bytes that can be posted. A structured clone would copy the whole buffer of a view. */
 export function withOwnBuffer(bytes: Uint8Array): Uint8Array {
   return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
-}
-
-/** Returns a function that sends messages. Those that are ready together are posted as one. */
-export function batching<Message>(
-  post: (messages: readonly Message[]) => void,
-): (message: Message) => void {
-  let waiting: Message[] = [];
-  const flush = () => {
-    const messages = waiting;
-    waiting = [];
-    post(messages);
-  };
-  return (message) => {
-    // A tick that a microtask asks for follows all microtasks, and so all writes of a burst.
-    if (waiting.push(message) === 1) void Promise.resolve().then(() => nextTick(flush));
-  };
 }

@@ -9,7 +9,6 @@ import { inProcessFetch, rewordDirectResponse } from "../in_process_transport.ts
 import type { FlagRewriter } from "../wording.ts";
 import { WriteOrder } from "../write_order.ts";
 import {
-  batching,
   type CallMessage,
   costOfChunk,
   type FetchMessage,
@@ -27,7 +26,7 @@ export const WINDOW_BYTES = { watch: 32_768, other: 1_048_576 };
 
 interface NodeEndOptions {
   readonly wording: FlagRewriter;
-  readonly post: (messages: readonly MessageToApp[]) => void;
+  readonly send: (message: MessageToApp) => void;
   readonly timers?: Timers;
 }
 
@@ -54,11 +53,11 @@ export class NodeEnd {
   #unreadBytes = 0;
   readonly #readOptions = { mustReadsWait: () => this.#unreadBytes > UNREAD_RESULT_BYTES_MAX };
 
-  constructor(node: StoreNode, { wording, post, timers = systemTimers }: NodeEndOptions) {
+  constructor(node: StoreNode, { wording, send, timers = systemTimers }: NodeEndOptions) {
     this.#node = node;
     this.#wording = wording;
     this.#timers = timers;
-    this.#send = batching(post);
+    this.#send = send;
     this.#fetch = inProcessFetch(node, wording);
   }
 
@@ -83,9 +82,8 @@ export class NodeEnd {
   }
 
   #serve(message: CallMessage | FetchMessage): Promise<void> {
-    if (message.kind === "fetch") return this.#serveFetch(message);
-    const { trace } = message;
-    return trace === undefined ? this.#call(message) : inTraceOf(trace, () => this.#call(message));
+    const serve = () => message.kind === "fetch" ? this.#serveFetch(message) : this.#call(message);
+    return message.trace === undefined ? serve() : inTraceOf(message.trace, serve);
   }
 
   #onThrown(id: number, error: unknown): void {
@@ -138,8 +136,8 @@ export class NodeEnd {
         const { target, init } = httpFormOf(request);
         return await this.#fetch(url + target, init);
       });
-    } catch (error) {
-      if (!cancelled.signal.aborted) throw error;
+    } catch {
+      // Unless it has cancelled the write, the app sends it again as a request, and learns the cause.
       return null;
     } finally {
       this.#cancels.delete(id);

@@ -2,6 +2,7 @@
 
 import { errorMessageOf } from "@raftkv/core";
 import { AppEnd } from "../channel/app_end.ts";
+import { batching } from "../channel/batching.ts";
 import type { EmbeddedNodeEvent } from "../described_events.ts";
 import type { MemberStartedMessage, MessageFromWorker, MessageToWorker } from "./messages.ts";
 import { type MemberOptions, optionsForThread } from "./options.ts";
@@ -22,7 +23,7 @@ export class MemberThread {
   /** Resolves when the node has been closed. Rejects if it could not start, or has ended by itself. */
   readonly finished: Promise<void> = this.#finished.promise;
   /** Carries the calls of the app. */
-  readonly channel: AppEnd = new AppEnd((messages) => this.#send(messages));
+  readonly channel: AppEnd = new AppEnd(batching((messages) => this.#send(messages)));
   readonly #options: MemberOptions;
   readonly #optionsForThread: ReturnType<typeof optionsForThread>;
   /** Null after the node has ended. */

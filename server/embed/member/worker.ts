@@ -8,6 +8,7 @@ import {
   variableOf,
 } from "@raftkv/server";
 import { formatLineAsText, isLogged } from "@raftkv/server/log";
+import { batching } from "../channel/batching.ts";
 import { NodeEnd } from "../channel/node_end.ts";
 import { describingEvents } from "../described_events.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
@@ -63,7 +64,10 @@ async function startNodeForApp(
   const config = memberConfigOf(settings);
   const onEvent = eventSender({ config, wording }, request);
   const node = await startEmbeddedNode(config, { onEvent, signal: closing.signal });
-  channel = new NodeEnd(node, { wording, post: (messages) => workerScope.postMessage(messages) });
+  channel = new NodeEnd(node, {
+    wording,
+    send: batching((messages) => workerScope.postMessage(messages)),
+  });
   const { nodeId, url } = node;
   workerScope.postMessage({ kind: "started", nodeId, url, appToken: config.appToken });
   return node;

@@ -11,6 +11,7 @@ import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
+import { Members } from "../../server/embed/member/members.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { heavy } from "../../support/heavy.ts";
 import { type TransportTest, variantsOf } from "./transports.ts";
@@ -34,6 +35,18 @@ onBothTransports(
     }
   },
   heavy,
+);
+
+Deno.test(
+  "random operations on a member return the same results and cursors as Deno's built-in KV",
+  heavy,
+  async () => {
+    await using members = new Members();
+    using reference = await Deno.openKv(":memory:");
+    const subject = await (await members.start(0)).openKv();
+    const seen = await compareDatabases({ reference, subject }, { seed: 3, steps: 200 });
+    assert(Object.values(seen).every((count) => count > 0));
+  },
 );
 
 Deno.test("keys round-trip through encodeKey and decodeKey, and decodeKey rejects malformed bytes", () => {
@@ -149,6 +162,20 @@ onBothTransports(
       "ab",
       1,
     ]]);
+  },
+  heavy,
+);
+
+onBothTransports(
+  "deletePrefix deletes the keys that grow most when they are stored",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const parts = Array<boolean>(2_000).fill(false);
+    await Promise.all(Array.from({ length: 300 }, (_, at) => kv.set(["a", at, ...parts], 0)));
+    // This key is longer than any that a write may name.
+    await kv.set(["a", LONG.slice(10), kv.commitVersionstamp()], 0);
+    await kv.deletePrefix(["a"]);
+    assertEquals(await kv.count({ prefix: [] }), 0);
   },
   heavy,
 );

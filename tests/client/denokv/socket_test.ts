@@ -31,7 +31,7 @@ async function clientOf(url: string, edit = (frame: string): string | null => fr
       },
     },
     fetch(url, init) {
-      const name = /snapshot_read|atomic_write/.exec(url)?.[0];
+      const name = /snapshot_read|atomic_write|watch/.exec(url)?.[0];
       if (name !== undefined) overHttp.push(name);
       return fetch(url, init);
     },
@@ -89,6 +89,40 @@ Deno.test("a write whose response is lost with its WebSocket is retried and appl
   });
   await kv.atomic().sum(["n"], 1n).commit();
   assertEquals([isLost, (await kv.get(["n"])).value], [true, new KvU64(1n)]);
+});
+
+Deno.test("a watch continues on a new WebSocket, with the change that the old one has lost", async () => {
+  await using store = await RaftKV.openKv(NODE);
+  let breaks = false;
+  await using kv = await clientOf(store.node.url, (frame) => {
+    if (!breaks || !frame.includes('"type":"keys"')) return frame;
+    breaks = false;
+    return null;
+  });
+  const reader = kv.watch([["a"]]).getReader();
+  await reader.read();
+  breaks = true;
+  await store.set(["a"], 1);
+  assertEquals([(await reader.read()).value?.[0]?.value, breaks, kv.overHttp], [1, false, []]);
+});
+
+Deno.test("a watch over a WebSocket needs the permission to read, and ends when it loses that", async () => {
+  await using store = await RaftKV.open({ ...NODE, rootToken: "r".repeat(40) });
+  await store.auth.putRole("reader", { read: ["deno/default/'own'"] });
+  const { token } = await store.auth.createToken("reader", { roles: ["reader"] });
+  const webSocket = denoSocketOpener(undefined, () => ({}));
+  await using kv = await openKv({
+    endpoints: [store.node.url],
+    timeoutMs: 60_000,
+    token,
+    webSocket,
+  });
+  const [own, other] = ["own", "other"].map((name) => kv.watch([[name]]).getReader());
+  assertEquals((await assertRejects(() => other!.read(), KvError)).code, "permission_denied");
+  await own!.read();
+  await store.auth.putRole("reader", { read: [] });
+  await store.put("deno/default/'own'", "secret");
+  assertEquals((await assertRejects(() => own!.read(), KvError)).code, "permission_denied");
 });
 
 Deno.test("a node says in its hello that the WebSocket takes Deno KV's calls", async () => {

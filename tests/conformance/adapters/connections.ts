@@ -5,6 +5,7 @@ import type { ConnectOptions, SocketLike, TokenSource } from "@raftkv/client";
 import { denoSocketOpener } from "@raftkv/client/runtime";
 import { RaftKV } from "@raftkv/embed";
 import type { RunningNode, StoreNode } from "@raftkv/server";
+import { channelTo, PortCarrier } from "../../support/harness/member_channel.ts";
 import { type NodeOptions, TIMEOUT_MS, type Wire } from "../transport.ts";
 
 /**
@@ -62,6 +63,17 @@ export function remoteOptions(
       return await maybeLose(wire, url, await fetch(url, { ...init, headers, client }));
     },
   };
+}
+
+/** Returns a function that gives the options of a further handle on a member's channel. */
+export function memberOptions(
+  { node, token, wire }: { node: RunningNode; token: () => string; wire: Wire },
+  owned: AsyncDisposableStack,
+): () => ConnectOptions<TokenSource> {
+  interceptInProcess(node, wire);
+  const channel = channelTo(node, owned.use(new PortCarrier()));
+  const common = { endpoints: [node.url], discover: false, token, timeoutMs: TIMEOUT_MS };
+  return () => ({ ...common, onError() {}, ...channel.clientOptions() });
 }
 
 /** Intercepts both paths from an embedded client to its node: direct calls, and the Hono app. */

@@ -1,4 +1,4 @@
-// Deno KV over HTTP, over a WebSocket and in process, through `@raftkv/denokv`.
+// Deno KV over HTTP, over a WebSocket, in process and on a member's channel, through `@raftkv/denokv`.
 
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { type DenoKv, openKv } from "@raftkv/denokv";
@@ -7,7 +7,13 @@ import { KV_LIMITS } from "../../../client/denokv/refusal.ts";
 import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
 import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import type { Client, Transport } from "../transport.ts";
-import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
+import {
+  interceptInProcess,
+  memberOptions,
+  newWire,
+  openNode,
+  remoteOptions,
+} from "./connections.ts";
 import { REASONS } from "./reasons.ts";
 
 const DENO_KV = {
@@ -65,6 +71,18 @@ export const DENO_KV_IN_PROCESS: Transport = {
     // Further handles share the node, which would report each event to each of them.
     const reopen = async () => owned.use(await RaftKV.openKv({ ...options, onEvent() {} }));
     return { node: kv.node, client: clientOf(kv, reopen), wire };
+  },
+};
+
+export const DENO_KV_MEMBER: Transport = {
+  ...DENO_KV_IN_PROCESS,
+  name: "Deno KV, member",
+  async open(options, owned) {
+    const node = await openNode(options, owned);
+    const wire = newWire();
+    const connection = memberOptions({ node, token: options.token, wire }, owned);
+    const open = async () => owned.use(await openKv(connection()));
+    return { node, client: clientOf(await open(), open), wire };
   },
 };
 

@@ -1,4 +1,4 @@
-// The native API over HTTP, over a WebSocket and in process, through the TypeScript client.
+// The native API over HTTP, over a WebSocket, in process and on a member's channel, through the TypeScript client.
 
 import { connect, type Kv } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
@@ -6,7 +6,13 @@ import { RaftKV } from "@raftkv/embed";
 import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import { MARGIN_BYTES } from "../sizes.ts";
 import type { Client, Transport } from "../transport.ts";
-import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
+import {
+  interceptInProcess,
+  memberOptions,
+  newWire,
+  openNode,
+  remoteOptions,
+} from "./connections.ts";
 import { REASONS } from "./reasons.ts";
 
 const NATIVE = { limits: LIMITS, storedKeyOf: (key: string) => key };
@@ -57,6 +63,17 @@ export const NATIVE_IN_PROCESS: Transport = {
     const wire = newWire();
     interceptInProcess(kv.node, wire);
     return { node: kv.node, client: clientOf(kv), wire };
+  },
+};
+
+export const NATIVE_MEMBER: Transport = {
+  ...NATIVE_IN_PROCESS,
+  name: "Native, member",
+  async open(options, owned) {
+    const node = await openNode(options, owned);
+    const wire = newWire();
+    const connection = memberOptions({ node, token: options.token, wire }, owned);
+    return { node, client: clientOf(owned.use(connect(connection()))), wire };
   },
 };
 

@@ -14,6 +14,7 @@ import { inProcessClientOptions } from "../../../server/embed/in_process_transpo
 import type { FlagRewriter } from "../../../server/embed/wording.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
+import { Members } from "./member/members.ts";
 
 const PATIENT = { directory: ":memory:", timeoutMs: 600_000 };
 const FOLDERS = ["a", "b"] as const;
@@ -145,6 +146,17 @@ Deno.test(
   async () => {
     await using kv = await RaftKV.open(PATIENT);
     await compareWithDeno(nativeStore(kv));
+  },
+);
+
+Deno.test(
+  "concurrent writes through startMember have the same results, order and final state as on Deno.openKv",
+  heavy,
+  async () => {
+    await using members = new Members();
+    const member = await members.start(0, { timeoutMs: PATIENT.timeoutMs });
+    await compareWithDeno(denoKvStore(await member.openKv()));
+    await compareWithDeno(nativeStore(member.kv));
   },
 );
 

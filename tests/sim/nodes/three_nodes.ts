@@ -9,6 +9,7 @@ import { planOf } from "../../../sim/nodes/run.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Storm } from "../../../sim/nodes/storm.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
+import { channelTo } from "../../support/harness/member_channel.ts";
 
 const SETTLE_MS = 3_000;
 
@@ -45,13 +46,28 @@ export async function withMachines(
   assertEquals(world.violation, null);
 }
 
-/** Returns the options with which `RaftKV.open` would reach a member, from the member's own process. */
+/** The ways in which a program reaches the node in its own process: of `RaftKV.open` and of `startMember`. */
+export const OWN_NODE_TRANSPORTS = ["in process", "member"] as const;
+
+/** Returns the options with which a program reaches a member from the member's own process. */
 export function embeddedOptionsOf(
   { run, url }: NonNullable<VirtualCluster["leader"]>,
   operator: Storm["operator"],
+  way: typeof OWN_NODE_TRANSPORTS[number] = "in process",
 ): ReturnType<typeof connectOptionsOf> {
   const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
   const options = connectOptionsOf(program);
-  const transport = inProcessClientOptions(run!.node!, new FlagRewriter(new Map()), options.timers);
+  const timers = options.timers!;
+  const carry = <Message>(deliver: (messages: readonly Message[]) => void) => {
+    const waiting: Message[] = [];
+    return (message: Message) => {
+      if (waiting.push(structuredClone(message)) === 1) {
+        timers.after(1, () => deliver(waiting.splice(0)));
+      }
+    };
+  };
+  const transport = way === "member"
+    ? channelTo(run!.node!, { toNode: carry, toApp: carry }, timers).clientOptions()
+    : inProcessClientOptions(run!.node!, new FlagRewriter(new Map()), timers);
   return { ...options, discover: false, ...transport };
 }

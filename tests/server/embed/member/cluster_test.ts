@@ -1,7 +1,7 @@
 // Members of `startMember` that share a cluster.
 
-import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
-import type { MemberOptions } from "@raftkv/embed/member";
+import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
+import { type MemberOptions, NotAMemberError } from "@raftkv/embed/member";
 import type { NodeEvent } from "@raftkv/server";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
@@ -43,8 +43,7 @@ Deno.test(
     await using members = new Members();
     const [first, second, events] = await startPair(members);
     await first.kv.changeMembers({ remove: [second.nodeId] });
-    const error = await assertRejects(() => second.finished, Error);
-    assertEquals(error.name, "NotAMemberError");
+    const error = await assertRejects(() => second.finished, NotAMemberError);
     const [reported] = events.flatMap((event) =>
       event.kind === "failed" ? [event.error as Error] : []
     );
@@ -54,6 +53,28 @@ Deno.test(
     await second.close();
   },
 );
+
+Deno.test("pending calls and watches end when their member fails", heavy, async () => {
+  await using members = new Members();
+  const [first, second] = await startPair(members, { timeoutMs: Infinity });
+  const [database, other] = [await second.openKv(), await second.openKv("other")];
+  const reader = database.watch([["a"]]).getReader();
+  await reader.read();
+  await first.close();
+  // Without a majority, these would wait for ever.
+  const calls = [
+    second.kv.put("a", 1),
+    database.set(["a"], 1),
+    database.get(["a"]),
+    other.get(["b"]),
+  ];
+  const ends = Promise.allSettled(calls);
+  const watched = reader.read().then(({ done }) => done, () => true);
+  Deno.removeSync(members.directoryOf(1), { recursive: true });
+  await assertRejects(() => second.finished);
+  assertEquals((await ends).map(({ status }) => status), calls.map(() => "rejected"));
+  assert(await watched);
+});
 
 Deno.test("a member that has only run alone refuses join before it serves", heavy, async () => {
   await using members = new Members();

@@ -3,8 +3,9 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import type { OpenOptions } from "@raftkv/embed";
+import type { MemberOptions } from "@raftkv/embed/member";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { memberConfigOf, memberUrlForApp } from "../../../../server/embed/member/member_config.ts";
+import { memberConfigOf } from "../../../../server/embed/member/member_config.ts";
 import { collectGivenSettings } from "../../../../server/embed/read_options.ts";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
@@ -17,7 +18,7 @@ const PLACE = { directory: "data", listen: "127.0.0.1:8091" };
 function configOf(options: Partial<OpenOptions>, variables: Variables | null = null) {
   const settings = collectGivenSettings(options, { variables });
   try {
-    return memberConfigOf(settings, { hasClientCertificate: false });
+    return memberConfigOf(settings);
   } catch (error) {
     throw settings.wording.ofError(error);
   }
@@ -47,12 +48,12 @@ Deno.test("a variable overrides the option of a member", () => {
   );
 });
 
-Deno.test("each member without credentials gets its own random ones", () => {
-  const values = [configOf(PLACE), configOf(PLACE)].flatMap((
-    each,
-  ) => [each.secret, each.rootToken]);
+Deno.test("each member without credentials gets its own secret and app token, but no root token", () => {
+  const configs = [configOf(PLACE), configOf(PLACE)];
+  const values = configs.flatMap((each) => [each.secret, each.appToken]);
   assertEquals(new Set(values).size, 4);
   assertEquals(values.map((value) => value?.length), [36, 36, 36, 36]);
+  assertEquals(configs[0]!.rootToken, undefined);
 });
 
 Deno.test("an error in the settings of a member names the option or variable of the user", () => {
@@ -65,13 +66,6 @@ Deno.test("an error in the settings of a member names the option or variable of 
     [{ ...PLACE, secret: "short" }, {}, "secret: Expected at least 16 characters"],
     [PLACE, { RAFTKV_ROOT_TOKEN: "" }, "RAFTKV_ROOT_TOKEN: Expected 16 to 255 ASCII characters"],
     [PLACE, { RAFTKV_JOIN: "" }, "RAFTKV_JOIN: Expected reachable URLs"],
-    [{ ...PLACE, join: [join] }, null, "secret: Not set: Give all members of a cluster the same"],
-    [PLACE, { RAFTKV_JOIN: join, RAFTKV_SECRET: SECRET }, "RAFTKV_ROOT_TOKEN: Not set"],
-    [
-      { ...PLACE, secret: SECRET, members: { n1: join, n2: `${join}2` } },
-      null,
-      "rootToken: Not set",
-    ],
     [
       { ...PLACE, ...CREDENTIALS },
       { RAFTKV_JOIN: join, RAFTKV_LISTEN: "0.0.0.0:1" },
@@ -87,29 +81,9 @@ Deno.test("an error in the settings of a member names the option or variable of 
       { RAFTKV_TLS_CERT: "c" },
       "RAFTKV_TLS_CERT: TLS needs both `RAFTKV_TLS_CERT` and `RAFTKV_TLS_KEY`",
     ],
-    [
-      { ...PLACE, tlsCert: "c", tlsKey: "k", tlsCa: "a" },
-      { RAFTKV_TLS_MODE: "mutual" },
-      "RAFTKV_TLS_MODE: With mutual TLS, the app needs a certificate too",
-    ],
   ];
   for (const [options, variables, message] of refusals) {
     assertEquals(refusalOf(options, variables).slice(0, message.length), message);
-  }
-});
-
-Deno.test("the app dials loopback for an unspecified address, and the advertised URL only with TLS", () => {
-  const tls = { tlsCert: "c", tlsKey: "k" };
-  const cases: readonly [Partial<OpenOptions>, url: string, endpoint: string][] = [
-    [{ listen: "10.0.0.1:1" }, "https://proxy.test", "http://10.0.0.1:7"],
-    [{ listen: "0.0.0.0:1" }, "http://a.test:9", "http://127.0.0.1:7"],
-    [{ listen: "[::]:1" }, "http://a.test:9", "http://[::1]:7"],
-    [{ listen: "0.0.0.0:1", ...tls }, "https://a.test:9", "https://a.test:9"],
-    [{ listen: "0.0.0.0:1", ...tls }, "https://0.0.0.0:7", "https://127.0.0.1:7"],
-    [{ listen: "10.0.0.1:1", ...tls, tlsMode: "optional" }, "http://a.test:9", "http://10.0.0.1:7"],
-  ];
-  for (const [options, url, endpoint] of cases) {
-    assertEquals(memberUrlForApp(configOf({ ...PLACE, ...options }), { url, port: 7 }), endpoint);
   }
 });
 
@@ -145,7 +119,33 @@ Deno.test("an unknown option rejects startMember, and creates no directory", hea
   assertEquals(existsSync(members.directoryOf(0)), false);
 });
 
-Deno.test("the app follows a change of the member's root token file", heavy, async () => {
+Deno.test(
+  "a new member with peers needs their secret and a root token, and founds nothing",
+  heavy,
+  async () => {
+    await using members = new Members();
+    const [join, other] = [members.urlOf(1), members.urlOf(0)];
+    const refusals: readonly [MemberOptions, string][] = [
+      [{ join: [join] }, "secret: Not set: Give all members of a cluster the same"],
+      [{ env: envOf({ RAFTKV_JOIN: join, RAFTKV_SECRET: SECRET }) }, "RAFTKV_ROOT_TOKEN: Not set"],
+      [{ secret: SECRET, members: { n1: other, n2: join } }, "rootToken: Not set"],
+    ];
+    for (const [options, message] of refusals) {
+      assertEquals((await members.refusal(0, options)).slice(0, message.length), message);
+    }
+    assertEquals((await (await members.start(0)).kv.members()).members.length, 1);
+  },
+);
+
+Deno.test("clientTls is no option of a member", heavy, async () => {
+  await using members = new Members();
+  assertStringIncludes(
+    await members.refusal(0, { clientTls: {} } as object),
+    "clientTls: There is no such option",
+  );
+});
+
+Deno.test("the app's calls outlast a change of the member's root token file", heavy, async () => {
   await using members = new Members();
   const path = members.files.write("root.token", `${ROOT_TOKEN}\n`);
   const { kv } = await members.start(0, { env: envOf({ RAFTKV_ROOT_TOKEN_FILE: path }) });

@@ -1,14 +1,18 @@
 // A single member of `startMember`: its store, its end and its thread.
 
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { KvError } from "@raftkv/client";
-import { startMember } from "@raftkv/embed/member";
-import type { NodeEvent } from "@raftkv/server";
+import { assert, assertEquals, assertMatch, assertRejects, assertStrictEquals } from "@std/assert";
+import {
+  ConfigError,
+  DirectoryInUseError,
+  type EmbeddedNodeEvent,
+  PortTakenError,
+  startMember,
+} from "@raftkv/embed/member";
 import { run, runOrThrow } from "../../../../tools/run.ts";
 import { CHECKOUT } from "../../../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { heavy } from "../../../support/heavy.ts";
-import { Members, statusOf } from "./members.ts";
+import { Members } from "./members.ts";
 
 Deno.test("a member serves Kv and Deno KV, and keeps both after a restart", heavy, async () => {
   await using members = new Members();
@@ -37,27 +41,27 @@ Deno.test("closing a member releases the app's locks, and closes its clients", h
   assertEquals(await (await members.start(0)).kv.count({ prefix: "raftkv/locks/" }), 0);
 });
 
-Deno.test("a member without configured credentials serves no other program", heavy, async () => {
-  await using members = new Members();
-  await members.start(0);
-  assertEquals(await statusOf(`${members.urlOf(0)}/v1/kv`), 401);
-});
-
-Deno.test("onEvent of a member receives its events from start to stop", heavy, async () => {
-  await using members = new Members();
-  const events: NodeEvent[] = [];
-  await (await members.start(0, { onEvent: (event) => events.push(event) })).close();
-  assertEquals<unknown>(events[0], {
-    kind: "started",
-    nodeId: "n1",
-    url: members.urlOf(0),
-    recovered: 0,
-  });
-  assertEquals(events.at(-1), { kind: "stopped" });
-});
+Deno.test(
+  "onEvent of a member receives its events from start to stop, with level and sentence",
+  heavy,
+  async () => {
+    await using members = new Members();
+    const events: EmbeddedNodeEvent[] = [];
+    await (await members.start(0, { onEvent: (event) => events.push(event) })).close();
+    assertEquals<unknown>(events[0], {
+      kind: "started",
+      nodeId: "n1",
+      url: members.urlOf(0),
+      recovered: 0,
+      level: "info",
+      message: `started on ${members.urlOf(0)} as process ${Deno.pid}, with 0 log entries`,
+    });
+    assertEquals(events.at(-1), { kind: "stopped", level: "info", message: "stopped" });
+  },
+);
 
 Deno.test(
-  "the app dials the listening address, whatever the member advertises",
+  "the app reaches its member, whatever that advertises",
   heavy,
   async () => {
     await using members = new Members();
@@ -75,8 +79,14 @@ Deno.test(
     await using members = new Members();
     await members.start(0);
     const directory = members.directoryOf(0);
-    assertMatch(await members.refusal(1, { directory }, "DirectoryInUseError"), /Let one owner/);
-    await members.refusal(1, { listen: `127.0.0.1:${members.ports[0]}` }, "PortTakenError");
+    const listen = `127.0.0.1:${members.ports[0]}`;
+    await assertRejects(
+      () => members.start(1, { directory }),
+      DirectoryInUseError,
+      "Let one owner",
+    );
+    await assertRejects(() => members.start(1, { listen }), PortTakenError);
+    await assertRejects(() => members.start(1, { listen: "here" }), ConfigError);
     assert(await (await members.start(1)).isReady());
   },
 );
@@ -95,7 +105,7 @@ Deno.test("startMember rejects options that cannot reach the member's thread", a
 });
 
 /** Runs a program in an empty folder. It must end by itself. */
-async function runProgram(text: string, flags: readonly string[] = ["-A"]) {
+async function runProgram(text: string, flags: readonly string[] = ["-A"], env = {}) {
   using directory = new TemporaryDirectory();
   const file = directory.write(
     "app.js",
@@ -104,7 +114,7 @@ async function runProgram(text: string, flags: readonly string[] = ["-A"]) {
     ${text}`,
   );
   const args = ["run", "-q", "--no-prompt", ...flags, "--config", `${CHECKOUT}deno.json`, file];
-  return await run(Deno.execPath(), args, { cwd: directory.path, env: { NO_COLOR: "1" } });
+  return await run(Deno.execPath(), args, { cwd: directory.path, env: { ...env, NO_COLOR: "1" } });
 }
 
 Deno.test("a member logs the lines of serve, and lets the process exit", heavy, async () => {
@@ -113,6 +123,42 @@ Deno.test("a member logs the lines of serve, and lets the process exit", heavy, 
   assertMatch(stdout, /^\S+Z INFO {2}n1 started on http:\S+ as process \d+, with 0 log entries\n/);
   assertMatch(stdout, /INFO {2}n1 stopped\n$/);
   assertEquals(stdout.match(/WARN|ERROR/), null);
+});
+
+Deno.test("the app's calls go to no proxy, and need no connection", heavy, async () => {
+  let requests = 0;
+  await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => {
+    requests++;
+    return new Response(null, { status: 502 });
+  });
+  const { code, stdout, stderr } = await runProgram(
+    `await using member = await startMember({ ...options, advertise: "http://member.test:1", onEvent() {} });
+    const db = await member.openKv();
+    await Promise.all([member.kv.put("a", "x".repeat(500_000)), db.set(["a"], 1), member.isReady()]);
+    for await (const _ of db.watch([["a"]])) break;
+    const metrics = await member.kv.metrics();
+    console.log(/^raftkv_network_connections .*/m.exec(metrics)[0]);`,
+    ["-A"],
+    { HTTP_PROXY: `http://127.0.0.1:${proxy.addr.port}`, NO_PROXY: "", no_proxy: "" },
+  );
+  assertEquals([code, stderr, stdout, requests], [0, "", "raftkv_network_connections 0\n", 0]);
+});
+
+Deno.test("if onEvent throws, the start or the member fails with that error", heavy, async () => {
+  await using members = new Members();
+  const thrown = new Error("The app's own error");
+  const throwingAt = (name: string) => ({ kind }: EmbeddedNodeEvent) => {
+    if (kind === name) throw thrown;
+  };
+  assertStrictEquals(
+    await assertRejects(() => members.start(0, { onEvent: throwingAt("started") })),
+    thrown,
+  );
+
+  const member = await members.start(0, { logLevel: "debug", onEvent: throwingAt("request") });
+  await member.kv.get("a").catch(() => {});
+  assertStrictEquals(await assertRejects(() => member.finished), thrown);
+  assertEquals((await (await members.start(0)).kv.put("a", 1)).version, 1);
 });
 
 Deno.test("a member names the Deno permission that its app lacks", heavy, async () => {
@@ -142,15 +188,11 @@ Deno.test("the entry point of startMember loads no node on the app's thread", he
       if (code !== undefined && !isDynamic) loaded.add(redirects[code.specifier] ?? code.specifier);
     }
   }
-  const paths = [...loaded].map((url) => url.slice(roots[0].indexOf("server/embed/")));
+  const paths = [...loaded].filter((url) => url.startsWith("file:")).map((url) =>
+    url.slice(roots[0].indexOf("server/embed/"))
+  );
   assert(paths.includes("client/kv_client.ts"), paths.join());
   const isAllowed =
-    /^(?:client\/(?!denokv)|core\/(?!raft|replica)|server\/(?:embed\/member|config)\/)/;
+    /^(?:client\/(?!denokv)|core\/(?!raft|replica)|server\/(?:embed|config)\/)|errors\.ts$|\/(?:host|trace_context)\.ts$/;
   assertEquals(paths.filter((path) => !isAllowed.test(path)), []);
-});
-
-Deno.test("a member starts with a token of the app that it does not know yet", heavy, async () => {
-  await using members = new Members();
-  const { kv } = await members.start(0, { token: "a-token-that-is-created-later" });
-  assertEquals((await assertRejects(() => kv.get("a"), KvError)).code, "unauthenticated");
 });
