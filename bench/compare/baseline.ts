@@ -12,11 +12,16 @@ export async function hasCommit(commit: string): Promise<boolean> {
   return await run("git", args).then(({ code }) => code === 0, () => false);
 }
 
-/** Builds a commit in an empty directory, with its own tools, and returns the path of its bundle. */
-export async function buildCommit(commit: string, directory: string): Promise<string> {
+/** Writes the files of a commit into an empty directory. */
+export async function unpackCommit(commit: string, directory: string): Promise<void> {
   const archive = `${directory}/files.tar`;
   await runOrThrow("git", ["-C", CHECKOUT, "archive", "--output", archive, commit]);
   await runOrThrow("tar", ["-xf", archive, "-C", directory]);
+}
+
+/** Builds a commit in an empty directory, with its own tools, and returns the path of its bundle. */
+export async function buildCommit(commit: string, directory: string): Promise<string> {
+  await unpackCommit(commit, directory);
   await runOrThrow(Deno.execPath(), ["task", "-q", "build", "bundle"], { cwd: directory });
   return `${directory}/dist/raftkv.js`;
 }

@@ -96,6 +96,7 @@ export const SUBTASKS = {
       "Compare a member on the thread of a busy app with one in a Worker",
       "run -A bench/busy_apps.ts",
     ],
+    member: ["Measure the CPU time of an app's calls to its member", "run -A bench/member.ts"],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",
       "run -A bench/fleet.ts",
