@@ -5,7 +5,7 @@
 //   RAFTKV_LISTEN       the address of its member (127.0.0.1:8091)
 //   RAFTKV_ADVERTISE    the URL at which others reach the member, if it is not that address
 //   RAFTKV_SECRET       with which the members recognize each other; the same for all copies
-//   RAFTKV_ROOT_TOKEN   with which the app and your scripts use the store; the same for all copies
+//   RAFTKV_ROOT_TOKEN   with which your scripts use the store; the same for all copies
 //   RAFTKV_JOIN         the URLs of the members, separated by commas
 //
 // The member also reads the variable of every other setting of `raftkv serve`.
