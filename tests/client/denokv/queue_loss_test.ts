@@ -1,12 +1,16 @@
 // Listeners that lose their messages, at a real node. Each listener has a clock that the test moves.
 
-import { assert, assertEquals, assertInstanceOf } from "@std/assert";
+import { assert, assertEquals, assertInstanceOf, assertMatch } from "@std/assert";
+import { KvConnectClient } from "@raftkv/client/kv-connect";
+import { ENCODING } from "@raftkv/core/kv-connect";
 import { ClaimLostError, type DenoKv, type KvDelivery, type KvListenOptions } from "@raftkv/denokv";
 import type { EmbeddedDenoKv } from "@raftkv/embed";
+import { Connection } from "../../../client/denokv/connection.ts";
+import { encodeQueueKey, QUEUE_RANGE, setMutation } from "../../../client/denokv/queue/layout.ts";
 import { until } from "../../support/harness/until.ts";
-import { refusal } from "../../support/client/intercepted_client.ts";
+import { optionsOf, refusal } from "../../support/client/intercepted_client.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
-import { type Transport, type TransportTest, variantsOf } from "./transports.ts";
+import { type Transport, type TransportTest, variantsOf, WITHOUT_SOCKETS } from "./transports.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const LEASE_MS = 4_000;
@@ -271,3 +275,22 @@ onBothTransports(
     assertEquals([await hasFailed(store)(), (await store.get(["dead"])).value], [true, null]);
   },
 );
+
+Deno.test("a message that cannot be decoded keeps its bytes when its claim ends, and when it fails", async () => {
+  await using store = await WITHOUT_SOCKETS.openStore(PATIENT);
+  await using client = new KvConnectClient(optionsOf(store));
+  const raw = new Connection({ client, release: () => Promise.resolve() }, "default");
+  // A host object of another runtime, as a Blob is in Node.
+  const value = { data: new Uint8Array([0xff, 0x0f, 0x5c, 0x7f]), encoding: ENCODING.v8 };
+  await raw.write({ mutations: [setMutation(encodeQueueKey("running", "dead", "00"), value)] });
+  await store.set(["raftkv:queue", "leases", "dead"], `${LEASE_MS}`);
+
+  await using worker = await listener(WITHOUT_SOCKETS, store, NEVER);
+  await worker.passUntil(hasFailed(store));
+  const [stored] = await raw.read([{ ...QUEUE_RANGE, limit: 1 }]);
+  const { value: data, encoding } = stored!.values![0]!;
+  assertEquals({ data: new Uint8Array(data!), encoding }, value);
+  const [failed] = await Array.fromAsync(store.failedMessages());
+  assertMatch(failed!.error, /^Cannot read the message/);
+  assertEquals([worker.deliveries, worker.errors.length], [[], 1]);
+});

@@ -40,7 +40,7 @@ export function variantsOf(name: string, body: TransportTest): [plain: Variant, 
 }
 
 /** A store's own handle calls its node directly, and all other clients use HTTP. */
-const WITHOUT_SOCKETS: Transport = {
+export const WITHOUT_SOCKETS: Transport = {
   openStore: (options) => RaftKV.openKv({ directory: ":memory:", ...options }),
   openClient: (store, options) => openKv(optionsOf(store, options)),
   openKv,
