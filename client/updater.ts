@@ -1,7 +1,7 @@
 // Changes values that other clients may change at the same time.
 
 import type { PutAnswer } from "@raftkv/core/api";
-import { Limiter } from "./request/limiter.ts";
+import { Limiter } from "./time/limiter.ts";
 import { RequestScope } from "./time/request_scope.ts";
 import { backoffMs } from "./time/backoff.ts";
 import type { Timers } from "./time/timers.ts";

@@ -31,7 +31,26 @@ export {
   type Host,
   type UnnamedFile,
 } from "./host/host.ts";
-export * from "./errors.ts";
+export {
+  ConfigError,
+  CorruptLogError,
+  DirectoryInUseError,
+  DirectoryUnusableError,
+  IdentityMismatchError,
+  InvariantViolation,
+  JoinRefusedError,
+  LogSetBackError,
+  LostLogError,
+  NoSpaceError,
+  NotAMemberError,
+  PortTakenError,
+  RunsTwiceError,
+  StateDivergedError,
+  StorageFullError,
+  StoreFailedError,
+  UnknownFormatError,
+  UnsupportedFormatError,
+} from "./errors.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
 export type { RunningNode } from "./node/running_node.ts";
 export { type MachineNode, startMachine } from "./node/start_machine.ts";

@@ -29,7 +29,7 @@ import {
 } from "./attempt.ts";
 import { httpRequestToStore, readAttemptResult } from "./http.ts";
 
-export { Limiter } from "../request/limiter.ts";
+export { Limiter } from "../time/limiter.ts";
 export { RequestScope } from "../time/request_scope.ts";
 export { checkOptionNames, type OptionNames } from "../option_names.ts";
 export { systemTimers } from "../time/timers.ts";

@@ -11,7 +11,7 @@ import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
-import { Limiter } from "../request/limiter.ts";
+import { Limiter } from "../time/limiter.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { Call } from "../wire/operation.ts";
 import { Requester } from "../request/requester.ts";

@@ -6,5 +6,4 @@
  */
 
 export { fieldOf, SettingReader } from "./config_sources.ts";
-export { isWildcardAddress, urlOfAddress } from "./listen_address.ts";
 export { parseSize } from "./size_units.ts";

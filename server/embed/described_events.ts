@@ -1,16 +1,9 @@
 // The events of a node as its program gets them.
 
-import type { LogLevel, NodeConfig, NodeEvent } from "@raftkv/server";
+import type { NodeConfig, NodeEvent } from "@raftkv/server";
 import { EventLog, type LogLine } from "@raftkv/server/log";
+import type { EmbeddedNodeEvent } from "./options.ts";
 import type { FlagRewriter } from "./wording.ts";
-
-/** An event of an embedded node, with the level and the sentence of its line in a node's log. */
-export type EmbeddedNodeEvent = NodeEvent & {
-  /** The level at which `raftkv serve` logs the event. */
-  readonly level: LogLevel;
-  /** The event in words, on one line. */
-  readonly message: string;
-};
 
 /**
  * Returns a handler that rewords each event to name the program's options, and passes it on with its

@@ -23,14 +23,13 @@ export {
   type RunningMachine,
   type StateMachineDefinition,
 } from "./define_state_machine.ts";
-export type { EmbeddedNodeEvent } from "./described_events.ts";
 export {
   CommandRefused,
   type MachineCallOptions,
   type MachineQueryOptions,
   type ReplicatedStateMachine,
 } from "./open_machine.ts";
-export type { OpenOptions } from "./options.ts";
+export type { EmbeddedNodeEvent, OpenOptions } from "./options.ts";
 export {
   type EmbeddedDenoKv,
   type EmbeddedDenoKvOptions,

@@ -1,8 +1,15 @@
 // The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
 
 import type { TokenSource } from "@raftkv/client";
-import type { LogLevel, TlsMode } from "@raftkv/server";
-import type { EmbeddedNodeEvent } from "./described_events.ts";
+import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
+
+/** An event of an embedded node, with the level and the sentence of its line in a node's log. */
+export type EmbeddedNodeEvent = NodeEvent & {
+  /** The level at which `raftkv serve` logs the event. */
+  readonly level: LogLevel;
+  /** The event in words, on one line. */
+  readonly message: string;
+};
 
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.

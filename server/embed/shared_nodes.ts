@@ -4,7 +4,7 @@
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { DirectoryInUseError, type NodeConfig, type StoreNode } from "@raftkv/server";
-import type { EmbeddedNodeEvent } from "./described_events.ts";
+import type { EmbeddedNodeEvent } from "./options.ts";
 
 /** One reference to an embedded node, which several databases of a process may share. */
 interface SharedNodeReference {

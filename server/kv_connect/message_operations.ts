@@ -2,7 +2,6 @@
 // docs/websocket.md describes them.
 
 import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
-import type { Caller } from "@raftkv/core/kv";
 import { ATOMIC_WRITE_OUTPUT, WATCH } from "@raftkv/core/kv-connect";
 import * as z from "zod";
 import { addZodIssue, textSchema, timeout, zodErrorOption } from "../operations/fields.ts";
@@ -20,7 +19,8 @@ import {
   WRITE_TIMEOUT_MS_DEFAULT,
 } from "./requests.ts";
 import { readRangesAlreadyAuthorized } from "./snapshot_read.ts";
-import { type KeysWatch, openWatch } from "./watches.ts";
+import type { KeysWatchOpener } from "../websocket/deno_kv_watches.ts";
+import { openWatch } from "./watches.ts";
 
 /**
  * The schema of an encoded KV Connect message: base64 over a WebSocket, or bytes from the program
@@ -101,9 +101,6 @@ export function denoKvOperations(
     parseCall: parseWrite,
   }];
 }
-
-/** Opens the watch that a message with the `op` `watchKeys` asks for. */
-export type KeysWatchOpener = (fields: unknown, caller: Caller) => Promise<KeysWatch>;
 
 /** Returns the function that opens the watches of Deno KV on a WebSocket. */
 export function keysWatchOpener({ node, databaseOf }: Databases): KeysWatchOpener {

@@ -8,16 +8,7 @@ import { MultiWatchSession, type WatchFormat } from "../service/watches/range_wa
 import type { Steps } from "../steps.ts";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry } from "./entries.ts";
-
-/** A watch of some keys of a database, whose client pulls its messages. */
-export interface KeysWatch {
-  /**
-   * Returns the parts of the next `WatchOutput`, which Protocol Buffers merges into one message. A ping
-   * has no parts. Returns null once the watch has ended, and the client must then open a new one.
-   */
-  next(): Promise<readonly Uint8Array[] | null>;
-  close(): void;
-}
+import type { KeysWatch } from "../websocket/deno_kv_watches.ts";
 
 /**
  * Opens a watch. Its first message reflects every write that was acknowledged before the request.

@@ -21,8 +21,7 @@ const MISSING_PROTECTION_WARNINGS = {
 export function describeReport(report: NodeReport, node: string | null): string {
   switch (report.event) {
     case "started":
-      return `started on ${report.url} as process ${report.pid}, ` +
-        `with ${formatCountWithNoun(report.recovered, "log entry", "log entries")}`;
+      return describeStart(report);
     case "reading":
       return describeDataLoadProgress(report);
     case "damaged":
@@ -68,9 +67,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "reloaded":
     case "not_reloaded":
     case "faulty_credentials":
-      return describeSettingsReport(report);
     case "auth_enabled":
-      return "enabled authentication, since it has a root token: all clients of the cluster now need tokens";
+      return describeSettingsReport(report);
     case "request":
     case "applied":
       return formatReportAsKeyValues(report);
@@ -91,6 +89,11 @@ export function describeReport(report: NodeReport, node: string | null): string 
   }
 }
 
+function describeStart({ url, pid, recovered }: Extract<NodeReport, { event: "started" }>): string {
+  const entries = formatCountWithNoun(recovered, "log entry", "log entries");
+  return `started on ${url} as process ${pid}, with ${entries}`;
+}
+
 function describeSettingsReport(
   report: Extract<
     NodeReport,
@@ -100,7 +103,8 @@ function describeSettingsReport(
         | "unknown_variable"
         | "reloaded"
         | "not_reloaded"
-        | "faulty_credentials";
+        | "faulty_credentials"
+        | "auth_enabled";
     }
   >,
 ): string {
@@ -115,6 +119,8 @@ function describeSettingsReport(
       return `keeps the old ${report.what}: ${report.reason}`;
     case "faulty_credentials":
       return report.reason;
+    case "auth_enabled":
+      return "enabled authentication, since it has a root token: all clients of the cluster now need tokens";
   }
 }
 

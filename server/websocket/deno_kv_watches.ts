@@ -2,8 +2,21 @@
 // asked for its next state only while the client keeps reading, so a slow client skips states.
 
 import { Buffer } from "node:buffer";
-import type { KeysWatch } from "../kv_connect/watches.ts";
+import type { Caller } from "@raftkv/core/kv";
 import type { WatchSink } from "./connection_watches.ts";
+
+/** A watch of some keys of a database, whose client pulls its messages. */
+export interface KeysWatch {
+  /**
+   * Returns the parts of the next `WatchOutput`, which Protocol Buffers merges into one message. A ping
+   * has no parts. Returns null once the watch has ended, and the client must then open a new one.
+   */
+  next(): Promise<readonly Uint8Array[] | null>;
+  close(): void;
+}
+
+/** Opens the watch that a message with the `op` `watchKeys` asks for. */
+export type KeysWatchOpener = (fields: unknown, caller: Caller) => Promise<KeysWatch>;
 
 /** The watches of Deno KV on one connection. */
 export class DenoKvWatches {

@@ -54,7 +54,7 @@ const SERVER_ORDER: readonly string[] = [
   ],
   ...["operations", "membership", "listener", "websocket", "kv_connect", "openapi"],
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts"],
-  ...["mod.ts", "grpc.ts"],
+  ...["errors.ts", "mod.ts", "grpc.ts"],
 ];
 
 /** The lower parts of `client/`. Each imports only those before it, and the others import any. */

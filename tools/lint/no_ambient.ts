@@ -120,7 +120,7 @@ const EXEMPT: Readonly<Record<string, readonly string[] | "all">> = {
   // It runs only in a program's own `Deno.serve`.
   "server/http/websocket_routes.ts": ["Deno"],
   // It looks for a receiver of traces, which has no effect on the node.
-  "server/monitor/route_monitor.ts": ["globalThis"],
+  "server/monitor/trace_context.ts": ["globalThis"],
 };
 
 /** Reports clocks, chance and runtimes that come from nowhere. */

@@ -9,7 +9,7 @@ import type { Random } from "../../random.ts";
 import { partitionPoint } from "../records/sorted.ts";
 
 /** The keys from `start` on, and before `end` unless that is null. */
-export interface KeyRange {
+interface KeyRange {
   /** The first key. */
   readonly start: string;
   /** The key after the range. */

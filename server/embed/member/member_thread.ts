@@ -3,7 +3,7 @@
 import { errorMessageOf } from "@raftkv/core";
 import { AppEnd } from "../channel/app_end.ts";
 import { batching } from "../channel/batching.ts";
-import type { EmbeddedNodeEvent } from "../described_events.ts";
+import type { EmbeddedNodeEvent } from "../options.ts";
 import type { MemberStartedMessage, MessageFromWorker, MessageToWorker } from "./messages.ts";
 import { type MemberOptions, optionsForThread } from "./options.ts";
 import { type PackedError, unpackError } from "./packed_errors.ts";

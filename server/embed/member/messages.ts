@@ -2,8 +2,7 @@
 // that carries the app's calls.
 
 import type { MessageToApp, MessageToNode } from "../channel/messages.ts";
-import type { EmbeddedNodeEvent } from "../described_events.ts";
-import type { OpenOptions } from "../options.ts";
+import type { EmbeddedNodeEvent, OpenOptions } from "../options.ts";
 import type { PackedError } from "./packed_errors.ts";
 
 /** The request to start the node. */

@@ -13,7 +13,26 @@
  * @module
  */
 
-export * from "@raftkv/server/errors";
-export type { EmbeddedNodeEvent } from "../described_events.ts";
+export {
+  ConfigError,
+  CorruptLogError,
+  DirectoryInUseError,
+  DirectoryUnusableError,
+  IdentityMismatchError,
+  InvariantViolation,
+  JoinRefusedError,
+  LogSetBackError,
+  LostLogError,
+  NoSpaceError,
+  NotAMemberError,
+  PortTakenError,
+  RunsTwiceError,
+  StateDivergedError,
+  StorageFullError,
+  StoreFailedError,
+  UnknownFormatError,
+  UnsupportedFormatError,
+} from "@raftkv/server/errors";
+export type { EmbeddedNodeEvent } from "../options.ts";
 export type { MemberOptions } from "./options.ts";
 export { type RunningMember, startMember } from "./start_member.ts";

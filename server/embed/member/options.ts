@@ -1,8 +1,7 @@
 // The options of `startMember`, and the part of them that is sent to the member's thread.
 
 import type { TokenSource } from "@raftkv/client";
-import type { EmbeddedNodeEvent } from "../described_events.ts";
-import type { OpenOptions } from "../options.ts";
+import type { EmbeddedNodeEvent, OpenOptions } from "../options.ts";
 
 /**
  * Options of {@linkcode startMember}: the options of `RaftKV.open`, with the differences below. A

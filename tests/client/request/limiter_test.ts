@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Limiter } from "../../../client/request/limiter.ts";
+import { Limiter } from "../../../client/time/limiter.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const sleep = (time: VirtualTime, ms: number) => new Promise<void>((end) => time.after(ms, end));

@@ -1,7 +1,7 @@
 // Repeats calls in an outage without end, and prints the bytes of heap that each repetition keeps.
 
 import { connect, type SocketLike } from "@raftkv/client";
-import { Limiter } from "../../../client/request/limiter.ts";
+import { Limiter } from "../../../client/time/limiter.ts";
 import { heapDataBytes } from "../../support/probes/heap.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 

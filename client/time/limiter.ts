@@ -1,8 +1,8 @@
 // Runs a limited number of calls at a time, in the order of their arrival.
 
 import { appendCause, KvError } from "../kv_error.ts";
-import { onAbort } from "../time/request_scope.ts";
-import type { Timers } from "../time/timers.ts";
+import { onAbort } from "./request_scope.ts";
+import type { Timers } from "./timers.ts";
 
 interface LimiterOptions {
   readonly timers: Timers;
