@@ -3,12 +3,11 @@
 import { fileURLToPath } from "node:url";
 import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { Ports } from "../../tests/support/harness/ports.ts";
-import { Program } from "../../tests/support/harness/program.ts";
 import { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
+import { startApp } from "../app_process.ts";
 import type { Load, Measured } from "./app.ts";
 
 const APP = fileURLToPath(new URL("./app.ts", import.meta.url));
-const V8_FLAGS = "--v8-flags=--max-semi-space-size=8,--heap-growing-percent=50";
 
 /** The threads on which a member can run. */
 export const PLACES = ["thread", "worker"] as const;
@@ -27,7 +26,10 @@ export async function measure(
   const members = Object.fromEntries(addresses.map((each, at) => [`n${at}`, `http://${each}`]));
   const apps = addresses.map((listen, at) => {
     const options = { id: `n${at}`, listen, members, directory: `${directory.path}/${at}` };
-    return startApp([place, JSON.stringify(options)], stack);
+    return startApp<Load, Measured>([APP, place, JSON.stringify(options)], {
+      cwd: CHECKOUT,
+      stack,
+    });
   });
   const runAll = (load: Load) => Promise.all(apps.map((run) => run(load)));
 
@@ -40,26 +42,4 @@ export async function measure(
   }
   const residentBytes = measured.reduce((sum, each) => sum + each.residentBytes, 0) / apps.length;
   return { p90Ms, residentMiB: residentBytes / 2 ** 20 };
-}
-
-/** Starts an app, and returns the function that gives it a load. */
-function startApp(
-  args: readonly string[],
-  stack: AsyncDisposableStack,
-): (load: Load) => Promise<Measured> {
-  let onResult = (_: Measured) => {};
-  const program = stack.use(
-    new Program(Deno.execPath(), ["run", "-qA", V8_FLAGS, APP, ...args], {
-      cwd: CHECKOUT,
-      // The example's member also prints its events.
-      onLine: (line) => line.startsWith("{") && onResult(JSON.parse(line)),
-    }),
-  );
-  return (load) =>
-    new Promise((resolve, reject) => {
-      onResult = resolve;
-      program.ended.then(() => reject(new Error(`An app has ended: ${program.stderr}`)));
-      // If the process has ended, its own output has the cause.
-      program.write(`${JSON.stringify(load)}\n`).catch(() => {});
-    });
 }

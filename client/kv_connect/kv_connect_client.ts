@@ -6,7 +6,7 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
+import { MESSAGE_RESULT_BYTES_MAX, WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
@@ -85,6 +85,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #watchRequesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
+  /** The size up to which a result is cheaper as a message than over HTTP. A WebSocket needs base64. */
+  readonly #smallResultBytesMax: number;
   readonly #limiters: ReadAndWriteLimiters & { readonly watches: Limiter };
   readonly #callers = new WeakMap<object, ReadAndWriteLimiters>();
   readonly #pools: WatchPools;
@@ -113,6 +115,9 @@ export class KvConnectClient implements AsyncDisposable {
     this.#endpoints = endpoints;
     this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
+    this.#smallResultBytesMax = "direct" in options
+      ? MESSAGE_RESULT_BYTES_MAX
+      : WEBSOCKET_REQUEST_BYTES_MAX;
     this.#watchRequesterOn = (fetch) =>
       new Requester({
         ...context,
@@ -168,7 +173,7 @@ export class KvConnectClient implements AsyncDisposable {
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
         timeoutMs,
       });
-      if (output.length > WEBSOCKET_REQUEST_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
+      if (output.length > this.#smallResultBytesMax) this.#largeReadMs = this.timers.nowMs();
       return output;
     });
   }

@@ -10,3 +10,6 @@
  * larger message would delay the calls queued behind it on the same WebSocket.
  */
 export const WEBSOCKET_REQUEST_BYTES_MAX = 32_768;
+
+/** The largest result of a Deno KV read that a node returns as one message. Only HTTP can stream. */
+export const MESSAGE_RESULT_BYTES_MAX = 131_072;

@@ -12,6 +12,7 @@ import {
   STATUS,
 } from "@raftkv/core/kv-connect";
 import { ApiError } from "@raftkv/core/api";
+import { MESSAGE_RESULT_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { KeyRange, KvReader, KvRecord, KvView, RangeRequest } from "@raftkv/core/kv";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry, versionstampOf } from "./entries.ts";
@@ -176,10 +177,10 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
         valueBytes += length;
         this.valueBytesMax = Math.max(this.valueBytesMax, length);
         this.sizeBytes += RECORD_OVERHEAD_BYTES + found.key.length + length;
-        if (this.sizeBytes <= RESPONSE_MEMORY_WINDOW_BYTES) kept.push(found);
+        if (this.sizeBytes <= MESSAGE_RESULT_BYTES_MAX) kept.push(found);
       }
     }
-    if (this.sizeBytes <= RESPONSE_MEMORY_WINDOW_BYTES) return yield* this.#encode(ranges);
+    if (this.sizeBytes <= MESSAGE_RESULT_BYTES_MAX) return yield* this.#encode(ranges);
     if (valueBytes > RESPONSE_BYTES_MAX) {
       throw new ApiError(
         "range_too_large",
@@ -201,7 +202,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       ranges.push(wanted.asked.countOnly === true ? yield* this.#countOf(wanted) : { values });
     }
     const output = { ranges, ...SUCCESS_OUTPUT_FIELDS };
-    return this.sizeBytes > RESPONSE_MEMORY_WINDOW_BYTES
+    return this.sizeBytes > MESSAGE_RESULT_BYTES_MAX
       ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
       : SNAPSHOT_READ_OUTPUT.encode(output);
   }

@@ -122,11 +122,10 @@ export class NodeEnd {
       handle,
       () => ({ order: new WriteOrder(api.whenProposed!, this.#timers), writes: 0 }),
     );
-    const cancelled = new AbortController();
-    this.#cancels.set(id, () => cancelled.abort());
+    const scope = new RequestScope(this.#timers, Infinity, []);
+    this.#cancels.set(id, () => scope.abort());
     queue.writes++;
     try {
-      const scope = new RequestScope(this.#timers, Infinity, [cancelled.signal]);
       return await queue.order.inOrder(scope, async (onSequence) => {
         const idempotencyKey = String(request.fields.idempotencyKey);
         const [session = "", sequence] = idempotencyKey.split("/");

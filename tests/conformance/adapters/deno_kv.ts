@@ -1,10 +1,9 @@
 // Deno KV over HTTP, over a WebSocket, in process and on a member's channel, through `@raftkv/denokv`.
 
-import { WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
+import { MESSAGE_RESULT_BYTES_MAX, WEBSOCKET_REQUEST_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { KV_LIMITS } from "../../../client/denokv/refusal.ts";
-import { RESPONSE_MEMORY_WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
 import { ORDERED_WRITE_BYTES_MAX } from "../../../server/node/direct_calls.ts";
 import type { Client, Transport } from "../transport.ts";
 import {
@@ -46,7 +45,7 @@ export const DENO_KV_WEBSOCKET: Transport = {
       };
     }
     const first = "WebSocket snapshotRead";
-    return { routes: valueBytes > RESPONSE_MEMORY_WINDOW_BYTES ? [first, HTTP_READ] : [first] };
+    return { routes: valueBytes > MESSAGE_RESULT_BYTES_MAX ? [first, HTTP_READ] : [first] };
   },
   open: remote("WebSocket"),
 };
@@ -61,7 +60,7 @@ export const DENO_KV_IN_PROCESS: Transport = {
     if (call !== "get") {
       return { routes: [HTTP_WRITE], usesHono: valueBytes > ORDERED_WRITE_BYTES_MAX };
     }
-    const usesHono = valueBytes > RESPONSE_MEMORY_WINDOW_BYTES;
+    const usesHono = valueBytes > MESSAGE_RESULT_BYTES_MAX;
     return { routes: usesHono ? [HTTP_READ, HTTP_READ] : [HTTP_READ], usesHono };
   },
   async open(options, owned) {

@@ -130,6 +130,15 @@ Deno.test(
   },
 );
 
+Deno.test("repeated reads of 100 KB through Deno KV stay direct calls", async () => {
+  await using channel = await openChannel();
+  const { database, toNode } = channel;
+  await database.set(["large"], "x".repeat(100_000));
+  const first = toNode.sent.length;
+  for (const _ of [1, 2]) await database.get(["large"]);
+  assertEquals(operationsIn(toNode.sent.slice(first)), ["snapshotRead", "snapshotRead"]);
+});
+
 Deno.test("a cancelled watch ends in the node", async () => {
   await using channel = await openChannel();
   const { store, database, toApp } = channel;
