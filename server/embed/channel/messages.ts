@@ -88,3 +88,19 @@ export function sizeOfResult(content: DirectResponse["content"] | null): number 
 export function withOwnBuffer(bytes: Uint8Array): Uint8Array {
   return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 }
+
+/** Below this size, a copy costs less than a transfer. */
+const TRANSFERRED_BYTES_MIN = 16_384;
+
+/**
+ * Returns the buffers of large results, which the node has no further use for. Their copies would make
+ * both threads collect garbage ten times a second.
+ */
+export function transferablesOf(messages: readonly MessageToApp[]): ArrayBuffer[] {
+  return messages.flatMap((each) =>
+    each.kind === "result" && each.content instanceof Uint8Array &&
+      each.content.length >= TRANSFERRED_BYTES_MIN
+      ? each.content.buffer as ArrayBuffer
+      : []
+  );
+}

@@ -9,6 +9,7 @@ import {
 } from "@raftkv/server";
 import { formatLineAsText, isLogged } from "@raftkv/server/log";
 import { batching } from "../channel/batching.ts";
+import { transferablesOf } from "../channel/messages.ts";
 import { NodeEnd } from "../channel/node_end.ts";
 import { describingEvents } from "../described_events.ts";
 import { collectGivenSettings, type GivenSettingsAndFlagRewriter } from "../read_options.ts";
@@ -20,7 +21,7 @@ import { packError } from "./packed_errors.ts";
 // A user's project is compiled with the types of a window, not of a Worker, hence the cast.
 const workerScope = self as unknown as {
   onmessage(event: { readonly data: MessageToWorker }): void;
-  postMessage(report: MessageFromWorker): void;
+  postMessage(report: MessageFromWorker, transfer?: ArrayBuffer[]): void;
 };
 
 const closing = new AbortController();
@@ -66,7 +67,7 @@ async function startNodeForApp(
   const node = await startEmbeddedNode(config, { onEvent, signal: closing.signal });
   channel = new NodeEnd(node, {
     wording,
-    send: batching((messages) => workerScope.postMessage(messages)),
+    send: batching((messages) => workerScope.postMessage(messages, transferablesOf(messages))),
   });
   const { nodeId, url } = node;
   workerScope.postMessage({ kind: "started", nodeId, url, appToken: config.appToken });
