@@ -20,7 +20,7 @@ export interface Measured {
 }
 
 // The history fills this quota at once, so the memory does not depend on the speed.
-const options = { directory: "data", listen: "127.0.0.1:0", quotaBytes: "64MiB", onEvent() {} };
+const options = { directory: "data", listen: "127.0.0.1:0", quotaBytes: 2 ** 26, onEvent() {} };
 await using member = await startMember(options);
 const store = { kv: member.kv, db: await member.openKv() };
 for await (const line of createInterface({ input: process.stdin })) {
