@@ -139,7 +139,7 @@ export function httpFormOf(
 ): { readonly target: string; readonly init: RequestInit } {
   const operation = { op, fields, ...message instanceof Uint8Array && { message } };
   const { target, headers, ...init } = httpRequestToStore(operation, { store, serverMs });
-  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const authorization = token !== undefined && { authorization: `Bearer ${token}` };
   const given = body === undefined ? {} : { body };
   return { target, init: { ...init, ...given, headers: { ...headers, ...authorization } } };
 }
