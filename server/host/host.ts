@@ -129,7 +129,7 @@ export interface Network {
    * @throws {PortTakenError} if another program has it
    */
   listen(address: PortAddress): ListeningPort;
-  /** Sends a request like the standard `fetch`. An `http:` request bypasses any configured proxy. */
+  /** Sends a request like the standard `fetch`. It bypasses any configured proxy. */
   fetch(
     url: string,
     init: OutgoingRequest,

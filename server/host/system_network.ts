@@ -1,9 +1,9 @@
 // The ports and connections of this machine.
 
 import { hostAndPortOf } from "@raftkv/core/api/address";
-import { dialWsWithHeadersAndCallbacks, hasTls, systemLookups } from "@raftkv/transport";
+import { dialWsWithHeadersAndCallbacks, systemLookups } from "@raftkv/transport";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
-import { fetchPlainHttpWithoutProxy } from "./system_plain_fetch.ts";
+import { fetchWithoutProxy } from "./system_direct_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
@@ -20,11 +20,9 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
-    if (!hasTls(url)) {
-      const response = await fetchPlainHttpWithoutProxy(url, init);
-      // A redirected request has had no effect. The runtime sends it again, and follows.
-      if (!REDIRECT_STATUSES.includes(response.status)) return response;
-    }
+    const direct = await fetchWithoutProxy(url, init, certificates);
+    // A redirected request has had no effect. The runtime sends it again, and follows.
+    if (!REDIRECT_STATUSES.includes(direct.status)) return direct;
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
     const response = await systemLookups.runWithParallelLookup(

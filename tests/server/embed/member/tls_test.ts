@@ -5,6 +5,8 @@ import {
   parseSubjects,
   writeMissingOrRenewedCredentials,
 } from "../../../../cli/commands/certs/directory.ts";
+import { run } from "../../../../tools/run.ts";
+import { CHECKOUT } from "../../../support/harness/checkout.ts";
 import { heavy } from "../../../support/heavy.ts";
 import { CREDENTIALS, Members } from "./members.ts";
 
@@ -38,3 +40,27 @@ Deno.test(
     ]);
   },
 );
+
+Deno.test("a member joins over TLS although the environment has a proxy", heavy, async () => {
+  await using members = new Members();
+  const options = { ...certify(members), ...CREDENTIALS };
+  const urlOf = (at: number) => `https://localhost:${members.ports[at]}`;
+  const first = await members.start(0, { ...options, advertise: urlOf(0) });
+  const place = { directory: members.directoryOf(1), listen: `127.0.0.1:${members.ports[1]}` };
+  const joining = { ...options, ...place, advertise: urlOf(1), join: [urlOf(0)] };
+  const program = `import { startMember } from "@raftkv/embed/member";
+    const onEvent = ({ kind, message }) => kind === "join_stalled" && /proxy|tunnel|refused/i.test(message) && Deno.exit(1);
+    await startMember({ ...${JSON.stringify(joining)}, onEvent });
+    Deno.exit();`;
+  // Nothing listens at the proxy's address.
+  const env = { HTTPS_PROXY: members.urlOf(2), NO_PROXY: "", no_proxy: "" };
+  const { code, stderr } = await run(Deno.execPath(), [
+    "eval",
+    "-q",
+    "--config",
+    `${CHECKOUT}deno.json`,
+    program,
+  ], { env });
+  assertEquals([code, stderr], [0, ""]);
+  assertEquals((await first.kv.members({ consistency: "stale" })).members.length, 2);
+});

@@ -1,29 +1,36 @@
-// Sends a request without TLS on a connection of its own, bypassing any proxy. `fetch` could avoid
-// a proxy only with two DNS lookups in a row, neither of which is shared with the node's other
-// connection attempts.
+// Sends a request on a connection of its own, which is made like a link to a peer, and so bypasses any
+// proxy. With TLS, `fetch` cannot do that. Without, it needs two DNS lookups in a row, neither of which
+// is shared with the node's other connection attempts.
 
 import { type IncomingMessage, request } from "node:http";
+import { request as requestWithTls } from "node:https";
 import { arrayBuffer } from "node:stream/consumers";
 import { hostAndPortOf } from "@raftkv/core/api/address";
-import { connectTcp } from "@raftkv/transport";
+import { connectTcp, connectTls, type DialCertificates, hasTls } from "@raftkv/transport";
 import type { OutgoingRequest } from "./host.ts";
 
 const CLOSED_EARLY_MESSAGE = "The connection has closed before the end of a response";
 
 /**
- * Sends a request to an `http:` URL without a proxy, and returns the response once its body has
+ * Sends a request without a proxy, and returns the response once its body has
  * arrived.
  *
  * @throws {Error} if the connection fails, or the signal aborts
  */
-export async function fetchPlainHttpWithoutProxy(
+export async function fetchWithoutProxy(
   url: string,
   { body, ...options }: OutgoingRequest,
+  certificates: DialCertificates | null = null,
 ): Promise<Response> {
-  const socket = await connectTcp(hostAndPortOf(new URL(url)), options.signal);
+  const { signal } = options;
+  const socket =
+    await (hasTls(url)
+      ? connectTls(url, { ...certificates, protocol: "http/1.1", signal })
+      : connectTcp(hostAndPortOf(new URL(url)), signal));
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const outgoing = request(url, { ...options, createConnection: () => socket }, resolve);
+      const send = hasTls(url) ? requestWithTls : request;
+      const outgoing = send(url, { ...options, createConnection: () => socket }, resolve);
       outgoing.on("error", reject);
       // After a response that switches protocols, there is no other event.
       outgoing.on("close", () => reject(new Error(CLOSED_EARLY_MESSAGE)));
