@@ -253,8 +253,10 @@ export class SocketConnection {
 
   #endWatches(): void {
     for (const [id, listener] of [...this.socket.watches]) {
+      // The request that opens the watch may still wait for its response.
+      const listeners = new Set([this.socket.requests.get(id), listener]);
       this.socket.forget(id);
-      listener(null);
+      for (const each of listeners) each?.(null);
     }
     this.#onUse();
   }

@@ -18,11 +18,17 @@ export interface KeysWatch {
 /** Opens the watch that a message with the `op` `watchKeys` asks for. */
 export type KeysWatchOpener = (fields: unknown, caller: Caller) => Promise<KeysWatch>;
 
+interface RequestedWatch {
+  /** Null until its request has its response. */
+  open: KeysWatch | null;
+  mustEnd: boolean;
+}
+
 /** The watches of Deno KV on one connection. */
 export class DenoKvWatches {
   readonly #outgoing: WatchSink;
   /** Each watch has its own object, since a client may use the id of a cancelled one again. */
-  readonly #watches = new Map<number, { open: KeysWatch | null }>();
+  readonly #watches = new Map<number, RequestedWatch>();
 
   constructor(outgoing: WatchSink) {
     this.#outgoing = outgoing;
@@ -39,11 +45,12 @@ export class DenoKvWatches {
 
   /** Sends the messages of a watch until it ends. It can be cancelled while it is still opening. */
   async serve(id: number, opening: Promise<KeysWatch | null>): Promise<void> {
-    const watch: { open: KeysWatch | null } = { open: null };
+    const watch: RequestedWatch = { open: null, mustEnd: false };
     const isWanted = () => this.#watches.get(id) === watch;
     this.#watches.set(id, watch);
     const open = watch.open = await opening;
     if (open === null) return void (isWanted() && this.#watches.delete(id));
+    if (watch.mustEnd && isWanted()) this.#end(id);
     while (isWanted()) await this.#sendNext(id, { open, isWanted });
     open.close();
   }
@@ -54,9 +61,12 @@ export class DenoKvWatches {
     return this.#watches.delete(id);
   }
 
-  /** Ends all watches, and tells the client, which may open them again. */
+  /** Ends all watches, and tells the client, which may open them again. No end precedes a watch's response. */
   end(): void {
-    for (const id of this.#watches.keys()) this.#end(id);
+    for (const [id, watch] of this.#watches) {
+      if (watch.open === null) watch.mustEnd = true;
+      else this.#end(id);
+    }
   }
 
   /** A method of its own, so that an idle watch does not keep its last state in memory. */

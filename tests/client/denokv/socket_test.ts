@@ -6,9 +6,13 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { KvError, type SocketLike } from "@raftkv/client";
 import { KvU64, openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
+import { SocketConnection } from "../../../client/connection/subchannel.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { compareDatabases } from "../../server/kv_connect/differential.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
+import { until } from "../../support/harness/until.ts";
+import { messagesOf } from "./intercepted_socket.ts";
 import { heavy } from "../../support/heavy.ts";
 import { denoSocketOpener } from "@raftkv/client/runtime";
 
@@ -123,6 +127,44 @@ Deno.test("a watch over a WebSocket needs the permission to read, and ends when 
   await store.auth.putRole("reader", { read: [] });
   await store.put("deno/default/'own'", "secret");
   assertEquals((await assertRejects(() => own!.read(), KvError)).code, "permission_denied");
+});
+
+Deno.test("a watch that is still opening when its socket's token changes gets its response before its end", async () => {
+  await using store = await RaftKV.open({ ...NODE, rootToken: "r".repeat(40) });
+  const socket = denoSocketOpener(undefined, () => ({}))(
+    `${store.node.url.replace("http", "ws")}/v1/ws`,
+    "raftkv.v1",
+  );
+  const seen: string[] = [];
+  socket.addEventListener("message", ({ data }) => {
+    for (const { id, watch, type } of typeof data === "string" ? messagesOf(data) : []) {
+      if (id === 2 || watch === 2) seen.push(`${type ?? "response"}`);
+    }
+  });
+  await new Promise<void>((resolve) => socket.addEventListener("open", () => resolve()));
+  socket.send(JSON.stringify([
+    { id: 1, op: "authenticate", token: "r".repeat(40) },
+    { id: 2, op: "watchKeys", database: "default", message: "" },
+    { id: 3, op: "authenticate", token: "s".repeat(40) },
+  ]));
+  await until("both messages", () => seen.length === 2);
+  socket.close();
+  assertEquals(seen, ["response", "ended"]);
+});
+
+Deno.test("a retired socket also ends the request of a watch that is still opening", () => {
+  const connection = new SocketConnection("http://node.test", {
+    open: () => ({ send() {}, close() {}, addEventListener() {} }),
+    timers: new VirtualTime(),
+    onAnnounced() {},
+    onPart() {},
+    onChange() {},
+  });
+  const ended: string[] = [];
+  const id = connection.socket.request({ op: "watchKeys" }, () => ended.push("request"))!;
+  connection.socket.follow(id, () => ended.push("watch"));
+  connection.retire();
+  assertEquals(ended, ["request", "watch"]);
 });
 
 Deno.test("a node says in its hello that the WebSocket takes Deno KV's calls", async () => {
