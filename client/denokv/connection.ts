@@ -109,15 +109,23 @@ export class Connection {
       waitReason,
       read: (ranges) => this.#read(ranges, { skipsQueue: true }),
       write: (write) => this.#write(write, { skipsQueue: true }),
-      watch: (keys, signal) => this.watch(keys, signal),
+      watch: (keys, signal) => this.#watch(keys, signal),
     };
   }
 
   /**
    * Watches keys, and yields their entries at the start and after changes, with undefined for a key
-   * that does not exist.
+   * that does not exist. The first entries reflect the earlier writes, as those of a read do.
    */
   async *watch(
+    keys: readonly string[],
+    signal: AbortSignal,
+  ): AsyncGenerator<(KvEntry | undefined)[]> {
+    await this.#pending.endOfWritesIn(keys.map((key) => ({ start: key, end: `${key}\0` })));
+    yield* this.#watch(keys, signal);
+  }
+
+  async *#watch(
     keys: readonly string[],
     signal: AbortSignal,
   ): AsyncGenerator<(KvEntry | undefined)[]> {

@@ -25,7 +25,7 @@ function onBothTransports(name: string, body: TransportTest): void {
 async function readsAfterWrites(
   kv: Pick<
     Deno.Kv,
-    "set" | "get" | "getMany" | "list" | "delete" | "atomic" | "commitVersionstamp"
+    "set" | "get" | "watch" | "getMany" | "list" | "delete" | "atomic" | "commitVersionstamp"
   >,
 ) {
   const writes = [
@@ -36,15 +36,23 @@ async function readsAfterWrites(
   ];
   const seen = [];
   for (const write of writes) {
-    const [, one, many, listed] = await Promise.all([
+    const [, one, many, listed, watched] = await Promise.all([
       write(),
       kv.get(["a", 1]),
       kv.getMany([["c"], ["a", 1]]),
       Array.fromAsync(kv.list({ prefix: ["a"] })),
+      firstOf(kv.watch([["a", 1]])),
     ]);
-    seen.push([one, ...many, ...listed].map(({ value }) => String(value).slice(0, 4)));
+    seen.push([one, ...many, ...listed, ...watched].map(({ value }) => String(value).slice(0, 4)));
   }
   return seen;
+}
+
+async function firstOf<T>(stream: ReadableStream<T>): Promise<T> {
+  const reader = stream.getReader();
+  const { value } = await reader.read();
+  await reader.cancel();
+  return value!;
 }
 
 async function assertLikeDeno(kv: DenoKv): Promise<void> {
