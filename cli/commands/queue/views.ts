@@ -106,7 +106,7 @@ function describeFailedMessage({ id, timeMs, attempts, error, value }: QueueMess
   const when = timeMs === null ? "" : ` ${describeAgeSince(timeMs)} ago`;
   return [
     `${printable(id)}  failed${when}, after ${countWithNoun(attempts, "attempt")}`,
-    `  error: ${printable(error ?? "unknown")}`,
+    `  error: ${printable(error ?? "unknown; its listener may have been unable to decode it")}`,
     `  value: ${value}`,
   ].join("\n");
 }

@@ -125,7 +125,9 @@ function FailedMessageItem({ message, mayChange, onRetry, onDiscard }: {
   return (
     <li>
       <div>
-        <b class="bad">{printable(error ?? "Unknown error")}</b>
+        <b class="bad">
+          {printable(error ?? "Unknown error. Its listener may have been unable to decode it.")}
+        </b>
         <code>{value}</code>
         <small>
           {timeMs !== null && (
