@@ -19,8 +19,9 @@ const CLOSED_EARLY_MESSAGE = "The connection has closed before the end of a resp
  */
 export async function fetchWithoutProxy(
   url: string,
-  { body, ...options }: OutgoingRequest,
-  certificates: DialCertificates | null = null,
+  { body, certificates, ...options }: OutgoingRequest & {
+    readonly certificates?: DialCertificates | null;
+  },
 ): Promise<Response> {
   const { signal } = options;
   const socket =

@@ -20,7 +20,7 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
-    const direct = await fetchWithoutProxy(url, init, certificates);
+    const direct = await fetchWithoutProxy(url, { ...init, certificates });
     // A redirected request has had no effect. The runtime sends it again, and follows.
     if (!REDIRECT_STATUSES.includes(direct.status)) return direct;
     using way = directWay(url, certificates ?? undefined);
