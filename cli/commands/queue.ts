@@ -13,8 +13,9 @@ export const queueCommand: Command = {
   name: "queue",
   summary: "Show queues; retry or discard failed messages",
   details: [
-    "Each database of Deno KV has one queue, which has the name of the database. A message " +
-    "whose last attempt has failed is kept for seven days.",
+    "QUEUE is DATABASE for the default queue of a database of Deno KV, DATABASE/NAME for a named " +
+    "queue, and DATABASE/cron:NAME for the runs of a schedule. A command affects only that queue. " +
+    "A message whose last attempt has failed is kept for seven days.",
   ],
   subcommands: [
     defineCommand({
@@ -27,7 +28,7 @@ export const queueCommand: Command = {
     defineCommand({
       name: "show",
       summary: "Show the oldest waiting message, and the failed ones with their errors",
-      usage: "DATABASE",
+      usage: "QUEUE",
       arity: [1, 1],
       flags: [{
         name: "limit",
@@ -36,13 +37,12 @@ export const queueCommand: Command = {
       }],
       examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
       job: "print",
-      run: async (invocation, database) =>
-        await (await loadListAndShowModule()).show(invocation, database),
+      run: async (invocation, path) => await (await loadListAndShowModule()).show(invocation, path),
     }),
     defineCommand({
       name: "retry",
       summary: "Put failed messages back into their queue",
-      usage: "DATABASE [ID…]",
+      usage: "QUEUE [ID…]",
       arity: [1, Infinity],
       flags: [ALL_FLAG],
       details: [
@@ -58,7 +58,7 @@ export const queueCommand: Command = {
     defineCommand({
       name: "discard",
       summary: "Delete failed messages",
-      usage: "DATABASE [ID…]",
+      usage: "QUEUE [ID…]",
       arity: [1, Infinity],
       flags: [ALL_FLAG, { name: "yes", summary: "do not ask for confirmation" }],
       details: [

@@ -24,8 +24,8 @@ import type {
 } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
+import { parseEnqueueArguments } from "./queue/arguments.ts";
 import type { Message } from "./queue/layout.ts";
-import { parseEnqueueArguments, WAKE_CONSUMERS_MUTATION } from "./queue/queue_writer.ts";
 import { checkLimit, invalidRequestError } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 import { decodeValue, type EncodedValueOrPromise, encodeValue } from "./value_codec.ts";
@@ -128,13 +128,15 @@ export class AtomicBuilder implements AtomicOperation {
       const mutations = changes.map((each, at) =>
         encodeMutation(each, { value: values[at], nowMs })
       );
-      for (const [at, { options: { delay = 0, keysIfUndelivered = [] } }] of messages.entries()) {
-        const value = values[changes.length + at]!;
+      const wakes = new Map<string, Mutation>();
+      for (const [at, { options }] of messages.entries()) {
+        const [value, queue] = [values[changes.length + at]!, this.#database.queue(options.queue)];
         checkLimit(value.data, "messageBytes");
-        keysIfUndelivered.forEach(encodeKeyForWrite);
-        mutations.push(this.#database.queueWriter.waiting(value, delay));
+        options.keysIfUndelivered?.forEach(encodeKeyForWrite);
+        mutations.push(queue.waiting(value, options.delay ?? 0));
+        wakes.set(queue.signalKey, queue.wake);
       }
-      if (messages.length > 0) mutations.push(WAKE_CONSUMERS_MUTATION);
+      mutations.push(...wakes.values());
       return { checks, mutations: checkLimit(mutations, "mutations") };
     };
     const values = [

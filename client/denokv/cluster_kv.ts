@@ -4,11 +4,15 @@ import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
+import { Scheduler } from "./cron/scheduler.ts";
 import type { Database } from "./database.ts";
 import type {
   AtomicOperation,
   DenoKv,
+  KvChange,
   KvCommitResult,
+  KvCronOptions,
+  KvCronRun,
   KvCursorIterator,
   KvDelivery,
   KvEnqueueOptions,
@@ -20,16 +24,21 @@ import type {
   KvListenOptions,
   KvListOptions,
   KvListSelector,
+  KvQueueOptions,
   KvQueueStats,
   KvSetOptions,
+  KvWatchPrefixOptions,
 } from "./deno_kv.ts";
 import { decodeEntry, decodeKeyAndVersionstamp, decodeOptionalEntry } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
+import { prefixWatchStream } from "./prefix_watch.ts";
+import { checkName } from "./queue/arguments.ts";
 import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, remove, spansQueue } from "./queue/layout.ts";
-import { QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
+import { isQueueName, QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
+import type { Queue } from "./queue/queue.ts";
 import { failedMessageOf, readQueueStats } from "./queue/stats.ts";
 import { KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
@@ -142,24 +151,44 @@ export class ClusterKv implements DenoKv {
     handler: (value: never, delivery: KvDelivery) => unknown,
     options: KvListenOptions = {},
   ): Promise<void> {
-    const { closing, queueWriter: writer } = this.#database;
+    const { closing } = this.#database;
     if (closing.aborted) throw new Error("Queue already closed");
+    const queue = this.#queueOf(options);
     await this.#database.use((connection) =>
-      new Consumer({ connection: connection.forListener(), writer, handler, options, closing })
+      new Consumer({ connection: connection.forListener(), queue, handler, options, closing })
         .run()
     );
   }
 
-  queueStats(): Promise<KvQueueStats> {
-    return this.#database.use(readQueueStats);
+  cron(
+    name: string,
+    schedule: string,
+    handler: (run: KvCronRun) => unknown,
+    options: KvCronOptions = {},
+  ): Promise<void> {
+    const scheduler = new Scheduler(this.#database, { name, schedule, handler, options });
+    return this.#database.use(() => scheduler.run());
   }
 
-  failedMessages<T>(options: KvListOptions = {}): KvCursorIterator<KvFailedMessage<T>> {
+  watchPrefix<T>(prefix: KvKey, options: KvWatchPrefixOptions = {}): ReadableStream<KvChange<T>> {
+    return prefixWatchStream(this.#database, prefix, options);
+  }
+
+  queueStats(options: KvQueueOptions = {}): Promise<KvQueueStats> {
+    return this.#database.use((connection) =>
+      readQueueStats(connection, this.#queueOf(options, isQueueName))
+    );
+  }
+
+  failedMessages<T>(
+    options: KvListOptions & KvQueueOptions = {},
+  ): KvCursorIterator<KvFailedMessage<T>> {
+    const queue = this.#queueOf(options, isQueueName);
     return new ListIterator(this.#database, {
-      selector: { prefix: [QUEUE_ROOT_KEY_PART, "failed"] },
+      selector: { prefix: [...queue.root, "failed"] },
       options,
       keysOnly: false,
-      itemOf: (entry) => failedMessageOf(entry) as KvFailedMessage<T>,
+      itemOf: (entry) => failedMessageOf(entry, queue) as KvFailedMessage<T>,
     });
   }
 
@@ -173,6 +202,10 @@ export class ClusterKv implements DenoKv {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #queueOf({ queue }: KvQueueOptions, isValid?: (name: string) => boolean): Queue {
+    return this.#database.queue(queue === undefined ? queue : checkName(queue, isValid));
   }
 
   async #deleteInBatches(prefix: KvKey): Promise<void> {

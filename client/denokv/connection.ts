@@ -13,10 +13,15 @@ import {
   type ReadRangeOutput,
   SNAPSHOT_READ,
   SNAPSHOT_READ_OUTPUT,
+  type SnapshotRead,
+  type SnapshotReadOutput,
   WATCH,
+  type Watch,
   WATCH_OUTPUT,
+  type WatchOutput,
 } from "@raftkv/core/kv-connect";
-import { PendingWrites } from "./pending_writes.ts";
+import { type Bounds, writtenRangeOf } from "./key_range.ts";
+import { PendingRanges } from "./pending_ranges.ts";
 import { checkLimit } from "./refusal.ts";
 
 /** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
@@ -47,10 +52,13 @@ export interface UnfinishedWrite {
   readonly whole: Promise<AtomicWrite>;
 }
 
+/** The response to a read with the revision that it has seen, and the date of a majority if that is known. */
+type TimedOutput = SnapshotReadOutput & { readonly asOf: string };
+
 /** The part of a connection that a queue's listener uses. */
 export type ListenerConnection = Pick<
   Connection,
-  "timers" | "random" | "dateMs" | "waitReason" | "read" | "write" | "watch"
+  "timers" | "random" | "dateMs" | "waitReason" | "read" | "readWithTime" | "write" | "watch"
 >;
 
 /**
@@ -70,7 +78,8 @@ export class Connection {
   readonly #name: string;
   readonly #release: () => Promise<void>;
   readonly #closed = new AbortController();
-  readonly #pending = new PendingWrites();
+  readonly #writes = new PendingRanges();
+  readonly #startingWatches = new PendingRanges();
   #released: Promise<void> | undefined;
 
   constructor({ client, caller, release }: ClientReference, name: string) {
@@ -84,15 +93,44 @@ export class Connection {
     this.#release = release;
   }
 
+  /** A number that changes when the client moves to another store. */
+  get storeGeneration(): number {
+    return this.#client.storeGeneration;
+  }
+
   /** Reads ranges at one revision. */
   read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
-    return this.#read(ranges, { caller: this.#caller, after: this.#pending.endOfWritesIn(ranges) });
+    return this.#read({ ranges }, this.#queueingOfRead(ranges)).then(rangesOf);
+  }
+
+  /** Reads ranges, at an earlier versionstamp if one is given. */
+  readWithTime(
+    ranges: readonly ReadRange[],
+    at: Pick<SnapshotRead, "asOf"> = {},
+  ): Promise<TimedOutput> {
+    return this.#read({ ranges, ...at, withTime: true }, this.#queueingOfRead(ranges)).then(
+      requireTime,
+    );
+  }
+
+  /** Returns the versionstamp at which a watch of a range begins. Later writes to the range wait for it. */
+  startOfWatch(range: Bounds): Promise<string> {
+    const output = this.readWithTime([{ ...range, limit: 1, keysOnly: true }]);
+    this.#startingWatches.add([range], output);
+    return output.then(({ asOf }) => asOf);
   }
 
   /** Applies a write at most once. */
   write(write: AtomicWrite | UnfinishedWrite): Promise<AtomicWriteOutput> {
-    const output = this.#write(write, { caller: this.#caller });
-    this.#pending.add(write.mutations ?? [], output);
+    const { mutations = [] } = write;
+    const ranges = mutations.map(writtenRangeOf);
+    const whole = this.#startingWatches.endOfCallsIn(ranges)?.then(() =>
+      "whole" in write ? write.whole : write
+    );
+    const output = this.#write(whole === undefined ? write : { whole, mutations }, {
+      caller: this.#caller,
+    });
+    this.#writes.add(ranges, output);
     return output;
   }
 
@@ -107,9 +145,11 @@ export class Connection {
       random,
       dateMs,
       waitReason,
-      read: (ranges) => this.#read(ranges, { skipsQueue: true }),
+      read: (ranges) => this.#read({ ranges }, { skipsQueue: true }).then(rangesOf),
+      readWithTime: (ranges) =>
+        this.#read({ ranges, withTime: true }, { skipsQueue: true }).then(requireTime),
       write: (write) => this.#write(write, { skipsQueue: true }),
-      watch: (keys, signal) => this.#watch(keys, signal),
+      watch: (keys, signal) => this.#watchKeys(keys, signal),
     };
   }
 
@@ -121,26 +161,29 @@ export class Connection {
     keys: readonly string[],
     signal: AbortSignal,
   ): AsyncGenerator<(KvEntry | undefined)[]> {
-    await this.#pending.endOfWritesIn(keys.map((key) => ({ start: key, end: `${key}\0` })));
-    yield* this.#watch(keys, signal);
+    await this.#writes.endOfCallsIn(keys.map((key) => ({ start: key, end: `${key}\0` })));
+    yield* this.#watchKeys(keys, signal);
   }
 
-  async *#watch(
+  async *#watchKeys(
     keys: readonly string[],
     signal: AbortSignal,
   ): AsyncGenerator<(KvEntry | undefined)[]> {
-    const message = WATCH.encode({ keys: keys.map((key) => ({ key })) });
-    const signals = [signal, this.#closed.signal];
-    if (signals.some(({ aborted }) => aborted)) return;
-    const ended = new AbortController();
-    const unlisten = signals.map((each) => onAbort(each, () => ended.abort()));
-    try {
-      for await (const frame of this.#client.watch(this.#name, message, { signal: ended.signal })) {
-        if (frame.length === 0) continue;
-        yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
-      }
-    } finally {
-      for (const each of unlisten) each();
+    const request = { keys: keys.map((key) => ({ key })) };
+    for await (const output of this.#watch(() => request, { signal, keepsAll: false })) {
+      yield (output.keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
+    }
+  }
+
+  /** Yields every message of a watch of the keys below a prefix, which begins after a versionstamp. */
+  async *watchPrefix(
+    { prefix, after }: { readonly prefix: string; readonly after: string },
+    signal: AbortSignal,
+  ): AsyncGenerator<WatchOutput> {
+    for await (const output of this.#watch(() => ({ prefix, after }), { signal, keepsAll: true })) {
+      if (output.through === undefined && output.isCompacted !== true) throw olderNodeError();
+      after = output.through ?? after;
+      yield output;
     }
   }
 
@@ -150,16 +193,41 @@ export class Connection {
     return this.#released ??= this.#release();
   }
 
+  #queueingOfRead(ranges: readonly ReadRange[]): Parameters<KvConnectClient["read"]>[2] {
+    return { caller: this.#caller, after: this.#writes.endOfCallsIn(ranges) };
+  }
+
+  async *#watch(
+    requestOf: () => Watch,
+    { signal, keepsAll }: { readonly signal: AbortSignal; readonly keepsAll: boolean },
+  ): AsyncGenerator<WatchOutput> {
+    const signals = [signal, this.#closed.signal];
+    if (signals.some(({ aborted }) => aborted)) return;
+    const ended = new AbortController();
+    const unlisten = signals.map((each) => onAbort(each, () => ended.abort()));
+    const messageOf = () => WATCH.encode(requestOf());
+    try {
+      for await (
+        const frame of this.#client.watch(this.#name, messageOf, { signal: ended.signal, keepsAll })
+      ) {
+        // One revision may change any number of keys.
+        if (frame.length > 0) yield WATCH_OUTPUT.decode(frame, Infinity);
+      }
+    } finally {
+      for (const each of unlisten) each();
+    }
+  }
+
   async #read(
-    ranges: readonly ReadRange[],
+    request: SnapshotRead,
     options: Parameters<KvConnectClient["read"]>[2],
-  ): Promise<readonly ReadRangeOutput[]> {
-    for (const { start = "", end = "" } of checkLimit(ranges, "ranges")) {
+  ): Promise<SnapshotReadOutput> {
+    for (const { start = "", end = "" } of checkLimit(request.ranges ?? [], "ranges")) {
       for (const bound of [start, end]) checkLimit(bound, "readKeyBytes");
     }
     this.#closed.signal.throwIfAborted();
-    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }), options);
-    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response)).ranges ?? [];
+    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode(request), options);
+    return SNAPSHOT_READ_OUTPUT.decode(await invalidRequestAsTypeError(response));
   }
 
   async #write(
@@ -172,6 +240,25 @@ export class Connection {
     const response = this.#client.write(this.#name, message, options);
     return ATOMIC_WRITE_OUTPUT.decode(await invalidRequestAsTypeError(response));
   }
+}
+
+function rangesOf({ ranges = [] }: SnapshotReadOutput): readonly ReadRangeOutput[] {
+  return ranges;
+}
+
+function requireTime(output: SnapshotReadOutput): TimedOutput {
+  if (output.asOf === undefined) throw olderNodeError();
+  return { ...output, asOf: output.asOf };
+}
+
+/** An older node ignores the fields that it does not know. */
+function olderNodeError(): KvError {
+  const message = "The node is too old for schedules and watches of a prefix: Upgrade all nodes.";
+  return new KvError(message, {
+    code: "route_not_found",
+    retryable: false,
+    outcome: "not_applied",
+  });
 }
 
 async function invalidRequestAsTypeError(response: Promise<Uint8Array>): Promise<Uint8Array> {

@@ -2,22 +2,23 @@
 
 import type { KvEntry, ReadRange, ReadRangeOutput } from "@raftkv/core/kv-connect";
 import type { Connection } from "./connection.ts";
-import { QueueWriter } from "./queue/queue_writer.ts";
+import { Queue } from "./queue/queue.ts";
 import { badResourceError } from "./runtime.ts";
 
 /**
  * Tracks the operations of an open database, so that closing it waits for them and refuses new ones.
  */
 export class Database {
-  /** Builds the mutations that put messages into the database's queue. */
-  readonly queueWriter: QueueWriter;
-  readonly #connection: Connection;
+  /** Whatever uses it directly does not delay `close`, and must end with `closing`. */
+  readonly connection: Connection;
+  readonly #defaultQueue: Queue;
   readonly #pending = new Set<Promise<unknown>>();
   readonly #closing = new AbortController();
+  #serial = 0;
 
   constructor(connection: Connection) {
-    this.#connection = connection;
-    this.queueWriter = new QueueWriter(connection.dateMs);
+    this.connection = connection;
+    this.#defaultQueue = this.queueWithDate(undefined, connection.dateMs);
   }
 
   /** Aborted as soon as `close` is called. */
@@ -25,13 +26,25 @@ export class Database {
     return this.#closing.signal;
   }
 
+  /** Returns a queue; the default one without a name. */
+  queue(name: string | undefined): Queue {
+    return name === undefined
+      ? this.#defaultQueue
+      : this.queueWithDate(name, this.connection.dateMs);
+  }
+
+  /** Returns a queue whose times follow another clock than the program's. */
+  queueWithDate(name: string | undefined, dateMs: () => number): Queue {
+    return new Queue(name, { dateMs, nextSerial: () => this.#serial++ });
+  }
+
   /**
    * Runs work with the connection. `close` waits for the work to end. Rejects if the database is
    * closed.
    */
   async use<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
-    this.#checkOpen();
-    const result = work(this.#connection);
+    this.checkOpen();
+    const result = work(this.connection);
     this.#pending.add(result);
     try {
       return await result;
@@ -47,18 +60,19 @@ export class Database {
 
   /** Yields the states of keys until the signal is aborted or the database closed. */
   watch(keys: readonly string[], signal: AbortSignal): AsyncGenerator<(KvEntry | undefined)[]> {
-    this.#checkOpen();
-    return this.#connection.watch(keys, signal);
+    this.checkOpen();
+    return this.connection.watch(keys, signal);
   }
 
   /** Finishes the current work, then closes the connection. */
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(this.#pending);
-    await this.#connection.close();
+    await this.connection.close();
   }
 
-  #checkOpen(): void {
+  /** @throws {Error} if the database is closed */
+  checkOpen(): void {
     if (this.closing.aborted) throw badResourceError("The database is closed");
   }
 }

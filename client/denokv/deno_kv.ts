@@ -108,13 +108,22 @@ export interface KvCommitError {
   ok: false;
 }
 
+/** Extension: selects a queue of the database. */
+export interface KvQueueOptions {
+  /**
+   * The name of the queue, with the rules of a database's name; the default queue if not given.
+   * `queueStats` and `failedMessages` also take `cron:NAME` for the runs of a schedule.
+   */
+  queue?: string | undefined;
+}
+
 /** The options of `enqueue`: when the message is delivered, and what happens if its handler fails. */
-export interface KvEnqueueOptions {
+export interface KvEnqueueOptions extends KvQueueOptions {
   /** Milliseconds until the message is delivered, up to 30 days; 0 if not given. */
   delay?: number;
   /**
-   * The pauses in milliseconds before each retry of a failed delivery: up to five, each of up to an
-   * hour. The default has five, from 100 ms to a minute.
+   * The pauses in milliseconds before each retry of a failed delivery: up to 100, each of up to 30
+   * days. The default has five, from 100 ms to a minute.
    */
   backoffSchedule?: readonly number[];
   /** Up to ten keys that are set to the message when its last attempt has failed. */
@@ -122,7 +131,7 @@ export interface KvEnqueueOptions {
 }
 
 /** Extension: the options of `listenQueue`. */
-export interface KvListenOptions {
+export interface KvListenOptions extends KvQueueOptions {
   /** The greatest number of handlers that run at a time; 100 if not given. */
   concurrency?: number;
   /**
@@ -180,6 +189,38 @@ export interface KvFailedMessage<T> extends KvEntry<T> {
   failedAt: Date;
 }
 
+/** Extension: the options of `cron`. */
+export interface KvCronOptions
+  extends
+    Pick<KvListenOptions, "leaseMs" | "signal" | "onError">,
+    Pick<KvEnqueueOptions, "backoffSchedule"> {
+  /** The time zone of the schedule, such as `Europe/Berlin`; UTC if not given. */
+  timeZone?: string;
+}
+
+/** Extension: the argument of a schedule's handler. */
+export interface KvCronRun extends KvDelivery {
+  /** The time for which this run is due. It is the same in each attempt. */
+  readonly dueAt: Date;
+}
+
+/** Extension: where `watchPrefix` begins. Without options, it begins with the next change. */
+export interface KvWatchPrefixOptions {
+  /** Whether to begin with a `reset` that has the current entries. */
+  initial?: boolean;
+  /** The last event that was handled, or the result of a write. If given, `initial` is ignored. */
+  after?: { readonly versionstamp: string; readonly key?: KvKey } | null | undefined;
+}
+
+/**
+ * Extension: an event of `watchPrefix`. A deletion has the versionstamp of its write. A `reset` has all
+ * entries as of its versionstamp, and replaces all earlier events.
+ */
+export type KvChange<T> =
+  | KvEntry<T> & { type: "set" }
+  | KvKeyEntry & { type: "delete" }
+  | { type: "reset"; entries: KvEntry<T>[]; versionstamp: string };
+
 /** Up to 100 checks and 1,000 mutations that are applied together or not at all. */
 export interface AtomicOperation {
   /** Adds conditions. They see the state before the write. */
@@ -202,8 +243,8 @@ export interface AtomicOperation {
    */
   deletePrefix(prefix: KvKey): this;
   /**
-   * Adds a message to the queue. Each message counts towards the limit of mutations, and a write
-   * with any messages uses one further mutation.
+   * Adds a message to a queue. Each message counts towards the limit of mutations, and so does each
+   * queue that gets any.
    */
   enqueue(value: unknown, options?: KvEnqueueOptions): this;
   /** Commits the operation. Resolves to `{ ok: false }` if a check did not hold. */
@@ -317,7 +358,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   commitVersionstamp(): symbol;
 
   /**
-   * Adds a message of up to 128 KiB to the queue of the database.
+   * Adds a message of up to 128 KiB to a queue of the database.
    *
    * @example
    * ```ts
@@ -328,7 +369,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult>;
 
   /**
-   * Calls `handler` with messages of the queue. Each message goes to one listener, but several may
+   * Calls `handler` with messages of a queue. Each message goes to one listener, but several may
    * get it while the store is full. It is delivered again if the handler throws, or if its listener
    * dies or loses its claim (see `leaseMs`), as long as it has attempts left. The listener waits
    * through outages, also at its start.
@@ -381,7 +422,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   ): Promise<void>;
 
   /**
-   * Extension: counts the messages of the queue.
+   * Extension: counts the messages of a queue.
    *
    * @example
    * ```ts
@@ -389,7 +430,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
    * const { ready, running, failed } = await db.queueStats();
    * ```
    */
-  queueStats(): Promise<KvQueueStats>;
+  queueStats(options?: KvQueueOptions): Promise<KvQueueStats>;
 
   /**
    * Extension: reads the messages whose last attempt has failed in the last seven days, oldest first.
@@ -402,7 +443,46 @@ export interface DenoKv extends Disposable, AsyncDisposable {
    * }
    * ```
    */
-  failedMessages<T = unknown>(options?: KvListOptions): KvCursorIterator<KvFailedMessage<T>>;
+  failedMessages<T = unknown>(
+    options?: KvListOptions & KvQueueOptions,
+  ): KvCursorIterator<KvFailedMessage<T>>;
+
+  /**
+   * Extension: runs `handler` once in the cluster for each time at which a cron expression is due, however
+   * many programs make this call. A run is a message of the schedule's own queue, with its retries and its
+   * claim. Runs do not overlap, and only the latest of several missed times runs.
+   *
+   * It resolves and rejects like `listenQueue`.
+   *
+   * @throws {TypeError} if the name, the expression or an option is invalid
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const signal = AbortSignal.timeout(100);
+   * await db.cron("report", "0 3 * * MON", ({ dueAt }) => console.info(dueAt), { signal });
+   * ```
+   */
+  cron(
+    name: string,
+    schedule: string,
+    handler: (run: KvCronRun) => unknown,
+    options?: KvCronOptions,
+  ): Promise<void>;
+
+  /**
+   * Extension: streams every change of the keys below a prefix, once and in order. If the store's history
+   * lacks the next changes, it continues with a `reset`. Once it has begun, it outlasts any outage.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const change of db.watchPrefix(["users"], { initial: true })) console.log(change);
+   * ```
+   */
+  watchPrefix<T = unknown>(
+    prefix: KvKey,
+    options?: KvWatchPrefixOptions,
+  ): ReadableStream<KvChange<T>>;
 
   /**
    * Extension: counts the keys of a range.
@@ -428,7 +508,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
 
   /**
    * Extension: deletes the keys below a prefix. More than 4,096 keys, or more than 512 KiB of keys
-   * as stored, take several writes. The empty prefix also empties the queue.
+   * as stored, take several writes. The empty prefix also empties the queues.
    *
    * @example
    * ```ts

@@ -1,6 +1,7 @@
 // Converts list selectors into ranges of encoded keys, and handles cursors. As in `Deno.Kv`, a
 // cursor is the last key in base64url, without the prefix that all keys of the range share.
 
+import { type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvKey } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { invalidRequestError } from "./refusal.ts";
@@ -89,4 +90,11 @@ function commonPrefix(one: string, other: string): string {
 /** Returns the range of the keys that extend an encoded key by further parts. */
 export function rangeUnderPrefix(prefix: string): Bounds {
   return { start: `${prefix}\0`, end: `${prefix}\xff` };
+}
+
+/** Returns the range of the keys that a mutation may change. */
+export function writtenRangeOf({ mutationType, key = "" }: Mutation): Bounds {
+  const isBelowKey = mutationType === MUTATION_TYPE.deletePrefix ||
+    mutationType === MUTATION_TYPE.setVersionstampedKey;
+  return isBelowKey ? rangeUnderPrefix(key) : { start: key, end: `${key}\0` };
 }

@@ -12,7 +12,7 @@ import {
   rangeOf,
   type Selector,
 } from "./key_range.ts";
-import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
+import { isHiddenIn, QUEUE_RANGE } from "./queue/layout.ts";
 import { invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
 
@@ -88,8 +88,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
   ): AsyncGenerator<Item, undefined> {
     if (this.#batchSize > KV_LIMITS.entries) throw invalidRequestError("entries");
     const range = rangeOf(selector);
-    const isHidden = ({ key = "" }: KvEntry) =>
-      spansQueue(range) && key >= QUEUE_RANGE.start && key < QUEUE_RANGE.end;
+    const isHidden = ({ key = "" }: KvEntry) => isHiddenIn(range, key);
     for (let bounds = rangeAfterCursor(range, { cursor: this.#cursor, reverse });;) {
       const batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
       const queueAt = batch.findIndex(isHidden);

@@ -17,8 +17,11 @@ export type {
   AtomicCheck,
   AtomicOperation,
   DenoKv,
+  KvChange,
   KvCommitError,
   KvCommitResult,
+  KvCronOptions,
+  KvCronRun,
   KvCursorIterator,
   KvDelivery,
   KvEnqueueOptions,
@@ -32,9 +35,11 @@ export type {
   KvListOptions,
   KvListSelector,
   KvMutation,
+  KvQueueOptions,
   KvQueueStats,
   KvReadOptions,
   KvSetOptions,
+  KvWatchPrefixOptions,
 } from "./deno_kv.ts";
 export { KvU64 } from "./kv_u64.ts";
 export { openKv, type OpenKvOptions } from "./open_kv.ts";

@@ -12,7 +12,7 @@ export const KV_LIMITS = {
   // A failed message and its copies must fit into one write.
   messageBytes: 131_072,
   undeliveredKeys: 10,
-  backoffs: 5,
+  backoffs: 100,
 } as const;
 
 const INVALID_REQUEST_MESSAGES = {
@@ -46,6 +46,8 @@ const INVALID_REQUEST_MESSAGES = {
   delayType: "Delay cannot be NaN",
   delayNegative: "Delay must be >= 0",
   delaySize: "Delay cannot be greater than 30 days",
+  name: 'A name must have 1 to 64 letters, digits, "_", "." or "-", and not begin with "." or "-"',
+  after: "after must be an event of a watch, or have a versionstamp",
   handler: "The handler of a queue must be a function",
   concurrency: "concurrency must be a positive integer",
   leaseMs: "leaseMs must be a finite number of at least 100",

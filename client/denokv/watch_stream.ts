@@ -33,7 +33,14 @@ export function watchStream(
     }
   }
 
-  const source = changes();
+  return streamOf(changes(), cancelled);
+}
+
+/** Returns a stream of what a generator yields. Cancelling it aborts the controller, which must end the generator. */
+export function streamOf<T>(
+  source: AsyncGenerator<T, void>,
+  cancelled: AbortController,
+): ReadableStream<T> {
   return new ReadableStream({
     async pull(controller) {
       const { done, value } = await source.next();

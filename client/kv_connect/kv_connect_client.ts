@@ -24,7 +24,7 @@ import type { ConnectOptions } from "../options.ts";
 import { createRequestStack } from "../parts.ts";
 import { createInterceptionCheck } from "../runtime/choice.ts";
 import { sendWatch } from "./socket_watches.ts";
-import { framesOf, skipToLatestFrames } from "./watch_frames.ts";
+import { framesOf, readAhead, UnreadMessages } from "./watch_frames.ts";
 import { type WatchConnectionPool, WatchPools } from "./watch_pools.ts";
 
 export { backoffMs, onAbort };
@@ -82,7 +82,7 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #endpoints: EndpointPicker;
   readonly #discovery: Discovery;
   /** Returns a requester that opens watches, and uses this `fetch` if it needs HTTP. */
-  readonly #watchRequesterOn: (fetch: Fetch) => Requester;
+  readonly #watchRequesterOn: (fetch: Fetch, keepsAll: boolean) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
   /** The size up to which a result is cheaper as a message than over HTTP. A WebSocket needs base64. */
@@ -118,10 +118,11 @@ export class KvConnectClient implements AsyncDisposable {
     this.#smallResultBytesMax = "direct" in options
       ? MESSAGE_RESULT_BYTES_MAX
       : WEBSOCKET_REQUEST_BYTES_MAX;
-    this.#watchRequesterOn = (fetch) =>
+    this.#watchRequesterOn = (fetch, keepsAll) =>
       new Requester({
         ...context,
-        send: (endpoint, attempt) => sendWatch(attempt, (each) => send(endpoint, each, fetch)),
+        send: (endpoint, attempt) =>
+          sendWatch(attempt, { send: (each) => send(endpoint, each, fetch), keepsAll }),
       });
     this.#requester = requester;
     this.#limiters = { reads: this.#limiter(), writes: this.#limiter(), watches: this.#limiter() };
@@ -140,6 +141,11 @@ export class KvConnectClient implements AsyncDisposable {
   /** Whether requests fail because endpoints lead to another store than the one that this client uses. */
   get hasStoreConflict(): boolean {
     return this.#endpoints.stores.split !== null || this.#endpoints.lacksNode;
+  }
+
+  /** A number that changes when the client moves to another store, whose versionstamps are unrelated. */
+  get storeGeneration(): number {
+    return this.#endpoints.stores.generation;
   }
 
   /** Sends KV Connect's metadata request for a database, and returns the response. */
@@ -212,16 +218,26 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /**
-   * Sends a `Watch`, and yields its `WatchOutput` messages; an empty one is a ping. It may skip to
-   * the latest one if the caller is slow. Once it has begun, the watch continues through outages of
-   * any length. It ends with the signal or the client.
+   * Sends a `Watch`, and yields its `WatchOutput` messages; an empty one is a ping. Once it has begun,
+   * the watch continues through outages of any length. It ends with the signal or the client.
+   *
+   * @param messageOf Called whenever the watch is opened, after the caller has had all earlier messages.
+   * @param options Without `keepsAll`, it may skip to the latest message if the caller is slow.
    */
   async *watch(
     database: string,
-    message: Uint8Array,
-    options: { readonly signal: AbortSignal },
+    messageOf: () => Uint8Array,
+    options: { readonly signal: AbortSignal; readonly keepsAll: boolean },
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    const call = { op: "watchKeys", fields: { database }, message, prefer: "any" } as const;
+    const callOf = (): Call<ReadableStream<Uint8Array>> => (
+      {
+        op: "watchKeys",
+        fields: { database },
+        message: messageOf(),
+        prefer: "any",
+        check: isStream,
+      }
+    );
     const left = new AbortController();
     const signals = [this.#closing.signal, options.signal, left.signal];
     const scope = new RequestScope(this.timers, Infinity, signals);
@@ -233,7 +249,7 @@ export class KvConnectClient implements AsyncDisposable {
       http.pool?.leave();
     });
     try {
-      yield* this.#follow({ ...call, check: isStream }, { http, scope });
+      yield* this.#follow(callOf, { http, scope, keepsAll: options.keepsAll });
     } catch (error) {
       if (!scope.signal.aborted) throw error;
     } finally {
@@ -286,8 +302,12 @@ export class KvConnectClient implements AsyncDisposable {
    * another node.
    */
   async *#follow(
-    call: Call<ReadableStream<Uint8Array>>,
-    { http, scope }: { readonly http: WatchHttpState; readonly scope: RequestScope },
+    callOf: () => Call<ReadableStream<Uint8Array>>,
+    { http, scope, keepsAll }: {
+      readonly http: WatchHttpState;
+      readonly scope: RequestScope;
+      readonly keepsAll: boolean;
+    },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { signal } = scope;
     let endpoint = "";
@@ -300,7 +320,10 @@ export class KvConnectClient implements AsyncDisposable {
       this.#limiters.watches.run(
         { timeoutMs: limitMs, signal },
         (timeoutMs) =>
-          this.#watchRequesterOn(fetch).read({ ...call, onServed }, { signal, timeoutMs }),
+          this.#watchRequesterOn(fetch, keepsAll).read({ ...callOf(), onServed }, {
+            signal,
+            timeoutMs,
+          }),
       );
     const reopen = () =>
       open(Infinity).catch((error) => {
@@ -313,7 +336,10 @@ export class KvConnectClient implements AsyncDisposable {
       if (body !== null) {
         const stream = this.#discovery.streamScope(endpoint, signal);
         const frames = framesOf(body, { signal: stream.signal, timers: this.timers });
-        for await (const frame of http.pool?.isShared ? skipToLatestFrames(frames) : frames) {
+        const read = http.pool?.isShared
+          ? readAhead(frames, new UnreadMessages({ keepsAll }))
+          : frames;
+        for await (const frame of read) {
           if (this.#endpoints.stores.isOfOtherStore(endpoint)) break;
           this.#discovery.onStreaming(endpoint, { isAnnounced: false });
           failures = 0;

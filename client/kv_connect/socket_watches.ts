@@ -4,7 +4,7 @@
 import type { Attempt, AttemptResult } from "../connection/attempt.ts";
 import type { SocketMessage, SocketMultiplexer } from "../connection/socket.ts";
 import { bytesOfBase64 } from "../wire/base64.ts";
-import { frameOf } from "./watch_frames.ts";
+import { frameOf, UnreadMessages } from "./watch_frames.ts";
 
 /**
  * Sends the attempt that opens a watch, over a WebSocket if the node takes it there. The body of a
@@ -12,13 +12,17 @@ import { frameOf } from "./watch_frames.ts";
  */
 export async function sendWatch(
   attempt: Attempt,
-  send: (attempt: Attempt) => Promise<AttemptResult>,
+  { send, keepsAll }: {
+    readonly send: (attempt: Attempt) => Promise<AttemptResult>;
+    readonly keepsAll: boolean;
+  },
 ): Promise<AttemptResult> {
   const sent: { source?: SocketWatchSource } = {};
   const result = await send({
     ...attempt,
     operation: { ...attempt.operation, isSmall: true },
-    onWatchSent: (socket, id) => sent.source = new SocketWatchSource(socket, id),
+    onWatchSent: (socket, id) =>
+      sent.source = new SocketWatchSource(socket, id, new UnreadMessages({ keepsAll })),
   });
   if (sent.source === undefined) return result;
   if (result.kind === "success") {
@@ -31,26 +35,27 @@ export async function sendWatch(
   return isUnknown ? await send(attempt) : result;
 }
 
-/** The source of a watch's stream. It keeps only the latest message, since each has the whole state. */
+/** The source of a watch's stream. */
 class SocketWatchSource {
   readonly #socket: SocketMultiplexer;
   readonly #id: number;
-  /** The latest message in base64, which is empty for a ping; null if the reader has had it. */
-  #latest: string | null = null;
+  /** The messages in base64. */
+  readonly #unread: UnreadMessages<string>;
   #hasEnded = false;
   /** The stream's controller while its reader waits. */
   #waiting: ReadableStreamDefaultController<Uint8Array> | null = null;
 
-  constructor(socket: SocketMultiplexer, id: number) {
+  constructor(socket: SocketMultiplexer, id: number, unread: UnreadMessages<string>) {
+    this.#unread = unread;
     this.#socket = socket;
     this.#id = id;
     socket.follow(id, (message) => this.#onMessage(message));
   }
 
   pull(controller: ReadableStreamDefaultController<Uint8Array>): void {
-    const latest = this.#latest;
-    this.#latest = this.#waiting = null;
-    if (latest !== null) controller.enqueue(frameOf(bytesOfBase64(latest)));
+    const message = this.#unread.take();
+    this.#waiting = null;
+    if (message !== undefined) controller.enqueue(frameOf(bytesOfBase64(message)));
     else if (this.#hasEnded) controller.close();
     else this.#waiting = controller;
   }
@@ -66,8 +71,7 @@ class SocketWatchSource {
 
   #onMessage(message: SocketMessage | null): void {
     const waiting = this.#waiting;
-    if (typeof message?.message !== "string") this.cancel();
-    else if (message.message !== "" || this.#latest === null) this.#latest = message.message;
+    if (typeof message?.message !== "string" || !this.#unread.add(message.message)) this.cancel();
     if (waiting !== null) this.pull(waiting);
   }
 }

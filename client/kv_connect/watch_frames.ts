@@ -69,20 +69,52 @@ async function* readChunksUntilSilence(
   }
 }
 
+/** A watch that skips nothing ends when its reader is this far behind, and is later opened again. */
+const UNREAD_BYTES_MAX = 1_048_576;
+
 /**
- * Reads frames as fast as they arrive, and yields the latest one whenever the caller asks. Skipping
- * frames is safe, since each frame except a ping has the whole state. The caller must end the
- * source when it stops iterating.
+ * The messages of a watch that have arrived before its reader wants them. A watch of keys keeps only the
+ * latest, since each except a ping has the whole state.
  */
-export async function* skipToLatestFrames(
+export class UnreadMessages<Message extends { readonly length: number }> {
+  readonly #keepsAll: boolean;
+  readonly #messages: Message[] = [];
+  #length = 0;
+
+  constructor({ keepsAll }: { readonly keepsAll: boolean }) {
+    this.#keepsAll = keepsAll;
+  }
+
+  /** Adds a message. Returns whether there is room for another. */
+  add(message: Message): boolean {
+    if (message.length === 0 && this.#messages.length > 0) return true;
+    if (!this.#keepsAll) this.take();
+    this.#messages.push(message);
+    this.#length += message.length;
+    return this.#length <= UNREAD_BYTES_MAX || this.#messages.length === 1;
+  }
+
+  /** Removes and returns the oldest message. */
+  take(): Message | undefined {
+    const message = this.#messages.shift();
+    this.#length -= message?.length ?? 0;
+    return message;
+  }
+}
+
+/**
+ * Reads frames as fast as they arrive, so that they hold up no other stream of their connection. The
+ * caller must end the source when it stops iterating.
+ */
+export async function* readAhead(
   frames: AsyncIterable<Uint8Array>,
+  unread: UnreadMessages<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let latest: Uint8Array | undefined;
   let hasEnded = false;
   let wake = () => {};
   const reading = (async () => {
     for await (const frame of frames) {
-      if (frame.length > 0 || latest === undefined) latest = frame;
+      if (!unread.add(frame)) return;
       wake();
     }
   })();
@@ -90,9 +122,7 @@ export async function* skipToLatestFrames(
     hasEnded = true;
     wake();
   });
-  while (latest !== undefined || !hasEnded) {
-    const frame = latest;
-    latest = undefined;
+  for (let frame; (frame = unread.take()) !== undefined || !hasEnded;) {
     if (frame !== undefined) yield frame;
     else await new Promise<void>((resolve) => wake = resolve);
   }

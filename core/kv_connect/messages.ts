@@ -69,11 +69,17 @@ const READ_RANGE_CODEC = createMessageCodec<ReadRange>({
 export interface SnapshotRead {
   /** The ranges. */
   readonly ranges?: readonly ReadRange[];
+  /** RaftKV extension: the versionstamp as of which to read the entries; the present if not given. */
+  readonly asOf?: string;
+  /** RaftKV extension: whether the response is to have `asOf` and `dateMs`. */
+  readonly withTime?: boolean;
 }
 
 /** The protobuf codec of {@linkcode SnapshotRead}. */
 export const SNAPSHOT_READ: MessageCodec<SnapshotRead> = createMessageCodec<SnapshotRead>({
   ranges: [1, READ_RANGE_CODEC, REQUEST_MAX.ranges],
+  asOf: [100, "binary"],
+  withTime: [101, "bool"],
 });
 
 /** The result of reading one range. */
@@ -93,13 +99,20 @@ export const READ_RANGE_OUTPUT_CODEC: MessageCodec<ReadRangeOutput> = createMess
 });
 
 /** The response to a read. */
-interface SnapshotReadOutput {
+export interface SnapshotReadOutput {
   /** One result for each range of the request. */
   readonly ranges?: readonly ReadRangeOutput[];
   /** Whether the read is linearizable. */
   readonly readIsStronglyConsistent?: boolean;
   /** The status of the read, as a {@linkcode STATUS} code. */
   readonly status?: number;
+  /** RaftKV extension: the versionstamp of the revision that was read. */
+  readonly asOf?: string;
+  /**
+   * RaftKV extension: the date that the clocks of a majority have reached, in milliseconds since 1970.
+   * It is missing while the node has not heard from that many.
+   */
+  readonly dateMs?: number;
 }
 
 /** The protobuf codec of {@linkcode SnapshotReadOutput}. */
@@ -109,6 +122,8 @@ export const SNAPSHOT_READ_OUTPUT: MessageCodec<SnapshotReadOutput> = createMess
   ranges: [1, READ_RANGE_OUTPUT_CODEC, Infinity],
   readIsStronglyConsistent: [4, "bool"],
   status: [8, "integer"],
+  asOf: [100, "binary"],
+  dateMs: [101, "integer"],
 });
 
 /** A condition of a write. */
@@ -215,11 +230,17 @@ const WATCH_KEY_CODEC = createMessageCodec<WatchKey>({ key: [1, "binary"] });
 export interface Watch {
   /** The keys. */
   readonly keys?: readonly WatchKey[];
+  /** RaftKV extension: with `after`, the key below which to watch all keys, in place of `keys`. */
+  readonly prefix?: string;
+  /** RaftKV extension: the versionstamp after which the watch of a prefix begins. */
+  readonly after?: string;
 }
 
 /** The protobuf codec of {@linkcode Watch}. */
 export const WATCH: MessageCodec<Watch> = createMessageCodec<Watch>({
   keys: [1, WATCH_KEY_CODEC, REQUEST_MAX.watchedKeys],
+  prefix: [100, "binary"],
+  after: [101, "binary"],
 });
 
 /** The state of a watched key. */
@@ -247,10 +268,19 @@ export interface WatchOutput {
   readonly status?: number;
   /** The state of each key of the request, all at one revision. */
   readonly keys?: readonly WatchKeyOutput[];
+  /** RaftKV extension: the next changes below a prefix, in order. A deletion has no `encoding`. */
+  readonly changes?: readonly KvEntry[];
+  /** RaftKV extension: the versionstamp up to which the watch of a prefix has now had all changes. */
+  readonly through?: string;
+  /** RaftKV extension: whether the store's history lacks the next changes, which ends the watch. */
+  readonly isCompacted?: boolean;
 }
 
 /** The protobuf codec of {@linkcode WatchOutput}. */
 export const WATCH_OUTPUT: MessageCodec<WatchOutput> = createMessageCodec<WatchOutput>({
   status: [1, "integer"],
   keys: [2, WATCH_KEY_OUTPUT_CODEC, Infinity],
+  changes: [100, KV_ENTRY_CODEC, Infinity],
+  through: [101, "binary"],
+  isCompacted: [102, "bool"],
 });

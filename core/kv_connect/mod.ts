@@ -20,6 +20,7 @@ export {
   SNAPSHOT_READ,
   SNAPSHOT_READ_OUTPUT,
   type SnapshotRead,
+  type SnapshotReadOutput,
   WATCH,
   type Watch,
   WATCH_OUTPUT,

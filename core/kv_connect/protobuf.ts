@@ -20,9 +20,9 @@ export interface MessageCodec<Message> {
   /**
    * Decodes a message, and skips unknown fields. Byte fields of the result are views of `bytes`.
    *
-   * @throws {DecodeError} if `bytes` are not a valid message, or it has too many fields
+   * @throws {DecodeError} if `bytes` are not a valid message, or it has more than `fieldsMax` fields
    */
-  decode(bytes: Uint8Array): Message;
+  decode(bytes: Uint8Array, fieldsMax?: number): Message;
 }
 
 /**
@@ -88,8 +88,8 @@ class Codec implements MessageCodec<unknown> {
     return writer.peek(0);
   }
 
-  decode(bytes: Uint8Array): FieldValuesByName {
-    return this.read(bytes, { fields: DECODED_FIELDS_MAX });
+  decode(bytes: Uint8Array, fieldsMax: number = DECODED_FIELDS_MAX): FieldValuesByName {
+    return this.read(bytes, { fields: fieldsMax });
   }
 
   /**
@@ -246,7 +246,7 @@ function packedSizeBytes(items: readonly number[]): number {
 }
 
 /**
- * Maximum number of fields in a message, with all nested ones. It bounds the work for unknown and
+ * The usual maximum of fields in a message, with all nested ones. It bounds the work for unknown and
  * repeated fields. The largest write has 10,400 fields.
  */
 const DECODED_FIELDS_MAX = 16_384;

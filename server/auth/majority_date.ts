@@ -1,4 +1,4 @@
-// The wall-clock time that a node uses to create tokens and check their expiry.
+// The wall-clock time as a node has checked it against its majority, for tokens and for schedules.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
@@ -29,4 +29,19 @@ export function ownDateUnlessOutvotedMs(
   if (configuration.voters.every((id) => aheadMs(id) === 0)) return ownMs;
   return ownMs + Math.max(0, quorumValue(configuration, aheadMs)) -
     Math.max(0, quorumValue(configuration, (id) => -aheadMs(id)));
+}
+
+/**
+ * Returns the latest time that the clocks of a quorum have all reached; undefined until that many have
+ * reported. So a clock that is ahead is never believed, also not just after a start.
+ */
+export function majorityDateMs(
+  { configuration, reports }: MemberClocks,
+  clock: Clock,
+): number | undefined {
+  const dateMs = quorumValue(configuration, (id) => {
+    const report = reports.get(id);
+    return report === undefined ? -Infinity : report.timeMs + clock.nowMs() - report.receivedMs;
+  });
+  return Number.isFinite(dateMs) ? Math.floor(dateMs) : undefined;
 }

@@ -82,8 +82,15 @@ export function versionstampOf(revision: number): string {
     );
 }
 
-/** Returns the last revision whose versionstamp is at most this one. */
+/**
+ * Returns the last revision whose versionstamp is at most this one.
+ *
+ * @throws {ApiError} if it is malformed
+ */
 export function revisionOf(versionstamp: string): number {
+  if (versionstamp.length !== 10) {
+    throw new ApiError("invalid_body", "A versionstamp must have ten bytes.");
+  }
   let revision = 0;
   for (let at = 0; at < 8; at++) revision = revision * 256 + versionstamp.charCodeAt(at);
   return Math.min(revision, Number.MAX_SAFE_INTEGER - 1);

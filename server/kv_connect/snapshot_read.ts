@@ -9,14 +9,16 @@ import {
   REQUEST_MAX,
   SNAPSHOT_READ_OUTPUT,
   type SnapshotRead,
+  type SnapshotReadOutput,
   STATUS,
 } from "@raftkv/core/kv-connect";
 import { ApiError } from "@raftkv/core/api";
 import { MESSAGE_RESULT_BYTES_MAX } from "@raftkv/core/api/deno-kv";
 import type { KeyRange, KvReader, KvRecord, KvView, RangeRequest } from "@raftkv/core/kv";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
-import { toKvEntry, versionstampOf } from "./entries.ts";
+import { revisionOf, toKvEntry, versionstampOf } from "./entries.ts";
 import { type ChunkSource, RESPONSE_MEMORY_WINDOW_BYTES } from "../flow/mod.ts";
+import { requireReadableRevision } from "../operations/read.ts";
 import { runSteps, type Steps, waitingFor, workUnitsForBytes } from "../steps.ts";
 
 /**
@@ -28,6 +30,7 @@ export interface RequestedRange {
   readonly mode: "read";
   readonly range: KeyRange;
   readonly asked: ReadRange;
+  readonly request: SnapshotRead;
 }
 
 /**
@@ -37,11 +40,11 @@ export interface RequestedRange {
  */
 export function* translateReadRanges(
   { database }: Pick<DatabaseCall, "database">,
-  { ranges = [] }: SnapshotRead,
+  request: SnapshotRead,
 ): Steps<readonly RequestedRange[]> {
   const wanted: RequestedRange[] = [];
   let entries = 0;
-  for (const asked of ranges) {
+  for (const asked of request.ranges ?? []) {
     const { start = "", end = "", limit = 0, countOnly = false } = asked;
     if (!countOnly && (limit < 1 || (entries += limit) > REQUEST_MAX.entries)) {
       throw new ApiError(
@@ -50,7 +53,13 @@ export function* translateReadRanges(
       );
     }
     yield workUnitsForBytes(start.length + end.length);
-    wanted.push({ kind: "range", mode: "read", range: database.rangeOf(start, end), asked });
+    wanted.push({
+      kind: "range",
+      mode: "read",
+      range: database.rangeOf(start, end),
+      asked,
+      request,
+    });
   }
   return wanted;
 }
@@ -113,6 +122,9 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
   readonly #call: DatabaseCall;
   readonly #wanted: readonly RequestedRange[];
   readonly #store: KvReader;
+  readonly #revision: Pick<RangeRequest, "revision">;
+  /** The fields of the response besides its ranges. */
+  readonly #furtherFields: SnapshotReadOutput;
   #view: KvView | undefined;
   /**
    * The expiry time of each lease, as the first pass saw it. It is cached because a later write may
@@ -127,6 +139,13 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
     this.#call = call;
     this.#wanted = wanted;
     this.#store = store;
+    const { asOf, withTime } = wanted[0]?.request ?? {};
+    const revision = requireReadableRevision(store, asOf ? revisionOf(asOf) : undefined);
+    this.#revision = asOf ? { revision } : {};
+    const dateMs = withTime ? call.node.service.majorityDateMs() : undefined;
+    this.#furtherFields = withTime
+      ? { ...SUCCESS_OUTPUT_FIELDS, asOf: versionstampOf(revision), ...dateMs && { dateMs } }
+      : SUCCESS_OUTPUT_FIELDS;
   }
 
   get view(): KvView {
@@ -201,7 +220,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       }
       ranges.push(wanted.asked.countOnly === true ? yield* this.#countOf(wanted) : { values });
     }
-    const output = { ranges, ...SUCCESS_OUTPUT_FIELDS };
+    const output = { ranges, ...this.#furtherFields };
     return this.sizeBytes > MESSAGE_RESULT_BYTES_MAX
       ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
       : SNAPSHOT_READ_OUTPUT.encode(output);
@@ -239,7 +258,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
         }
       }
     }
-    chunk.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS_OUTPUT_FIELDS));
+    chunk.raw(SNAPSHOT_READ_OUTPUT.encode(this.#furtherFields));
     yield chunk.finish();
   }
 
@@ -285,6 +304,7 @@ class SnapshotReadEncoder implements DeferredLargeResponse {
       descending,
       keysOnly,
       bytesMax: PAGE_BYTES_MAX,
+      ...this.#revision,
     };
     for (let count = 0;;) {
       const page = (this.#view ?? this.#store).range(request);

@@ -8,6 +8,7 @@ import { MultiWatchSession, type WatchFormat } from "../service/watches/range_wa
 import type { Steps } from "../steps.ts";
 import { type DatabaseCall, readLinearizably } from "./call.ts";
 import { toKvEntry } from "./entries.ts";
+import { KEEP_ALIVE_INTERVAL_MS, openPrefixWatch } from "./prefix_watches.ts";
 import type { KeysWatch } from "../websocket/deno_kv_watches.ts";
 
 /**
@@ -17,8 +18,9 @@ import type { KeysWatch } from "../websocket/deno_kv_watches.ts";
  */
 export async function openWatch(
   call: DatabaseCall,
-  { keys: asked = [] }: Watch,
+  { keys: asked = [], prefix = "", after }: Watch,
 ): Promise<KeysWatch> {
+  if (after !== undefined) return await openPrefixWatch(call, { prefix, after });
   const { node: { service, machine }, caller, database, isDenoClient } = call;
   const { events, guard, monitor, host: { scheduler } } = service;
   const keys = asked.map(({ key: tuple = "" }) =>
@@ -120,4 +122,3 @@ const ENCODED_SUCCESS_STATUS = WATCH_OUTPUT.encode({ status: STATUS.success });
  * share.
  */
 const JOINED_FRAME_BYTES_MAX = 8_192;
-const KEEP_ALIVE_INTERVAL_MS = 5_000;

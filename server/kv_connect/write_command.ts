@@ -72,7 +72,6 @@ function toRevisionCheck(database: Database, check: Check): RevisionCheck {
   const relation = RELATIONS[check.relation ?? 0];
   if (relation === undefined) throw invalidBodyError("A check has an unknown relation");
   if (versionstamp === "") return { key, relation, revision: 0 };
-  if (versionstamp.length !== 10) throw invalidBodyError("A versionstamp must have ten bytes");
   const revision = revisionOf(versionstamp);
   const isOurs = revision > 0 && versionstampOf(revision) === versionstamp;
   if (isOurs || relation === ">") return { key, relation, revision };

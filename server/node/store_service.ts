@@ -10,7 +10,7 @@ import { type LeaseLifetime, LeaseRenewalBatcher } from "../service/requests/ren
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
-import { ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
+import { majorityDateMs, ownDateUnlessOutvotedMs } from "../auth/majority_date.ts";
 import { tokenRequirementOf } from "../config/open_access.ts";
 import { Semaphore, WriteQueue } from "../flow/mod.ts";
 
@@ -72,7 +72,11 @@ export function createStoreService(options: StoreServiceOptions): StoreServicePa
     termOf: (lease) => leaseTermOf(lease, node, machine),
   });
   const proposer = new Proposer({ host, machine, monitor, guard, queue, renewals, requests });
-  const service = Object.assign(node, { events, proposeThen: proposer.propose.bind(proposer) });
+  const service = Object.assign(node, {
+    events,
+    proposeThen: proposer.propose.bind(proposer),
+    majorityDateMs: () => majorityDateMs(replica, host.clock),
+  });
   return { service, proposer, writeQueue: queue, renewals };
 }
 

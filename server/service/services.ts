@@ -234,6 +234,9 @@ export interface StoreService extends ServingNode {
 
   /** The revisions that the node applies, for watches. */
   readonly events: RevisionFeed;
+
+  /** Returns the date that the clocks of a majority have reached, if that many have reported it. */
+  majorityDateMs(): number | undefined;
 }
 
 /** Serves administrative requests. */

@@ -3,6 +3,7 @@
 import type { RunningNode } from "@raftkv/server";
 import type { OpenOptions } from "@raftkv/embed";
 import type { TokenSource } from "@raftkv/client";
+import type { DenoKv } from "@raftkv/denokv";
 
 /** The guarantees that do not hold on every transport. */
 export type OptionalGuarantee = "exactlyOnce" | "writeOrder" | "joinsTrace" | "separatesTraces";
@@ -13,7 +14,12 @@ export interface Client {
   get(key: string): Promise<string | null>;
   put(key: string, value: string): Promise<void>;
   delete(key: string): Promise<void>;
+  /** The handle itself, on a transport of Deno KV. */
+  readonly database?: DenoKv;
 }
+
+/** The name of a call of a {@linkcode Client}. */
+export type Call = "get" | "put" | "delete";
 
 /** A node, and a client that reaches it by one transport. */
 export interface Opened {
@@ -58,7 +64,7 @@ export interface Transport {
   /** Returns the key under which the native API finds a key of the client. */
   storedKeyOf(key: string): string;
   /** Returns the path that a call must take with a value of this size. */
-  pathOf(call: keyof Client, valueBytes: number): Path;
+  pathOf(call: Call, valueBytes: number): Path;
   /** Starts a node and a client, and adds both to `owned`. The client uses the token of the options. */
   open(options: NodeOptions, owned: AsyncDisposableStack): Promise<Opened>;
 }

@@ -44,6 +44,7 @@ import { BUDGET_BYTES_MAX } from "../../server/config/memory_limits.ts";
 
 /** Stands in for the store and its administration. The reports about it are the real ones. */
 export class FakeService implements Services, StoreService, AdminService {
+  readonly majorityDateMs = (): undefined => undefined;
   readonly service: FakeService = this;
   readonly admin: AdminService = this;
   host = systemHost;

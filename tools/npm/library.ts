@@ -4,6 +4,8 @@ import { walkSync } from "@std/fs/walk";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ROOT, scratchDirectory, step } from "../build_step.ts";
+import { bundle } from "../bundle/bundler.ts";
+import { NOTICES } from "../bundle/notices.ts";
 
 const REFERENCES = `/// <reference lib="es2022" />
 /// <reference lib="esnext.disposable" />
@@ -21,7 +23,11 @@ export async function buildClient(folder: string): Promise<object> {
 /** Writes the files of `@raftkv/denokv`, and returns its own fields of `package.json`. */
 export async function buildDenoKv(folder: string): Promise<object> {
   const description = "The interface of Deno KV on RaftKV, a replicated key-value store";
-  return { description, ...await buildLibrary("client/denokv", folder) };
+  const fields = await buildLibrary("client/denokv", folder);
+  // Its parser of cron expressions is part of the bundle.
+  const { notices } = await bundle(["--external=node:v8", "client/denokv/mod.ts"]);
+  Deno.writeTextFileSync(join(folder, NOTICES), notices);
+  return { description, ...fields };
 }
 
 async function buildLibrary(member: string, folder: string): Promise<object> {

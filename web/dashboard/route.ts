@@ -20,8 +20,8 @@ export interface Route {
   readonly page: keyof typeof PAGE_TITLES;
   /** `explained` opens "How this cluster works" on the Cluster page. */
   readonly view?: string | undefined;
-  /** The database whose queue is open. */
-  readonly database?: string | undefined;
+  /** The path of the queue that is open. */
+  readonly queue?: string | undefined;
   readonly prefix?: string | undefined;
   /** The key to show on the Keys page, or whose history to show on the Changes page. */
   readonly key?: string | undefined;
@@ -59,7 +59,7 @@ export function parseRoute(fragment: string): Route {
   return {
     page: Object.hasOwn(PAGE_TITLES, page) ? page as Route["page"] : "cluster",
     view: text("view"),
-    database: text("database"),
+    queue: text("queue"),
     prefix: text("prefix"),
     key: text("key"),
     search: text("search"),

@@ -13,7 +13,7 @@ import {
   type DatabaseMetadata,
   type KvConnectClient,
 } from "@raftkv/client/kv-connect";
-import { lateFailureOf, type MessageCodec, SNAPSHOT_READ } from "@raftkv/core/kv-connect";
+import { lateFailureOf, type MessageCodec, SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
 
@@ -158,7 +158,16 @@ export class Forwarder {
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array, undefined> {
     using held = this.#clients.acquire(token);
-    for await (const output of held.client.watch(database, message, { signal })) {
+    const keepsAll = decodeOrNull(WATCH, message)?.after !== undefined;
+    let hasBegun = false;
+    const messageOf = () => {
+      if (keepsAll && hasBegun) {
+        throw new Error("Only the program knows where its prefix watch continues");
+      }
+      return message;
+    };
+    for await (const output of held.client.watch(database, messageOf, { signal, keepsAll })) {
+      hasBegun = true;
       const frame = new Uint8Array(4 + output.length);
       new DataView(frame.buffer).setUint32(0, output.length, true);
       frame.set(output, 4);

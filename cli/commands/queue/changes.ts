@@ -48,7 +48,7 @@ export async function discard(invocation: Invocation<"all" | "yes">): Promise<Ex
   const selected = await selectFailedMessages(invocation, store);
   const explanation =
     `This deletes ${countWithNoun(selected.count, "failed message")} of the queue ` +
-    `${selected.database}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
+    `${selected.path}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
   if (selected.count > 0) {
     await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
   }
@@ -66,21 +66,21 @@ async function selectFailedMessages(
   { positionals, flags }: Invocation<"all">,
   store: QueueStore,
 ): Promise<SelectedFailedMessages> {
-  const database = positionals[0]!;
+  const path = positionals[0]!;
   const ids = [...new Set(positionals.slice(1))];
   if (flags.has("all") === ids.length > 0) {
-    throw new UsageError("Cannot choose the messages: Give the database, then either ids or --all");
+    throw new UsageError("Cannot choose the messages: Give the queue, then either ids or --all");
   }
-  const { failed, revision } = await readQueueStateOrThrow(store, database);
-  if (flags.has("all")) return { database, revision, count: failed };
+  const { failed, revision } = await readQueueStateOrThrow(store, path);
+  if (flags.has("all")) return { path, revision, count: failed };
   for (const id of ids) {
-    if (await readFailedMessageEntry(store, { database, id }) !== null) continue;
+    if (await readFailedMessageEntry(store, { path, id }) !== null) continue;
     throw new CommandFailure(
-      `No such failed message: ${printable(id)}; raftkv queue show ${database} lists them`,
+      `No such failed message: ${printable(id)}; raftkv queue show ${path} lists them`,
       { code: "message_not_found", exitCode: EXIT.notFound },
     );
   }
-  return { database, ids, count: ids.length };
+  return { path, ids, count: ids.length };
 }
 
 /**

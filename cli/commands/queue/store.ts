@@ -1,8 +1,12 @@
 // The queues of the cluster to which a command is connected.
 
 import type { Client } from "@raftkv/client";
-import { isDatabaseName } from "@raftkv/core/api";
-import { type QueueState, type QueueStore, readQueueState } from "@raftkv/denokv/queues";
+import {
+  isQueuePath,
+  type QueueState,
+  type QueueStore,
+  readQueueState,
+} from "@raftkv/denokv/queues";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { printableJson } from "../../terminal/printable.ts";
@@ -25,22 +29,22 @@ export function queueStoreOf(client: Client): QueueStore {
 }
 
 /**
- * Returns the state of a database's queue.
+ * Returns the state of a queue.
  *
- * @throws {UsageError} if no database can have the name
- * @throws {CommandFailure} if it has no queue
+ * @throws {UsageError} if no queue can have the path
+ * @throws {CommandFailure} if there is no such queue
  */
 export async function readQueueStateOrThrow(
   store: QueueStore,
-  database: string,
+  path: string,
 ): Promise<QueueState> {
-  if (!isDatabaseName(database)) {
-    const given = printableJson(database);
-    throw new UsageError(`Cannot read DATABASE: Expected a name from raftkv queue list: ${given}`);
+  if (!isQueuePath(path)) {
+    const given = printableJson(path);
+    throw new UsageError(`Cannot read QUEUE: Expected a name from raftkv queue list: ${given}`);
   }
-  const state = await readQueueState(store, database, { dateMs: Date.now() });
+  const state = await readQueueState(store, path, { dateMs: Date.now() });
   if (state !== null) return state;
-  throw new CommandFailure(`No such queue: ${database}; raftkv queue list shows the queues`, {
+  throw new CommandFailure(`No such queue: ${path}; raftkv queue list shows the queues`, {
     code: "queue_not_found",
     exitCode: EXIT.notFound,
   });

@@ -33,7 +33,7 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
   });
   const failing = queues.find(({ failed }) => failed > 0);
   if (failing !== undefined) {
-    await output.note(`raftkv queue show ${failing.database} prints the errors of failed messages`);
+    await output.note(`raftkv queue show ${failing.path} prints the errors of failed messages`);
   }
   return EXIT.ok;
 }
@@ -41,15 +41,15 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
 /** Shows one queue with its oldest and its failed messages. */
 export async function show(
   invocation: Invocation<never, "limit">,
-  database: string,
+  path: string,
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
   const limit = parseCountFlag(flags, "limit") ?? LIMIT_DEFAULT;
   await using client = openCommandClient(invocation);
   const store = queueStoreOf(client);
-  const state = await readQueueStateOrThrow(store, database);
-  const oldest = await readOldestWaitingMessage(store, database, { dateMs: Date.now() });
-  const failedMessages = await readNewestFailedMessages(store, database, { limit });
+  const state = await readQueueStateOrThrow(store, path);
+  const oldest = await readOldestWaitingMessage(store, path, { dateMs: Date.now() });
+  const failedMessages = await readNewestFailedMessages(store, path, { limit });
   const paragraphs = [
     formatQueueTable([state]),
     ...oldest === null ? [] : [describeOldestReadyMessage(oldest)],
@@ -64,7 +64,7 @@ export async function show(
   }
   if (state.failed > 0) {
     await output.note(
-      `raftkv queue retry ${database} and raftkv queue discard ${database} take ids, or --all`,
+      `raftkv queue retry ${path} and raftkv queue discard ${path} take ids, or --all`,
     );
   }
   return EXIT.ok;
@@ -72,14 +72,14 @@ export async function show(
 
 async function readNewestFailedMessages(
   store: QueueStore,
-  database: string,
+  path: string,
   { limit }: { readonly limit: number },
 ): Promise<QueueMessage[]> {
   const all: QueueMessage[] = [];
   let after: string | undefined;
   while (all.length < limit) {
     const page = { limit: Math.min(PAGE_MESSAGES, limit - all.length), after };
-    const { messages, next } = await readFailedMessagePage(store, database, page);
+    const { messages, next } = await readFailedMessagePage(store, path, page);
     all.push(...messages);
     if (next === null) break;
     after = next;
@@ -89,11 +89,11 @@ async function readNewestFailedMessages(
 
 function formatQueueTable(queues: readonly QueueState[]): string {
   const figures = ["READY", "OLDEST", "RUNNING", "DELAYED", "FAILED"];
-  const rows = queues.map(({ database, ready, readySinceMs, running, delayed, failed }) =>
-    [database, ready, describeAgeSince(readySinceMs), running, delayed, failed].map(String)
+  const rows = queues.map(({ path, ready, readySinceMs, running, delayed, failed }) =>
+    [path, ready, describeAgeSince(readySinceMs), running, delayed, failed].map(String)
   );
   return tableLines([
-    { title: "DATABASE", align: "left" },
+    { title: "QUEUE", align: "left" },
     ...figures.map((title) => ({ title, align: "right" as const })),
   ], rows).join("\n");
 }

@@ -1,6 +1,7 @@
 // The interruptible sleep of a queue consumer, and the errors after which it retries.
 
 import { KvError, type Timers } from "@raftkv/client";
+import { onAbort } from "@raftkv/client/kv-connect";
 
 /**
  * An interruptible sleep: `wait` resolves after a delay, or early when `ring` is called. Once the
@@ -49,4 +50,10 @@ export function isTransient(error: unknown): boolean {
 /** Whether the store has refused a write because it has reached its quota. */
 export function isQuotaExceeded(error: unknown): boolean {
   return error instanceof KvError && error.code === "quota_exceeded";
+}
+
+/** Calls back once a signal is aborted, unless the returned function is called before. */
+export function callWhenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
+  if (signal?.aborted) callback();
+  return signal === undefined ? () => {} : onAbort(signal, callback);
 }

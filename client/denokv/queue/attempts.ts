@@ -9,7 +9,7 @@ import type { Mutation } from "@raftkv/core/kv-connect";
 import { encodeKey } from "../key_codec.ts";
 import { encodeValue } from "../value_codec.ts";
 import { type Message, setMutation } from "./layout.ts";
-import type { QueueWriter } from "./queue_writer.ts";
+import type { Queue } from "./queue.ts";
 
 const BACKOFF_SCHEDULE_DEFAULT = [100, 1_000, 5_000, 30_000, 60_000];
 
@@ -40,11 +40,11 @@ export function withFailedAttemptCounted(message: Message): Message {
  * Returns the mutations for a message without attempts left. They store it as failed, and write its
  * value to its `keysIfUndelivered`.
  */
-export async function giveUpMutations(writer: QueueWriter, message: Message): Promise<Mutation[]> {
+export async function giveUpMutations(queue: Queue, message: Message): Promise<Mutation[]> {
   const { keysIfUndelivered = [] } = message;
   const value = await encodeValue(message.value);
   return [
     ...keysIfUndelivered.map((key) => setMutation(encodeKey(key), value)),
-    writer.failed(await encodeValue(message)),
+    queue.failed(await encodeValue(message)),
   ];
 }

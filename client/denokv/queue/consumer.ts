@@ -4,15 +4,15 @@
 // An idle consumer notices messages that a rollback brings back only at the next `enqueue`.
 
 import { KvError } from "@raftkv/client";
-import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
+import { backoffMs } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
 import { LogThrottle } from "@raftkv/core/reminder";
 import type { ListenerConnection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
-import { decodeKey } from "../key_codec.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
 import {
+  callWhenAborted,
   CONSUMER_RETRY_PAUSE_MS,
   InterruptibleSleep,
   isQuotaExceeded,
@@ -26,24 +26,19 @@ import {
   copyMutation,
   decodeMessageOrMarkUnreadable,
   encodeLeaseTerms,
-  encodeQueueKey,
   keyExistsCheck,
   queueEntriesIn,
   type QueueEntry,
-  queueFolderRange,
   remove,
   setMutation,
-  splitDelayedRange,
-  timeMsOf,
-  WAKE_CONSUMERS_KEY,
 } from "./layout.ts";
 import { WRITE_BYTES_MAX } from "./outbox.ts";
-import type { QueueWriter } from "./queue_writer.ts";
+import type { Queue } from "./queue.ts";
 import { Reaper } from "./reaper.ts";
 
 interface ConsumerContext {
   readonly connection: ListenerConnection;
-  readonly writer: QueueWriter;
+  readonly queue: Queue;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly options: KvListenOptions;
   /** Aborted when the database is closed. */
@@ -173,12 +168,12 @@ export class Consumer {
 
   /** Watches the signal key. It waits for a cluster that is down, and reports the reason once. */
   async #watch(): Promise<void> {
-    const { connection } = this.#context;
+    const { connection, queue } = this.#context;
     const stopped = this.#stopped.signal;
     const pause = new InterruptibleSleep(connection.timers, stopped);
     for (let isFirst = true; !stopped.aborted; isFirst = false) {
       try {
-        for await (const _ of connection.watch([WAKE_CONSUMERS_KEY], stopped)) {
+        for await (const _ of connection.watch([queue.signalKey], stopped)) {
           this.#isSignalled = this.#hasWatched = true;
           this.#signalled.ring();
         }
@@ -217,23 +212,25 @@ export class Consumer {
    * key changes.
    */
   async #claimNext(): Promise<number> {
-    const { connection } = this.#context;
+    const { connection, queue } = this.#context;
     const { count, countMax } = this.#last;
     // After a conflict, read more of the queue and claim a random part of it, which other consumers
     // are less likely to choose.
     const limit = Math.min(countMax, Math.max(this.#freeSlots, count) * 4 ** this.#conflicts);
-    const { due, later } = splitDelayedRange(connection.dateMs());
+    const { due, later } = queue.delayedRanges();
     const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
-      { ...queueFolderRange("ready"), limit },
+      { ...queue.rangeOf("ready"), limit },
       { ...due, limit },
       { ...later, limit: 1, keysOnly: true },
-      { ...queueFolderRange("leases"), limit: 1, keysOnly: true },
+      { ...queue.rangeOf("leases"), limit: 1, keysOnly: true },
     ])).map(queueEntriesIn);
     if (leases.length > 0) this.#reaper.onLeases();
-    const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(compareByKeyTime);
+    const head = delayed.length === 0
+      ? ready
+      : [...ready, ...delayed].sort((one, other) => queue.timeMsOf(one) - queue.timeMsOf(other));
     if (head.length === 0 || this.#stopped.signal.aborted) {
       this.#conflicts = 0;
-      return next === undefined ? Infinity : timeMsOf(next) - connection.dateMs();
+      return next === undefined ? Infinity : queue.timeMsOf(next) - connection.dateMs();
     }
     const size = Math.min(this.#freeSlots, CLAIM_MESSAGES_MAX);
     const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(head.length / size);
@@ -254,17 +251,17 @@ export class Consumer {
   }
 
   async #claim(waiting: readonly WaitingMessage[]): Promise<void> {
-    const { connection } = this.#context;
+    const { connection, queue } = this.#context;
     const first = waiting[0]!.entry;
     // The claim is named after its first message. Only one claim can take this version of that
     // message, so the name is unique.
-    const name = [...decodeKey(first.key).slice(3), toHex(first.versionstamp)].join("-");
+    const name = [...queue.partsOf(first).slice(1), toHex(first.versionstamp)].join("-");
     const value = await encodeLeaseTerms({ leaseMs: this.#leaseMs, usesAttempt: true });
-    const lease = { name, key: encodeQueueKey("leases", name), value };
+    const lease = { name, key: queue.keyOf("leases", name), value };
     const messages = waiting.map(({ entry, message }, at) => ({
       entry,
       message,
-      key: encodeQueueKey("running", name, `${at}`.padStart(2, "0")),
+      key: queue.keyOf("running", name, `${at}`.padStart(2, "0")),
     }));
     const sentMs = connection.timers.nowMs();
     let isClaimed = false;
@@ -340,14 +337,4 @@ function messagesForOneClaim(entries: readonly QueueEntry[]): readonly WaitingMe
     waiting.push({ entry, message });
   }
   return waiting;
-}
-
-function compareByKeyTime(one: QueueEntry, other: QueueEntry): number {
-  return timeMsOf(one) - timeMsOf(other);
-}
-
-/** Calls back once a signal is aborted, unless the returned function is called before. */
-function callWhenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
-  if (signal?.aborted) callback();
-  return signal === undefined ? () => {} : onAbort(signal, callback);
 }

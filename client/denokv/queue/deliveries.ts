@@ -21,11 +21,11 @@ import {
   storedValueOf,
 } from "./layout.ts";
 import { type ChangeOutcome, Outbox, type QueueChange } from "./outbox.ts";
-import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
+import type { Queue } from "./queue.ts";
 
 interface DeliveryRunnerContext {
   readonly connection: ListenerConnection;
-  readonly writer: QueueWriter;
+  readonly queue: Queue;
   readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly onError: (error: unknown) => void;
   readonly leaseMs: number;
@@ -59,10 +59,10 @@ export class DeliveryRunner {
   #isOver = false;
 
   constructor(context: DeliveryRunnerContext) {
-    const { connection, leaseMs, closing } = context;
+    const { connection, closing } = context;
     this.#context = context;
     this.#outbox = new Outbox(connection, closing);
-    this.#claims = new HeldClaims({ connection, outbox: this.#outbox, leaseMs, closing });
+    this.#claims = new HeldClaims({ ...context, outbox: this.#outbox });
     this.#claims.keep();
     closing.addEventListener("abort", () => this.#onClose(), { once: true });
   }
@@ -214,22 +214,20 @@ export class DeliveryRunner {
    * those that requeue the message or store it as failed.
    */
   async #mutationsAfter(entry: QueueEntry, result: DeliveryResult): Promise<readonly Mutation[]> {
-    const { writer } = this.#context;
+    const { queue } = this.#context;
     if (result.kind !== "failed") {
-      return result.kind === "handled"
-        ? []
-        : [copyMutation(entry, entry.key), WAKE_CONSUMERS_MUTATION];
+      return result.kind === "handled" ? [] : [copyMutation(entry, entry.key), queue.wake];
     }
     // The handler may have changed its copy of the value.
     const message = decodeMessageOrMarkUnreadable(entry);
     // An operator can retry it for a listener in another runtime.
-    if (message.isUnreadable) return [writer.failed(storedValueOf(entry))];
+    if (message.isUnreadable) return [queue.failed(storedValueOf(entry))];
     const failed = withFailedAttemptCounted(message);
     const delayMs = backoffMsOf(message);
     if (delayMs === undefined) {
-      return await giveUpMutations(writer, { ...failed, error: result.error });
+      return await giveUpMutations(queue, { ...failed, error: result.error });
     }
-    return [writer.waiting(await encodeValue(failed), delayMs), WAKE_CONSUMERS_MUTATION];
+    return [queue.waiting(await encodeValue(failed), delayMs), queue.wake];
   }
 }
 

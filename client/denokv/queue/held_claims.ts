@@ -4,12 +4,14 @@ import type { ListenerConnection } from "../connection.ts";
 import { KV_LIMITS } from "../refusal.ts";
 import { InterruptibleSleep } from "./alarm.ts";
 import { type Claim, HeldClaim } from "./held_claim.ts";
-import { queueEntriesIn, queueFolderRange } from "./layout.ts";
+import { queueEntriesIn } from "./layout.ts";
 import type { Outbox } from "./outbox.ts";
+import type { Queue } from "./queue.ts";
 import { RENEWALS_PER_LEASE } from "./reaper.ts";
 
 interface HeldClaimsContext {
   readonly connection: ListenerConnection;
+  readonly queue: Queue;
   readonly outbox: Outbox;
   readonly leaseMs: number;
   /** Aborted when the consumer no longer waits for its running handlers. */
@@ -88,7 +90,7 @@ export class HeldClaims {
     for (let at = 0; at < claims.length; at += KV_LIMITS.ranges) {
       const some = claims.slice(at, at + KV_LIMITS.ranges);
       const ranges = some.map(({ lease }) => ({
-        ...queueFolderRange("running", lease.name),
+        ...this.#context.queue.rangeOf("running", lease.name),
         limit: KV_LIMITS.checks,
         keysOnly: true,
       }));

@@ -1,17 +1,4 @@
-// The queue of a database as keys below `["raftkv:queue"]`. Each message is at exactly one place,
-// and moves to the next in one atomic write.
-//
-// ```text
-// "ready",   time, serial, versionstamp   a message that waits for a consumer since that time
-// "delayed", time, serial, versionstamp   a message that is due at that time
-// "running", lease, index                 a message that a consumer has claimed
-// "leases",  lease                        the length of that claim; written again to renew it
-// "failed",  time, serial, versionstamp   a message without attempts left, until it expires
-// "signal"                                written with each waiting message; consumers watch it
-// ```
-//
-// A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
-// make keys unique, and keep the order of one database handle's messages with the same time.
+// The stored form of the messages and leases of a queue, and the mutations that change them.
 
 import {
   type Check,
@@ -22,16 +9,10 @@ import {
   RELATIONS,
 } from "@raftkv/core/kv-connect";
 import type { KvKey } from "../deno_kv.ts";
-import { decodeKey, encodeKey } from "../key_codec.ts";
+import { encodeKey } from "../key_codec.ts";
 import { type Bounds, rangeUnderPrefix } from "../key_range.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
-import {
-  formatTimeKeyPart,
-  QUEUE_ROOT_KEY_PART,
-  type QueueKeyCategory,
-  UNREADABLE_ERROR_PREFIX,
-  WAKE_CONSUMERS_KEY_PART,
-} from "./names.ts";
+import { QUEUE_ROOT_KEY_PART, UNREADABLE_ERROR_PREFIX } from "./names.ts";
 
 /** A message as it is stored. */
 export interface Message {
@@ -58,43 +39,20 @@ export interface Message {
 /** An encoded queue entry that was read from the store, with all fields present. */
 export type QueueEntry = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
-/** The key that every enqueue writes. Consumers watch it to learn of new messages. */
-export const WAKE_CONSUMERS_KEY: string = encodeKey([QUEUE_ROOT_KEY_PART, WAKE_CONSUMERS_KEY_PART]);
-/** The range that contains all keys of the queue. */
+/** The range that contains all keys of all queues. */
 export const QUEUE_RANGE: Bounds = rangeUnderPrefix(encodeKey([QUEUE_ROOT_KEY_PART]));
 
 /**
- * Whether a range extends beyond the queue at both ends, so that a list or count must hide the
- * queue's keys. Any other range shows those that it contains.
+ * Whether a range extends beyond the queues at both ends, so that a list, count or watch must hide
+ * their keys. Any other range shows those that it contains.
  */
 export function spansQueue({ start, end }: Bounds): boolean {
   return start < QUEUE_RANGE.start && end > QUEUE_RANGE.end;
 }
 
-/** Returns an encoded key of the queue. */
-export function encodeQueueKey(folder: QueueKeyCategory, ...parts: readonly string[]): string {
-  return encodeKey([QUEUE_ROOT_KEY_PART, folder, ...parts]);
-}
-
-/** Returns the range of all keys below a key of the queue. */
-export function queueFolderRange(folder: QueueKeyCategory, ...parts: readonly string[]): Bounds {
-  return rangeUnderPrefix(encodeQueueKey(folder, ...parts));
-}
-
-/**
- * Splits the key range of the delayed messages into those that are due at a time, and the later ones.
- */
-export function splitDelayedRange(
-  dateMs: number,
-): { readonly due: Bounds; readonly later: Bounds } {
-  const { start, end } = queueFolderRange("delayed");
-  const border = encodeQueueKey("delayed", formatTimeKeyPart(dateMs + 1));
-  return { due: { start, end: border }, later: { start: border, end } };
-}
-
-/** Returns the time in the key of a waiting or failed message. */
-export function timeMsOf({ key }: QueueEntry): number {
-  return Date.parse(String(decodeKey(key)[2]));
+/** Whether a list or watch of a range hides a key, because it belongs to a queue. */
+export function isHiddenIn(range: Bounds, key: string): boolean {
+  return spansQueue(range) && key >= QUEUE_RANGE.start && key < QUEUE_RANGE.end;
 }
 
 /** Returns the entries of a range's response, with defaults for the fields that protobuf omits. */

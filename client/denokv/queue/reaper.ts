@@ -8,7 +8,6 @@
 import { KvError } from "@raftkv/client";
 import { type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
-import { decodeKey } from "../key_codec.ts";
 import { KV_LIMITS } from "../refusal.ts";
 import { encodeValue } from "../value_codec.ts";
 import { InterruptibleSleep, isQuotaExceeded, isTransient } from "./alarm.ts";
@@ -19,15 +18,14 @@ import {
   type Message,
   queueEntriesIn,
   type QueueEntry,
-  queueFolderRange,
   remove,
   storedValueOf,
 } from "./layout.ts";
-import { type QueueWriter, WAKE_CONSUMERS_MUTATION } from "./queue_writer.ts";
+import type { Queue } from "./queue.ts";
 
 interface ReaperContext {
   readonly connection: ListenerConnection;
-  readonly writer: QueueWriter;
+  readonly queue: Queue;
   /** The length of this consumer's own leases, from which the reaper derives its polling interval. */
   readonly leaseMs: number;
   /** Whether a lease key belongs to this consumer, so that the reaper must skip it. */
@@ -87,9 +85,9 @@ export class Reaper {
   }
 
   async #sweep(pauseMs: number): Promise<void> {
-    const { connection, isOwn } = this.#context;
+    const { connection, queue, isOwn } = this.#context;
     const unrenewedMs = new Map<string, number>();
-    let range = queueFolderRange("leases");
+    let range = queue.rangeOf("leases");
     for (let isLast = false; !isLast;) {
       const leases = queueEntriesIn(
         (await connection.read([{ ...range, limit: KV_LIMITS.entries }]))[0],
@@ -113,8 +111,8 @@ export class Reaper {
    * another reaper has written meanwhile.
    */
   async #reap(lease: QueueEntry): Promise<void> {
-    const { connection, writer } = this.#context;
-    const range = queueFolderRange("running", String(decodeKey(lease.key)[2]));
+    const { connection, queue } = this.#context;
+    const range = queue.rangeOf("running", String(queue.partsOf(lease)[0]));
     const running = queueEntriesIn(
       (await connection.read([{ ...range, limit: KV_LIMITS.checks - 1 }]))[0],
     );
@@ -130,9 +128,9 @@ export class Reaper {
     const returned = messages.map((message, at) =>
       usesAttempt && !message.isUnreadable
         ? this.#retryMutation(message, { isShared })
-        : writer.waiting(storedValueOf(running[at]!), 0)
+        : queue.waiting(storedValueOf(running[at]!), 0)
     );
-    await this.#replace(ended, [...await Promise.all(returned), WAKE_CONSUMERS_MUTATION]);
+    await this.#replace(ended, [...await Promise.all(returned), queue.wake]);
   }
 
   /** Deletes entries and applies mutations, if no entry has changed. Returns whether it did. */
@@ -145,19 +143,19 @@ export class Reaper {
   }
 
   async #giveUp(ended: readonly QueueEntry[], message: Message): Promise<void> {
-    const { writer, onError } = this.#context;
+    const { queue, onError } = this.#context;
     const failed = {
       error: CLAIM_LOST_ERROR_TEXT,
       ...withFailedAttemptCounted(message),
       losses: (message.losses ?? 0) + 1,
     };
     try {
-      await this.#replace(ended, await giveUpMutations(writer, failed));
+      await this.#replace(ended, await giveUpMutations(queue, failed));
     } catch (error) {
       if (!(error instanceof KvError && error.code === "permission_denied")) throw error;
       // Fail the message without its `keysIfUndelivered`. A key that the listeners may not write
       // would otherwise stop them one after another.
-      const withoutKeys = await giveUpMutations(writer, { ...failed, keysIfUndelivered: [] });
+      const withoutKeys = await giveUpMutations(queue, { ...failed, keysIfUndelivered: [] });
       if (await this.#replace(ended, withoutKeys)) onError(error);
     }
   }
@@ -172,7 +170,7 @@ export class Reaper {
     message: Message,
     { isShared }: { readonly isShared: boolean },
   ): Promise<Mutation> {
-    const { connection, writer } = this.#context;
+    const { connection, queue } = this.#context;
     const backoffMs = backoffMsOf(message);
     const { losses = 0 } = message;
     const growth = backoffMs === undefined ? losses + 1 : losses;
@@ -181,6 +179,6 @@ export class Reaper {
       : 0;
     const counted = backoffMs === undefined ? message : withFailedAttemptCounted(message);
     const value = await encodeValue({ ...counted, losses: losses + 1 });
-    return writer.waiting(value, (backoffMs ?? 0) + connection.random() * spreadMs);
+    return queue.waiting(value, (backoffMs ?? 0) + connection.random() * spreadMs);
   }
 }

@@ -3,7 +3,12 @@
 import { assert, assertEquals, assertFalse, assertMatch, assertRejects } from "@std/assert";
 import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
-import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues";
+import {
+  type QueueMessage,
+  type QueueState,
+  type QueueStore,
+  retryFailed,
+} from "@raftkv/denokv/queues";
 import { queueStoreOf } from "../../../cli/commands/queue/store.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
@@ -36,7 +41,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await kv.enqueue("later", { delay: 3_600_000 });
     assertMatch(
       (await queue("list")).stdout,
-      /^DATABASE +READY +OLDEST +RUNNING +DELAYED +FAILED\ndb0 +2 +\d+ s +0 +1 +1\n$/,
+      /^QUEUE +READY +OLDEST +RUNNING +DELAYED +FAILED\ndb0 +2 +\d+ s +0 +1 +1\n$/,
     );
     const { stdout } = await queue("show DB");
     assertMatch(stdout, /oldest ready message has waited for \d+ s\n {2}value: "first"\n/);
@@ -102,7 +107,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         return await store.commitEach(txns);
       },
     };
-    const handled = await retryFailed(overtaken, { database, revision: Infinity }, { dateMs: 0 });
+    const handled = await retryFailed(overtaken, { path: database, revision: Infinity }, {
+      dateMs: 0,
+    });
     assertEquals(handled, { changed: 0, gone: 3, unreadable: 0 });
     assertEquals(sorted(await drain(kv)), numbers(3));
   },
@@ -145,7 +152,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const codes = {
       "retry DB": 2,
       [`retry DB ${id} --all`]: 2,
-      "retry a/b --all": 2,
+      "retry a/b/c --all": 2,
+      "retry DB/other --all": 4,
       "show DB --limit x": 2,
       "retry nowhere --all": 4,
       [`retry DB ${id} 1-1-1`]: 4,
@@ -198,6 +206,36 @@ Deno.test(
       const failed = async () => JSON.parse((await queue("show DB --json")).stdout).failedMessages;
       await test.step(name, () => step({ kv, client, database, queue, failed }));
     }
+
+    await test.step("each command affects only the queue that it names", async () => {
+      await using kv = await openKv({ ...options, database: "app" });
+      await failAll(kv, ["a", "b"], { queue: "hooks" });
+      await kv.enqueue("waiting", { queue: "mail" });
+      const paths = async (token = site.root) =>
+        JSON.parse((await run("list --json", {}, token)).stdout).map(({ path }: QueueState) => path)
+          .filter((path: string) => path.startsWith("app"));
+      assertEquals([await paths(), (await run("retry app --all")).code], [
+        ["app/hooks", "app/mail"],
+        4,
+      ]);
+      await failAll(kv, ["plain"]);
+      assertEquals((await run("discard app --all --yes")).stdout, "discarded 1 message\n");
+      const shown = JSON.parse((await run("show app/hooks --json")).stdout);
+      assertEquals([shown.database, shown.name, shown.failed], ["app", "hooks", 2]);
+      assertEquals((await run(`retry app/hooks ${shown.failedMessages[0].id}`)).code, 0);
+      assertEquals((await run("retry app/hooks --all")).stdout, "retried 1 message\n");
+      assertEquals((await drain(kv, "hooks")).sort(), ["a", "b"]);
+      assertMatch(
+        (await run("show app/mail")).stdout,
+        /has waited for \d+ s\n {2}value: "waiting"/,
+      );
+
+      await client.auth.putRole("hooks", { read: ["deno/app/'raftkv:queue'/'named'/'hooks'/"] });
+      const { token } = await client.auth.createToken("hooks", { roles: ["hooks"] });
+      assertEquals([await paths(), await paths(token)], [["app", "app/hooks", "app/mail"], [
+        "app/hooks",
+      ]]);
+    });
 
     await test.step("a role can view only the queues that it may read, and change only those that it may write", async () => {
       const read = ["deno/db0/'raftkv:queue'/", "deno/db1/'users'/", "deno/db5", "other/"];

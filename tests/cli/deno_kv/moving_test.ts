@@ -15,6 +15,7 @@ import { RaftKV } from "@raftkv/embed";
 import { openFileSource } from "../../../cli/deno_kv/file_source.ts";
 import { FakeSurroundings, type Given } from "../fake_surroundings.ts";
 import { task } from "../../process/raftkv.ts";
+import { drain } from "../../support/client/failed_messages.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { contentOf, fillWithSamples, SAMPLE_COUNT } from "../../client/denokv/samples.ts";
@@ -300,4 +301,15 @@ Deno.test("a failed Deno KV import counts skipped, stored and unknown-outcome ke
     /^3 .*; 500 keys done; this run stored 480 keys; the outcome of 400 keys is unknown; continue/,
   );
   assertEquals(await kv.count({ prefix: [] }), 480);
+});
+
+Deno.test("an export and an import keep named queues", async () => {
+  await using scene = await stage();
+  const { kv, file, raftkv } = scene;
+  await kv.enqueue("waiting", { queue: "mail" });
+  assertMatch(await raftkv(["export", "--deno-kv", file]), /^0 /);
+  await kv.deletePrefix([]);
+  assertEquals((await kv.queueStats({ queue: "mail" })).ready, 0);
+  assertMatch(await raftkv(["import", file]), /^0 /);
+  assertEquals(await drain(kv, "mail"), ["waiting"]);
 });

@@ -4,9 +4,10 @@ import { assert, assertEquals, assertInstanceOf, assertMatch } from "@std/assert
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { ENCODING } from "@raftkv/core/kv-connect";
 import { ClaimLostError, type DenoKv, type KvDelivery, type KvListenOptions } from "@raftkv/denokv";
+import { encodeKey } from "@raftkv/denokv/key";
 import type { EmbeddedDenoKv } from "@raftkv/embed";
 import { Connection } from "../../../client/denokv/connection.ts";
-import { encodeQueueKey, QUEUE_RANGE, setMutation } from "../../../client/denokv/queue/layout.ts";
+import { QUEUE_RANGE, setMutation } from "../../../client/denokv/queue/layout.ts";
 import { until } from "../../support/harness/until.ts";
 import { optionsOf, refusal } from "../../support/client/intercepted_client.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
@@ -282,7 +283,9 @@ Deno.test("a message that cannot be decoded keeps its bytes when its claim ends,
   const raw = new Connection({ client, release: () => Promise.resolve() }, "default");
   // A host object of another runtime, as a Blob is in Node.
   const value = { data: new Uint8Array([0xff, 0x0f, 0x5c, 0x7f]), encoding: ENCODING.v8 };
-  await raw.write({ mutations: [setMutation(encodeQueueKey("running", "dead", "00"), value)] });
+  await raw.write({
+    mutations: [setMutation(encodeKey(["raftkv:queue", "running", "dead", "00"]), value)],
+  });
   await store.set(["raftkv:queue", "leases", "dead"], `${LEASE_MS}`);
 
   await using worker = await listener(WITHOUT_SOCKETS, store, NEVER);

@@ -2,6 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type DenoKv, KvError } from "@raftkv/denokv";
+import { RaftKV } from "@raftkv/embed";
 import type { Intercept } from "../../support/client/intercepted_client.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
@@ -301,8 +302,6 @@ onBothTransports(
       () => kv.enqueue(1, { delay: -1 }),
       () => kv.enqueue(1, { delay: NaN }),
       () => kv.enqueue(1, { delay: 31 * 864e5 }),
-      () => kv.enqueue(1, { backoffSchedule: [1, 1, 1, 1, 1, 1] }),
-      () => kv.enqueue(1, { backoffSchedule: [3_600_001] }),
       () => kv.enqueue(1, { keysIfUndelivered: [[]] }),
       () => kv.enqueue(1, { keysIfUndelivered: [...keysIfUndelivered, ["more"]] }),
       () => kv.listenQueue(null as never),
@@ -377,3 +376,36 @@ onBothTransports(
     assertEquals(failure.code, "permission_denied");
   },
 );
+
+Deno.test("a message may have 100 pauses of 30 days, and its queue has a name like a database's", async () => {
+  await using kv = await RaftKV.openKv({ directory: ":memory:", ...PATIENT });
+  const [monthMs, queue] = [30 * 86_400_000, "a".repeat(64)];
+  await kv.enqueue("retried", { queue, backoffSchedule: Array(100).fill(monthMs) });
+  const mistakes = [
+    { backoffSchedule: Array(101).fill(1) },
+    { backoffSchedule: [monthMs + 1] },
+    ...["", "a/b", "-a", "cron:a", `${queue}a`, 7, null].map((queue) => ({
+      queue: queue as string,
+    })),
+  ];
+  for (const options of mistakes) {
+    await assertRejects(() => kv.enqueue("refused", options), TypeError);
+    if ("queue" in options) {
+      await assertRejects(() => kv.listenQueue(() => {}, options), TypeError, "A name");
+    }
+  }
+  const stop = new AbortController();
+  await kv.listenQueue(() => (stop.abort(), Promise.reject(new Error("Later"))), {
+    ...QUIET,
+    queue,
+    signal: stop.signal,
+  });
+  assertEquals([await kv.queueStats({ queue }), await kv.queueStats()], [
+    { ...EMPTY, delayed: 1 },
+    EMPTY,
+  ]);
+  assertEquals([
+    await kv.count({ prefix: [] }),
+    await kv.count({ prefix: ["raftkv:queue", "named", queue] }),
+  ], [0, 2]);
+});

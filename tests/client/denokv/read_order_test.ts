@@ -8,7 +8,8 @@ import fc from "fast-check";
 import { MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import { type DenoKv, KvError } from "@raftkv/denokv";
 import { encodeKey } from "@raftkv/denokv/key";
-import { PendingWrites } from "../../../client/denokv/pending_writes.ts";
+import { writtenRangeOf } from "../../../client/denokv/key_range.ts";
+import { PendingRanges } from "../../../client/denokv/pending_ranges.ts";
 import { Members } from "../../server/embed/member/members.ts";
 import { type Intercept, refusal } from "../../support/client/intercepted_client.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -100,7 +101,7 @@ onBothTransports(
   },
 );
 
-Deno.test("PendingWrites makes a read wait for the same writes as a scan of all would", async () => {
+Deno.test("PendingRanges makes a read wait for the same writes as a scan of all would", async () => {
   const key = fc.array(fc.constantFrom("a", "b"), { minLength: 1, maxLength: 2 }).map(encodeKey);
   const step = fc.oneof(
     fc.record({ written: key, isPrefix: fc.boolean() }),
@@ -108,7 +109,7 @@ Deno.test("PendingWrites makes a read wait for the same writes as a scan of all 
     fc.record({ ended: fc.nat(5) }),
   );
   await fc.assert(fc.asyncProperty(fc.array(step, { size: "medium" }), async (steps) => {
-    const pending = new PendingWrites();
+    const pending = new PendingRanges();
     const writes: { start: string; end: string; finish: () => void; hasEnded: boolean }[] = [];
     const reads: { needed: typeof writes; hasEnded: boolean }[] = [];
     for (const each of steps) {
@@ -116,7 +117,7 @@ Deno.test("PendingWrites makes a read wait for the same writes as a scan of all 
         const { written: key, isPrefix } = each;
         const { promise, resolve: finish } = Promise.withResolvers<void>();
         pending.add(
-          [{ mutationType: MUTATION_TYPE[isPrefix ? "deletePrefix" : "set"], key }],
+          [writtenRangeOf({ mutationType: MUTATION_TYPE[isPrefix ? "deletePrefix" : "set"], key })],
           promise,
         );
         const [start, end] = isPrefix ? [`${key}\0`, `${key}\xff`] : [key, `${key}\0`];
@@ -126,7 +127,7 @@ Deno.test("PendingWrites makes a read wait for the same writes as a scan of all 
         if (start >= end) continue;
         const needed = writes.filter((write) => write.start < end && start < write.end);
         const read = { needed, hasEnded: false };
-        void Promise.resolve(pending.endOfWritesIn([{ start, end }])).then(() =>
+        void Promise.resolve(pending.endOfCallsIn([{ start, end }])).then(() =>
           read.hasEnded = true
         );
         reads.push(read);

@@ -106,6 +106,7 @@ function clientOf(kv: DenoKv, reopen: () => Promise<DenoKv>): Client {
     },
     put: (key, value) => withCode(async () => void await kv.set(key.split("/"), value)),
     delete: (key) => kv.delete(key.split("/")),
+    database: kv,
   };
 }
 

@@ -5,7 +5,7 @@ import { LIMITS } from "@raftkv/core";
 import { STORED_KEY_BYTES_MAX } from "../../../core/kv/records/record.ts";
 import { ETCD_ERRORS, STATUS } from "../../../server/etcd/protocol/status.ts";
 import { framed, GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
-import type { Client, Transport } from "../transport.ts";
+import type { Call, Client, Transport } from "../transport.ts";
 import { newWire, openNode, traceHeaders } from "./connections.ts";
 import { REASONS } from "./reasons.ts";
 
@@ -74,7 +74,7 @@ function gatewayClientOf(
   url: string,
   { http, token }: { readonly http: Deno.HttpClient; readonly token: () => string },
 ): Client {
-  const post = async (call: keyof Client, request: object) => {
+  const post = async (call: Call, request: object) => {
     const response = await fetch(`${url}/v3/kv/${GATEWAY_METHODS[call]}`, {
       method: "POST",
       headers: { authorization: token(), ...traceHeaders() },

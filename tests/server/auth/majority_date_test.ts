@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { ownDateUnlessOutvotedMs } from "../../../server/auth/majority_date.ts";
+import { majorityDateMs, ownDateUnlessOutvotedMs } from "../../../server/auth/majority_date.ts";
 import { members } from "../../support/harness/raft_messages.ts";
 import { hostWithClock } from "../../support/host.ts";
 
@@ -27,4 +27,22 @@ Deno.test("ownDateUnlessOutvotedMs uses the local clock unless a quorum of clock
 
 Deno.test("ownDateUnlessOutvotedMs does not apply the peers' reported skew again after the local clock was corrected", () => {
   assertEquals(dateOf([20_000, 20_000], 20_500), 20_500);
+});
+
+Deno.test("majorityDateMs is a time that a quorum of clocks has reached, and unknown without their reports", () => {
+  const majorityDateOf = (...timesMs: number[]) => {
+    const reports = timesMs.map((timeMs, at) =>
+      [`n${at + 1}` as NodeId, { timeMs, receivedMs: 0, skewMs: 0 }] as const
+    );
+    const { clock } = hostWithClock({ dateMs: () => 90_500, nowMs: () => 500 });
+    return majorityDateMs({ configuration: members(3), reports: new Map(reports) }, clock);
+  };
+  assertEquals(
+    [
+      majorityDateOf(90_000),
+      majorityDateOf(90_000, 50_000),
+      majorityDateOf(90_000, 50_000, 10_000),
+    ],
+    [undefined, 50_500, 50_500],
+  );
 });

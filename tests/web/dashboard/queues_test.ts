@@ -94,6 +94,17 @@ Deno.test(
       assertEquals([(await drain(mail)).length, (await mail.queueStats()).failed], [23, 1]);
     });
 
+    await test.step("a named queue has its own row and messages", async () => {
+      await failAll(images, ["hook"], { queue: "hooks" });
+      await page.shows("#queue-list", /images\/hooks/);
+      await page.click("images/hooks");
+      await page.shows("#failed", /^Failed messages of images\/hooks[^]*"hook"/);
+      await page.click(`Retry ${await newestId()}`);
+      await page.shows("#failed", /Retried 1 message\./);
+      assertEquals(await drain(images, "hooks"), ["hook"]);
+      await page.click("mail");
+    });
+
     await test.step("a token that can only read one queue sees only that queue, and no action buttons", async () => {
       const { auth } = site.connect(node, { token: site.root });
       await auth.putRole("mail", { read: ["deno/mail/'raftkv:queue'/"] });

@@ -33,15 +33,15 @@ const PAGE_SIZE = 20;
  */
 export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { route: { after }, node: { permissions, timeMs } } = useSession();
-  const { database, failed, revision } = queue;
+  const { path, failed, revision } = queue;
   const [asked, ask] = useState<RetryOrDiscardRequest | null>(null);
   const [result, setResult] = useState("");
   const { run, outcome } = useAction();
-  const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(database));
-  const load = () => readFailedMessagePage(QUEUE_ADAPTER, database, { limit: PAGE_SIZE, after });
-  const all = { selection: { database, revision }, count: failed };
+  const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(path));
+  const load = () => readFailedMessagePage(QUEUE_ADAPTER, path, { limit: PAGE_SIZE, after });
+  const all = { selection: { path, revision }, count: failed };
   const one = ({ id, value }: QueueMessage) => ({
-    selection: { database, ids: [id] },
+    selection: { path, ids: [id] },
     count: 1,
     value,
   });
@@ -53,7 +53,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   return (
     <Card
       id="failed"
-      title={`Failed messages of ${database}`}
+      title={`Failed messages of ${path}`}
       controls={mayChange && failed > 0 && (
         <div class="row">
           <button type="button" onClick={() => ask({ verb: "Discard", ...all })}>
@@ -67,7 +67,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
     >
       <div role="status">{result && <p class="notice">{result}</p>}</div>
       {outcome}
-      <QueryResultView query={useStoreQuery(load, { key: [database, after] })}>
+      <QueryResultView query={useStoreQuery(load, { key: [path, after] })}>
         {({ messages, next }) => (
           <>
             {messages.length === 0 && (
@@ -87,7 +87,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
                 />
               ))}
             </ul>
-            <NewestAndOlderLinks database={database} next={next} />
+            <NewestAndOlderLinks path={path} next={next} />
           </>
         )}
       </QueryResultView>
@@ -103,13 +103,13 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
 }
 
 function NewestAndOlderLinks(
-  { database, next }: { readonly database: string; readonly next: string | null },
+  { path, next }: { readonly path: string; readonly next: string | null },
 ): JSX.Element {
   const { after } = useSession().route;
   return (
     <div class="row end">
-      {after !== undefined && <a href={hrefOf({ page: "queues", database })}>Newest</a>}
-      {next !== null && <a href={hrefOf({ page: "queues", database, after: next })}>Older</a>}
+      {after !== undefined && <a href={hrefOf({ page: "queues", queue: path })}>Newest</a>}
+      {next !== null && <a href={hrefOf({ page: "queues", queue: path, after: next })}>Older</a>}
     </div>
   );
 }

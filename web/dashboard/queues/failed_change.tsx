@@ -46,14 +46,14 @@ export function RetryOrDiscardDialog({ change, onResult, onClose }: {
   readonly onClose: () => void;
 }): JSX.Element {
   const { timeMs } = useSession().node;
-  const { verb, selection: { database }, count, value } = change;
+  const { verb, selection: { path }, count, value } = change;
   const { options, progress } = useBulkProgress(
     verb === "Retry" ? "retried" : "discarded",
     "message",
   );
   return (
     <FormDialog
-      title={`${verb} ${countWithNoun(count, "failed message")} of ${database}?`}
+      title={`${verb} ${countWithNoun(count, "failed message")} of ${path}?`}
       verb={verb}
       change={async () =>
         void onResult(await retryOrDiscard(change, { ...options, dateMs: timeMs }))}

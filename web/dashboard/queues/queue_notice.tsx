@@ -29,11 +29,11 @@ export function QueueNotice(): JSX.Element | null {
       <span>
         <b>
           {needingAttention.length === 1
-            ? `Queue ${first.database}`
+            ? `Queue ${first.path}`
             : `${needingAttention.length} queues`}:
         </b>
         {` ${facts.join(" ")} `}
-        <a href={hrefOf({ page: "queues", database: first.database })}>Show the messages</a>
+        <a href={hrefOf({ page: "queues", queue: first.path })}>Show the messages</a>
       </span>
     </p>
   );

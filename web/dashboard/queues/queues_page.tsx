@@ -25,13 +25,13 @@ export function QueuesPage(): JSX.Element {
 
 function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
   const { route, node: { permissions } } = useSession();
-  // Remember the default queue, so that the view does not switch once its last failed message is
+  // Remember the first choice, so that the view does not switch once its last failed message is
   // gone.
   const [usual, setUsual] = useState<string>();
   if (usual === undefined && queues.length > 0) {
-    setUsual((queues.find(({ failed }) => failed > 0) ?? queues[0]!).database);
+    setUsual((queues.find(({ failed }) => failed > 0) ?? queues[0]!).path);
   }
-  const open = queues.find(({ database }) => database === (route.database ?? usual));
+  const open = queues.find(({ path }) => path === (route.queue ?? usual));
   return (
     <>
       <Card id="queue-list" title="Queues">
@@ -46,20 +46,20 @@ function QueueTableAndDetails({ queues }: { readonly queues: readonly QueueState
             <table>
               <thead>
                 <tr>
-                  <th>Database</th>
+                  <th>Queue</th>
                   {COLUMN_TITLES.map((title) => <th key={title} class="number">{title}</th>)}
                 </tr>
               </thead>
               <tbody>
                 {queues.map((queue) => (
-                  <QueueRow key={queue.database} queue={queue} isOpen={queue === open} />
+                  <QueueRow key={queue.path} queue={queue} isOpen={queue === open} />
                 ))}
               </tbody>
             </table>
           )}
       </Card>
       {open && open.ready > 0 && <OldestMessageCard queue={open} />}
-      {open && <FailedMessagesCard key={open.database} queue={open} />}
+      {open && <FailedMessagesCard key={open.path} queue={open} />}
     </>
   );
 }
@@ -70,7 +70,7 @@ function QueueRow(
   { queue, isOpen }: { readonly queue: QueueState; readonly isOpen: boolean },
 ): JSX.Element {
   const { timeMs } = useSession().node;
-  const { database, ready, readySinceMs, running, delayed, failed } = queue;
+  const { path, ready, readySinceMs, running, delayed, failed } = queue;
   const cells = [
     { text: formatInteger(ready) },
     {
@@ -84,7 +84,7 @@ function QueueRow(
   return (
     <tr aria-current={isOpen}>
       <th scope="row">
-        <a href={hrefOf({ page: "queues", database })}>{database}</a>
+        <a href={hrefOf({ page: "queues", queue: path })}>{path}</a>
       </th>
       {cells.map(({ text, isMarked }, at) => (
         <td key={at} class="number" data-title={COLUMN_TITLES[at]}>
@@ -103,11 +103,11 @@ function QueueRow(
 
 function OldestMessageCard({ queue }: { readonly queue: QueueState }): JSX.Element {
   const { timeMs } = useSession().node;
-  const { database, readySinceMs, running } = queue;
-  const load = () => readOldestWaitingMessage(QUEUE_ADAPTER, database, { dateMs: timeMs });
+  const { path, readySinceMs, running } = queue;
+  const load = () => readOldestWaitingMessage(QUEUE_ADAPTER, path, { dateMs: timeMs });
   return (
-    <Card id="oldest" title={`Oldest ready message of ${database}`}>
-      <QueryResultView query={useQuery(load, { key: [database], version: readySinceMs })}>
+    <Card id="oldest" title={`Oldest ready message of ${path}`}>
+      <QueryResultView query={useQuery(load, { key: [path], version: readySinceMs })}>
         {(message) =>
           message && (
             <>

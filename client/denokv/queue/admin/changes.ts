@@ -11,12 +11,12 @@ import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";
 import type { QueueStore, TxnJson } from "./store.ts";
 
 /**
- * Selects failed messages of a database: either by id, or all that had failed by a revision.
+ * Selects failed messages of a queue: either by id, or all that had failed by a revision.
  * Selecting by revision leaves out messages that the operator has not seen, and those that fail
  * again during a retry.
  */
 export type FailedMessageSelection =
-  & { readonly database: string }
+  & { readonly path: string }
   & ({ readonly ids: readonly string[] } | { readonly revision: number });
 
 /** Counts what happened to the failed messages that were selected for a retry or a discard. */
@@ -68,11 +68,11 @@ export function retryFailed(
   selection: FailedMessageSelection,
   { dateMs, ...options }: RetryOrDiscardOptions & { readonly dateMs: number },
 ): Promise<FailedMessageCounts> {
-  const { database } = selection;
-  const signal = { put: { key: signalKeyOf(database), value: "", encoding: "base64" } };
+  const { path } = selection;
+  const signal = { put: { key: signalKeyOf(path), value: "", encoding: "base64" } };
   return updateFailedMessages(store, selection, {
     ...options,
-    txnOf: (entry) => retryTxnOf(entry, readyKeyOf(database, { id: idOfKey(entry.key), dateMs })),
+    txnOf: (entry) => retryTxnOf(entry, readyKeyOf(path, { id: idOfKey(entry.key), dateMs })),
     always: [{ compare: [], success: [signal] }],
   });
 }
@@ -138,16 +138,16 @@ async function* readSelectedPages(
   store: QueueStore,
   selection: FailedMessageSelection,
 ): AsyncGenerator<readonly (KeyValueJson | null)[]> {
-  const { database } = selection;
+  const { path } = selection;
   if ("ids" in selection) {
     const entries = new Map<string, KeyValueJson | null>();
     for (const id of selection.ids) {
-      const entry = await readFailedMessageEntry(store, { database, id });
+      const entry = await readFailedMessageEntry(store, { path, id });
       entries.set(entry?.key ?? id, entry);
     }
     return yield [...entries.values()];
   }
-  const prefix = prefixOfQueue(database, "failed");
+  const prefix = prefixOfQueue(path, "failed");
   const { items: [last] } = await store.listPage({ prefix, limit: 1, reverse: true });
   if (last === undefined) return;
   // Page by key, not by cursor. A cursor needs the history of its revision, which these very

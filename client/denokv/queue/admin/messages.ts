@@ -47,10 +47,10 @@ const VALUE_PREVIEW_LENGTH_MAX = 300;
 /** Returns the ready message that has waited longest. */
 export async function readOldestWaitingMessage(
   store: QueueStore,
-  database: string,
+  path: string,
   { dateMs }: { readonly dateMs: number },
 ): Promise<QueueMessage | null> {
-  const ranges = [{ prefix: prefixOfQueue(database, "ready") }, dueMessageRange(database, dateMs)];
+  const ranges = [{ prefix: prefixOfQueue(path, "ready") }, dueMessageRange(path, dateMs)];
   const pages = await Promise.all(ranges.map((range) => store.listPage({ ...range, limit: 1 })));
   const messages = pages.flatMap(({ items }) => items.map(messageOf));
   return messages.sort((one, other) => (one.timeMs ?? 0) - (other.timeMs ?? 0))[0] ?? null;
@@ -63,11 +63,11 @@ export async function readOldestWaitingMessage(
  */
 export async function readFailedMessagePage(
   store: QueueStore,
-  database: string,
+  path: string,
   { limit, after = "" }: { readonly limit: number; readonly after?: string | undefined },
 ): Promise<{ readonly messages: readonly QueueMessage[]; readonly next: string | null }> {
-  const prefix = prefixOfQueue(database, "failed");
-  const end = failedKeyOf(database, after);
+  const prefix = prefixOfQueue(path, "failed");
+  const end = failedKeyOf(path, after);
   const range = end === null ? { prefix } : { start: prefix, end };
   const { items, cursor } = await store.listPage({ ...range, limit, reverse: true });
   const messages = items.map(messageOf);
@@ -77,9 +77,9 @@ export async function readFailedMessagePage(
 /** Returns the entry of the failed message with an id; null if there is none. */
 export async function readFailedMessageEntry(
   store: QueueStore,
-  { database, id }: { readonly database: string; readonly id: string },
+  { path, id }: { readonly path: string; readonly id: string },
 ): Promise<KeyValueJson | null> {
-  const key = failedKeyOf(database, id);
+  const key = failedKeyOf(path, id);
   if (key === null) return null;
   const { items: [entry] } = await store.listPage({ prefix: key, limit: 1 });
   return entry?.key === key ? entry : null;

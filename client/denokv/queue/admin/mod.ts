@@ -19,6 +19,6 @@ export {
   readFailedMessagePage,
   readOldestWaitingMessage,
 } from "./messages.ts";
-export { prefixOfQueue } from "./paths.ts";
+export { isQueuePath, prefixOfQueue } from "./paths.ts";
 export { listQueues, type QueueState, readQueueState } from "./states.ts";
 export type { QueueStore } from "./store.ts";

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { run } from "@raftkv/cli";
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
+import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { ClientPool, CLIENTS_KEPT } from "../../../../cli/commands/proxy/client_pool.ts";
 import { failureResponse, Forwarder } from "../../../../cli/commands/proxy/forwarder.ts";
@@ -194,4 +195,35 @@ Deno.test("with 32 MiB of requests in flight, the proxy returns 503 for a large 
   answer.resolve(new Uint8Array());
   assertEquals(await statuses, [...Array(32).fill(200), 503, 200]);
   assertEquals(await send(large), 200);
+});
+
+Deno.test("a watch of a prefix through the proxy has each change once, although the node ends its stream", async () => {
+  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 60_000 });
+  let streams = 0;
+  const cut = new AbortController();
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const response = await kv.node.fetch(request);
+      if (!request.url.includes("/watch") || streams++ > 0) return response;
+      const { readable, writable } = new TransformStream();
+      response.body!.pipeTo(writable, { signal: cut.signal, preventAbort: true }).catch(() =>
+        writable.close()
+      ).catch(() => {});
+      return new Response(readable, response);
+    },
+  );
+  await using proxy = await runProxy([`--node=127.0.0.1:${server.addr.port}`]);
+  await using program = await openKv({
+    endpoints: [proxy.url],
+    discover: false,
+    timeoutMs: 60_000,
+  });
+  const reader = program.watchPrefix<number>(["a"], { after: await kv.set(["b"], 0) }).getReader();
+  for (const at of [1, 2, 3]) {
+    const { versionstamp } = await kv.set(["a", at], at);
+    assertEquals((await reader.read()).value?.versionstamp, versionstamp);
+    cut.abort();
+  }
+  assertEquals(streams, 2);
 });

@@ -1,0 +1,52 @@
+// Validates the arguments of the methods for queues.
+
+import { isDatabaseName } from "@raftkv/core/api";
+import type { KvEnqueueOptions } from "../deno_kv.ts";
+import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
+import type { Message } from "./layout.ts";
+
+/** The longest delay of a message, and the longest pause before a retry. */
+const DELAY_MS_MAX = 30 * 86_400_000;
+
+/**
+ * Returns the name of a queue or schedule.
+ *
+ * @throws {TypeError} if it is not valid
+ */
+export function checkName(
+  name: string,
+  isValid: (name: string) => boolean = isDatabaseName,
+): string {
+  if (typeof name === "string" && isValid(name)) return name;
+  throw invalidRequestError("name", `received ${JSON.stringify(String(name))}`);
+}
+
+/**
+ * Validates the arguments of `enqueue`, and returns the message to store.
+ *
+ * @throws {TypeError} if an option is out of range
+ */
+export function parseEnqueueArguments(value: unknown, options: KvEnqueueOptions): Message {
+  const { delay = 0, backoffSchedule, keysIfUndelivered = [] } = options;
+  if (options.queue !== undefined) checkName(options.queue);
+  if (typeof delay !== "number" || Number.isNaN(delay)) throw invalidRequestError("delayType");
+  if (delay < 0) throw invalidRequestError("delayNegative", `received ${delay}`);
+  if (delay > DELAY_MS_MAX) throw invalidRequestError("delaySize", `received ${delay}`);
+  if (keysIfUndelivered.length > KV_LIMITS.undeliveredKeys) {
+    throw invalidRequestError("undeliveredKeys");
+  }
+  if (backoffSchedule !== undefined) checkBackoffs(backoffSchedule);
+  return {
+    value,
+    ...backoffSchedule === undefined ? {} : { backoffSchedule },
+    ...keysIfUndelivered.length === 0 ? {} : { keysIfUndelivered },
+  };
+}
+
+function checkBackoffs(schedule: readonly number[]): void {
+  if (!Array.isArray(schedule) || schedule.length > KV_LIMITS.backoffs) {
+    throw invalidRequestError("backoffs");
+  }
+  const at = schedule.findIndex((ms) => !(typeof ms === "number" && ms >= 0 && ms <= DELAY_MS_MAX));
+  if (at >= 0) throw new TypeError(`Invalid backoffSchedule, interval at index ${at} is invalid`);
+}
