@@ -68,6 +68,7 @@ export const INVARIANT_NAMES = {
   raise: "I96 a restored store raises its revision before it serves",
   views: "I97 a node releases every view",
   spilled: "I98 a slow reader gets its state, or fails",
+  schedule: "I99 a schedule enqueues no time twice or early, and its runs do not overlap",
 } as const;
 
 /** The key of an invariant in {@linkcode INVARIANT_NAMES}. */
@@ -163,6 +164,8 @@ export const KV_NODE_COVERAGE_MARKS = [
   "a lock changes hands",
   "a holder loses its lock",
   "a listener dies with a message",
+  "a copy of a schedule dies in a run",
+  "a watch of a prefix resumes within a write",
   "a message uses up its attempts",
   "a program with one kind of call outlives its node",
   "a direct call succeeds",

@@ -16,7 +16,7 @@ import {
   type TimeSpan,
 } from "./checkers/queue_checker.ts";
 import type { User } from "./user.ts";
-import type { Workload } from "./workload.ts";
+import type { Scenario, Workload, WorkloadContext } from "./workload.ts";
 
 const HOUR_MS = 3_600_000;
 const LEASE_MS = 4_000;
@@ -35,61 +35,69 @@ const WRITES_PER_STEP = { few: 2, many: 300 };
 const BULK_ENQUEUE_BACKLOG_MAX = 5_000;
 
 /**
- * The workload that tests Deno KV's queues. Each step enqueues messages while it runs a listener of
- * its own.
+ * Returns the workload that tests a queue of Deno KV; the default one without a name. Each step enqueues
+ * messages while it runs a listener of its own.
  */
-export const QUEUES_WORKLOAD: Workload = {
-  rule: "queue",
-  users: 3,
-  pauseMs: 400,
-  create({ messages = 0, mayBeFull = () => false, hasDateJumped = () => false }) {
-    const checker = new QueueChecker();
-    const isUnfinished = () => checker.acknowledged < messages;
-    return {
-      isUnfinished,
-      summary: () => `${checker.acknowledged} messages so far`,
-      async step(user) {
-        await using kv = await user.openKv("own");
-        const isHurried = isUnfinished() &&
-          (await kv.queueStats()).ready < BULK_ENQUEUE_BACKLOG_MAX;
-        const length = isHurried ? WRITES_PER_STEP.many : WRITES_PER_STEP.few;
-        const writes = Array.from({ length }, () => enqueueRandomMessages(kv, { user, checker }));
-        const end = user.sleep(user.draw.between(200, LEASE_MS));
+export function queueWorkload(queue: string | undefined): Workload {
+  return { rule: "queue", users: 3, pauseMs: 400, create: (context) => scenarioOf(queue, context) };
+}
+
+function scenarioOf(
+  queue: string | undefined,
+  { messages = 0, mayBeFull = () => false, hasDateJumped = () => false }: WorkloadContext,
+): Scenario {
+  const checker = new QueueChecker();
+  const isUnfinished = () => checker.acknowledged < messages;
+  return {
+    isUnfinished,
+    summary: () => `${checker.acknowledged} messages so far`,
+    async step(user) {
+      await using kv = await user.openKv("own");
+      const isHurried = isUnfinished() &&
+        (await kv.queueStats({ queue })).ready < BULK_ENQUEUE_BACKLOG_MAX;
+      const length = isHurried ? WRITES_PER_STEP.many : WRITES_PER_STEP.few;
+      const writes = Array.from(
+        { length },
+        () => enqueueRandomMessages(kv, { user, checker, queue }),
+      );
+      const end = user.sleep(user.draw.between(200, LEASE_MS));
+      await awaitAllAndThrowWorst([
+        ...writes,
+        runListenerWithOptionalFault(user, { checker, queue, end, isFaulty: true }),
+      ]);
+    },
+    async verify(user) {
+      await using kv = await user.openKv("own");
+      // A message that listeners have lost twice may be delayed by an hour, by the listeners'
+      // clocks. So each round here runs a listener whose date is one more hour ahead.
+      for (let aheadMs = HOUR_MS; !await isQueueEmpty(kv, queue); aheadMs += HOUR_MS) {
+        const end = waitForEmpty(kv, user, queue);
         await awaitAllAndThrowWorst([
-          ...writes,
-          runListenerWithOptionalFault(user, { checker, end, isFaulty: true }),
+          end,
+          runListenerWithOptionalFault(user, { checker, queue, end, isFaulty: false, aheadMs }),
         ]);
-      },
-      async verify(user) {
-        await using kv = await user.openKv("own");
-        // A message that listeners have lost twice may be delayed by an hour, by the listeners'
-        // clocks. So each round here runs a listener whose date is one more hour ahead.
-        for (let aheadMs = HOUR_MS; !await isQueueEmpty(kv); aheadMs += HOUR_MS) {
-          const end = waitForEmpty(kv, user);
-          await awaitAllAndThrowWorst([
-            end,
-            runListenerWithOptionalFault(user, { checker, end, isFaulty: false, aheadMs }),
-          ]);
-        }
-        const failed = await checkAndListFailedMessages(kv, { mayHaveExpired: hasDateJumped() });
-        if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
-        checker.check(failed, { mayBeFull: mayBeFull() });
-      },
-    };
-  },
-};
+      }
+      const failed = await checkAndListFailedMessages(kv, {
+        queue,
+        mayHaveExpired: hasDateJumped(),
+      });
+      if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
+      checker.check(failed, { mayBeFull: mayBeFull() });
+    },
+  };
+}
 
 function enqueueRandomMessages(
   kv: DenoKv,
-  { user: { draw }, checker }: { user: User; checker: QueueChecker },
+  { user: { draw }, checker, queue }: { user: User } & Pick<ListenOptions, "checker" | "queue">,
 ) {
   const length = draw.size(MESSAGES_PER_WRITE_MAX);
   const delay = draw.pick([0, 0, 200, 2_000]);
   return checker.enqueue(Array.from({ length }, () => draw.chance(0.3 / length)), (messages) => {
     const write = kv.atomic();
     for (const each of messages) {
-      const keysIfUndelivered = [["undelivered", each.id]];
-      write.enqueue(each, { delay, backoffSchedule: [200], keysIfUndelivered });
+      const keysIfUndelivered = [["undelivered", queue ?? "", each.id]];
+      write.enqueue(each, { queue, delay, backoffSchedule: [200], keysIfUndelivered });
     }
     return write.commit();
   });
@@ -97,6 +105,7 @@ function enqueueRandomMessages(
 
 interface ListenOptions {
   readonly checker: QueueChecker;
+  readonly queue: string | undefined;
   /** Settles when the listener should stop. */
   readonly end: Promise<void>;
   /**
@@ -109,7 +118,7 @@ interface ListenOptions {
 
 async function runListenerWithOptionalFault(
   user: User,
-  { checker, end, isFaulty, aheadMs = 0 }: ListenOptions,
+  { checker, queue, end, isFaulty, aheadMs = 0 }: ListenOptions,
 ): Promise<void> {
   const { draw } = user;
   const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map(), outages: [] };
@@ -142,6 +151,7 @@ async function runListenerWithOptionalFault(
       isCutOff = fault === "cut";
       rival = runListenerWithOptionalFault(user, {
         checker,
+        queue,
         end: user.sleep(SLOW_HANDLER_MS),
         isFaulty: false,
       });
@@ -158,7 +168,7 @@ async function runListenerWithOptionalFault(
   void Promise.allSettled([end]).then(() => stop.abort());
   death.signal.addEventListener("abort", () => void kv.close());
   const concurrency = isFaulty ? draw.pick([3, 100]) : 100;
-  const options = { leaseMs: LEASE_MS, concurrency, signal: stop.signal };
+  const options = { queue, leaseMs: LEASE_MS, concurrency, signal: stop.signal };
   await kv.listenQueue(handle, { ...options, onError: () => {} }).catch((error) => {
     if (!death.signal.aborted) throw error;
   });
@@ -205,8 +215,8 @@ function fetchRecordingOutages(
   };
 }
 
-async function isQueueEmpty(kv: DenoKv): Promise<boolean> {
-  const { ready, delayed, running } = await kv.queueStats();
+async function isQueueEmpty(kv: DenoKv, queue: string | undefined): Promise<boolean> {
+  const { ready, delayed, running } = await kv.queueStats({ queue });
   return ready + delayed + running === 0;
 }
 
@@ -214,9 +224,9 @@ async function isQueueEmpty(kv: DenoKv): Promise<boolean> {
  * Waits until the queue is empty, but at most for three lease times. That is enough for a listener
  * to end the leases of dead listeners.
  */
-async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
+async function waitForEmpty(kv: DenoKv, user: User, queue: string | undefined): Promise<void> {
   const endMs = user.nowMs() + 3 * LEASE_MS;
-  while (user.nowMs() < endMs && !await isQueueEmpty(kv)) await user.sleep(300);
+  while (user.nowMs() < endMs && !await isQueueEmpty(kv, queue)) await user.sleep(300);
 }
 
 /**
@@ -225,13 +235,20 @@ async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
  */
 async function checkAndListFailedMessages(
   kv: DenoKv,
-  { mayHaveExpired }: { readonly mayHaveExpired: boolean },
+  { queue, mayHaveExpired }: {
+    readonly queue: string | undefined;
+    readonly mayHaveExpired: boolean;
+  },
 ): Promise<ReadonlyMap<number, number>> {
   const list = <T>(...prefix: string[]) =>
     Array.fromAsync(kv.list<T>({ prefix }), ({ value }) => value);
-  const kept = await list<{ value: Message; losses?: number }>("raftkv:queue", "failed");
+  const kept = await list<{ value: Message; losses?: number }>(
+    "raftkv:queue",
+    ...queue ? ["named", queue] : [],
+    "failed",
+  );
   const failed = new Map(kept.map(({ value, losses = 0 }) => [value.id, losses]));
-  const undelivered = (await list<Message>("undelivered")).map(({ id }) => id);
+  const undelivered = (await list<Message>("undelivered", queue ?? "")).map(({ id }) => id);
   // The record of a failed message expires early if a majority of the clocks are ahead.
   for (const id of undelivered) if (mayHaveExpired && !failed.has(id)) failed.set(id, Infinity);
   assertEquals(new Set(undelivered), new Set(failed.keys()), "The keys of failed messages");

@@ -11,10 +11,12 @@ import { LEASES_WORKLOAD } from "./leases.ts";
 import { LOCKS_WORKLOAD, LOST_LOCKS_WORKLOAD } from "./locks.ts";
 import { UNIQUE_NUMBERS_WORKLOAD } from "./numbers.ts";
 import { PLAIN_HTTP_WORKLOAD } from "./plain_http.ts";
-import { QUEUES_WORKLOAD } from "./queues.ts";
+import { PREFIX_WATCHES_WORKLOAD } from "./prefix_watches.ts";
+import { queueWorkload } from "./queues.ts";
 import { LARGE_VALUES_WORKLOAD, SMALL_VALUES_WORKLOAD } from "./registers.ts";
 import { ROLLBACKS_WORKLOAD } from "./rollbacks.ts";
 import { SCANS_WORKLOAD } from "./scans.ts";
+import { SCHEDULES_WORKLOAD } from "./schedules.ts";
 import { TRANSACTIONS_WORKLOAD } from "./transactions.ts";
 import { UPDATES_WORKLOAD } from "./updates.ts";
 import { WATCHES_WORKLOAD } from "./watches.ts";
@@ -35,7 +37,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "locks": LOCKS_WORKLOAD,
   "lost-locks": LOST_LOCKS_WORKLOAD,
   "deno-kv": DENO_KV_WORKLOAD,
-  "queues": QUEUES_WORKLOAD,
+  "queues": queueWorkload(undefined),
   "access": ACCESS_CONTROL_WORKLOAD,
   "rollbacks": ROLLBACKS_WORKLOAD,
+  "named-queues": queueWorkload("jobs"),
+  "schedules": SCHEDULES_WORKLOAD,
+  "prefix-watches": PREFIX_WATCHES_WORKLOAD,
 };

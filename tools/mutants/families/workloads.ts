@@ -52,8 +52,8 @@ export const WORKLOADS: readonly Mutant[] = [
     row: "own 295",
     bug: "the messages of a dead listener are deleted with its lease",
     file: "client/denokv/queue/reaper.ts",
-    anchor: "[...await Promise.all(returned), WAKE_CONSUMERS_MUTATION]",
-    replacement: "[WAKE_CONSUMERS_MUTATION]",
+    anchor: "[...await Promise.all(returned), queue.wake]",
+    replacement: "[queue.wake]",
     killer: nodeSeeds(["I77"], { ...THREE, only: ["queues"] }),
   },
   {
@@ -144,5 +144,46 @@ export const WORKLOADS: readonly Mutant[] = [
     }
     const response = await this.#send({`,
     killer: nodeSeeds(["I30"], { ...SHORT, only: ["transactions"] }),
+  },
+  {
+    row: "own 652",
+    bug: "two copies of a schedule enqueue the same time",
+    file: "client/denokv/cron/scheduler.ts",
+    anchor: "write({ checks, mutations })",
+    replacement: "write({ mutations })",
+    killer: nodeSeeds(["I99"], { ...THREE, only: ["schedules"] }),
+  },
+  {
+    row: "own 653",
+    bug: "a schedule enqueues a time while the last run is unfinished",
+    file: "client/denokv/cron/scheduler.ts",
+    anchor: "found.slice(keys.length)",
+    replacement: "found.slice(found.length)",
+    killer: nodeSeeds(["I99"], { ...THREE, only: ["schedules"] }),
+  },
+  {
+    row: "own 654",
+    bug: "a schedule enqueues its times early",
+    file: "client/denokv/cron/scheduler.ts",
+    anchor: "this.#times.latestIn(throughMs, dateMs)",
+    replacement: "this.#times.latestIn(throughMs, dateMs + 5_000)",
+    killer: nodeSeeds(["I99"], { ...THREE, only: ["schedules"] }),
+  },
+  {
+    row: "own 655",
+    bug: "a watch of a prefix that resumes within a write skips its other changes",
+    file: "client/denokv/prefix_watch.ts",
+    anchor: "if (after.key === undefined) return;",
+    replacement: "if (after) return;",
+    killer: nodeSeeds(["I27"], { ...THREE, only: ["prefix-watches"] }),
+  },
+  {
+    row: "own 656",
+    bug: "the delayed messages of a named queue go to another one",
+    file: "client/denokv/queue/queue.ts",
+    anchor: "encodeKey([...this.root, folder, ...parts])",
+    replacement:
+      'encodeKey([...folder === "delayed" && parts.length === 2 ? ["raftkv:queue", "named", "other"] : this.root, folder, ...parts])',
+    killer: nodeSeeds(["I77"], { ...THREE, only: ["named-queues"] }),
   },
 ];

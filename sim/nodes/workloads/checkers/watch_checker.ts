@@ -2,7 +2,7 @@
 //
 // Each write that the ledger (`ledger.ts`) knows must have its event. The events of a key must have
 // consecutive versions, which reveals gaps even among expiries and writes of unknown outcome.
-// `../watches.ts` and `../numbers.ts` create one checker for each watch.
+// The workloads create one checker for each watch.
 //
 // A violation:
 // 1. A watch receives revision 5, and its node crashes.
@@ -13,6 +13,7 @@
 // - Events are required only up to the revision that the watch has reached. The checker does not
 //   ask why a watch was reset or cancelled.
 
+import type { Value } from "@raftkv/client";
 import type { WatchedChange, WatchMessage } from "../../clients/store_client.ts";
 import { check } from "./failures.ts";
 import { digestOf, type WriteLedger } from "./ledger.ts";
@@ -49,17 +50,29 @@ export class WatchChecker {
     else this.revision = Math.max(this.revision, message.revision);
   }
 
-  #onChange({ key, value, version, revision }: WatchedChange): void {
+  /** Checks the next change of a watch whose events have no versions. A deletion has no value. */
+  onUnversioned(
+    { key, value, revision }: Pick<WatchedChange, "key" | "revision"> & { readonly value?: Value },
+  ): void {
+    this.#checkOrder({ key, revision });
+    if (value !== undefined) this.#ledger.checkSeen(key, { digest: digestOf(value), revision });
+  }
+
+  #checkOrder({ key, revision }: Pick<WatchedChange, "key" | "revision">): void {
     const place = `${key} at ${revision}`;
     check.watch(this.#watched.matches(key), `A watch of other keys got ${place}`);
     check.watch(!this.#seen.has(place), `A watch got ${place} twice`);
     check.watch(revision > this.revision, `A watch got ${place} after all of ${this.revision}`);
-    const before = this.#versions.get(key);
-    const follows = before === undefined || (version === 0 ? before > 0 : version === before + 1);
-    check.watch(follows, `A watch missed an event before ${place}`);
-    if (version > 0) this.#ledger.checkSeen(key, { digest: digestOf(value), revision, version });
     this.revision = revision - 1;
     this.#seen.add(place);
+  }
+
+  #onChange({ key, value, version, revision }: WatchedChange): void {
+    this.#checkOrder({ key, revision });
+    const before = this.#versions.get(key);
+    const follows = before === undefined || (version === 0 ? before > 0 : version === before + 1);
+    check.watch(follows, `A watch missed an event before ${key} at ${revision}`);
+    if (version > 0) this.#ledger.checkSeen(key, { digest: digestOf(value), revision, version });
     this.#versions.set(key, version);
   }
 
