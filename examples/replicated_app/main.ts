@@ -6,7 +6,7 @@
 // config.ts lists the environment variables, and three_copies.ts runs a cluster on one machine.
 
 import { startMember } from "@raftkv/embed/member";
-import { createApp } from "./app.ts";
+import { createApp, runJobs } from "./app.ts";
 import { env, hostname, port } from "./config.ts";
 import { serve } from "./server.ts";
 
@@ -21,6 +21,9 @@ try {
 
 async function run(): Promise<void> {
   await using member = await startMember({ env });
+  const db = await member.openKv();
+  const stop = new AbortController();
+  const jobs = runJobs(db, stop.signal);
 
   const signalled = Promise.withResolvers<void>();
   Deno.addSignalListener("SIGINT", signalled.resolve);
@@ -29,12 +32,14 @@ async function run(): Promise<void> {
     hostname,
     port,
     onListen: ({ port }) => console.log(`Serving http://${hostname}:${port} as ${member.nodeId}`),
-  }, createApp(member).fetch);
-  await Promise.race([signalled.promise, member.finished.catch(() => {})]);
+  }, createApp(member, db).fetch);
+  await Promise.race([signalled.promise, jobs.catch(() => {}), member.finished.catch(() => {})]);
 
-  // The requests in flight still need the member.
-  await server[Symbol.asyncDispose]();
+  // The requests in flight and a running job still need the member.
+  stop.abort();
+  await Promise.allSettled([server[Symbol.asyncDispose](), jobs]);
   await member.close();
-  // This throws if the member has failed.
+  // These throw if the member or the schedule has failed.
   await member.finished;
+  await jobs;
 }

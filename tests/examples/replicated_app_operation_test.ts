@@ -131,7 +131,10 @@ class Operator {
     const second = await this.#hosts.start(2, joining(2), { RAFTKV_DATA: "data/app-2" });
     await printed(second, "became a voter");
     await using kv = this.#hosts.connect(2);
-    const notes = await Array.fromAsync(kv.list({ prefix: "notes/" }), ({ value }) => value);
+    const notes = await Array.fromAsync(
+      kv.list({ prefix: "deno/default/'notes'/" }),
+      ({ value }) => value,
+    );
     assertEquals(notes.sort(), this.#visitors.acknowledged.toSorted());
   }
 

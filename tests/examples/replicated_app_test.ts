@@ -179,7 +179,10 @@ async function checkNotes(hosts: GuestbookHosts, visitors: Visitors): Promise<vo
   for (const host of [1, 2, 3]) await visitors.remove(host);
   for (const host of [1, 2, 3]) {
     await using kv = hosts.connect(host);
-    const notes = await Array.fromAsync(kv.list({ prefix: "notes/" }), ({ value }) => value);
+    const notes = await Array.fromAsync(
+      kv.list({ prefix: "deno/default/'notes'/" }),
+      ({ value }) => value,
+    );
     const stored = new Set(notes);
     assertEquals(stored.size, notes.length);
     assertEquals(visitors.acknowledged.filter((text) => !stored.has(text)), []);
