@@ -109,6 +109,8 @@ const STRICT_CLIENTS: Record<string, Client> = {
     new Promise((onClose) =>
       dialWs(url.replace("http", "ws"), { ca }).listen({ onOpen() {}, onMessage() {}, onClose })
     ),
+  "a node that asks for members": (url, ca) =>
+    systemHost.network.fetch(url, { headers: {}, signal: new AbortController().signal }, { ca }),
   "the client of etcd": async (url, ca) => {
     const signal = new AbortController().signal;
     using client = new EtcdClient(url, { tls: { ca }, timeoutMs: 60_000, signal });
@@ -117,8 +119,6 @@ const STRICT_CLIENTS: Record<string, Client> = {
 };
 
 const FETCH_CLIENTS: Record<string, Client> = {
-  "a node that asks for members": (url, ca) =>
-    systemHost.network.fetch(url, { headers: {}, signal: new AbortController().signal }, { ca }),
   "the client": (url, ca) => {
     const transport = createClientTransport({ endpoints: [url], tls: { ca } });
     return transport.fetch(url, { method: "GET", headers: {} } as never).finally(transport.close);
