@@ -23,7 +23,8 @@ export class DueTimes {
     }
     try {
       const zone = new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
-      this.#cron = new Cron(expression, { timezone: zone });
+      // Otherwise "30 2,14 * * *" would be skipped in spring, and run twice in autumn.
+      this.#cron = new Cron(expression, { timezone: zone, fixedTimeRule: "no-wildcard" });
     } catch (cause) {
       throw invalid((cause as Error).message.replace(/^CronPattern: /, ""), cause);
     }

@@ -41,6 +41,19 @@ Deno.test("a time that daylight saving time repeats is due once, unless the sche
   ]);
 });
 
+Deno.test("each of several times of day is due once at both changes of daylight saving time", () => {
+  assertEquals(timesOf("30 2,14 * * *", { from: "2027-03-28T00:00Z" }), [
+    "03-28T01:00",
+    "03-28T12:30",
+    "03-29T00:30",
+  ]);
+  assertEquals(timesOf("0,30 2-3 * * *", { from: "2027-10-30T23:59Z" }), [
+    "10-31T00:00",
+    "10-31T00:30",
+    "10-31T02:00",
+  ]);
+});
+
 Deno.test("weekdays have names, and a sixth field gives the seconds", () => {
   const from = { from: "2027-01-06T00:00Z", timeZone: "UTC" };
   assertEquals(timesOf("0 3 * * mon,FRI-SAT", from), ["01-08T03:00", "01-09T03:00", "01-11T03:00"]);
@@ -71,7 +84,13 @@ Deno.test("an invalid expression or time zone throws with its cause", () => {
 });
 
 Deno.test("latestIn finds the same time as a walk through all due times", () => {
-  const expression = fc.constantFrom("*/20 * * * *", "30 2 * * *", "0 0 1 1 *", "5,6 */7 * * SUN");
+  const expression = fc.constantFrom(
+    "*/20 * * * *",
+    "30 2 * * *",
+    "0,30 2-3 * * *",
+    "0 0 1 1 *",
+    "5,6 */7 * * SUN",
+  );
   const [startMs, spanMs] = [Date.parse("2027-10-30T20:00Z"), fc.nat(36_000_000)];
   fc.assert(
     fc.property(expression, spanMs, spanMs, (text, offsetMs, lengthMs) => {
