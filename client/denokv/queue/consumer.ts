@@ -131,7 +131,7 @@ export class Consumer {
    * Runs until the consumer is stopped or closed, or until a permanent failure, with which it rejects.
    */
   async run(): Promise<void> {
-    const { closing, options: { signal } } = this.#context;
+    const { connection, closing, options: { signal } } = this.#context;
     const deliveries = this.#deliveries;
     const unlisten = [
       callWhenAborted(signal, () => this.#stop()),
@@ -146,10 +146,11 @@ export class Consumer {
         })
       ),
     );
-    const isClosed = () => this.#closed.signal.aborted;
-    while (deliveries.unwritten > 0 || (deliveries.running > 0 && !isClosed())) {
-      await this.#progressed.wait();
-    }
+    while (deliveries.running > 0 && !this.#closed.signal.aborted) await this.#progressed.wait();
+    // Results are retried through an outage, which for the last copy of a cluster to stop has no end.
+    const cancel = connection.timers.after(this.#leaseMs, () => this.#close());
+    while (deliveries.unwritten > 0) await this.#progressed.wait();
+    cancel();
     deliveries.end();
     this.#close();
     for (const each of unlisten) each();

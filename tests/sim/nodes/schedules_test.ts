@@ -197,6 +197,18 @@ test("the signal ends a schedule after its running handler", async (app) => {
   assertEquals([app.runs, ready, running], [[1], 0, 0]);
 });
 
+test("the signal ends the last copy, whose result no majority can store", async (app) => {
+  const stop = new AbortController();
+  const ended = app.cron(await app.open(0), "* * * * * *", {
+    signal: stop.signal,
+    handler: () => app.until(4),
+  });
+  await app.until(1);
+  for (const { run } of app.machines.slice(1)) run!.crash({ isPowerCut: false });
+  stop.abort();
+  assertEquals(await Promise.race([ended.then(() => "ended"), app.until(60)]), "ended");
+});
+
 test(
   "through kills and deploys, 200 due times are each enqueued once and run, and a watch misses none",
   async (app, site) => {
