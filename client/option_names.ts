@@ -1,4 +1,4 @@
-// Refuses options that a write does not know. Neither `deno run` nor Node checks types, and a write
+// Refuses options that a call does not know. Neither `deno run` nor Node checks types, and a write
 // that ignored a misspelled `ifUnchanged` or `ttl` would be unconditional, or would never expire.
 
 /**
@@ -8,7 +8,7 @@
 export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true>>;
 
 /**
- * Checks the names of a write's options. An unknown name fails even if its value is undefined, so
+ * Checks the names of a call's options. An unknown name fails even if its value is undefined, so
  * that the mistake shows at the first call.
  *
  * @throws {TypeError} with the first unknown name
@@ -21,7 +21,7 @@ export function checkOptionNames(
     if (known[name] === true) continue;
     const names = Object.keys(known).join(", ");
     throw new TypeError(
-      `Cannot write: Unknown option ${JSON.stringify(name)}; the options are ${names}`,
+      `Unknown option ${JSON.stringify(name)}; the options are ${names}`,
     );
   }
 }

@@ -2,6 +2,7 @@
 // continues with all entries at one revision.
 
 import { KvError } from "@raftkv/client";
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import type { KvEntry as EncodedEntry } from "@raftkv/core/kv-connect";
@@ -16,16 +17,19 @@ import { isHiddenIn, QUEUE_RANGE } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError, KV_LIMITS } from "./refusal.ts";
 import { streamOf } from "./watch_stream.ts";
 
+const OPTION_NAMES: OptionNames<KvWatchPrefixOptions> = { initial: true, after: true };
+
 /**
  * Returns a stream of the changes below a prefix.
  *
- * @throws {TypeError} if the prefix or `after` is invalid
+ * @throws {TypeError} if the prefix or an option is invalid
  */
 export function prefixWatchStream<T>(
   database: Database,
   prefix: KvKey,
   options: KvWatchPrefixOptions,
 ): ReadableStream<KvChange<T>> {
+  checkOptionNames(options, OPTION_NAMES);
   const watch = new PrefixWatch<T>(
     database,
     checkLimit(encodeKey(prefix), "writeKeyBytes"),

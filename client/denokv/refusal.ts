@@ -49,6 +49,7 @@ const INVALID_REQUEST_MESSAGES = {
   name: 'A name must have 1 to 64 letters, digits, "_", "." or "-", and not begin with "." or "-"',
   after: "after must be an event of a watch, or have a versionstamp",
   handler: "The handler of a queue must be a function",
+  cronHandler: "The handler of a schedule must be a function, and come before its options",
   concurrency: "concurrency must be a positive integer",
   leaseMs: "leaseMs must be a finite number of at least 100",
 } as const;

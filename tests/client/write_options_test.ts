@@ -24,7 +24,7 @@ import { membersOf } from "./contract/usage.ts";
 
 /** An unknown option. The type hides it from the compiler, as a JavaScript program would. */
 const UNKNOWN: Record<never, never> = { ifRevision: 1 };
-const UNKNOWN_MESSAGE = 'Cannot write: Unknown option "ifRevision"';
+const UNKNOWN_MESSAGE = 'Unknown option "ifRevision"';
 const LONG = { ttl: 600 };
 const PATIENT = { timeoutMs: 60_000 };
 const ANY = {

@@ -7,6 +7,7 @@
 //
 // All dates are those of the node's majority, also in the keys of retries.
 
+import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { ListenerConnection } from "../connection.ts";
@@ -45,6 +46,14 @@ interface ScheduleRecord {
   readonly throughMs: number;
 }
 
+const OPTION_NAMES: OptionNames<KvCronOptions> = {
+  timeZone: true,
+  backoffSchedule: true,
+  leaseMs: true,
+  signal: true,
+  onError: true,
+};
+
 /** The longest sleep, after which a copy asks for the date again. */
 const SLEEP_MS_MAX = 60_000;
 /** The bounds of the pause between two looks at whether the last run has ended, while the next is due. */
@@ -75,7 +84,8 @@ export class Scheduler {
     const { timeZone = "UTC", backoffSchedule, leaseMs, signal, onError = log } = options;
     this.#name = checkName(name);
     this.#times = new DueTimes(schedule, timeZone);
-    if (typeof handler !== "function") throw invalidRequestError("handler");
+    if (typeof handler !== "function") throw invalidRequestError("cronHandler");
+    checkOptionNames(options, OPTION_NAMES);
     this.#message = parseEnqueueArguments(
       null,
       backoffSchedule === undefined ? {} : { backoffSchedule },
@@ -188,13 +198,11 @@ export class Scheduler {
   }
 
   #futureError(throughMs: number): RangeError {
+    const until = new Date(throughMs).toISOString();
+    const key = JSON.stringify([...this.#queue.root, "schedule"]);
     return new RangeError(
-      `The schedule ${this.#name} is recorded as done until ${
-        new Date(throughMs).toISOString()
-      }, which is in ` +
-        `the future: Check the clocks of the nodes. To run it before then, delete the key ${
-          JSON.stringify([...this.#queue.root, "schedule"])
-        }`,
+      `The schedule ${this.#name} is recorded as done until ${until}, which is in the future: Correct ` +
+        `the clocks of the nodes. If they are right, delete the key ${key} to restart it within a minute`,
     );
   }
 }

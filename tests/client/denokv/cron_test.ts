@@ -14,6 +14,7 @@ Deno.test("a schedule without a permission rejects, and one with a wrong argumen
   const mistakes: readonly [string, unknown, KvCronOptions, string][] = [
     ["a job", () => {}, {}, "A name must have"],
     ["job", {}, {}, "must be a function"],
+    ["job", () => {}, { timezone: "Europe/Berlin" } as object, 'Unknown option "timezone"'],
     ["job", () => {}, { leaseMs: 1 }, "leaseMs"],
     ["job", () => {}, { backoffSchedule: [-1] }, "backoffSchedule"],
   ];

@@ -201,6 +201,7 @@ onBothTransports(
   async (transport) => {
     await using kv = await transport.openStore(PATIENT);
     assertThrows(() => kv.watchPrefix("a" as never), TypeError, "array");
+    assertThrows(() => kv.watchPrefix([], { inital: true } as object), TypeError, "Unknown option");
     assertThrows(
       () => kv.watchPrefix([], { after: { versionstamp: "7" } }),
       TypeError,
