@@ -10,42 +10,48 @@ import { streamSSE } from "hono/streaming";
 import { KvError } from "@raftkv/client";
 import type { RunningMember } from "@raftkv/embed/member";
 
-type Database = Awaited<ReturnType<RunningMember["openKv"]>>;
+type Resources = { db: Awaited<ReturnType<RunningMember["openKv"]>>; stopping: AbortSignal };
 
 const TEXT_LENGTH_MAX = 500;
 
-/** Counts the notes once an hour, on one of the copies, until the signal is aborted. */
-export function runJobs(db: Database, signal: AbortSignal): Promise<void> {
+/** Counts the notes once an hour, on one of the copies, until the app stops. */
+export function runJobs({ db, stopping }: Resources): Promise<void> {
   const count = async () => await db.set(["total"], await db.count({ prefix: ["notes"] }));
-  return db.cron("count", "0 * * * *", count, { signal });
+  return db.cron("count", "0 * * * *", count, { signal: stopping });
 }
 
 /** Returns the app. Its page shows the member's id, so that you can tell the copies apart. */
-export function createApp(member: RunningMember, db: Database): Hono {
+export function createApp(member: RunningMember, { db, stopping }: Resources): Hono {
+  const newestNotes = () => {
+    const entries = db.list<string>({ prefix: ["notes"] }, { reverse: true, limit: 20 });
+    return Array.fromAsync(entries, ({ value }) => value);
+  };
   const app = new Hono();
   // `csrf` refuses a form that a page of another site has sent.
   app.use(secureHeaders(), csrf(), bodyLimit({ maxSize: 16_384 }));
 
   app.get("/", async (c) => {
-    const newest = db.list<string>({ prefix: ["notes"] }, { reverse: true, limit: 20 });
-    const notes = await Array.fromAsync(newest, ({ value }) => value);
     const { value: total } = await db.get<number>(["total"]);
-    return c.html(page(notes, { total, nodeId: member.nodeId }));
+    const count = total === null ? "" : ` The last hourly count found ${total} notes.`;
+    return c.html(page(await newestNotes(), `Served by ${member.nodeId}.${count}`));
   });
 
-  // A browser that reconnects, also to another copy, sends the id of its last event.
-  app.get("/live", (c) => {
-    const versionstamp = c.req.header("last-event-id")?.match(/^[\da-f]{20}$/)?.[0];
-    const after = versionstamp === undefined ? null : { versionstamp };
-    const changes = db.watchPrefix<string>(["notes"], { after }).getReader();
-    return streamSSE(c, async (stream) => {
-      stream.onAbort(() => changes.cancel());
-      for (let change; (change = (await changes.read()).value) !== undefined;) {
-        const data = JSON.stringify(change.type === "set" ? change.value : null);
-        await stream.writeSSE({ id: change.versionstamp, data });
+  // Each event has the whole list, so a browser that reconnects to any copy misses nothing.
+  app.get("/live", (c) =>
+    streamSSE(c, async (stream) => {
+      const changes = db.watchPrefix(["notes"]).getReader();
+      const end = () => changes.cancel();
+      stream.onAbort(end);
+      stopping.addEventListener("abort", end);
+      try {
+        do await stream.writeSSE({ data: JSON.stringify(await newestNotes()) }); while (
+          !(await changes.read()).done
+        );
+      } finally {
+        stopping.removeEventListener("abort", end);
+        await end();
       }
-    });
-  });
+    }));
 
   app.post("/notes", async (c) => {
     const { text } = await c.req.parseBody();
@@ -80,10 +86,7 @@ export function createApp(member: RunningMember, db: Database): Hono {
 }
 
 /** The `html` tag escapes the notes. */
-function page(
-  notes: readonly string[],
-  { total, nodeId }: { total: number | null; nodeId: string },
-) {
+function page(notes: readonly string[], footer: string) {
   return html`
     <!DOCTYPE html>
     <html lang="en">
@@ -94,14 +97,15 @@ function page(
         <input name="text" aria-label="Your note" maxlength="${TEXT_LENGTH_MAX}" required autofocus>
         <button>Sign</button>
       </form>
-      <ul>${notes.map((text) => html`<li>${text}</li>`)}</ul>
-      <p>Served by ${nodeId}. ${total !== null && `The last hourly count found ${total} notes.`}</p>
+      <ul id="notes">${notes.map((text) => html`<li>${text}</li>`)}</ul>
+      <p>${footer}</p>
       <script>
-        new EventSource("/live").onmessage = ({ data }) => {
-          const textContent = JSON.parse(data);
-          if (textContent === null) location.reload();
-          document.querySelector("ul").prepend(Object.assign(document.createElement("li"), { textContent }));
-        };
+        const item = (textContent) => Object.assign(document.createElement("li"), { textContent });
+        (function listen() {
+          const live = new EventSource("/live");
+          live.onmessage = ({ data }) => notes.replaceChildren(...JSON.parse(data).map(item));
+          live.onerror = () => (live.close(), setTimeout(listen, 1000));
+        })();
       </script>
     </html>
   `;

@@ -21,9 +21,9 @@ try {
 
 async function run(): Promise<void> {
   await using member = await startMember({ env });
-  const db = await member.openKv();
   const stop = new AbortController();
-  const jobs = runJobs(db, stop.signal);
+  const resources = { db: await member.openKv(), stopping: stop.signal };
+  const jobs = runJobs(resources);
 
   const signalled = Promise.withResolvers<void>();
   Deno.addSignalListener("SIGINT", signalled.resolve);
@@ -32,7 +32,7 @@ async function run(): Promise<void> {
     hostname,
     port,
     onListen: ({ port }) => console.log(`Serving http://${hostname}:${port} as ${member.nodeId}`),
-  }, createApp(member, db).fetch);
+  }, createApp(member, resources).fetch);
   await Promise.race([signalled.promise, jobs.catch(() => {}), member.finished.catch(() => {})]);
 
   // The requests in flight and a running job still need the member.

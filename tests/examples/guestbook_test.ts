@@ -8,14 +8,18 @@ import type { RunningMember } from "@raftkv/embed/member";
 import { createApp, runJobs } from "../../examples/replicated_app/app.ts";
 import { until } from "../support/harness/until.ts";
 
+const MEMBER = { nodeId: "n1" } as RunningMember;
+const NEVER = new AbortController().signal;
+
 /** Posts a note while the store fails with `error`, and returns the status and the text. */
 async function postNote(error: KvError): Promise<string> {
   const db = { set: () => Promise.reject(error), commitVersionstamp: Symbol };
-  const response = await createApp({} as RunningMember, db as unknown as DenoKv).request("/notes", {
-    method: "POST",
-    headers: { origin: "http://localhost" },
-    body: new URLSearchParams({ text: "hello" }),
-  });
+  const response = await createApp(MEMBER, { db: db as unknown as DenoKv, stopping: NEVER })
+    .request("/notes", {
+      method: "POST",
+      headers: { origin: "http://localhost" },
+      body: new URLSearchParams({ text: "hello" }),
+    });
   return `${response.status} ${await response.text()}`;
 }
 
@@ -38,20 +42,17 @@ Deno.test("the guestbook advises trying again only if that may help and cannot r
   }
 });
 
-Deno.test("the guestbook streams new notes, and resumes after the id of an event", async () => {
+Deno.test("the guestbook streams its notes at first and after each new one, until it stops", async () => {
   await using db = await RaftKV.openKv({ directory: ":memory:" });
-  const app = createApp({} as RunningMember, db);
-  const firstEventOf = async (response: Response) => {
-    for await (const text of response.body!.pipeThrough(new TextDecoderStream())) return text;
-  };
-  const live = await app.request("/live");
-  const ids = await Array.fromAsync(
-    ["one", "two\nlines"],
-    async (text) => (await db.set(["notes", text], text)).versionstamp,
-  );
-  assertEquals(await firstEventOf(live), `data: "one"\nid: ${ids[0]}\n\n`);
-  const resumed = await app.request("/live", { headers: { "last-event-id": ids[0]! } });
-  assertEquals(await firstEventOf(resumed), `data: "two\\nlines"\nid: ${ids[1]}\n\n`);
+  const stop = new AbortController();
+  await db.set(["notes", 1], "one");
+  const live = await createApp(MEMBER, { db, stopping: stop.signal }).request("/live");
+  const events = live.body!.pipeThrough(new TextDecoderStream()).getReader();
+  assertEquals((await events.read()).value, 'data: ["one"]\n\n');
+  await db.set(["notes", 2], "two\nlines");
+  assertEquals((await events.read()).value, 'data: ["two\\nlines","one"]\n\n');
+  stop.abort();
+  assertEquals((await events.read()).done, true);
 });
 
 Deno.test("the guestbook's job makes up for a missed count", async () => {
@@ -62,12 +63,12 @@ Deno.test("the guestbook's job makes up for a missed count", async () => {
     throughMs: 0,
   });
   const stop = new AbortController();
-  const jobs = runJobs(db, stop.signal);
+  const jobs = runJobs({ db, stopping: stop.signal });
   await until("the count", async () => (await db.get(["total"])).value !== null);
   stop.abort();
   await jobs;
   assertStringIncludes(
-    await (await createApp({} as RunningMember, db).request("/")).text(),
+    await (await createApp(MEMBER, { db, stopping: NEVER }).request("/")).text(),
     "found 1 notes",
   );
 });
