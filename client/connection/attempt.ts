@@ -2,7 +2,6 @@
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity";
-import { bytesOfBase64 } from "../wire/base64.ts";
 import { type OperationRequest, shouldSendTimeout } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import type { SocketMultiplexer } from "./socket.ts";
@@ -91,7 +90,7 @@ export function resultOfSuccessMessage(
   if (message !== undefined) {
     const output: Readonly<Record<string, unknown>> = Object(body);
     if (op === "snapshotRead" && output.isLarge === true) return null;
-    if (typeof output.message === "string") body = bytesOfBase64(output.message);
+    if (typeof output.message === "string") body = Uint8Array.fromBase64(output.message);
   }
   return { kind: "success", body, status: 200, from };
 }

@@ -81,7 +81,7 @@ export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknow
 
 /**
  * The fallback for values that Node serialized. `node:v8` reads Node's own format of typed arrays,
- * but errors in the format of Node 20 must be converted first.
+ * but errors that Node 20 has stored must be converted first.
  */
 function deserializeFromNode(bytes: Uint8Array): unknown {
   try {

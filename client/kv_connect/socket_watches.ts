@@ -3,7 +3,6 @@
 
 import type { Attempt, AttemptResult } from "../connection/attempt.ts";
 import type { SocketMessage, SocketMultiplexer } from "../connection/socket.ts";
-import { bytesOfBase64 } from "../wire/base64.ts";
 import { frameOf, UnreadMessages } from "./watch_frames.ts";
 
 /**
@@ -55,7 +54,7 @@ class SocketWatchSource {
   pull(controller: ReadableStreamDefaultController<Uint8Array>): void {
     const message = this.#unread.take();
     this.#waiting = null;
-    if (message !== undefined) controller.enqueue(frameOf(bytesOfBase64(message)));
+    if (message !== undefined) controller.enqueue(frameOf(Uint8Array.fromBase64(message)));
     else if (this.#hasEnded) controller.close();
     else this.#waiting = controller;
   }

@@ -1,7 +1,6 @@
 // The values that a program has set on a registration. The newest is written, unless the store
 // refuses it.
 
-import { type Deferred, deferred } from "../time/deferred.ts";
 import { valueFields } from "../txn/value.ts";
 import { RawValue, rawValueOf } from "../wire/raw_json.ts";
 
@@ -10,7 +9,7 @@ interface RegisteredValue {
   /** A copy of the value, which later changes by the program do not affect. */
   readonly raw: RawValue;
   /** Resolves when `result` is set. */
-  readonly settled: Deferred;
+  readonly settled: PromiseWithResolvers<void>;
   /**
    * `written` once this value or a newer one is in the store, the error if the store refused it,
    * and undefined until then.
@@ -43,7 +42,12 @@ export class RegisteredValues {
     // Drop values that nobody waits for, so that an outage does not pile them up. The last such
     // value is kept, as the fallback if the newer ones are refused.
     while (this.#values[1]?.isAbandoned && this.#values[2]?.isAbandoned) this.#values.splice(1, 1);
-    this.#values.push({ raw, settled: deferred(), result: undefined, isAbandoned: false });
+    this.#values.push({
+      raw,
+      settled: Promise.withResolvers<void>(),
+      result: undefined,
+      isAbandoned: false,
+    });
     return this.newest;
   }
 

@@ -14,21 +14,18 @@ import * as web from "./web.ts";
 interface RuntimeGlobals {
   readonly Deno?: object;
   readonly navigator?: { readonly userAgent?: string };
-  readonly process?: { readonly versions?: { readonly node?: string }; getBuiltinModule?: unknown };
+  readonly process?: { readonly getBuiltinModule?: unknown };
 }
 
 /** Detects the JavaScript runtime. Bun, workerd and Electron count as `web`. */
 function detectRuntime(scope = globalThis as RuntimeGlobals): "deno" | "node" | "web" {
   // Deno would take 30 ms to load `process`.
   if (scope.Deno !== undefined) return "deno";
-  // Bun, workerd and Electron also set `process.versions.node`, so prefer the user agent. Node 20
-  // has no navigator.
-  const isNode = scope.navigator?.userAgent?.startsWith("Node.js/") ??
-    scope.process?.versions?.node !== undefined;
-  return isNode ? "node" : "web";
+  // Bun, workerd and Electron also set `process.versions.node`.
+  return scope.navigator?.userAgent?.startsWith("Node.js/") ? "node" : "web";
 }
 
-/** Whether Node's modules can be loaded, as in Node from 20.16 and in some other runtimes. */
+/** Whether Node's modules can be loaded, as in Node and in some other runtimes. */
 function canLoadNodeBuiltins(): boolean {
   return (globalThis as RuntimeGlobals).process?.getBuiltinModule !== undefined;
 }
@@ -41,15 +38,11 @@ function canLoadNodeBuiltins(): boolean {
 export function createNetwork(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
   const runtime = detectRuntime();
   if (runtime === "deno") return deno.createDenoNetwork(tls, endpoints);
-  if (runtime === "node" && canLoadNodeBuiltins()) return node.createNodeNetwork(tls);
-  if (tls === undefined) {
-    return runtime === "node"
-      ? { ...web.createWebNetwork(), lookups: node.fetchDnsTracker }
-      : web.createWebNetwork();
-  }
+  if (runtime === "node") return node.createNodeNetwork(tls);
+  if (tls === undefined) return web.createWebNetwork();
   if (canLoadNodeBuiltins()) return { ...node.createNodeNetwork(tls), webSocket: false };
   throw new TypeError(
-    "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
+    "Cannot use tls: It needs Deno or Node; a browser has its own settings",
   );
 }
 
@@ -77,7 +70,7 @@ export function createInterceptionCheck(
   const runtime = detectRuntime();
   const isIntercepted = runtime === "deno"
     ? deno.createDenoInterceptionCheck()
-    : () => runtime !== "node" || !canLoadNodeBuiltins() || node.isIntercepted(tls);
+    : () => runtime !== "node" || node.isIntercepted(tls);
   return (endpoint) => web.hasTracer() || isIntercepted(endpoint);
 }
 

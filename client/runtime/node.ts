@@ -39,9 +39,8 @@ function nodeSocketOpener(tls: TlsOptions | undefined): OpenSocket {
     // With `tls`, the requests over HTTP use no dispatcher either.
     const isDirect = (tls !== undefined || !hasCustomDispatcher()) && !isWebSocketMocked();
     if (isDirect) return keep(new TcpWebSocket(new URL(url), { protocol, dial }), url);
-    // Node 20 has no global `WebSocket`, and that of later versions accepts no certificates.
-    const mayUseClass = typeof WebSocket !== "undefined" && tls === undefined;
-    return mayUseClass ? new WebSocket(url, protocol) : failingSocket(url);
+    // The global `WebSocket` accepts no certificates.
+    return tls === undefined ? new WebSocket(url, protocol) : failingSocket(url);
   };
 }
 
@@ -93,7 +92,7 @@ const CONCURRENT_DNS_LOOKUPS_MAX = 2;
  * lookup by the client would take the only other lookup thread. If Node removes that list, no dial
  * is held back, and lookups pile up while DNS is silent.
  */
-export const fetchDnsTracker: DnsLookupTracker = {
+const fetchDnsTracker: DnsLookupTracker = {
   waitReasonOf(url) {
     const requests = nodeInternalGlobals.process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);

@@ -1,7 +1,6 @@
 // A WebSocket client on a TCP connection (RFC 6455). The built-in classes do not suffice: Deno's has no
 // TCP_NODELAY, Node's accepts no certificates, and neither lets a process exit while it is open.
 
-import { base64Of } from "../wire/base64.ts";
 import { concatBytes, encodeFrame, type Frame, FrameReader, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 import type { Dial, TcpConnection } from "./network.ts";
@@ -69,7 +68,7 @@ export class TcpWebSocket implements ClientSocket {
       if (done === true || signal.aborted) throw new Error("Cannot read: The connection has ended");
       return value;
     };
-    const key = base64Of(crypto.getRandomValues(new Uint8Array(16)));
+    const key = crypto.getRandomValues(new Uint8Array(16)).toBase64();
     connection.write(encoder.encode(formatHandshakeRequest(url, { key, protocol })));
     const [{ head, rest }, digest] = await Promise.all([
       readHead(next),
@@ -77,7 +76,7 @@ export class TcpWebSocket implements ClientSocket {
     ]);
     const proof = /^sec-websocket-accept:(.*)$/im.exec(head)?.[1]?.trim();
     const isAccepted = head.startsWith("HTTP/1.1 101") &&
-      proof === base64Of(new Uint8Array(digest));
+      proof === new Uint8Array(digest).toBase64();
     if (!isAccepted || signal.aborted) return;
     this.#connection = connection;
     this.#emit("open");

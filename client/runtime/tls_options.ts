@@ -1,8 +1,7 @@
 // The certificates of a client.
 
 /**
- * The certificates of a client, each as the content of a PEM file. Node needs version 20.16 or
- * later for them.
+ * The certificates of a client, each as the content of a PEM file.
  *
  * The runtime checks the certificate of a node. Deno trusts its public CAs in addition to `ca`. It
  * ignores key usages, and the dates and constraints of `ca`. It refuses a node that presents a CA's

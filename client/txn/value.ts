@@ -1,7 +1,6 @@
 // Converts values between programs and the store: JSON with all its digits, and bytes.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
-import { base64Of } from "../wire/base64.ts";
 import {
   findLossyNumbers,
   isBytes,
@@ -38,7 +37,7 @@ type ValueFields =
  * @throws {TypeError} if JSON cannot express it
  */
 export function valueFields(value: unknown, before?: RawValue): ValueFields {
-  if (isBytes(value)) return { value: base64Of(value), encoding: "base64" };
+  if (isBytes(value)) return { value: value.toBase64(), encoding: "base64" };
   if (value instanceof RawValue) return valueFieldsOfRawValue(value);
   const seen = before === undefined ? undefined : JSON.parse(before.json);
   if (before?.encoding !== undefined) {

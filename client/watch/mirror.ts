@@ -4,7 +4,6 @@ import type { Json } from "@raftkv/core/api";
 import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { deferred } from "../time/deferred.ts";
 import { onAbort, type RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { type LifecycleContext, MirrorOrRegistrationLifecycle } from "./lifecycle.ts";
@@ -86,7 +85,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
    */
   readonly #invalid = new Map<string, SchemaError>();
   /** Resolves when the mirror next changes, finds an invalid value, or is closed. */
-  #changed = deferred();
+  #changed = Promise.withResolvers<void>();
   /** How long it took to build the last snapshot. */
   #copyMs = 0;
   /** The time that `states()` and its consumers have spent on states since the last `#pause`. */
@@ -275,7 +274,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
 
   #wake(): void {
     this.#changed.resolve();
-    this.#changed = deferred();
+    this.#changed = Promise.withResolvers<void>();
   }
 
   /**

@@ -11,7 +11,6 @@ import {
   type ResponseOf,
   specOf,
 } from "@raftkv/core/api";
-import { base64Of } from "./base64.ts";
 import { stringifyWithRawValues } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
@@ -43,7 +42,7 @@ export function messageFieldsOf(
 ): OperationFields {
   const all: Record<string, unknown> = { op, ...fields };
   if (timeoutMs !== undefined) all.timeout = timeoutMs;
-  if (message !== undefined) all.message = base64Of(message);
+  if (message !== undefined) all.message = message.toBase64();
   return all;
 }
 

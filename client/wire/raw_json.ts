@@ -4,7 +4,6 @@
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
 import type { KeyValueJson } from "@raftkv/core/api";
 import { brand } from "../brand.ts";
-import { bytesOfBase64 } from "./base64.ts";
 
 /**
  * A value exactly as it is stored. Every method that takes a value accepts it and stores the same
@@ -42,7 +41,7 @@ export class RawValue {
       return new TextEncoder().encode(this.json);
     }
     if (this.encoding === undefined) return new TextEncoder().encode(text);
-    return bytesOfBase64(text);
+    return Uint8Array.fromBase64(text);
   }
 }
 

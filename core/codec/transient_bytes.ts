@@ -27,3 +27,11 @@ export function allocateTransientBytes(sizeBytes: number): Uint8Array {
 export function copyIfTransient(bytes: Uint8Array): Uint8Array {
   return bytes.buffer instanceof TransientBuffer ? new Uint8Array(bytes) : bytes;
 }
+
+/**
+ * Frees the whole buffer behind an array at once, if `allocateTransientBytes` allocated it. All views of
+ * that buffer become empty. Does nothing for any other array.
+ */
+export function freeIfTransient({ buffer }: Uint8Array): void {
+  if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
+}

@@ -1,6 +1,6 @@
 // Adjusts a V8-serialized value so that a different runtime from the one that wrote it can read it.
 //
-// Some limits remain. Node cannot read Deno's host objects, or before version 24 a `Float16Array`.
+// Some limits remain. Node cannot read Deno's host objects.
 // A value that reaches `Deno.openKv` through `raftkv proxy` keeps its Node-specific encodings.
 
 import { DecodeError } from "../codec/decode_error.ts";
@@ -10,7 +10,7 @@ import { V8Reader } from "./v8_reader.ts";
 import { V8Writer } from "./v8_writer.ts";
 
 /**
- * Returns a V8-serialized value with its header changed from format 16, which Node 20 to 24 refuse,
+ * Returns a V8-serialized value with its header changed from format 16, which Node refuses,
  * to format 15. The two differ only for buffers above 4 GiB. The input is not modified.
  */
 export function asFormat15(serialized: Uint8Array): Uint8Array {

@@ -137,7 +137,7 @@ export class V8Reader implements Iterable<Token> {
         if (reader.skip(V8_FORMAT_TAGS.setEnd)) return this.#close(open.count);
         break;
       case "error":
-        // Node 20 writes the stack after the cause.
+        // In values that Node 20 has stored, the stack follows the cause.
         if (reader.skip(ERROR_FIELD_TAGS.stack)) {
           start.stack = this.#string();
           this.hasNodeForms = true;

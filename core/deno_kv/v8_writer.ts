@@ -1,4 +1,4 @@
-// Writes V8's serialization format, in the version that Node 20 and all later runtimes read.
+// Writes V8's serialization format, in the version that both Node and Deno read.
 
 import { ByteWriter } from "../codec/byte_writer.ts";
 import { V8_HEADER, writeV8BigInt, writeV8Double } from "../kv/records/deno_value.ts";

@@ -1,5 +1,5 @@
 // Serializes stored JSON in V8's format. The runtime's own serializer cannot pause, and writes a
-// version that Node 20 cannot read.
+// version that Node cannot read.
 
 import { ByteSlab } from "@raftkv/core/codec";
 import { END, STEP_BYTES, V8Writer, writeJsonValue } from "@raftkv/core/deno-kv";

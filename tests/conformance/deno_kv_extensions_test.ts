@@ -22,16 +22,16 @@ for (const transport of TRANSPORTS.filter(({ name }) => name.startsWith("Deno KV
 
 const PROGRAM = `import { openKv } from "./denokv.mjs";
   import { DENO_KV_EXTENSION_CHECKS } from "./checks.mjs";
-  const [url, runtime] = process.argv.slice(2);
+  const [url] = process.argv.slice(2);
   for (const [transport, options] of Object.entries({ socket: {}, http: { webSocket: false } })) {
-    const kv = await openKv({ ...options, endpoints: [url], database: runtime + transport, timeoutMs: 60_000 });
+    const kv = await openKv({ ...options, endpoints: [url], database: transport, timeoutMs: 60_000 });
     for (const run of Object.values(DENO_KV_EXTENSION_CHECKS)) await run(kv).then(() => console.log("ok"));
     await kv.close();
   }`;
 
 Deno.test(
   "[system] Node passes the checks of queues, schedules and watches, over a WebSocket and over HTTP",
-  needs("node", "node-newest"),
+  needs("node"),
   async () => {
     using directory = new TemporaryDirectory();
     const sources = {
@@ -44,9 +44,7 @@ Deno.test(
     }
     const program = directory.write("program.mjs", PROGRAM);
     await using store = await RaftKV.open({ directory: ":memory:", listen: "127.0.0.1:0" });
-    for (const runtime of ["node", "node-newest"]) {
-      const printed = await runOrThrow(runtime, [program, store.node.url, runtime]);
-      assertEquals(printed.match(/ok/g)?.length, 2 * Object.keys(DENO_KV_EXTENSION_CHECKS).length);
-    }
+    const printed = await runOrThrow("node", [program, store.node.url]);
+    assertEquals(printed.match(/ok/g)?.length, 2 * Object.keys(DENO_KV_EXTENSION_CHECKS).length);
   },
 );

@@ -50,8 +50,7 @@ Deno.test(
     await t.step("deno check passes", () => checkTypes(project, { snippets, examples }));
     await t.step("tsc --strict passes", async () => {
       const files = forNode.map(({ file }) => `${file}.ts`).join(" ");
-      // Node 20 lacks `await using`, so the target is older.
-      await project.run(`npx tsc --strict --target es2022 --module nodenext --types node ${files}`);
+      await project.run(`npx tsc --strict --target esnext --module nodenext --types node ${files}`);
     });
     for (const snippet of snippets) {
       const command = forNode.includes(snippet) ? ["node"] : DENO_RUN;

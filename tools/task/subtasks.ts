@@ -8,11 +8,6 @@ export const SUBTASKS = {
   check: {
     types: ["Check the types of all files", "check -q ."],
     core: ["Check the types of core/ without Deno's", "check -q core"],
-    node20: [
-      "Check the types of the clients with only the language library of Node 20",
-      "check -q --config=tools/node20.jsonc client/mod.ts client/bulk/mod.ts client/denokv/mod.ts " +
-      "client/node_connection.ts client/kv_connect/kv_connect_client.ts",
-    ],
     editor: [
       "Check the types of web/editor/, which has its own packages",
       "check -q --config=web/editor/deno.json web/editor/editor.ts",

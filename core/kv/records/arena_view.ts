@@ -4,8 +4,7 @@
 // reader returns what it has so far. Whoever drives the reader then awaits `loading`, and lets it go on.
 
 import { invariant } from "../../assert.ts";
-import { freeIfTransient } from "../../codec/free_bytes.ts";
-import { allocateTransientBytes } from "../../codec/transient_bytes.ts";
+import { allocateTransientBytes, freeIfTransient } from "../../codec/transient_bytes.ts";
 import type { StateView } from "../../replica/state_view.ts";
 import { type Address, blockNumberOf, offsetInBlockOf } from "./address.ts";
 import { type ArenaReader, SHARED_BLOCK_RECORD_BYTES_MAX } from "./arena.ts";

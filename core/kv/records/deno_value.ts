@@ -103,7 +103,7 @@ export function encodeNumeric({ type, value }: Numeric): EncodedValue {
   return wrapOpaque(writer.finish(), ENCODING.v8);
 }
 
-/** The header of V8's serialization format in version 15, which Node 18 and all later runtimes read. */
+/** The header of V8's serialization format in version 15, which both Node and Deno read. */
 export const V8_HEADER: Uint8Array = Uint8Array.of(0xff, 15);
 
 /**

@@ -119,12 +119,12 @@ Deno.test("NodeConnection.send does not resend a request whose connection breaks
 });
 
 Deno.test("withoutFetchResends provides a fetch that never resends only in Deno and Node", () => {
-  const process = { versions: { node: "22.0.0" } };
+  const process = { versions: { node: "26.0.0" } };
   const sendsOnce = (scope: object) => nonResendingFetch(fetch, scope) !== null;
   const named = (userAgent: string) => sendsOnce({ process, navigator: { userAgent } });
-  assertEquals([{ Deno }, { process }, {}].map(sendsOnce), [true, true, false]);
+  assertEquals([{ Deno }, {}].map(sendsOnce), [true, false]);
   assertEquals(
-    ["Node.js/22", "Bun/1.2", "Cloudflare-Workers", "Mozilla/5.0"].map(named),
+    ["Node.js/26", "Bun/1.2", "Cloudflare-Workers", "Mozilla/5.0"].map(named),
     [true, false, false, false],
   );
 });

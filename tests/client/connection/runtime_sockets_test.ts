@@ -85,12 +85,6 @@ async function openSite(flags: (site: InProcessCluster) => Record<string, string
 const RUNTIMES = [
   { name: "Deno", options: heavy, command: deno(), variable: "DENO_CERT" },
   { name: "Node", options: needs("node"), command: ["node"], variable: "NODE_EXTRA_CA_CERTS" },
-  {
-    name: "the newest Node",
-    options: needs("node-newest"),
-    command: ["node-newest"],
-    variable: "NODE_EXTRA_CA_CERTS",
-  },
 ] as const;
 
 for (const { name, options, command, variable } of RUNTIMES) {
@@ -290,7 +284,7 @@ Deno.test("[system] in Deno, WebSockets honour HTTPS_PROXY and NO_PROXY", slow, 
 
 Deno.test(
   "[system] in Node, WebSockets honour HTTPS_PROXY with NODE_USE_ENV_PROXY",
-  needs("node-newest"),
+  needs("node"),
   async () => {
     await using stage = await openSite();
     const { site, direct, proxy, run } = stage;
@@ -300,7 +294,7 @@ Deno.test(
       NODE_USE_ENV_PROXY: "1",
       NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
     };
-    assertEquals([await run(["node-newest"], { timeoutMs }, env), direct.connections], ["done", 0]);
+    assertEquals([await run(["node"], { timeoutMs }, env), direct.connections], ["done", 0]);
     assert(proxy.tunnels > 0);
   },
 );

@@ -17,13 +17,6 @@ export interface Case<Given extends Ground = Ground> {
   readonly run: (ground: Given) => Promise<void>;
 }
 
-/** Not by `Array.fromAsync`, which Node 20 does not have. */
-export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const found: T[] = [];
-  for await (const item of items) found.push(item);
-  return found;
-}
-
 /** Checks that `work` fails with this code. */
 export async function fails(code: string, work: () => Promise<unknown>): Promise<void> {
   const error = await assertRejects(work);

@@ -16,7 +16,7 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
-import { all, type Case, fails } from "./case.ts";
+import { type Case, fails } from "./case.ts";
 import { EXACT_CASES } from "./exact_cases.ts";
 import { WATCH_CASES } from "./watch_cases.ts";
 
@@ -103,7 +103,7 @@ export const CASES: readonly Case[] = [
         if (seen.length === 1) await kv.delete(`${prefix}e`);
       }
       assertEquals(seen, keys, "the deletion came after the list began");
-      const reversed = await all(kv.list({ prefix, pageSize: 2, reverse: true }));
+      const reversed = await Array.fromAsync(kv.list({ prefix, pageSize: 2, reverse: true }));
       assertEquals(reversed.map(({ key }) => key), keys.slice(0, 4).reverse());
       assertEquals(await kv.count({ prefix }), 4);
       const between = { start: `${prefix}b`, end: `${prefix}d` };
@@ -247,7 +247,7 @@ export const CASES: readonly Case[] = [
     async run({ kv, root, prefix }) {
       const lease = await kv.lease({ ttl: 60 });
       await kv.put(`${prefix}leased`, 1, { lease });
-      assert((await all(root.leases())).includes(lease.id));
+      assert((await Array.fromAsync(root.leases())).includes(lease.id));
       const time = await kv.leaseTime(lease.id);
       assertEquals([time?.grantedTtl, time?.keys], [60, [`${prefix}leased`]]);
       const adopted = await kv.adoptLease(lease.id);
@@ -338,7 +338,7 @@ export const CASES: readonly Case[] = [
       await assertRejects(() => people.get("eve"), SchemaError);
       await people.delete("eve");
       assertEquals(
-        (await all(people.list())).map(({ key, value }) => [key, value.name]),
+        (await Array.fromAsync(people.list())).map(({ key, value }) => [key, value.name]),
         [["ada", "Ada L."]],
       );
       const [state] = await eventsUntil(people.watch({ initial: true }), () => true) as [

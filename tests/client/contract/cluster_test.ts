@@ -5,24 +5,16 @@ import { runOrThrow } from "../../../tools/run.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
-import { isInstalled } from "../../support/harness/installed.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { needs, probe, slow } from "../../support/needs.ts";
+import { needs, slow } from "../../support/needs.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
 import { ALL_PASSED, runEverywhere, type RunOptions } from "./everywhere.ts";
 import { ResultsServer } from "./results_server.ts";
 
 const EVERYWHERE = new URL("./everywhere.ts", import.meta.url);
-
-const NODE_20 = await probe(async () => {
-  const version = isInstalled("node") ? await runOrThrow("node", ["--version"]) : "missing";
-  return version.startsWith("v20.")
-    ? null
-    : `node is ${version.trim()}, so Node 20 is not installed`;
-});
 
 /** Runs all cases with three nodes, whose leader is killed meanwhile and restarted later. */
 async function withDyingLeader(
@@ -59,11 +51,11 @@ function callOf(options: RunOptions, { reportUrl }: ResultsServer): string {
   return `await globalThis.runEverywhere(${JSON.stringify(options)}, "${reportUrl}");`;
 }
 
-function runInNode(program: string): Promise<void> {
+function runInNode(): Promise<void> {
   return withDyingLeader(async (options, results) => {
     using directory = new TemporaryDirectory();
     const script = `${await bundle(EVERYWHERE)}\n${callOf(options, results)}\n`;
-    await runOrThrow(program, [directory.write("cases.mjs", script)]);
+    await runOrThrow("node", [directory.write("cases.mjs", script)]);
   });
 }
 
@@ -74,15 +66,9 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] the client contract suite passes in Node 20 while the cluster's leader is killed and restarted",
-  needs(NODE_20),
-  () => runInNode("node"),
-);
-
-Deno.test(
-  "[system] the client contract suite passes in the newest Node while the cluster's leader is killed and restarted",
-  needs("node-newest"),
-  () => runInNode("node-newest"),
+  "[system] the client contract suite passes in Node while the cluster's leader is killed and restarted",
+  needs("node"),
+  runInNode,
 );
 
 Deno.test(

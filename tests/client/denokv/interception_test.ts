@@ -16,7 +16,7 @@ const DENO = [Deno.execPath(), "run", "--quiet", "--no-config", "--no-prompt"];
 
 Deno.test(
   "[system] Deno and Node detect a proxy, mocked fetch or tracer that requires HTTP instead of a WebSocket",
-  needs("node", "node-newest"),
+  needs("node"),
   async () => {
     using directory = new TemporaryDirectory();
     const choice = new URL("../../../client/runtime/choice.ts", import.meta.url);
@@ -33,7 +33,7 @@ Deno.test(
       return JSON.parse(program.stdout);
     };
     const denoWithEnv = [...DENO, "--allow-env"];
-    for (const command of [denoWithEnv, ["node"], ["node-newest"]]) {
+    for (const command of [denoWithEnv, ["node"]]) {
       assertEquals(await keptBy(command), []);
       assertEquals(await keptBy(command, { setUp: "globalThis.fetch = () => {}" }), ENDPOINTS);
       const api = 'globalThis[Symbol.for("opentelemetry.js.api.1")]';
@@ -43,6 +43,6 @@ Deno.test(
     assertEquals(await keptBy(DENO), ["https://kv.invalid"]);
     assertEquals(await keptBy(denoWithEnv, { env: PROXY }), ENDPOINTS.slice(1));
     assertEquals(await keptBy(denoWithEnv, { env: { ...PROXY, NO_PROXY: "*" } }), []);
-    assertEquals(await keptBy(["node-newest", "--use-env-proxy"], { env: PROXY }), ENDPOINTS);
+    assertEquals(await keptBy(["node", "--use-env-proxy"], { env: PROXY }), ENDPOINTS);
   },
 );
