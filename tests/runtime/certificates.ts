@@ -7,12 +7,7 @@ import { decodePemCertificates } from "../../transport/tls/certificate.ts";
 import { sequenceFieldReader } from "../../transport/tls/der.ts";
 
 /** The places of the signed fields in a certificate of version 3. */
-const FIELD = { version: 0, algorithm: 2, issuer: 3, subject: 5, extensions: 7 };
-
-/** Returns a certificate as one of version 1, which has no extensions. */
-export function asVersion1(cert: string, issuer: CertAndKey): string {
-  return certify(signedFieldsOf(cert).slice(FIELD.version + 1, FIELD.extensions), issuer);
-}
+const FIELD = { algorithm: 2, issuer: 3, subject: 5, extensions: 7 };
 
 /** Returns a certificate whose common name is a string of DER. */
 export function withCommonName(cert: string, name: Uint8Array, issuer: CertAndKey): string {

@@ -25,7 +25,7 @@ import { until } from "../support/harness/until.ts";
 import { peerChainOf } from "../../transport/tls/peer_chain.ts";
 import { type ChainSpec, OpenSsl } from "../server/auth/matrix/openssl.ts";
 import { needs } from "../support/needs.ts";
-import { asVersion1, crossCertificate, withCommonName } from "./certificates.ts";
+import { crossCertificate, withCommonName } from "./certificates.ts";
 import { assertFault, LOOPBACK, notingNames, resultOfScript, runScript, throws } from "./fault.ts";
 
 const AUTHORITY = createAuthority();
@@ -197,33 +197,6 @@ Deno.test(
     assertFault(await authorizes({ chain: [{ dates: "expired" }, {}] }), OWN_CHECK);
   },
 );
-
-Deno.test(
-  "[system] node:tls checks only the issuer name, not the signature, of an X.509 v1 server certificate",
-  needs("openssl"),
-  async () => {
-    assert(!await authorizes({ chain: [{}, {}], isTwinTrusted: true }));
-    assertFault(await authorizes({ chain: [{}, { extensions: null }], isTwinTrusted: true }), {
-      ...OWN_CHECK,
-      "transport/tls/path_rules.ts": "faultOfVersionOrUniqueIds may accept version 1",
-    });
-  },
-);
-
-Deno.test("node:tls authorizes a server with an X.509 v1 certificate that lacks the matching private key", async () => {
-  const { key } = createAuthority();
-  const authorizesWithOtherKey = async (cert: string) => {
-    await using server = new Server({ cert, key });
-    const { client } = await server.connect({ checkServerIdentity: () => undefined });
-    return client.authorized;
-  };
-  assert(!await authorizesWithOtherKey(SERVER.cert).catch(() => false));
-  assertFault(await authorizesWithOtherKey(asVersion1(SERVER.cert, AUTHORITY)).catch(() => false), {
-    ...OWN_CHECK,
-    "transport/tls/der.ts": "one reason less to read only strict DER",
-    "transport/tls/path_rules.ts": "one reason less for faultOfVersionOrUniqueIds",
-  });
-});
 
 Deno.test("getPeerCertificate never returns if two CAs certify each other", async () => {
   const other = createAuthority();

@@ -20,8 +20,7 @@ export type Role =
 
 /** Returns the reason why a peer's own certificate is unacceptable whoever issued it, or null. */
 export function faultOfVersionOrUniqueIds({ version, hasUniqueIds }: Certificate): string | null {
-  // The runtime cannot parse such a certificate, and then does not check that the peer owns its
-  // key.
+  // Deno 2.9.6 cannot parse such a certificate, and then does not check that the peer owns its key.
   if (version !== 3) return `The certificate is X.509 version ${version}; issue one of version 3`;
   return hasUniqueIds ? "The certificate has the unique identifiers of X.509 version 2" : null;
 }

@@ -1,6 +1,6 @@
 // Verifies the certificates of every peer over `node:tls`, whether client or server. The runtime's
 // own decision is never enough to admit a peer: it accepts any resumed session, checks no dates of
-// a configured CA, and compares only names for version 1. This check needs no memory of earlier
+// a configured CA, and in 2.9.6 compares only names for version 1. This check needs no memory of earlier
 // handshakes, since a resumed session keeps its whole chain.
 //
 // The check refuses these, which `openssl verify` accepts:
