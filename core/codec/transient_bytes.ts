@@ -10,7 +10,7 @@
  * Marks a buffer that backs a single array, so that `freeIfTransient` may free it. Slabs and the
  * store's arena blocks are shared, and never have this class.
  */
-export class TransientBuffer extends ArrayBuffer {}
+class TransientBuffer extends ArrayBuffer {}
 
 /**
  * Allocates a zero-filled array that `freeIfTransient` can free early. If nobody does, it is

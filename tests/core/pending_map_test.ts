@@ -1,14 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { PendingMap } from "@raftkv/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HEAP_MEASURING_FLAGS } from "../support/probes/heap.ts";
 import { runOrThrow } from "../../tools/run.ts";
 
-Deno.test("PendingMap behaves like a built-in Map and lists its entries in key order", () => {
+Deno.test("PendingMap behaves like a built-in Map and lists its entries in key order", async () => {
   // Many of these share a slot.
   const someKey = fc.tuple(fc.nat(3), fc.nat(3)).map(([low, high]) => low + high * 1_024);
   const someStep = fc.record({ key: someKey, isSet: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someStep, { maxLength: 100 }), (steps) => {
       const map = new PendingMap<number, object>();
       const model = new Map<number, object>();

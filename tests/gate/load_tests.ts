@@ -1,7 +1,7 @@
 // Registers the tests of the files in `TEST_FILES`. Given several files, `deno test` would load all
 // modules again for each of them.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 // The same commit gets the same inputs. `deno task test:only` draws new ones each time.
 fc.configureGlobal({ seed: 1 });

@@ -17,8 +17,8 @@ for (const version of VERSIONS.slice(0, -1)) {
   }
 }
 
-Deno.test("snapshots round-trip for 100 random states that combine several size limits", () => {
-  checkCombinedLimits({ seed: 2, numRuns: 100 });
+Deno.test("snapshots round-trip for 100 random states that combine several size limits", async () => {
+  await checkCombinedLimits({ seed: 2, numRuns: 100 });
 });
 
 for (const version of VERSIONS.slice(1)) {

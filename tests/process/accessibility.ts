@@ -12,7 +12,7 @@ interface Violation {
 /** Fails if axe-core finds a violation in the page as it is now, or if it scrolls sideways. */
 export async function assertAccessible(page: BrowserPage): Promise<void> {
   if (await page.evaluate(`typeof axe === "undefined"`)) {
-    await page.evaluate(`${requireLargePackage("axe-core@4.14.1").source}; 0`);
+    await page.evaluate(`${requireLargePackage("axe-core@4.14.2").source}; 0`);
   }
   const violations = await page.evaluate<Violation[]>(
     `axe.run({ resultTypes: ["violations"], preload: false }).then((it) => it.violations)`,

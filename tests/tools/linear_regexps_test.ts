@@ -8,7 +8,7 @@ import { requireLargePackage } from "../support/harness/large_package.ts";
 import { slow } from "../support/needs.ts";
 
 // The build for browsers starts no programs.
-const { checkSync } = requireLargePackage("recheck@4.5.0", "lib/browser.js");
+const { checkSync } = requireLargePackage("recheck@4.6.2", "lib/browser.js");
 
 /**
  * Limits steps instead of time, so that a busy machine gets the same verdict. An automaton decides about

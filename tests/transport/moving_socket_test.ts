@@ -1,7 +1,7 @@
 // A link that moves between connections, whose events arrive in any order.
 
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FRAMES_HELD_IN_MOVE_BYTES_MAX, MovingSocket } from "../../transport/moving_socket.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "../../transport/peer_socket.ts";
 
@@ -115,8 +115,8 @@ function run(link: Link, steps: readonly (readonly [string, number])[]): number 
   return oldCount;
 }
 
-Deno.test("MovingSocket loses and reorders no frame across renew calls, and ends up on a new connection", () => {
-  fc.assert(
+Deno.test("MovingSocket loses and reorders no frame across renew calls, and ends up on a new connection", async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       const link = new Link();
       const oldCount = run(link, steps);
@@ -129,9 +129,9 @@ Deno.test("MovingSocket loses and reorders no frame across renew calls, and ends
   );
 });
 
-Deno.test("closing either side of a MovingSocket while it switches connections leaves no connection open", () => {
+Deno.test("closing either side of a MovingSocket while it switches connections leaves no connection open", async () => {
   const ways = fc.constantFrom("close" as const, "terminate" as const);
-  fc.assert(
+  await fc.assert(
     fc.property(STEPS, fc.nat(1), ways, (steps, side, way) => {
       const link = new Link();
       run(link, steps);

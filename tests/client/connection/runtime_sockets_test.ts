@@ -146,7 +146,7 @@ const MOCKS = [
   `globalThis.WebSocket = class extends EventTarget { constructor() { throw "mocked"; } }`,
 ];
 
-for (const { name, options, command } of [RUNTIMES[0], RUNTIMES[2]]) {
+for (const { name, options, command } of RUNTIMES) {
   Deno.test(
     options.prefix + `in ${name}, the client dials through a mocked global WebSocket`,
     options,

@@ -3,7 +3,7 @@
 /// <reference lib="deno.unstable" />
 
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeKey, encodeKey } from "@raftkv/denokv/key";
 import { KvError, KvU64, openKv, RaftKV } from "../../../mod.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -49,8 +49,10 @@ Deno.test(
   },
 );
 
-Deno.test("keys round-trip through encodeKey and decodeKey, and decodeKey rejects malformed bytes", () => {
-  fc.assert(fc.property(fc.array(KEY_PART), (key) => assertEquals(decodeKey(encodeKey(key)), key)));
+Deno.test("keys round-trip through encodeKey and decodeKey, and decodeKey rejects malformed bytes", async () => {
+  await fc.assert(
+    fc.property(fc.array(KEY_PART), (key) => assertEquals(decodeKey(encodeKey(key)), key)),
+  );
   for (const bytes of ["\x02a", "\x21\0", "\x1d", "\x7f"]) {
     assertThrows(() => decodeKey(bytes), TypeError);
   }

@@ -1,7 +1,7 @@
 // The due times of cron expressions.
 
 import { assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DueTimes } from "../../../client/denokv/cron/due_times.ts";
 
 /** Returns the next due times in UTC, without their year. */
@@ -83,7 +83,7 @@ Deno.test("an invalid expression or time zone throws with its cause", () => {
   }
 });
 
-Deno.test("latestIn finds the same time as a walk through all due times", () => {
+Deno.test("latestIn finds the same time as a walk through all due times", async () => {
   const expression = fc.constantFrom(
     "*/20 * * * *",
     "30 2 * * *",
@@ -92,7 +92,7 @@ Deno.test("latestIn finds the same time as a walk through all due times", () => 
     "5,6 */7 * * SUN",
   );
   const [startMs, spanMs] = [Date.parse("2027-10-30T20:00Z"), fc.nat(36_000_000)];
-  fc.assert(
+  await fc.assert(
     fc.property(expression, spanMs, spanMs, (text, offsetMs, lengthMs) => {
       const times = new DueTimes(text, "Europe/Berlin");
       const [afterMs, throughMs] = [startMs + offsetMs, startMs + offsetMs + lengthMs];

@@ -4,7 +4,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import { type DenoKv, KvError } from "@raftkv/denokv";
 import { encodeKey } from "@raftkv/denokv/key";
@@ -108,7 +108,7 @@ Deno.test("PendingRanges makes a read wait for the same writes as a scan of all 
     fc.record({ start: key, end: key }),
     fc.record({ ended: fc.nat(5) }),
   );
-  await fc.assert(fc.asyncProperty(fc.array(step, { size: "medium" }), async (steps) => {
+  await fc.assert(fc.property(fc.array(step, { size: "medium" }), async (steps) => {
     const pending = new PendingRanges();
     const writes: { start: string; end: string; finish: () => void; hasEnded: boolean }[] = [];
     const reads: { needed: typeof writes; hasEnded: boolean }[] = [];

@@ -1,7 +1,7 @@
 // Keys that are not UTF-8, as text.
 
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { escapeBytes, toBinaryString, unescapeBytes } from "@raftkv/core/codec";
 
 Deno.test("escapeBytes keeps valid UTF-8 as text, and maps each invalid byte to a lone surrogate", () => {
@@ -14,8 +14,8 @@ Deno.test("escapeBytes keeps valid UTF-8 as text, and maps each invalid byte to 
   assertEquals([unescapeBytes("\ud800"), unescapeBytes("\udc41")], [null, null]);
 });
 
-Deno.test("any bytes round-trip through escapeBytes and unescapeBytes", () => {
-  fc.assert(
+Deno.test("any bytes round-trip through escapeBytes and unescapeBytes", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ min: 0x70 }), (bytes) => {
       assertEquals(unescapeBytes(escapeBytes(toBinaryString(bytes))), toBinaryString(bytes));
     }),

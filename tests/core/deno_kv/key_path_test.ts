@@ -3,7 +3,7 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { pathOfTuple, tupleOfPath } from "@raftkv/core/deno-kv";
 import { encodePart, type KeyPart } from "@raftkv/core/kv-connect";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KEY_PART } from "../../server/kv_connect/differential.ts";
 
 const COMMON_PART = fc.oneof(fc.string({ maxLength: 4 }), fc.nat(300), fc.double());
@@ -43,14 +43,14 @@ function generalTupleOf(path: string): string | null {
   return tuple === undefined || tuple === "" || !path.startsWith("/") ? null : tuple;
 }
 
-Deno.test("tupleOfPath reverses pathOfTuple", () => {
-  fc.assert(
+Deno.test("tupleOfPath reverses pathOfTuple", async () => {
+  await fc.assert(
     fc.property(TUPLE, (tuple) => assertEquals(tupleOfPath(pathOfTuple(tuple)!), tuple)),
     { numRuns: 2_000 },
   );
 });
 
-Deno.test("the fast paths of tupleOfPath agree with its general parser on randomly mutated paths", () => {
+Deno.test("the fast paths of tupleOfPath agree with its general parser on randomly mutated paths", async () => {
   const counts = { valid: 0, invalid: 0 };
   const agrees = fc.property(TUPLE, fc.array(EDIT, { maxLength: 2 }), (tuple, edits) => {
     const path = edits.reduce((edited, { place, isAtDelimiter, length, text }) => {
@@ -62,7 +62,7 @@ Deno.test("the fast paths of tupleOfPath agree with its general parser on random
     assertEquals(tupleOfPath(path), expected);
     counts[expected === null ? "invalid" : "valid"]++;
   });
-  fc.assert(agrees, { numRuns: 5_000 });
+  await fc.assert(agrees, { numRuns: 5_000 });
   assertGreater(Math.min(counts.valid, counts.invalid), 1_000);
 });
 

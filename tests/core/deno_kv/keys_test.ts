@@ -10,7 +10,7 @@ import {
   storedKeyOf,
 } from "@raftkv/core/deno-kv";
 import type { KeyPart } from "@raftkv/core/kv-connect";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KEY_PART } from "../../server/kv_connect/differential.ts";
 
 const PARTS = fc.array(KEY_PART as fc.Arbitrary<KeyPart>, { minLength: 1, maxLength: 4 });
@@ -23,8 +23,8 @@ Deno.test("printKey shows a stored Deno KV key as a JavaScript array literal", (
   );
 });
 
-Deno.test("keys round-trip through printKey and parseKey", () => {
-  fc.assert(fc.property(PARTS, (parts) => {
+Deno.test("keys round-trip through printKey and parseKey", async () => {
+  await fc.assert(fc.property(PARTS, (parts) => {
     const key = { database: "app", parts };
     const stored = storedKeyOf(key);
     assertEquals(denoKeyOf(stored), key);
@@ -32,8 +32,8 @@ Deno.test("keys round-trip through printKey and parseKey", () => {
   }));
 });
 
-Deno.test("endOfFolder treats each key part but the last as one folder, even if it contains slashes", () => {
-  fc.assert(fc.property(PARTS, (parts) => {
+Deno.test("endOfFolder treats each key part but the last as one folder, even if it contains slashes", async () => {
+  await fc.assert(fc.property(PARTS, (parts) => {
     const key = storedKeyOf({ database: "app", parts });
     const folders = [];
     for (let at = "deno/".length; (at = endOfFolder(key, at)) > 0;) folders.push(key.slice(0, at));

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertLess, assertThrows } from "@std/assert";
 import { parseValue, printValue, withoutNodeForms } from "@raftkv/core/deno-kv";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "@raftkv/core/kv";
 import { ENCODING } from "@raftkv/core/kv-connect";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { deserialize, serialize, Serializer } from "node:v8";
 import { heavy } from "../../support/heavy.ts";
@@ -130,10 +130,10 @@ Deno.test("printValue wraps an object that exceeds the column limit, and packs n
 Deno.test(
   "V8-serialized values round-trip exactly through printValue and parseValue",
   heavy,
-  () => {
+  async () => {
     const columns = fc.constantFrom({}, { columns: 20 });
     const serializer = fc.constantFrom(v8Of, serialize);
-    fc.assert(
+    await fc.assert(
       fc.property(VALUE, serializer, columns, (value, serializer, options) => {
         const text = printValue(opaque(serializer(value)), options)!;
         assertEquals(describe(read(parseValue(text))), describe(deserialize(v8Of(value))), text);
@@ -159,9 +159,9 @@ Deno.test("withoutNodeForms rewrites Node's Buffer serialization to V8's standar
   assert(rewritten(own) === own);
 });
 
-Deno.test("printValue returns null for truncated bytes, and prints no control characters for corrupted ones", () => {
+Deno.test("printValue returns null for truncated bytes, and prints no control characters for corrupted ones", async () => {
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(VALUE, damage, (value, changes) => {
       const v8 = v8Of([value]);
       assertEquals(printValue(opaque(v8.subarray(0, changes[0]![0] % v8.length))), null);

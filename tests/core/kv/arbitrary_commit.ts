@@ -13,7 +13,7 @@ import {
   type Relation,
   type TxnRequest,
 } from "@raftkv/core/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Keys of the bytes that an order or an escape may get wrong. */
 export const someKey: fc.Arbitrary<Key> = fc

@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import {
   ANONYMOUS,
@@ -190,7 +190,9 @@ export function checkLimit(name: keyof typeof REFUSING_LIMITS, version: number):
 }
 
 /** Checks random series of limits, with time, compactions, upgrades and restarts between them. */
-export function checkCombinedLimits(parameters: { seed: number; numRuns: number }): void {
+export async function checkCombinedLimits(
+  parameters: { seed: number; numRuns: number },
+): Promise<void> {
   const step = fc.record({
     name: fc.constantFrom(...LIMIT_NAMES),
     excess: fc.constantFrom(0, -1, 1),
@@ -199,7 +201,7 @@ export function checkCombinedLimits(parameters: { seed: number; numRuns: number 
     next: fc.constantFrom("nothing", "restart", "compact", "upgrade"),
   });
   const series = fc.array(step, { minLength: 2, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...VERSIONS), series, (version, steps) => {
       const store = new Subject(version);
       const { session, machine } = store;

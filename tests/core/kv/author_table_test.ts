@@ -1,7 +1,7 @@
 // The table of authors, compared with a plain map.
 
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import { type Author, AuthorTable } from "../../../core/kv/auth/author_table.ts";
 
@@ -14,7 +14,7 @@ function keysOf({ from, count }: { from: number; count: number }): Key[] {
   );
 }
 
-Deno.test("the table of authors agrees with a plain map, and its views never change", () => {
+Deno.test("the table of authors agrees with a plain map, and its views never change", async () => {
   const text = fc.tuple(fc.constantFrom("a", "\0", "\xff"), fc.constantFrom(0, 9, 255))
     .map(([character, length]) => character.repeat(length));
   const author = fc.record(
@@ -26,7 +26,7 @@ Deno.test("the table of authors agrees with a plain map, and its views never cha
     count: fc.nat(600),
     author: fc.option(author, { freq: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 8, maxLength: 8 }), (steps) => {
       const [table, model] = [new AuthorTable(), new Map<Key, Author>()];
       const views = steps.map(({ author, ...range }) => {

@@ -1,9 +1,9 @@
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import { ChangeLog } from "../../../core/kv/mvcc/change_log.ts";
 
-Deno.test("the change log returns each revision's keys sorted, whatever their insertion order", () => {
+Deno.test("the change log returns each revision's keys sorted, whatever their insertion order", async () => {
   const key = fc.tuple(
     fc.string({ unit: "binary-ascii" }),
     fc.constantFrom(0, 1, 255, 256, 16_000),
@@ -28,7 +28,7 @@ Deno.test("the change log returns each revision's keys sorted, whatever their in
       assertEquals(log.keysAt(revision), []);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 60 });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
 });
 
 Deno.test("a large revision's sorted keys stay cached while other revisions are read", () => {

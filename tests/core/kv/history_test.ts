@@ -9,7 +9,7 @@ import {
   type PutOperation,
   type RangeRequest,
 } from "@raftkv/core/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ModelStore } from "../../../sim/history/model_store.ts";
 import { someBound, someWrite } from "./arbitrary_commit.ts";
 import { bytesOfText, del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
@@ -41,8 +41,8 @@ const someQuestion: fc.Arbitrary<Question> = fc.record({
   descending: fc.boolean(),
 });
 
-Deno.test("paged reads of every uncompacted revision match a model, in either direction", () => {
-  fc.assert(
+Deno.test("paged reads of every uncompacted revision match a model, in either direction", async () => {
+  await fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), someQuestion, (steps, question) => {
       const model = new ModelStore();
       const machine = run(steps, model);

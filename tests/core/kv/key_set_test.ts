@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import type { Key } from "@raftkv/core/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeySet } from "../../../core/kv/commands/key_set.ts";
 
-Deno.test("KeySet behaves like the built-in Set", () => {
+Deno.test("KeySet behaves like the built-in Set", async () => {
   const someKey = fc.string({ unit: fc.constantFrom("a", "b", "\0", "\xff"), maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someKey, { maxLength: 200 }), someKey, (added, asked) => {
       const set = new KeySet();
       const model = new Set<string>();

@@ -1,7 +1,7 @@
 // The table of leases, compared with a plain model and with the heap.
 
 import { assert, assertAlmostEquals, assertEquals, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import type { Lease, LeaseReader } from "../../../core/kv/leases/lease.ts";
 import { LeaseTable } from "../../../core/kv/leases/lease_table.ts";
@@ -170,13 +170,13 @@ function* diceOf(seed: number): Generator<number> {
   for (let state = seed;;) yield state = state * 48_271 % 2_147_483_647;
 }
 
-Deno.test("the table of leases agrees with a plain model, and its views never change", () => {
+Deno.test("the table of leases agrees with a plain model, and its views never change", async () => {
   const step = fc.tuple(
     fc.constantFrom("add", "add", "renew", "attach", "detach", "revoke", "expire", "view"),
     fc.constantFrom(1, 30, 200, 700),
   );
   const steps = fc.array(step, { minLength: 16, maxLength: 16 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 2 ** 30 }), steps, (seed, steps) => {
       const pair = new Pair(diceOf(seed));
       const views: [LeaseReader, Map<number, Lease>][] = [];

@@ -8,7 +8,7 @@ import {
   type PutOperation,
 } from "@raftkv/core/kv";
 import type { Entry, Term } from "@raftkv/core/raft";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesOfText, del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 
 const EVERYTHING = { start: KEY_FIRST, end: null, limit: 10_000, bytesMax: 1e9 };
@@ -248,8 +248,8 @@ const someStep = fc.oneof(
   fc.record({ do: fc.constant("restart" as const) }),
 );
 
-Deno.test("random lease operations match a simple model, across snapshot restores", () => {
-  fc.assert(
+Deno.test("random lease operations match a simple model, across snapshot restores", async () => {
+  await fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), (steps) => {
       let machine = new KvStateMachine();
       const log = new Log();

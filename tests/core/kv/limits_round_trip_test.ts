@@ -24,8 +24,8 @@ for (const name of LIMIT_NAMES) {
 Deno.test(
   "states built from random combinations of limit-sized commands restore from their snapshots",
   heavy,
-  () => {
-    checkCombinedLimits({ seed: 1, numRuns: 6 });
+  async () => {
+    await checkCombinedLimits({ seed: 1, numRuns: 6 });
   },
 );
 

@@ -1,7 +1,7 @@
 // The memory that a store counts, and the replies that it evicts by it.
 
 import { assert, assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import {
   type Command,
@@ -58,7 +58,7 @@ Deno.test(
 Deno.test(
   "restoring from a snapshot after every entry changes neither results nor memory accounting",
   heavy,
-  () => {
+  async () => {
     const once = fc.oneof(
       fc.record({
         session: fc.integer({ min: 1, max: 2 }),
@@ -81,7 +81,7 @@ Deno.test(
       { kind: "commit", operations: names.map((name) => ({ ...put(name, "v"), ttlMs: 5 })) },
       { kind: "commit", operations: names.map(del) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(commit, other), { minLength: 30, maxLength: 30 }),
         (commands) => {

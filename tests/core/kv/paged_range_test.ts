@@ -9,7 +9,7 @@ import {
   STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { runRemainingSteps } from "@raftkv/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Log } from "./apply.ts";
 import { put, range, txn, under } from "./etcd_commands.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -41,7 +41,7 @@ function readerOf(machine: KvStateMachine, recordsMax: number, bytesMax = Infini
 Deno.test(
   "a paged etcd range returns the same records as an unpaged one, for any sort, limit, filter and revision",
   heavy,
-  () => {
+  async () => {
     const reader = filled();
     const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
     const fields = fc.record<Partial<EtcdRange>>({
@@ -54,7 +54,7 @@ Deno.test(
     });
     const summaryOf = (records: readonly { key: string; value: Uint8Array }[]) =>
       records.map(({ key, value }) => `${key}=${value}`).join(" ");
-    for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
+    for (const each of await fc.sample(fields, { seed: 1, numRuns: 120 })) {
       const asked = range(under("k/"), each);
       const whole = runRemainingSteps(readEtcdRange(reader, asked));
       const { pages, count, more } = runRemainingSteps(readerOf(reader, 2)(asked));

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Command,
   type EventFreeRevisionSpan,
@@ -92,8 +92,8 @@ const ANY_WRITES = fc.array(
 Deno.test(
   "a watch resumes from a compacted revision only if that loses none of its events",
   heavy,
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(ANY_WRITES, fc.nat(), fc.nat(28), (writes, compactAt, unsweptFrom) => {
         const store = new Store();
         const events: { kind: "put" | "delete"; key: string; revision: number }[] = [];
@@ -176,8 +176,8 @@ Deno.test("watches on an unchanged key or prefix resume even after the table of 
   assertEquals(store.resume(prefix("lock/500h"), next), null);
 });
 
-Deno.test("a full CompactedDeletions table still covers every deletion, and its exact entries stay correct", () => {
-  const tails = fc.sample(fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff") }), {
+Deno.test("a full CompactedDeletions table still covers every deletion, and its exact entries stay correct", async () => {
+  const tails = await fc.sample(fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff") }), {
     seed: 1,
     numRuns: 8 * DELETED_RANGES_MAX,
   });

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { RevisionTimes } from "../../../core/kv/mvcc/revision_times.ts";
@@ -62,13 +62,13 @@ Deno.test("revision timestamps use the quorum's time when the leader's clock is 
   assertEquals(machine.view().times.timeOf(revision), 7_200_000);
 });
 
-Deno.test("RevisionTimes matches a plain list across compactions and clocks that jump or go back", () => {
+Deno.test("RevisionTimes matches a plain list across compactions and clocks that jump or go back", async () => {
   const step = fc.record({
     writes: fc.constantFrom(0, 1, 2, 1_023, 1_024, 1_500),
     dateMs: fc.nat(20),
     kept: fc.constantFrom(Infinity, Infinity, 0, 1, 1_024, 2_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
       const times = new RevisionTimes();
       const state = { revision: 1, compactRevision: 0 };

@@ -13,7 +13,7 @@ import {
   STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { loadedSlices } from "@raftkv/core/replica";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { pcg32 } from "../../../core/random.ts";
 import { heavy } from "../../support/heavy.ts";
 import { del, joined, keyOf, Log, put } from "./apply.ts";
@@ -119,7 +119,7 @@ Deno.test(
       keysOnly: fc.boolean(),
       filter: fc.constantFrom(null, null, filter),
     });
-    const reads = fc.sample(fields, { seed: 1, numRuns: 50 }).map((each, at) => {
+    const reads = (await fc.sample(fields, { seed: 1, numRuns: 50 })).map((each, at) => {
       const asked = range(under(at % 2 === 0 ? "k/" : "k/3"), each);
       const { records, count, more } = runRemainingSteps(readEtcdRange(machine, asked));
       return { asked, view: machine.view(), expected: [count, more, summaryOf(records)] };

@@ -12,7 +12,7 @@ import {
   type TxnRequest,
   validateTxn,
 } from "@raftkv/core/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { executeTxn } from "../../../core/kv/apply/txn.ts";
 import { emptyState } from "../../../core/kv/state.ts";
 import { ModelStore } from "../../../sim/history/model_store.ts";
@@ -34,35 +34,39 @@ function apply(machine: KvStateMachine, log: Log, branches: TxnRequest) {
   return log.apply(machine, { kind: "commit", ...branches });
 }
 
-Deno.test("random transactions match a map model, and invalid ones change nothing", heavy, () => {
-  fc.assert(
-    fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
-      const model = new ModelStore();
-      const machine = new KvStateMachine();
-      const log = new Log();
-      for (const branches of commits) {
-        const result = apply(machine, log, branches);
-        if (validateTxn(branches) !== null) {
-          assertEquals(result, { kind: "refused", reason: "malformed" });
-          continue;
+Deno.test(
+  "random transactions match a map model, and invalid ones change nothing",
+  heavy,
+  async () => {
+    await fc.assert(
+      fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
+        const model = new ModelStore();
+        const machine = new KvStateMachine();
+        const log = new Log();
+        for (const branches of commits) {
+          const result = apply(machine, log, branches);
+          if (validateTxn(branches) !== null) {
+            assertEquals(result, { kind: "refused", reason: "malformed" });
+            continue;
+          }
+          assertEquals(result, model.applyNext({ kind: "commit", ...branches }));
+          assertEquals(decodeResult(encodeResult(result)), result);
+          assertEquals(machine.revision, model.revision);
         }
-        assertEquals(result, model.applyNext({ kind: "commit", ...branches }));
-        assertEquals(decodeResult(encodeResult(result)), result);
-        assertEquals(machine.revision, model.revision);
-      }
-      for (let at = 1; at <= model.revision; at++) {
-        const page = machine.range({ ...EVERYTHING, revision: at, limit: 1_000, bytesMax: 1e9 });
-        assertEquals(page.records, model.range(EVERYTHING, at));
-      }
-      const bytes = snapshotBytes(machine);
-      assertEquals(snapshotBytes(restored(bytes)), bytes);
-    }),
-    { numRuns: 400 },
-  );
-});
+        for (let at = 1; at <= model.revision; at++) {
+          const page = machine.range({ ...EVERYTHING, revision: at, limit: 1_000, bytesMax: 1e9 });
+          assertEquals(page.records, model.range(EVERYTHING, at));
+        }
+        const bytes = snapshotBytes(machine);
+        assertEquals(snapshotBytes(restored(bytes)), bytes);
+      }),
+      { numRuns: 400 },
+    );
+  },
+);
 
-Deno.test("any valid transaction round-trips through encodeCommand and decodeCommand", () => {
-  fc.assert(fc.property(someBranches, (branches) => {
+Deno.test("any valid transaction round-trips through encodeCommand and decodeCommand", async () => {
+  await fc.assert(fc.property(someBranches, (branches) => {
     fc.pre(validateTxn(branches) === null);
     const command: Command = { kind: "commit", ...branches };
     assertEquals(decodeCommand(encodeCommand(command)), command);

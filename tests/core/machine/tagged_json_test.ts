@@ -2,14 +2,14 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readState, UnsavableValueError, writeState } from "@raftkv/core/machine";
 
 function copyOf<State>(state: State): State {
   return readState(writeState(state)) as State;
 }
 
-Deno.test("any state of the supported types round-trips through writeState and readState", () => {
+Deno.test("any state of the supported types round-trips through writeState and readState", async () => {
   const state = fc.anything({
     key: fc.oneof(fc.constantFrom("$", "v", "__proto__", "1"), fc.string({ unit: "binary" })),
     withBigInt: true,
@@ -20,7 +20,7 @@ Deno.test("any state of the supported types round-trips through writeState and r
     withSparseArray: true,
   });
   const isKept = (value: unknown) => isDeepStrictEqual(copyOf(value), value);
-  fc.assert(fc.property(state, isKept), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(state, isKept), { seed: 1, numRuns: 500 });
 });
 
 Deno.test("values that plain JSON would alter, and objects that look like type tags, round-trip", () => {

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { type Key, prefixEnd } from "@raftkv/core/kv";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { GrantedKeys } from "../../../core/kv/auth/granted_keys.ts";
 import { LeaseTable } from "../../../core/kv/leases/lease_table.ts";
 
@@ -20,9 +20,9 @@ function leasesWith(keys: readonly Key[]): LeaseTable {
   return leases;
 }
 
-Deno.test("GrantedKeys allows the same keys, ranges and leases as checking each granted prefix separately", () => {
+Deno.test("GrantedKeys allows the same keys, ranges and leases as checking each granted prefix separately", async () => {
   const keys = fc.array(key, { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, key, fc.option(key), (prefixes, attached, start, end) => {
       const has = (key: Key) => prefixes.some((prefix) => key.startsWith(prefix));
       // A gap begins at the start of the range or at the end of a prefix.

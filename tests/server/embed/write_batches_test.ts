@@ -3,7 +3,7 @@
 
 import { setImmediate } from "node:timers";
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as z from "zod";
 import { connect, type Kv, put, remove, removeAll, when } from "@raftkv/client";
 import type { DenoKv } from "@raftkv/denokv";
@@ -124,7 +124,7 @@ async function compareWithDeno(store: Store): Promise<void> {
   using own = await Deno.openKv(":memory:");
   const model = denoKvStore(own as unknown as DenoKv, { isDenos: true });
   await fc.assert(
-    fc.asyncProperty(someBatch, async (batch) => {
+    fc.property(someBatch, async (batch) => {
       assertEquals(await outcomeOf(store, batch), await outcomeOf(model, batch));
     }),
     { seed: 1, numRuns: 60 },

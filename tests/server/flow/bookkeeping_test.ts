@@ -2,7 +2,7 @@
 // are private, so each test then probes the limit that a count enforces.
 
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import * as limits from "../../../server/flow/limits.ts";
 import {
   Admission,
@@ -28,7 +28,7 @@ function forAnySteps<const Kind>(
     size: fc.integer({ min: 1, max: 100 }),
   });
   const steps = fc.array(step, { maxLength: 60, size: "max" });
-  return fc.assert(fc.asyncProperty(steps, async (each) => await check(each)), { numRuns: 40 });
+  return fc.assert(fc.property(steps, async (each) => await check(each)), { numRuns: 40 });
 }
 
 /** Removes one of the functions, if there is any, and calls it. */

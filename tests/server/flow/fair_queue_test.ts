@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FairQueue, type FairQueueItem } from "../../../server/flow/fair_queue.ts";
 
 type Item = FairQueueItem & { readonly name: string };
@@ -30,9 +30,9 @@ Deno.test("FairQueue gives each owner an equal share by cost", () => {
   assertEquals(drain(turns), ["b1", "b2", "a1", "b3", "b4", "a2"]);
 });
 
-Deno.test("FairQueue orders one owner's items by cost, then by arrival, even after some are removed", () => {
+Deno.test("FairQueue orders one owner's items by cost, then by arrival, even after some are removed", async () => {
   const costs = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 200, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(costs, (costs) => {
       const items = itemsOf("a", costs);
       const turns = turnsOf(items);

@@ -2,7 +2,7 @@
 // What is wrong by kinds, in every part of every request, is in tests/server/model/api_model_test.ts.
 
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { appUnderTest } from "../app_under_test.ts";
 import { heavy } from "../../support/heavy.ts";
 
@@ -23,7 +23,7 @@ Deno.test(
   async () => {
     const { request, service, internalErrors } = appUnderTest();
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         somePlace,
         fc.oneof(fc.constantFrom(...TEXTS, "x".repeat(2_048_000)), fc.string({ unit: "binary" })),
         async ({ path, name }, text) => {

@@ -36,7 +36,7 @@ const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
 Deno.test("/openapi.json is valid OpenAPI 3.1", heavy, () => {
   const validate = "({ Validator }, document) => new Validator().validate(document)";
-  assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.11.0", validate, DOCUMENT), {
+  assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.12.0", validate, DOCUMENT), {
     valid: true,
   });
   assertEquals(DOCUMENT.openapi, "3.1.1");

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ApiError } from "@raftkv/core/api";
 import { ExactNumber, RawJson } from "../../../server/json/raw_json.ts";
 import { JsonBuilder, REQUEST_JSON_ITEMS_MAX } from "../../../server/json/json_builder.ts";
@@ -60,8 +60,8 @@ const { json: someJson } = fc.letrec<{ json: string }>((tie) => ({
   ),
 }));
 
-Deno.test("IncrementalJsonParser parses random JSON to the same values as JSON.parse", () => {
-  fc.assert(fc.property(someJson, someSpace, (text, space) => {
+Deno.test("IncrementalJsonParser parses random JSON to the same values as JSON.parse", async () => {
+  await fc.assert(fc.property(someJson, someSpace, (text, space) => {
     const padded = `${space}${text}${space}`;
     assertEquals(plain(read(padded).result), JSON.parse(padded));
   }));
@@ -77,15 +77,19 @@ const nearlyJson = fc.oneof(
   fc.string({ unit: fc.constantFrom(...'{}[]:,"\\ \n01-+.eEtrufalsn') }),
 );
 
-Deno.test("IncrementalJsonParser accepts and rejects the same inputs as JSON.parse", heavy, () => {
-  fc.assert(
-    fc.property(nearlyJson, (text) => {
-      const isJson = isRead(() => JSON.parse(text));
-      assertEquals(isRead(() => read(text)), isJson, text);
-    }),
-    { numRuns: 3_000 },
-  );
-});
+Deno.test(
+  "IncrementalJsonParser accepts and rejects the same inputs as JSON.parse",
+  heavy,
+  async () => {
+    await fc.assert(
+      fc.property(nearlyJson, (text) => {
+        const isJson = isRead(() => JSON.parse(text));
+        assertEquals(isRead(() => read(text)), isJson, text);
+      }),
+      { numRuns: 3_000 },
+    );
+  },
+);
 
 function isRead(attempt: () => void): boolean {
   try {
@@ -98,8 +102,8 @@ function isRead(attempt: () => void): boolean {
   }
 }
 
-Deno.test("JsonReader gives the same result or error for any slice size", () => {
-  fc.assert(fc.property(fc.oneof(someJson, nearlyJson), fc.integer({ min: 1, max: 9 }), (
+Deno.test("JsonReader gives the same result or error for any slice size", async () => {
+  await fc.assert(fc.property(fc.oneof(someJson, nearlyJson), fc.integer({ min: 1, max: 9 }), (
     text,
     units,
   ) => {
@@ -119,8 +123,8 @@ Deno.test("JsonReader gives the same result or error for any slice size", () => 
   }));
 });
 
-Deno.test("a number in the value field keeps its exact digits, while other fields use a double within the safe range", () => {
-  fc.assert(fc.property(fc.oneof(someNumber, fc.double().map(String)), (number) => {
+Deno.test("a number in the value field keeps its exact digits, while other fields use a double within the safe range", async () => {
+  await fc.assert(fc.property(fc.oneof(someNumber, fc.double().map(String)), (number) => {
     fc.pre(/\d/.test(number));
     const { value, delta } = read(`{"value":${number},"delta":${number}}`).result as {
       readonly [name: string]: unknown;
@@ -253,11 +257,11 @@ function assertSameVerdict(text: string, units: number): void {
 Deno.test(
   "JsonReader's validate-only mode gives the same verdict and error position as full tokenizing",
   heavy,
-  () => {
+  async () => {
     const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
       .map(([unit, count]) => `"${unit.repeat(count)}"`);
     const units = fc.constantFrom(1, 7, 300, PARSE_SLICE_CHARACTERS);
-    fc.assert(
+    await fc.assert(
       fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
         assertSameVerdict(`[${first},${text}]`, units);
         assertSameVerdict(`{${first}:${text}}`, units);
@@ -300,8 +304,8 @@ Deno.test(
   },
 );
 
-Deno.test("toStoredValueOrRejection strips whitespace between JSON tokens but keeps whitespace inside strings", () => {
-  fc.assert(fc.property(someJson, (text) => {
+Deno.test("toStoredValueOrRejection strips whitespace between JSON tokens but keeps whitespace inside strings", async () => {
+  await fc.assert(fc.property(someJson, (text) => {
     const { value } = read(`{"value":[${text}]}`).result as { readonly value: unknown };
     const compact = `[${text}]`.replace(/("(?:[^"\\]|\\.)*")|[ \t\n\r]/g, "$1");
     assertEquals(toStoredValueOrRejection(value, { isBase64: false }), {

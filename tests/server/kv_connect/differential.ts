@@ -3,7 +3,7 @@
 /// <reference lib="deno.unstable" />
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Runs one operation, and returns what a program can see of its result. */
 type Step = (side: Side) => Promise<unknown>;
@@ -24,7 +24,10 @@ export async function compareDatabases(
 ): Promise<Seen> {
   const sides = [reference, subject].map((kv) => ({ kv, stamps: [] }));
   const seen = { committed: 0, checkFailed: 0, refused: 0, entries: 0 };
-  const all = [...fc.sample(stepsOn(seed), { seed, numRuns: steps }), list({ prefix: [] }, {})];
+  const all = [
+    ...await fc.sample(await stepsOn(seed), { seed, numRuns: steps }),
+    list({ prefix: [] }, {}),
+  ];
   for (const [at, step] of all.entries()) {
     const [expected, actual] = await Promise.all(
       sides.map((side) => step(side).catch((error) => error)),
@@ -98,8 +101,8 @@ const VALUE = fc.oneof(
   ),
 );
 
-function stepsOn(seed: number): fc.Arbitrary<Step> {
-  const part = fc.constantFrom(...fc.sample(KEY_PART, { seed, numRuns: 8 }));
+async function stepsOn(seed: number): Promise<fc.Arbitrary<Step>> {
+  const part = fc.constantFrom(...await fc.sample(KEY_PART, { seed, numRuns: 8 }));
   const few = fc.array(part, { minLength: 1, maxLength: 2 });
   const key = fc.oneof(few, few, few, fc.array(KEY_PART, { minLength: 1, maxLength: 3 }));
   const prefix = fc.array(part, { maxLength: 1 });

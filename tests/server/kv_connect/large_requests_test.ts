@@ -11,7 +11,7 @@ import { ApiError } from "@raftkv/core/api";
 import { readableOfV8, STEP_BYTES, type Steps } from "@raftkv/core/deno-kv";
 import { ANONYMOUS, type AtomicWriteCommand, type Key, KvStateMachine } from "@raftkv/core/kv";
 import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { deserialize, serialize } from "node:v8";
 import { Semaphore } from "../../../server/flow/mod.ts";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
@@ -38,8 +38,8 @@ const DELETION = { key: "\x14".repeat(2_048), mutationType: MUTATION_TYPE.delete
 Deno.test(
   "incremental conversion between JSON and V8 serialization is correct wherever a step boundary falls",
   heavy,
-  () => {
-    fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
+  async () => {
+    await fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
       const text = `["${
         "a".repeat(STEP_BYTES - shift)
       }", ${json}, {"b":1,"__proto__":2,"1":3,"b":4}]`;

@@ -1,7 +1,7 @@
 // A database is a folder of the store: each interface sees what the other writes.
 
 import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { KEY_PART } from "./differential.ts";
@@ -77,7 +77,7 @@ Deno.test("keys with parts of all types are listed in the same order as in Deno'
   await using site = new InProcessCluster();
   using kv = (await open(site)).database;
   using local = await Deno.openKv(":memory:");
-  const keys = fc.sample(fc.array(KEY_PART, { minLength: 1, maxLength: 3 }), {
+  const keys = await fc.sample(fc.array(KEY_PART, { minLength: 1, maxLength: 3 }), {
     seed: 1,
     numRuns: 1_000,
   });

@@ -18,7 +18,7 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type { RunningNode } from "@raftkv/server";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { serialize } from "node:v8";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -125,7 +125,7 @@ Deno.test(
     const calls = fc.constantFrom(mutate({ value }), mutate(sum), read({ ...ALL, start: SET.key }));
     const statuses = new Set<number>();
     for (
-      const [[path, body], at, byte] of fc.sample(fc.tuple(calls, fc.nat(), fc.nat(255)), {
+      const [[path, body], at, byte] of await fc.sample(fc.tuple(calls, fc.nat(), fc.nat(255)), {
         seed: 1,
         numRuns: 1_000,
       })

@@ -2,7 +2,7 @@
 // node takes for a request must be the same request there.
 
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { fileURLToPath } from "node:url";
 import { parseRequestTarget } from "../../../server/listener/request_target.ts";
 import type { Http1Request } from "../../../server/listener/http1/parser.ts";
@@ -75,7 +75,7 @@ interface NodeRequest {
 export async function compareWithNode(count: number, seed: number): Promise<void> {
   const [stricter, laxer] = [requestsOf(STRICTER), requestsOf(LAXER)];
   const listed = [...stricter, ...laxer];
-  const texts = [...listed, ...fc.sample(someMessages, { numRuns: count, seed })];
+  const texts = [...listed, ...await fc.sample(someMessages, { numRuns: count, seed })];
   const theirs = await parsedByNode(texts);
   const known = new Set<string>();
   let same = 0;

@@ -1,6 +1,6 @@
 // Random HTTP/1.1 messages, right and wrong.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 type Texts = readonly string[];
 

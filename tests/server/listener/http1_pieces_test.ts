@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { someMessages } from "./http1_messages.ts";
 import { type Parsed, parsedOf, textOf } from "./http1_parsed.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -10,9 +10,9 @@ import { heavy } from "../../support/heavy.ts";
 Deno.test(
   "Http1Parser gives the same requests however the input is split into reads",
   heavy,
-  () => {
+  async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(someMessages, fc.array(fc.nat(400)), (text, places) => {
         const cuts = [0, ...places.toSorted((a, b) => a - b), text.length];
         const pieces = cuts.slice(1).map((cut, at) => text.slice(cuts[at], cut));

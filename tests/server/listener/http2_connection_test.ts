@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { DecodeError } from "@raftkv/core/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
@@ -134,7 +134,7 @@ const ELABORATE = [
 
 Deno.test("a request is parsed correctly byte by byte, and corrupting any byte causes no internal error", async () => {
   assertEquals(await answersTo(ELABORATE.map((byte) => [byte])), ["headers", "data 7,8"]);
-  const damages = fc.sample(fc.tuple(fc.nat(ELABORATE.length - 1), fc.nat(255)), {
+  const damages = await fc.sample(fc.tuple(fc.nat(ELABORATE.length - 1), fc.nat(255)), {
     seed: 1,
     numRuns: 1_500,
   });
@@ -239,11 +239,11 @@ Deno.test("random headers that nghttp2 compressed with HPACK are decoded correct
   });
   const session = connect(`http://127.0.0.1:${listener.port}`);
   // Frequent letters make the code shorter than the text, so that it is used.
-  const values = fc.sample(fc.string(), { seed: 1, numRuns: 100 }).map((text) =>
+  const values = (await fc.sample(fc.string(), { seed: 1, numRuns: 100 })).map((text) =>
     `e${text}${"e".repeat(60)}`
   );
   const fields = fc.dictionary(fc.constantFrom("x-a", "x-b", "x-c"), fc.constantFrom(...values));
-  for (const headers of fc.sample(fields, { seed: 1, numRuns: 300 })) {
+  for (const headers of await fc.sample(fields, { seed: 1, numRuns: 300 })) {
     assertEquals(await json(session.request({ ...headers })), Object.entries(headers));
   }
   await new Promise<void>((resolve) => session.close(resolve));

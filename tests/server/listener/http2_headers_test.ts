@@ -2,7 +2,7 @@
 
 import { assertEquals, assertLess } from "@std/assert";
 import { ByteWriter } from "@raftkv/core/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { HpackDecoder, HpackEncoder } from "../../../server/listener/http2/hpack.ts";
@@ -11,10 +11,11 @@ import { listenPlain } from "../../../server/listener/plain_listener.ts";
 /** More names than the table has room for, and values on both sides of the sizes that it takes. */
 const NAMES = Array.from({ length: 120 }, (_, at) => `x-${at}`);
 const VALUES = ["", "a", "b", "c".repeat(127), "d".repeat(300)];
-const BLOCKS = fc.sample(fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom(...VALUES)), {
-  seed: 1,
-  numRuns: 120,
-}).map((block) => ({ ...block }));
+const BLOCKS =
+  (await fc.sample(fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom(...VALUES)), {
+    seed: 1,
+    numRuns: 120,
+  })).map((block) => ({ ...block }));
 
 for (const headerTableSize of [0, 100, 4_096, 65_536]) {
   Deno.test(`random response headers round-trip to a client with an HPACK table of ${headerTableSize} bytes`, async () => {

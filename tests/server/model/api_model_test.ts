@@ -2,7 +2,7 @@
 // answer the same, and what is wrong is refused by its documented code with nothing changed.
 
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
 import { ETCD_LIMITS } from "@raftkv/core/kv";
@@ -69,7 +69,7 @@ Deno.test(
     };
     const step = fc.tuple(someActions, fc.array(fc.nat(5_000), { minLength: 20, maxLength: 20 }));
     await fc.assert(
-      fc.asyncProperty(step, async ([actions, chances]) => {
+      fc.property(step, async ([actions, chances]) => {
         const subject = new Subject();
         for (const [at, action] of actions.entries()) {
           await subject.perform(action);
@@ -159,7 +159,7 @@ Deno.test(
         if (code !== "method_not_allowed") await subject.refuse(put(right), { code, name });
       }
     }
-    for (const actions of fc.sample(someActions, { numRuns: 300, seed: 1 })) {
+    for (const actions of await fc.sample(someActions, { numRuns: 300, seed: 1 })) {
       const subject = new Subject(onFailure);
       for (const action of actions) await subject.perform(action);
     }

@@ -1,6 +1,6 @@
 // Random requests over few keys, leases and names, so that they meet.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Action, Back, Compare, Once, Operation, RouteKind, Tag, Txn } from "./actions.ts";
 import { bytesValue, jsonValue, type Range, textValue, type Value } from "./values.ts";
 

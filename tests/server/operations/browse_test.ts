@@ -1,7 +1,7 @@
 // Folders, sizes, search, changes and differences, compared with what plain lists say.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   ApiError,
   type FolderJson,
@@ -67,7 +67,7 @@ Deno.test(
   heavy,
   () =>
     fc.assert(
-      fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
+      fc.property(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
         const store = await storeAfter(all);
         const keys = await store.list({ ...scope, keysOnly: true });
         const groups = Map.groupBy(keys, ({ key }) => {
@@ -90,7 +90,7 @@ Deno.test(
   heavy,
   () =>
     fc.assert(
-      fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, contains) => {
+      fc.property(writes, scopes, text(1, 2), async (all, scope, contains) => {
         const store = await storeAfter(all);
         for (const values of [false, true]) {
           const expected = (await store.list(scope)).filter(({ key, value }) =>
@@ -110,7 +110,7 @@ Deno.test(
   heavy,
   () =>
     fc.assert(
-      fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
+      fc.property(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
         const { pages, pagesBack } = await storeAfter(all);
         const folder = { ...scope, delimiter: part, collapse: flag };
         assertEquals(await pagesBack("folder", folder), await pages("folder", folder));
@@ -126,7 +126,7 @@ Deno.test(
   heavy,
   () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         writes,
         scopes,
         fc.integer({ min: 1, max: 4 }),
@@ -202,11 +202,11 @@ Deno.test("previewOf returns one short line and extracts the readable parts of b
   assertEquals(preview(new Uint8Array(1_000)), `${"00 ".repeat(12).trim()}…`);
 });
 
-Deno.test("substringSearcher agrees with indexOf, including for patterns that overlap themselves", () => {
+Deno.test("substringSearcher agrees with indexOf, including for patterns that overlap themselves", async () => {
   const word = (maxLength: number) =>
     fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength, size: "max" });
   const bytesOf = (each: string) => new TextEncoder().encode(each);
-  fc.assert(
+  await fc.assert(
     fc.property(
       word(60),
       word(8),
@@ -229,25 +229,29 @@ Deno.test("folder and search accept a startAfter longer than the normal key limi
   assertEquals((await store.get("search", { startAfter, contains: "b" })).items.length, 1);
 });
 
-Deno.test("/v1/diff lists each key that differs between two revisions once", heavy, () =>
-  fc.assert(
-    fc.asyncProperty(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
-      const store = await storeAfter(all);
-      const [from, revision] = [Math.min(one, other), Math.max(one, other)];
-      const at = async (revision: number) =>
-        new Map((await store.list({ prefix, revision })).map((kv) => [kv.key, kv.modRevision]));
-      const [first, last] = [await at(from), await at(revision)];
-      const changes = [...new Set([...first.keys(), ...last.keys()])].sort()
-        .map((key) => ({ key, before: first.get(key) ?? 0, after: last.get(key) ?? 0 }))
-        .filter(({ before, after }) => before !== after);
-      const count = changes.length;
-      const query = { prefix, from, revision };
-      assertEquals(await store.get("diff", query), { changes, count, revision });
-      const cut = await store.get("diff", { ...query, limit: 1 });
-      assertEquals([cut.count, cut.changes.length], [count, Math.min(1, count)]);
-    }),
-    RUNS,
-  ));
+Deno.test(
+  "/v1/diff lists each key that differs between two revisions once",
+  heavy,
+  () =>
+    fc.assert(
+      fc.property(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
+        const store = await storeAfter(all);
+        const [from, revision] = [Math.min(one, other), Math.max(one, other)];
+        const at = async (revision: number) =>
+          new Map((await store.list({ prefix, revision })).map((kv) => [kv.key, kv.modRevision]));
+        const [first, last] = [await at(from), await at(revision)];
+        const changes = [...new Set([...first.keys(), ...last.keys()])].sort()
+          .map((key) => ({ key, before: first.get(key) ?? 0, after: last.get(key) ?? 0 }))
+          .filter(({ before, after }) => before !== after);
+        const count = changes.length;
+        const query = { prefix, from, revision };
+        assertEquals(await store.get("diff", query), { changes, count, revision });
+        const cut = await store.get("diff", { ...query, limit: 1 });
+        assertEquals([cut.count, cut.changes.length], [count, Math.min(1, count)]);
+      }),
+      RUNS,
+    ),
+);
 
 Deno.test("/v1/changes lists revisions newest first, back to the compaction revision", async () => {
   const store = await storeAfter([["a", ""], ["a", ""], ["b", ""], ["a/", ""], ["a", null]]);

@@ -1,7 +1,7 @@
 // Search in JSON that was written with more escapes than it needs.
 
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withoutNeedlessEscapes } from "../../../server/operations/browse/readable_json.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
@@ -23,7 +23,7 @@ Deno.test("search matches and previews JSON values in both their unescaped and t
   assertEquals(await previews("München"), []);
 });
 
-Deno.test("withoutNeedlessEscapes normalizes any escaped string to the form that JSON.stringify writes", () => {
+Deno.test("withoutNeedlessEscapes normalizes any escaped string to the form that JSON.stringify writes", async () => {
   const escape = fc.oneof(
     fc.nat(0x80),
     fc.nat(0xffff),
@@ -31,7 +31,7 @@ Deno.test("withoutNeedlessEscapes normalizes any escaped string to the form that
   ).map((unit) => `\\u${unit.toString(16).padStart(4, "0")}`);
   const other = fc.constantFrom("\\\\", "\\/", "\\n", '\\"', "/", "u0041", "é");
   const parts = fc.array(fc.oneof(escape, other));
-  fc.assert(
+  await fc.assert(
     fc.property(parts, (each) => {
       const json = `"${each.join("")}"`;
       const value = new TextEncoder().encode(json);

@@ -1,7 +1,7 @@
 // A write costs by the watches that match it. Counted, not timed.
 
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Key } from "@raftkv/core/kv";
 import { isKeyInRange } from "../../../server/operations/browse/scan.ts";
 import { RangeIndex } from "@raftkv/core/range-index";
@@ -11,25 +11,27 @@ import { turnsUntil, WatchingClient } from "./watching_client.ts";
 
 const VALUE = '{"value":1}';
 
-Deno.test("RangeIndex finds the same ranges as a linear scan", () => {
+Deno.test("RangeIndex finds the same ranges as a linear scan", async () => {
   const key = fc.stringMatching(/^[a-c]{0,3}$/).map((text) => text as Key);
   const range = fc.record({ start: key, end: fc.option(key), isDeleted: fc.boolean() });
-  fc.assert(fc.property(fc.array(range, { size: "medium" }), fc.array(key), (ranges, keys) => {
-    const index = new RangeIndex<number>(Math.random);
-    ranges.forEach((each, at) => index.add(at, each));
-    ranges.forEach(({ isDeleted }, at) => isDeleted && index.delete(at));
-    assertEquals(
-      [...index.matching(keys.toSorted(), 3)].flat().sort((a, b) => a - b),
-      ranges.flatMap((each, at) =>
-        !each.isDeleted && keys.some((key) => isKeyInRange(each, key)) ? at : []
-      ),
-    );
-  }));
+  await fc.assert(
+    fc.property(fc.array(range, { size: "medium" }), fc.array(key), (ranges, keys) => {
+      const index = new RangeIndex<number>(Math.random);
+      ranges.forEach((each, at) => index.add(at, each));
+      ranges.forEach(({ isDeleted }, at) => isDeleted && index.delete(at));
+      assertEquals(
+        [...index.matching(keys.toSorted(), 3)].flat().sort((a, b) => a - b),
+        ranges.flatMap((each, at) =>
+          !each.isDeleted && keys.some((key) => isKeyInRange(each, key)) ? at : []
+        ),
+      );
+    }),
+  );
 });
 
-Deno.test("RangeIndex yields each item once, even if items are deleted between pages", () => {
+Deno.test("RangeIndex yields each item once, even if items are deleted between pages", async () => {
   const starts = fc.array(fc.stringMatching(/^[a-c]{0,2}$/), { size: "medium" });
-  fc.assert(fc.property(starts, fc.constantFrom(null, ["d" as Key]), (starts, keys) => {
+  await fc.assert(fc.property(starts, fc.constantFrom(null, ["d" as Key]), (starts, keys) => {
     const index = new RangeIndex<number>(Math.random);
     starts.forEach((start, at) => index.add(at, { start: start as Key, end: null }));
     const found: number[] = [];

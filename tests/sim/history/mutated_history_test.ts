@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { pcg32, type Random } from "@raftkv/core";
 import type { TxnResponse } from "@raftkv/core/kv";
 import {
@@ -152,9 +152,9 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
 };
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`checkHistory rejects a history with ${what}`, heavy, () => {
+  Deno.test(`checkHistory rejects a history with ${what}`, heavy, async () => {
     let mutated = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, clients) => {
         const account = generated(seed, clients);
         const wrong = mutate(account, pcg32(seed));

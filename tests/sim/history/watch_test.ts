@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { pcg32, type Random } from "@raftkv/core";
 import type { Key, KvEvent, KvStateMachine } from "@raftkv/core/kv";
 import { checkHistory, type WatchedMessage, type WatchRecord } from "@raftkv/sim/history";
@@ -66,8 +66,8 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
   },
 };
 
-Deno.test("checkHistory accepts a watch that received every event once and in order", () => {
-  forAll((generated, random) => {
+Deno.test("checkHistory accepts a watch that received every event once and in order", async () => {
+  await forAll((generated, random) => {
     const watch = watchOf(generated.machine, random);
     assertEquals(findings(generated, watch), []);
     return true;
@@ -75,8 +75,8 @@ Deno.test("checkHistory accepts a watch that received every event once and in or
 });
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`checkHistory rejects a watch that ${what}`, heavy, () => {
-    forAll((generated, random) => {
+  Deno.test(`checkHistory rejects a watch that ${what}`, heavy, async () => {
+    await forAll((generated, random) => {
       const watch = watchOf(generated.machine, random);
       const messages = mutate(watch.messages, random);
       if (messages === null) return false;
@@ -87,9 +87,11 @@ for (const [what, mutate] of Object.entries(MUTATIONS)) {
   });
 }
 
-function forAll(check: (generated: GeneratedHistory, random: Random) => boolean): void {
+async function forAll(
+  check: (generated: GeneratedHistory, random: Random) => boolean,
+): Promise<void> {
   let checked = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const plan = { seed, clients: 2, operations: 50, unknownRate: 0, hasLeases: true };
       if (check(generateHistory(plan), pcg32(seed))) checked++;

@@ -7,7 +7,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 
 /** Deno's client of KV Connect for Node, with its backend on SQLite. */
-export const DENO_KV_PACKAGE = "@deno/kv@0.14.0";
+export const DENO_KV_PACKAGE = "@deno/kv@0.14.2";
 
 /** The client of etcd for Node. */
 export const ETCD_PACKAGE = "etcd3@1.1.2";

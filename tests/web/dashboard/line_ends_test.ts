@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { withLineEndsOf } from "../../../web/dashboard/keys/line_ends.ts";
 
 Deno.test("withLineEndsOf keeps each existing line's LF or CRLF, and gives new lines the most common ending", () => {
@@ -15,9 +15,9 @@ Deno.test("withLineEndsOf keeps each existing line's LF or CRLF, and gives new l
   }
 });
 
-Deno.test("withLineEndsOf keeps the line endings of the remaining lines when others are deleted", () => {
+Deno.test("withLineEndsOf keeps the line endings of the remaining lines when others are deleted", async () => {
   const line = fc.record({ end: fc.constantFrom("\n", "\r\n"), stays: fc.boolean() });
-  fc.assert(fc.property(fc.array(line), (lines) => {
+  await fc.assert(fc.property(fc.array(line), (lines) => {
     const all = lines.map(({ end }, at) => `${at}${end}`);
     const rest = all.filter((_, at) => lines[at]!.stays).join("");
     assertEquals(withLineEndsOf(all.join(""), rest.replaceAll("\r", "")), rest);

@@ -1,7 +1,7 @@
 // Values, links, locks and prefixes as the dashboard reads them.
 
 import { assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { linesOfPrefixes, prefixesOfLines } from "../../../web/dashboard/access/prefixes.ts";
 import {
   defaultDisplayFormat,
@@ -39,7 +39,7 @@ Deno.test(
       fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
     );
     await fc.assert(
-      fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
+      fc.property(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
         await put("/v1/kv/a", `{${valueFields(parseDraft(draftOf(value, key)))}}`);
         const response = await request("/v1/kv/a", {
           headers: { accept: "application/octet-stream" },
@@ -120,8 +120,8 @@ Deno.test("binary values are shown as hexdump -C shows them, also if they are UT
   assertEquals(formatValue(value, "text"), "k8s·····v1··Pod·é");
 });
 
-Deno.test("any ASCII key round-trips through a dashboard link, and a malformed link opens the default page", () => {
-  fc.assert(fc.property(fc.string({ unit: "binary-ascii", minLength: 1 }), (key) => {
+Deno.test("any ASCII key round-trips through a dashboard link, and a malformed link opens the default page", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "binary-ascii", minLength: 1 }), (key) => {
     assertEquals(parseRoute(new URL(hrefOfKey(key), "http://node.test").hash).key, key);
   }));
   assertEquals(parseRoute("#constructor?revision=-1&from=%"), parseRoute(""));
@@ -144,12 +144,12 @@ Deno.test("permittedPrefixesWithin returns a token's prefixes within a folder wi
   assertEquals(permittedPrefixesWithin(["b", "a/"], "a/y/"), ["a/y/"]);
 });
 
-Deno.test("a role's prefixes round-trip through the role editor's text lines", () => {
+Deno.test("a role's prefixes round-trip through the role editor's text lines", async () => {
   const prefix = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'a* "\n\r\\') }),
     fc.constantFrom("deno/a/[1]", "deno/a/'b'/"),
   );
-  fc.assert(fc.property(fc.array(prefix), (prefixes) => {
+  await fc.assert(fc.property(fc.array(prefix), (prefixes) => {
     assertEquals(prefixesOfLines(linesOfPrefixes(prefixes)), prefixes);
   }));
 });

@@ -1,7 +1,7 @@
 // The Protocol Buffers and the JSON of etcd's messages.
 
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   jsonChunks,
   parseMessageFromJsonText,
@@ -76,7 +76,7 @@ async function assertSurvives(name: MessageName, message: Message): Promise<void
 Deno.test("every etcd message round-trips through protobuf and JSON, with exact 64-bit integers", async () => {
   for (const name of Object.keys(MESSAGES) as MessageName[]) {
     const survives = (message: Message) => assertSurvives(name, message);
-    await fc.assert(fc.asyncProperty(anyMessage(messageTypeNamed(name)), survives), { numRuns: 5 });
+    await fc.assert(fc.property(anyMessage(messageTypeNamed(name)), survives), { numRuns: 5 });
   }
 });
 
@@ -118,7 +118,7 @@ Deno.test("a large response is encoded in small pieces, also inside a transactio
   }
 });
 
-Deno.test("decoding arbitrary bytes either succeeds or throws a GrpcError with code INTERNAL", () => {
+Deno.test("decoding arbitrary bytes either succeeds or throws a GrpcError with code INTERNAL", async () => {
   const valid = framed("TxnRequest", {
     compare: [{ key: "a", modRevision: 7 }],
     success: [{ requestTxn: { failure: [{ requestPut: { key: "a", value: "b", lease: -1 } }] } }],
@@ -126,7 +126,7 @@ Deno.test("decoding arbitrary bytes either succeeds or throws a GrpcError with c
   const damaged = fc.tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length)).map((
     [at, byte, end],
   ) => valid.with(at, byte).subarray(0, end));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
       try {
         decode(TXN, bytes);
