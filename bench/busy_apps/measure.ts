@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { Ports } from "../../tests/support/harness/ports.ts";
 import { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
-import { startApp } from "../app_process.ts";
+import { startApp } from "../member/app_process.ts";
 import type { Load, Measured } from "./app.ts";
 
 const APP = fileURLToPath(new URL("./app.ts", import.meta.url));

@@ -4,7 +4,7 @@
 import { fileURLToPath } from "node:url";
 import { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
 import { runOrThrow } from "../../tools/run.ts";
-import { startApp } from "../app_process.ts";
+import { startApp } from "./app_process.ts";
 import type { Measured, Run } from "./app.ts";
 import { LOADS } from "./loads.ts";
 

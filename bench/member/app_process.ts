@@ -1,6 +1,6 @@
 // An app that a benchmark controls with a line of JSON for each run.
 
-import { Program } from "../tests/support/harness/program.ts";
+import { Program } from "../../tests/support/harness/program.ts";
 
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=8,--heap-growing-percent=50";
 
