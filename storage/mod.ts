@@ -19,7 +19,7 @@ export { readFence, writeFence } from "./directory/fence_marker.ts";
 export { openIncarnation } from "./directory/incarnation.ts";
 export { readJoining, writeJoining } from "./directory/join_marker.ts";
 export type { NodeIdentity } from "./identity.ts";
-export { openStore, readIdentity } from "./open_store.ts";
+export { lockDataDirectory, openStore, readIdentity } from "./open_store.ts";
 export { readRecoveredLog, type UnchangedStore } from "./read_log.ts";
 export type { ReadProgress } from "./read_progress.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";

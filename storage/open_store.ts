@@ -90,6 +90,8 @@ interface StoreOptions extends NodeIdentity {
   readonly reserveBytes?: number;
   /** The memory for `recovered.entries` in bytes; `LIMITS.logMemoryBytes` by default. */
   readonly logMemoryBytes?: number | undefined;
+  /** The directory's lock, if the caller has it from `lockDataDirectory`. The store takes it over. */
+  readonly lock?: Lock | undefined;
   /** The file system to use; the real one by default. */
   readonly vfs?: Vfs;
   /**
@@ -132,13 +134,27 @@ interface StoreOptions extends NodeIdentity {
 export async function openStore(path: string, options: StoreOptions): Promise<Storage> {
   checkIdentity(options);
   const directory = await (options.vfs ?? denoVfs).createDirectory(path);
-  const lock = await lockDirectory(directory);
+  const lock = options.lock ?? await lockDirectory(directory);
   try {
     return await openStoreInLockedDirectory(directory, lock, options);
   } catch (error) {
     lock.release();
     throw error;
   }
+}
+
+/**
+ * Locks a directory for a later {@linkcode openStore}. Creates it if it does not exist. The lock may
+ * be released more than once.
+ *
+ * @throws {DirectoryUnusableError} if the directory cannot be made or written
+ * @throws {DirectoryInUseError} if another process has it open
+ */
+export async function lockDataDirectory(path: string, vfs: Vfs): Promise<Lock> {
+  const lock = await lockDirectory(await vfs.createDirectory(path));
+  const held = new DisposableStack();
+  held.defer(() => lock.release());
+  return { release: () => held.dispose() };
 }
 
 /**

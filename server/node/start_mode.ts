@@ -51,7 +51,7 @@ export interface DirectoryState {
 }
 
 /** The way in which a node gets its identity. */
-type StartMode =
+export type StartMode =
   /**
    * The node continues from the log of `owner`. The store refuses to open if that is another node.
    */

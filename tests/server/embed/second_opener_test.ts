@@ -2,7 +2,9 @@
 
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { DirectoryInUseError } from "@raftkv/server";
+import { DirectoryInUseError, PortTakenError } from "@raftkv/server";
+import { denoVfs, lockDataDirectory } from "@raftkv/storage";
+import { startMember } from "../../../server/embed/member/mod.ts";
 import { guideBlock, printed } from "../../examples/guestbook_hosts.ts";
 import { CHECKOUT, read } from "../../support/harness/checkout.ts";
 import { Ports } from "../../support/harness/ports.ts";
@@ -34,6 +36,23 @@ Deno.test("DirectoryInUseError from open, openKv and openMachine gives fitting a
     assertStringIncludes(error.stack ?? "", error.message);
   }
   assertStringIncludes(read("docs/guides/embedding.md"), "\n## One owner for each directory\n");
+});
+
+Deno.test("an opener of a new directory gets DirectoryInUseError while another start has only its lock and the port", async () => {
+  using temporary = new TemporaryDirectory();
+  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const options = { directory: temporary.path, listen: `127.0.0.1:${taken.addr.port}` };
+  const lock = await lockDataDirectory(temporary.path, denoVfs);
+  try {
+    await assertRejects(() => RaftKV.open(options), DirectoryInUseError);
+    await assertRejects(() => RaftKV.openKv(options), DirectoryInUseError);
+    await assertRejects(() => startMember(options), DirectoryInUseError);
+  } finally {
+    lock.release();
+  }
+  await assertRejects(() => RaftKV.open(options), PortTakenError);
+  assertEquals([...Deno.readDirSync(temporary.path)].map(({ name }) => name), ["LOCK"]);
+  await using _ = await RaftKV.open({ directory: temporary.path });
 });
 
 /** A folder with the modules of the guide. */
