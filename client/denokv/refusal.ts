@@ -43,6 +43,7 @@ const INVALID_REQUEST_MESSAGES = {
   messageBytes: `Enqueue payload too large (max ${KV_LIMITS.messageBytes} bytes)`,
   undeliveredKeys: `Too many keysIfUndelivered (max ${KV_LIMITS.undeliveredKeys})`,
   backoffs: `Invalid backoffSchedule, max ${KV_LIMITS.backoffs} intervals allowed`,
+  backoffsType: "Invalid backoffSchedule, expected an array of milliseconds",
   delayType: "Delay cannot be NaN",
   delayNegative: "Delay must be >= 0",
   delaySize: "Delay cannot be greater than 30 days",
@@ -50,6 +51,7 @@ const INVALID_REQUEST_MESSAGES = {
   after: "after must be an event of a watch, or have a versionstamp",
   handler: "The handler of a queue must be a function",
   cronHandler: "The handler of a schedule must be a function, and come before its options",
+  onError: "onError must be a function",
   concurrency: "concurrency must be a positive integer",
   leaseMs: "leaseMs must be a finite number of at least 100",
 } as const;

@@ -21,7 +21,7 @@ import {
 import { mustBeClaimedAlone } from "./attempts.ts";
 import { DeliveryRunner } from "./deliveries.ts";
 import type { WaitingMessage } from "./delivery.ts";
-import type { Claim } from "./held_claim.ts";
+import { type Claim, claimLostError } from "./held_claim.ts";
 import {
   copyMutation,
   decodeMessageOrMarkUnreadable,
@@ -112,6 +112,7 @@ export class Consumer {
       console.error("Exception in queue handler", error);
     };
     const { onError = log } = options;
+    if (typeof onError !== "function") throw invalidRequestError("onError");
     const stopped = this.#stopped.signal;
     const closing = this.#closed.signal;
     this.#context = context;
@@ -148,7 +149,11 @@ export class Consumer {
     );
     while (deliveries.running > 0 && !this.#closed.signal.aborted) await this.#progressed.wait();
     // Results are retried through an outage, which for the last copy of a cluster to stop has no end.
-    const cancel = connection.timers.after(this.#leaseMs, () => this.#close());
+    const cancel = connection.timers.after(this.#leaseMs, () => {
+      if (this.#closed.signal.aborted) return;
+      this.#close();
+      this.#onError(claimLostError("unreachable"));
+    });
     while (deliveries.unwritten > 0) await this.#progressed.wait();
     cancel();
     deliveries.end();

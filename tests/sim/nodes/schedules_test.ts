@@ -1,7 +1,7 @@
 // Schedules of Deno KV in an app with three copies, each beside its member.
 
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
-import type { Fetch } from "@raftkv/client";
+import { ClaimLostError, type Fetch } from "@raftkv/client";
 import {
   type DenoKv,
   type KvCronOptions,
@@ -207,6 +207,7 @@ test("the signal ends the last copy, whose result no majority can store", async 
   for (const { run } of app.machines.slice(1)) run!.crash({ isPowerCut: false });
   stop.abort();
   assertEquals(await Promise.race([ended.then(() => "ended"), app.until(60)]), "ended");
+  assert(app.errors.some((error) => error instanceof ClaimLostError));
 });
 
 test(
