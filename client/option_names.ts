@@ -11,12 +11,15 @@ export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, t
  * Checks the names of a call's options. An unknown name fails even if its value is undefined, so
  * that the mistake shows at the first call.
  *
- * @throws {TypeError} with the first unknown name
+ * @throws {TypeError} with the first unknown name, or if the options are no object
  */
 export function checkOptionNames(
   options: object | undefined,
   known: Readonly<Record<string, true>>,
 ): void {
+  if (options !== undefined && typeof options !== "object") {
+    throw new TypeError(`The options must be an object, not a ${typeof options}`);
+  }
   for (const name in options) {
     if (known[name] === true) continue;
     const names = Object.keys(known).join(", ");

@@ -1,6 +1,7 @@
 // The methods of a database.
 
 import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
+import { checkOptionNames } from "@raftkv/client/direct";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
 import { isRangeTooLarge } from "./connection.ts";
@@ -34,7 +35,7 @@ import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
 import { prefixWatchStream } from "./prefix_watch.ts";
-import { checkName } from "./queue/arguments.ts";
+import { checkName, FAILED_OPTIONS, LISTEN_OPTIONS, STATS_OPTIONS } from "./queue/arguments.ts";
 import { Consumer } from "./queue/consumer.ts";
 import { QUEUE_RANGE, remove, spansQueue } from "./queue/layout.ts";
 import { isQueueName, QUEUE_ROOT_KEY_PART } from "./queue/names.ts";
@@ -153,6 +154,7 @@ export class ClusterKv implements DenoKv {
   ): Promise<void> {
     const { closing } = this.#database;
     if (closing.aborted) throw new Error("Queue already closed");
+    checkOptionNames(options, LISTEN_OPTIONS);
     const queue = this.#queueOf(options);
     await this.#database.use((connection) =>
       new Consumer({ connection: connection.forListener(), queue, handler, options, closing })
@@ -174,8 +176,9 @@ export class ClusterKv implements DenoKv {
     return prefixWatchStream(this.#database, prefix, options);
   }
 
-  queueStats(options: KvQueueOptions = {}): Promise<KvQueueStats> {
-    return this.#database.use((connection) =>
+  async queueStats(options: KvQueueOptions = {}): Promise<KvQueueStats> {
+    checkOptionNames(options, STATS_OPTIONS);
+    return await this.#database.use((connection) =>
       readQueueStats(connection, this.#queueOf(options, isQueueName))
     );
   }
@@ -183,6 +186,7 @@ export class ClusterKv implements DenoKv {
   failedMessages<T>(
     options: KvListOptions & KvQueueOptions = {},
   ): KvCursorIterator<KvFailedMessage<T>> {
+    checkOptionNames(options, FAILED_OPTIONS);
     const queue = this.#queueOf(options, isQueueName);
     return new ListIterator(this.#database, {
       selector: { prefix: [...queue.root, "failed"] },

@@ -1,9 +1,39 @@
 // Validates the arguments of the methods for queues.
 
+import type { OptionNames } from "@raftkv/client/direct";
 import { isDatabaseName } from "@raftkv/core/api";
-import type { KvEnqueueOptions } from "../deno_kv.ts";
+import type {
+  KvEnqueueOptions,
+  KvListenOptions,
+  KvListOptions,
+  KvQueueOptions,
+} from "../deno_kv.ts";
 import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
 import type { Message } from "./layout.ts";
+
+// A call that ignored a misspelled `queue` would use the default queue, and take its messages.
+export const STATS_OPTIONS: OptionNames<KvQueueOptions> = { queue: true };
+export const ENQUEUE_OPTIONS: OptionNames<KvEnqueueOptions> = {
+  queue: true,
+  delay: true,
+  backoffSchedule: true,
+  keysIfUndelivered: true,
+};
+export const LISTEN_OPTIONS: OptionNames<KvListenOptions> = {
+  queue: true,
+  concurrency: true,
+  leaseMs: true,
+  signal: true,
+  onError: true,
+};
+export const FAILED_OPTIONS: OptionNames<KvListOptions & KvQueueOptions> = {
+  queue: true,
+  limit: true,
+  cursor: true,
+  reverse: true,
+  batchSize: true,
+  consistency: true,
+};
 
 /** The longest delay of a message, and the longest pause before a retry. */
 const DELAY_MS_MAX = 30 * 86_400_000;
@@ -44,9 +74,8 @@ export function parseEnqueueArguments(value: unknown, options: KvEnqueueOptions)
 }
 
 function checkBackoffs(schedule: readonly number[]): void {
-  if (!Array.isArray(schedule) || schedule.length > KV_LIMITS.backoffs) {
-    throw invalidRequestError("backoffs");
-  }
+  if (!Array.isArray(schedule)) throw invalidRequestError("backoffsType");
+  if (schedule.length > KV_LIMITS.backoffs) throw invalidRequestError("backoffs");
   const at = schedule.findIndex((ms) => !(typeof ms === "number" && ms >= 0 && ms <= DELAY_MS_MAX));
   if (at >= 0) throw new TypeError(`Invalid backoffSchedule, interval at index ${at} is invalid`);
 }

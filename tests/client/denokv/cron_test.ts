@@ -15,6 +15,9 @@ Deno.test("a schedule without a permission rejects, and one with a wrong argumen
     ["a job", () => {}, {}, "A name must have"],
     ["job", {}, {}, "must be a function"],
     ["job", () => {}, { timezone: "Europe/Berlin" } as object, 'Unknown option "timezone"'],
+    ["job", () => {}, "Europe/Berlin" as never, "must be an object, not a string"],
+    ["job", () => {}, { onError: "log" as never }, "onError must be a function"],
+    ["job", () => {}, { backoffSchedule: 5 as never }, "expected an array"],
     ["job", () => {}, { leaseMs: 1 }, "leaseMs"],
     ["job", () => {}, { backoffSchedule: [-1] }, "backoffSchedule"],
   ];
