@@ -17,7 +17,8 @@ export function checkOptionNames(
   options: object | undefined,
   known: Readonly<Record<string, true>>,
 ): void {
-  if (options !== undefined && typeof options !== "object") {
+  // `isUrgent && { … }` gives no options.
+  if (options && typeof options !== "object") {
     throw new TypeError(`The options must be an object, not a ${typeof options}`);
   }
   for (const name in options) {

@@ -149,10 +149,10 @@ export class Consumer {
     );
     while (deliveries.running > 0 && !this.#closed.signal.aborted) await this.#progressed.wait();
     // Results are retried through an outage, which for the last copy of a cluster to stop has no end.
+    let hasGivenUp = false;
     const cancel = connection.timers.after(this.#leaseMs, () => {
-      if (this.#closed.signal.aborted) return;
+      hasGivenUp = !this.#closed.signal.aborted;
       this.#close();
-      this.#onError(claimLostError("unreachable"));
     });
     while (deliveries.unwritten > 0) await this.#progressed.wait();
     cancel();
@@ -160,6 +160,7 @@ export class Consumer {
     this.#close();
     for (const each of unlisten) each();
     for (const end of ends) if (end.status === "rejected") throw end.reason;
+    if (hasGivenUp) this.#onError(claimLostError("unreachable"));
   }
 
   #stop(): void {

@@ -15,4 +15,6 @@ Deno.test("a misspelled or misplaced name of a queue fails, and leaves the defau
     assertThrows(() => kv.failedMessages(options), TypeError, reason);
   }
   assertEquals((await kv.queueStats()).ready, 1);
+  await kv.enqueue("as in Deno KV", false as never);
+  assertEquals((await kv.queueStats()).ready, 2);
 });
