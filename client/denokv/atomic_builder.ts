@@ -1,7 +1,6 @@
 // Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
 // limits are checked at the commit.
 
-import { checkOptionNames } from "@raftkv/client/direct";
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type AtomicWrite,
@@ -25,7 +24,7 @@ import type {
 } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
-import { ENQUEUE_OPTIONS, parseEnqueueArguments } from "./queue/arguments.ts";
+import { parseEnqueueArguments } from "./queue/arguments.ts";
 import type { Message } from "./queue/layout.ts";
 import { checkLimit, invalidRequestError } from "./refusal.ts";
 import { inheritFromDenoClass } from "./runtime.ts";
@@ -99,7 +98,6 @@ export class AtomicBuilder implements AtomicOperation {
   }
 
   enqueue(value: unknown, options?: KvEnqueueOptions): this {
-    checkOptionNames(options, ENQUEUE_OPTIONS);
     const given = { ...options };
     this.#messages.push({
       message: encodeValue(parseEnqueueArguments(value, given)),

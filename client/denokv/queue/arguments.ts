@@ -12,13 +12,8 @@ import { invalidRequestError, KV_LIMITS } from "../refusal.ts";
 import type { Message } from "./layout.ts";
 
 // A call that ignored a misspelled `queue` would use the default queue, and take its messages.
+// `enqueue` has no such list: programs for Deno KV may pass it any name.
 export const STATS_OPTIONS: OptionNames<KvQueueOptions> = { queue: true };
-export const ENQUEUE_OPTIONS: OptionNames<KvEnqueueOptions> = {
-  queue: true,
-  delay: true,
-  backoffSchedule: true,
-  keysIfUndelivered: true,
-};
 export const LISTEN_OPTIONS: OptionNames<KvListenOptions> = {
   queue: true,
   concurrency: true,

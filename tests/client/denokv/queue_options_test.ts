@@ -8,13 +8,9 @@ Deno.test("a misspelled or misplaced name of a queue fails, and leaves the defau
   await kv.enqueue("for another listener");
   const mistakes = [[{ queu: "mail" }, 'Unknown option "queu"'], ["mail", "must be an object"]];
   for (const [options, reason] of mistakes as [never, string][]) {
-    await assertRejects(() => kv.enqueue(1, options), TypeError, reason);
-    assertThrows(() => kv.atomic().enqueue(1, options), TypeError, reason);
     await assertRejects(() => kv.listenQueue(() => {}, options), TypeError, reason);
     await assertRejects(() => kv.queueStats(options), TypeError, reason);
     assertThrows(() => kv.failedMessages(options), TypeError, reason);
   }
-  assertEquals((await kv.queueStats()).ready, 1);
-  await kv.enqueue("as in Deno KV", false as never);
-  assertEquals((await kv.queueStats()).ready, 2);
+  assertEquals((await kv.queueStats(false as never)).ready, 1);
 });
