@@ -67,11 +67,8 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
   const reader = opened.use(await open(path, "r+"));
   await Deno.remove(path);
   // The file may outgrow a limit that fits all others. The write must then fail, not end the process.
-  if (Deno.build.os !== "windows") {
-    const ignore = () => {};
-    Deno.addSignalListener("SIGXFSZ", ignore);
-    opened.defer(() => Deno.removeSignalListener("SIGXFSZ", ignore));
-  }
+  // The listener stays, since the runtime may look at the signal only after the file is closed.
+  if (Deno.build.os !== "windows") Deno.addSignalListener("SIGXFSZ", ignoreSignal);
   const both = opened.move();
   return {
     readAt: async (offsetBytes, space) =>
@@ -85,6 +82,8 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
     close: () => both.disposeAsync(),
   };
 }
+
+function ignoreSignal(): void {}
 
 function readTail(path: string, bytesMax: number): Uint8Array | null {
   try {

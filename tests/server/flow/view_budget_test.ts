@@ -311,7 +311,13 @@ Deno.test(
     const program = `
       import { systemDisk } from "${module}";
       const file = await systemDisk.openUnnamed(Deno.args[0]);
-      await file.writeAt(2 ** 32, new Uint8Array(1)).catch(({ message }) => console.log(message));`;
+      await file.writeAt(2 ** 32, new Uint8Array(1)).catch(({ message }) => console.log(message));
+      await file.close();
+      // A signal that is handled late, and one with a higher number that is handled after it.
+      const alive = setInterval(() => {}, 60_000);
+      Deno.addSignalListener("SIGWINCH", () => clearInterval(alive));
+      Deno.kill(Deno.pid, "SIGXFSZ");
+      Deno.kill(Deno.pid, "SIGWINCH");`;
     const deno = [Deno.execPath(), "eval", program, directory.path];
     const output = await runOrThrow("sh", ["-c", 'ulimit -f 2000000; exec "$@"', "sh", ...deno]);
     assertMatch(output, /too large/);
