@@ -4,6 +4,7 @@
 import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
+import { setImmediate } from "node:timers";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { hostAndPortOf } from "@raftkv/core/api/address";
 import { type Address, systemLookups } from "../lookup.ts";
@@ -100,6 +101,8 @@ export async function unverifiedClientHandshake(
   // The runtime calls this for `checkServerIdentity`, where its error would end the process.
   Object.assign(socket, { getPeerCertificate: () => ({}) });
   socket.on("error", () => {}).setNoDelay(true);
+  // If the server closes right after the handshake, Deno may finish no write and never close the socket.
+  socket.once("end", () => setImmediate(() => socket.destroy()));
   try {
     await once(socket, "secureConnect", { signal });
     Reflect.deleteProperty(socket, "getPeerCertificate");
