@@ -67,15 +67,25 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
   const reader = opened.use(await open(path, "r+"));
   await Deno.remove(path);
   // The file may outgrow a limit that fits all others. The write must then fail, not end the process.
-  // The listener stays, since the runtime may look at the signal only after the file is closed.
-  if (Deno.build.os !== "windows") Deno.addSignalListener("SIGXFSZ", ignoreSignal);
+  const hasSizeSignal = Deno.build.os !== "windows";
+  if (hasSizeSignal) {
+    const ignore = () => {};
+    Deno.addSignalListener("SIGXFSZ", ignore);
+    opened.defer(() => Deno.removeSignalListener("SIGXFSZ", ignore));
+  }
   const both = opened.move();
   return {
     readAt: async (offsetBytes, space) =>
       (await reader.read(space, 0, space.length, offsetBytes)).bytesRead,
     async writeAt(offsetBytes, bytes) {
       await writer.seek(offsetBytes, Deno.SeekMode.Start);
-      for (let at = 0; at < bytes.length;) at += await writer.write(bytes.subarray(at));
+      try {
+        for (let at = 0; at < bytes.length;) at += await writer.write(bytes.subarray(at));
+      } catch (error) {
+        // This listener stays, since the runtime may look at the signal only after the file is closed.
+        if (hasSizeSignal) Deno.addSignalListener("SIGXFSZ", ignoreLateSignal);
+        throw error;
+      }
     },
     sync: () => reader.datasync(),
     truncate: (sizeBytes) => writer.truncate(sizeBytes),
@@ -83,7 +93,7 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
   };
 }
 
-function ignoreSignal(): void {}
+function ignoreLateSignal(): void {}
 
 function readTail(path: string, bytesMax: number): Uint8Array | null {
   try {
