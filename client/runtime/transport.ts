@@ -40,6 +40,9 @@ export function createClientTransport(options: TransportOptions): OwnedTransport
   if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
+  if (options.webSocket && typeof options.webSocket !== "function") {
+    throw new TypeError("Cannot use webSocket: Expected a function or false");
+  }
   const isCustom = options.fetch !== undefined;
   if (options.tls !== undefined) checkTls(options.tls);
   const runtime = createNetwork(options.tls, isCustom ? [] : options.endpoints);

@@ -236,3 +236,8 @@ Deno.test("a malformed response to put fails as unrecognized: outcome unknown fo
   const forbidden = await assertRejects(() => kv.put("x", 1), KvError);
   assertEquals([forbidden.code, forbidden.outcome], ["unrecognized", "not_applied"]);
 });
+
+Deno.test("connect refuses true for webSocket, which takes a function or false", () => {
+  const options = { endpoints: ["http://127.0.0.1:1"], webSocket: true as never };
+  assertThrows(() => connect(options), TypeError, "Cannot use webSocket");
+});
