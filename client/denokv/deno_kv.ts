@@ -144,7 +144,7 @@ export interface KvListenOptions extends KvQueueOptions {
   /**
    * Called with errors that do not stop the listener, such as what a handler throws, why its
    * result was discarded, or why the listener has not started within `timeoutMs`. If not given,
-   * errors are logged to the console.
+   * errors are logged to the console. If it throws, the listener stops, and rejects with that.
    */
   onError?: (error: unknown) => void;
 }

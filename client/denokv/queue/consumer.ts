@@ -74,6 +74,8 @@ export class Consumer {
   readonly #deliveries: DeliveryRunner;
   readonly #reaper: Reaper;
   readonly #onError: (error: unknown) => void;
+  /** The first exception of the program's `onError`, with which `run` rejects. */
+  #thrown: { readonly error: unknown } | undefined;
   #isSignalled = false;
   /** Whether the cluster has accepted the watch of the signal key. */
   #hasWatched = false;
@@ -111,8 +113,17 @@ export class Consumer {
       if (this.#lacksClaim && !reminder.isDue(timers.nowMs())) return;
       console.error("Exception in queue handler", error);
     };
-    const { onError = log } = options;
-    if (typeof onError !== "function") throw invalidRequestError("onError");
+    const { onError: report = log } = options;
+    if (typeof report !== "function") throw invalidRequestError("onError");
+    // An exception must not reach the caller, which would then keep a claim for ever.
+    const onError = (reported: unknown) => {
+      try {
+        report(reported);
+      } catch (error) {
+        this.#thrown ??= { error };
+        this.#stop();
+      }
+    };
     const stopped = this.#stopped.signal;
     const closing = this.#closed.signal;
     this.#context = context;
@@ -161,6 +172,7 @@ export class Consumer {
     for (const each of unlisten) each();
     for (const end of ends) if (end.status === "rejected") throw end.reason;
     if (hasGivenUp) this.#onError(claimLostError("unreachable"));
+    if (this.#thrown !== undefined) throw this.#thrown.error;
   }
 
   #stop(): void {

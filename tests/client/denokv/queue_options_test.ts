@@ -14,3 +14,15 @@ Deno.test("a misspelled or misplaced name of a queue fails, and leaves the defau
   }
   assertEquals((await kv.queueStats(false as never)).ready, 1);
 });
+
+Deno.test("an onError that throws ends the listener, which first stores the failed attempt", async () => {
+  await using kv = await RaftKV.openKv({ directory: ":memory:", timeoutMs: 600_000 });
+  const fail = (message: string) => () => {
+    throw new RangeError(message);
+  };
+  await kv.enqueue("job", { backoffSchedule: [3_600_000] });
+  const listening = kv.listenQueue(fail("of the handler"), { onError: fail("of onError") });
+  await assertRejects(() => listening, RangeError, "of onError");
+  const { delayed, running } = await kv.queueStats();
+  assertEquals({ delayed, running }, { delayed: 1, running: 0 });
+});
