@@ -37,9 +37,10 @@ export function tokenRequirementOf(
   config: AccessConfig & { readonly appToken?: string },
 ): string | null {
   if (config.allowUnauthenticated !== undefined) return null;
-  const unless = "requires tokens, unless it has --allow-unauthenticated";
-  if (config.appToken !== undefined) return `The member of an app ${unless}`;
-  return requiresTokensAtAddress(config) ? `A node that listens beyond loopback ${unless}` : null;
+  const unless = "requires tokens, unless it has";
+  if (config.appToken !== undefined) return `The member of an app ${unless} allowUnauthenticated`;
+  if (!requiresTokensAtAddress(config)) return null;
+  return `A node that listens beyond loopback ${unless} --allow-unauthenticated`;
 }
 
 /** Whoever writes `off` or `false` takes the setting for a switch, and does not want an open node. */
