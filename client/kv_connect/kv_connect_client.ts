@@ -171,7 +171,8 @@ export class KvConnectClient implements AsyncDisposable {
     if (after !== undefined) {
       const arrivalMs = this.timers.nowMs();
       await after;
-      timeoutMs = Math.max(1, Math.ceil(this.#limiters.writes.leftMs(arrivalMs, timeoutMs)));
+      timeoutMs = Math.ceil(this.#limiters.writes.leftMs(arrivalMs, timeoutMs));
+      if (timeoutMs <= 0) throw this.#limiters.writes.timeoutError(this.#timeoutMs);
     }
     return await this.#limit("reads", { ...queueing, timeoutMs }, async (timeoutMs) => {
       const isSmall = message.length <= WEBSOCKET_REQUEST_BYTES_MAX &&

@@ -60,6 +60,15 @@ export class Limiter {
     return Math.max(arrivalMs, this.#successMs) + timeoutMs - this.#options.timers.nowMs();
   }
 
+  /** Returns the error of a call whose time has ended while it waited for earlier ones. */
+  timeoutError(timeoutMs: number): KvError {
+    const error = new KvError(
+      `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
+      { code: "timeout", retryable: true, outcome: "not_applied" },
+    );
+    return appendCause(error, this.#options.waitReason?.());
+  }
+
   /**
    * Waits for a free slot, and runs the work with the time that it has left.
    *
@@ -82,6 +91,7 @@ export class Limiter {
     };
     const cancel = timers.after(holdMsMax, leave);
     try {
+      if (isFull && timeoutMs <= 0) throw this.timeoutError(wait.timeoutMs);
       const result = await work(timeoutMs);
       this.#successMs = timers.nowMs();
       return result;
@@ -114,7 +124,7 @@ export class Limiter {
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(slotTimeoutError(timeoutMs, this.#options.waitReason?.())));
+        else end(() => reject(this.timeoutError(timeoutMs)));
       };
       const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
       const waiter: Waiter = { admit, previous: this.#last };
@@ -137,12 +147,4 @@ export class Limiter {
     if (next === undefined) this.#last = previous;
     else next.previous = previous;
   }
-}
-
-function slotTimeoutError(timeoutMs: number, waitReason: Error | undefined): KvError {
-  const error = new KvError(
-    `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
-    { code: "timeout", retryable: true, outcome: "not_applied" },
-  );
-  return appendCause(error, waitReason);
 }

@@ -47,3 +47,14 @@ Deno.test("a new call does not begin before one that has just been given a slot"
     assertEquals(begun, ["first", "second", "waiting", "new"]);
   }
 });
+
+Deno.test("a call that gets its slot only as its time ends is not begun", async () => {
+  const time = new VirtualTime();
+  const limiter = new Limiter({ timers: time, slots: 1 });
+  const failing = () => sleep(time, 100).then(() => Promise.reject(new Error("No response")));
+  const first = limiter.run({ timeoutMs: 100 }, failing).catch(() => {});
+  const late = limiter.run({ timeoutMs: 100 }, () => Promise.reject(new Error("It has run")));
+  await assertRejects(() => time.run(late), KvError, "Gave up after 100 ms: Earlier requests");
+  await first;
+  assertEquals(limiter.isIdle, true);
+});
