@@ -94,20 +94,20 @@ export function toTextOrBase64Value(bytes: Uint8Array): RawValue {
 /** Maps offsets in a text to line numbers. */
 export class LineCounter {
   readonly #text: string;
-  #at = 0;
+  /** The offset of the line feed that ends the current line; -1 in the last line. */
+  #end: number;
   #line = 1;
 
   constructor(text: string) {
     this.#text = text;
+    this.#end = text.indexOf("\n");
   }
 
   /** Returns the line number of an offset, which must not be before the offset of the previous call. */
   lineAt(at: number): number {
-    for (;;) {
-      const end = this.#text.indexOf("\n", this.#at);
-      if (end < 0 || end >= at) return this.#line;
-      this.#at = end + 1;
-      this.#line += 1;
+    for (; this.#end >= 0 && this.#end < at; this.#line++) {
+      this.#end = this.#text.indexOf("\n", this.#end + 1);
     }
+    return this.#line;
   }
 }
