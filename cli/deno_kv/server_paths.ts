@@ -4,6 +4,7 @@ import { keepsTls } from "@raftkv/client/runtime";
 import { HttpClientsByOrigin } from "../connect/client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { credentialsOf } from "../connect/credentials.ts";
+import { EXIT } from "../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable, shortened } from "../terminal/printable.ts";
 import { parseDurationMsFlag } from "../parse/units.ts";
@@ -68,7 +69,8 @@ export class KvConnectServerTransport implements KvConnectTransport {
     if (!keepsTls([this.#url], endpoint)) {
       throw this.#failure(`It names the endpoint ${endpoint}, which has no TLS`);
     }
-    return await this.#post(`${endpoint}/${path}`, { headers, body: message as BodyInit });
+    const request = { headers, body: message as BodyInit, isWrite: path === "atomic_write" };
+    return await this.#post(`${endpoint}/${path}`, request);
   }
 
   async #exchangeMetadata(): Promise<EndpointAndCredentials> {
@@ -99,8 +101,15 @@ export class KvConnectServerTransport implements KvConnectTransport {
     }
   }
 
-  async #post(url: string, init: RequestInit): Promise<Uint8Array> {
-    const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(this.#timeoutMs)]);
+  async #post(
+    url: string,
+    { isWrite = false, ...init }: RequestInit & { readonly isWrite?: boolean },
+  ): Promise<Uint8Array> {
+    this.#signal.throwIfAborted();
+    // Ctrl-C must not abort a write that is in flight, because its outcome would then be unknown.
+    const timeout = AbortSignal.timeout(this.#timeoutMs);
+    const signal = isWrite ? timeout : AbortSignal.any([this.#signal, timeout]);
+    let status: number | undefined;
     try {
       const response = await fetch(url, {
         ...init,
@@ -108,20 +117,25 @@ export class KvConnectServerTransport implements KvConnectTransport {
         method: "POST",
         signal,
       });
+      ({ status } = response);
       if (response.ok) return await response.bytes();
       const reason = shortened(printable((await response.text()).trim()), ERROR_TEXT_LENGTH_MAX);
-      const advice = response.status === 401 ? " (check DENO_KV_ACCESS_TOKEN)" : "";
-      throw new Error(`HTTP ${response.status}: ${reason}${advice}`);
+      const advice = status === 401 ? " (check DENO_KV_ACCESS_TOKEN)" : "";
+      throw new Error(`HTTP ${status}: ${reason}${advice}`);
     } catch (error) {
-      this.#signal.throwIfAborted();
-      throw this.#failure(
-        reasonOf((error as Error).cause ?? error).replace(/^.*client error \(\w+\): /s, ""),
-      );
+      if (!isWrite) this.#signal.throwIfAborted();
+      const reason = reasonOf((error as Error).cause ?? error);
+      // A refused connection proves nothing: `fetch` may be sending the write for the second time.
+      const isRefused = status !== undefined && status >= 400 && status < 500;
+      throw this.#failure(reason.replace(/^.*client error \(\w+\): /s, ""), isWrite && !isRefused);
     }
   }
 
-  #failure(reason: string): CommandFailure {
+  #failure(reason: string, isUnknown = false): CommandFailure {
     const message = `Cannot use the Deno KV server at ${this.#url}: ${reason}`;
-    return new CommandFailure(message, { code: "server_failed" });
+    return new CommandFailure(message, {
+      code: "server_failed",
+      exitCode: isUnknown ? EXIT.unknown : EXIT.failed,
+    });
   }
 }
