@@ -10,7 +10,8 @@ import type { EtcdTarget } from "../etcd/target.ts";
 import { asEtcdOnlyPair, needsEtcdApi } from "./import/etcd_only_pairs.ts";
 import { countWithNoun, describeMsAsSeconds, parseCountFlag } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { describeSkippedLeasedKeys, FORMATS, parseFormatFlag } from "../sources/pair.ts";
+import { FORMATS, parseFormatFlag } from "../sources/format_names.ts";
+import { describeSkippedLeasedKeys } from "../sources/pair.ts";
 import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { createNativePairWriter, importPairs } from "./import/importer.ts";
@@ -28,11 +29,11 @@ export const importCommand: Command = defineCommand({
   usage: "FILE|URL|-",
   arity: [1, 1],
   flags: [
-    { name: "format", value: "NAME", summary: "format of the file (default: detected)" },
+    { name: "format", value: "NAME", summary: "format of the file (default: by its name)" },
     { name: "prefix", value: "PREFIX", summary: "put this before each key of a file" },
     {
       name: "dry-run",
-      summary: "show the first keys, what they would replace, and what would stop the import",
+      summary: "show the first keys and what they would replace, and fail where the import would",
     },
     { name: "show-values", summary: "with --dry-run, print a file's values, even secret ones" },
     { name: "skip", value: "N", summary: "skip the first N keys" },
@@ -45,18 +46,19 @@ export const importCommand: Command = defineCommand({
   ],
   details: [
     "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env and " +
-    ".properties files, and a JSON object or YAML mapping whose names are the keys. Text must be " +
+    ".properties files, and JSON, YAML and TOML whose top-level names are the keys. Text must be " +
     "UTF-8, or UTF-16 with a byte-order mark. " +
     "docs/guides/import-export.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, or a Deno KV server at a URL, using the token " +
     "in DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
     "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +
     "revisions of the cluster then continue above those of etcd, and its history is compacted.",
-    `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
+    "A file is read as its extension says. Without a known one, the format is detected. " +
+    `--format overrides both: ${FORMAT_NAMES.join(", ")}.`,
     "A file is written in transactions of up to 128 keys. The import stops at the first key that " +
     "cannot be stored, and at Ctrl-C. All keys before it are stored, and up to 2,047 after it " +
     "may be: the error counts them. Continue with --skip, or run the whole import again.",
-    "Keys of a file that had a lease are not imported, because nothing would delete them. " +
+    "Keys of a file that had a lease or a session of Consul are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
     "The command warns if the import does not fit in the history, because no rollback could then " +
     "undo it. On a terminal it checks a text file for this before it writes, and asks for " +

@@ -1,7 +1,9 @@
 // `raftkv put`: sets a key.
 
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
+import { readUtf8 } from "@raftkv/core/codec";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";
+import { decodeText } from "@raftkv/server/text";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
@@ -12,7 +14,6 @@ import { resolveKeyArgument } from "../parse/keys.ts";
 import { convertEtcdctlLeaseId } from "../parse/lease_id.ts";
 import { countWithNoun, parseCountFlag, parseSecondsFlag } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { decodeText } from "../parse/text_encoding.ts";
 
 /** Sets a key to a text, a JSON value or a file. */
 export const putCommand: Command = defineCommand({
@@ -155,7 +156,7 @@ async function readValueToStore(
     }
     if (flags.has("value-json")) return await parseJsonValueFromFileText(decodeText(bytes));
     if (parse !== null) return parse(decodeText(bytes));
-    return given === "-" ? decodeTextKeepingUtf8Bom(bytes) : decodeUtf8OrNull(bytes) ?? bytes;
+    return given === "-" ? decodeText(bytes, "stored") : readUtf8(bytes) ?? bytes;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const [shown, hint] = source === "-"
@@ -175,23 +176,9 @@ function parseDenoValue(text: string): string | Uint8Array | RawValue {
   try {
     const { encoding, value } = parseValue(text);
     if (encoding === "bytes") return value;
-    return encoding === "json"
-      ? rawJson(decodeTextKeepingUtf8Bom(value))
-      : decodeTextKeepingUtf8Bom(value);
+    const stored = decodeText(value, "stored");
+    return encoding === "json" ? rawJson(stored) : stored;
   } catch (error) {
     throw new UsageError(`Cannot read VALUE: ${reasonOf(error)}`);
-  }
-}
-
-/** Decodes a text; UTF-8 keeps its byte-order mark, so that get --raw returns the same bytes. */
-function decodeTextKeepingUtf8Bom(bytes: Uint8Array): string {
-  return decodeUtf8OrNull(bytes) ?? decodeText(bytes);
-}
-
-function decodeUtf8OrNull(bytes: Uint8Array): string | null {
-  try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch {
-    return null;
   }
 }

@@ -1,6 +1,7 @@
 // `raftkv serve`: runs one node.
 
 import type { ConfigSources } from "@raftkv/server";
+import { decodeText } from "@raftkv/server/text";
 import { reasonOf, UsageError } from "../failures.ts";
 import { checkDataNotLeftInProject } from "./cluster/node_directories.ts";
 import { NodeEventPrinter } from "./cluster/node_log.ts";
@@ -8,7 +9,6 @@ import { readInput } from "../context.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
 import { EXIT, type ExitCode, NO_RESTART_EXIT_CODES } from "../exit_code.ts";
-import { decodeText } from "../parse/text_encoding.ts";
 import { detectMemoryLimits, resolveNodeMemoryBytes } from "./serve/memory_share.ts";
 import { findMisspelledVariables } from "./serve/unknown_variables.ts";
 

@@ -23,7 +23,7 @@ export const syncCommand: Command = defineCommand({
     { name: "dry-run", summary: "print the plan without applying it" },
     { name: "check", summary: "as --dry-run, but exit with 1 if there is a difference" },
     { name: "show-values", summary: "print the values in the plan, even secret ones" },
-    { name: "format", value: "NAME", summary: "format of a single file (default: detected)" },
+    { name: "format", value: "NAME", summary: "format of a single file (default: by its name)" },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [

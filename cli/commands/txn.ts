@@ -1,11 +1,11 @@
 // `raftkv txn`: runs a transaction from a file.
 
+import { decodeText } from "@raftkv/server/text";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { readInput } from "../context.ts";
-import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
 import { stringifyWithExactValues } from "../terminal/output.ts";
 import { openCommandClient } from "../connect/connection.ts";

@@ -29,7 +29,11 @@ export async function openFileSource(path: string): Promise<Source & Disposable>
     throw new CommandFailure(message, { code: "file_not_readable" });
   }
   using stack = new DisposableStack();
-  const directory = await Deno.makeTempDir({ prefix: "raftkv_import_" });
+  const directory = await Deno.makeTempDir({ prefix: "raftkv_import_" }).catch((error) => {
+    const advice = "It needs a temporary copy, so set TMPDIR to a writable folder";
+    const message = `Cannot read "${path}": ${advice}: ${reasonOf(error)}`;
+    throw new CommandFailure(message, { code: "file_not_readable" });
+  });
   stack.defer(() => Deno.removeSync(directory, { recursive: true }));
   const copy = join(directory, "kv");
   await copyDatabase(await Deno.realPath(path), copy);

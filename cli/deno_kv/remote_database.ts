@@ -85,8 +85,16 @@ export function databaseOf({ flags }: Invocation<never, "database">): string {
   return name;
 }
 
-/** Returns the KV Connect read and write endpoints of one of the cluster's databases. */
-export function openClusterTransport(invocation: Invocation, database: string): KvConnectTransport {
+/**
+ * Returns the KV Connect read and write endpoints of one of the cluster's databases.
+ *
+ * @param options With `isDry`, the cluster only checks whether it would accept each write.
+ */
+export function openClusterTransport(
+  invocation: Invocation,
+  database: string,
+  { isDry = false } = {},
+): KvConnectTransport {
   const timeoutMs = parseDurationMsFlag(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const options = connectOptionsOf(invocation, { isLong: true });
   const client = withTypeErrorsAsUsage(() =>
@@ -94,7 +102,11 @@ export function openClusterTransport(invocation: Invocation, database: string): 
   );
   return {
     read: (message) => client.read(database, message),
-    write: (message) => client.write(database, message),
+    async write(message) {
+      if (!isDry) return await client.write(database, message);
+      await client.dryRun(database, message);
+      return ATOMIC_WRITE_OUTPUT.encode({ status: STATUS.success });
+    },
     [Symbol.asyncDispose]: () => client.close(),
   };
 }

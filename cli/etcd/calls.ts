@@ -8,6 +8,7 @@ export interface CallTimeoutAndSignal {
 
 const STATUS = {
   notFound: 5,
+  permissionDenied: 7,
   resourceExhausted: 8,
   failedPrecondition: 9,
   internal: 13,

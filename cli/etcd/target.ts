@@ -50,7 +50,7 @@ export class EtcdTarget implements Disposable {
       return true;
     } catch (error) {
       if (hasGrpcStatus(error, "notFound")) return false;
-      if (!isUnknown) throw commandFailureOf(error);
+      if (!isUnknown) throw refusalOf(error) ?? commandFailureOf(error);
       // Neither a refused retry nor Ctrl-C says what became of an earlier attempt.
       const isStopped = error === this.#limits.signal.reason;
       throw new CommandFailure(isStopped ? "Stopped" : printable(reasonOf(error)), {
@@ -117,6 +117,15 @@ export function commandFailureOf(error: unknown, what = ""): unknown {
     code: error instanceof CommandFailure ? error.code : "server_failed",
     exitCode: mayBeApplied(error) ? EXIT.unknown : EXIT.failed,
   });
+}
+
+/** Returns the failure of a write that a node has refused for its keys or values; null for any other. */
+function refusalOf(error: unknown): CommandFailure | null {
+  // These have several statuses, which errors of authentication and of the quota share.
+  const isTooLarge = /request is too large|larger than max|key is longer/.test(reasonOf(error));
+  if (!isTooLarge && !hasGrpcStatus(error, "permissionDenied")) return null;
+  const code = isTooLarge ? "body_too_large" : "permission_denied";
+  return new CommandFailure(printable(reasonOf(error)), { code });
 }
 
 /**

@@ -1,99 +1,109 @@
-// The formats of an import, and the detection of the format of a text.
+// Chooses the format of a whole text, and reads it.
 
+import { BadLine } from "../failures.ts";
 import { hasCsvHeader, isLikeCsv, readCsv } from "./csv.ts";
 import { isLikeEnv, readEnv } from "./env.ts";
 import { readEtcdSimple } from "./etcd_simple.ts";
+import type { Format, NamedFormat } from "./format_names.ts";
 import { readJson } from "./json_text.ts";
-import { BadLine } from "../failures.ts";
-import { checkJson } from "../parse/json_check.ts";
-import type { Format, PairsWithNotes } from "./pair.ts";
+import type { PairsWithNotes } from "./pair.ts";
+import { withPasteHints } from "./pasted_text.ts";
 import { readProperties } from "./properties.ts";
 import { isLikeRedis, readRedis } from "./redis.ts";
 
 /** The pairs of a text, and its format. */
-export interface PairsWithFormat extends PairsWithNotes {
+interface PairsWithFormat extends PairsWithNotes {
   readonly format: Format;
 }
 
+interface ParseOptions {
+  /** The format of `--format`, which overrides that of the file's name. */
+  readonly format: Format | undefined;
+  readonly named: NamedFormat | undefined;
+  readonly bytesPerPair: number;
+}
+
+const INI_ADVICE = "write each line as SECTION.NAME=VALUE in a .env file, without [SECTION] lines";
+
 /**
- * Reads a whole text.
+ * Reads a whole text. Its format is detected only if neither the flag nor the name gives one.
  *
- * @param format The format; detected if not given.
- * @throws {BadLine} if it has another format, or the format is not clear
+ * @throws {Error} if it has another format, or the format is not clear
  */
-export function parseTextToPairs(text: string, format?: Exclude<Format, "yaml">): PairsWithFormat {
-  if (format === undefined && isLikeIni(text)) {
-    const advice = "write each line as SECTION.NAME=VALUE, and remove the [SECTION] lines";
-    throw new BadLine(1, `INI and TOML are not supported: ${advice}`);
+export async function parseTextToPairs(
+  text: string,
+  { format, named, bytesPerPair }: ParseOptions,
+): Promise<PairsWithFormat> {
+  const known = format ?? named;
+  if (known === "ini") throw new Error(`INI is not supported: ${INI_ADVICE}`);
+  if (known === "toml") {
+    return { format: known, pairs: withPasteHints(text, (await import("./toml.ts")).readToml) };
   }
-  if (format === undefined && isLikeJson(text)) return readJson(text);
-  const known = format ?? detectNonJsonFormat(text);
-  switch (known) {
+  if (known === "yaml") {
+    const { readYaml } = await import("./yaml.ts");
+    const budget = new (await import("./yaml_memory.ts")).MemoryBudget();
+    const pairs = withPasteHints(text, () => readYaml(text, budget));
+    budget.take(pairs.length * bytesPerPair);
+    return { format: known, pairs };
+  }
+  return withPasteHints(text, () => {
+    const found = known ?? detectFormat(text);
+    if (format !== undefined) return readAs(found, text);
+    if (found === "json" || found === "raftkv") return readJson(text);
+    if (found === "csv" && isLikeRedis(text)) {
+      const advice = "if keys and values alternate, add --format redis";
+      throw new BadLine(1, `This looks like output of redis-cli: ${advice}`);
+    }
+    const isDoubtful = known === undefined && found === "env" && PROPERTIES_ESCAPE.test(text);
+    return { ...readAs(found, text), ...isDoubtful && { warning: PROPERTIES_ESCAPES_WARNING } };
+  });
+}
+
+/** Only its name tells a file of Java's properties from `.env`, and a pipe has none. */
+const PROPERTIES_ESCAPE = /\\(?:[:=]|u[\da-fA-F]{4})/;
+const PROPERTIES_ESCAPES_WARNING = "escapes such as \\: and \\u00e9 stay as they are; " +
+  "for a Java properties file, add --format properties";
+
+/** The formats whose parsers are small enough to be loaded in any case. */
+type BuiltInFormat = Exclude<Format, "toml" | "yaml">;
+
+function readAs(format: BuiltInFormat, text: string): PairsWithFormat {
+  switch (format) {
     case "csv":
-      return { format: known, ...readCsv(text) };
+      return { format, ...readCsv(text) };
     case "env":
-      return {
-        format: known,
-        pairs: readEnv(text),
-        warning: format ? undefined : propertiesEscapesWarning(text),
-      };
+      return { format, pairs: readEnv(text) };
     case "properties":
-      return { format: known, ...readProperties(text) };
+      return { format, ...readProperties(text) };
     case "redis":
-      return { format: known, pairs: readRedis(text) };
+      return { format, pairs: readRedis(text) };
     case "etcd-simple":
-      return { format: known, ...readEtcdSimple(text) };
+      return { format, ...readEtcdSimple(text) };
     default:
-      return readJson(text, known);
+      return readJson(text, format);
   }
 }
 
-/** Whether a text begins as an object or array does, or is blank. */
-export function isLikeJson(text: string): boolean {
-  return /^\s*(?:[{[]|$)/.test(text);
-}
-
-/** Whether the first line that is not a comment begins a section. */
-function isLikeIni(text: string): boolean {
-  const lines = text.split("\n", INI_DETECTION_LINES_MAX).map((line) => line.trim());
-  const first = lines.find((line) => /^[^#;]/.test(line)) ?? "";
-  return /^\[[a-z_][\w .:"/-]*\]$/i.test(first);
-}
-
-/** The number of lines that are searched for the first INI section. */
-const INI_DETECTION_LINES_MAX = 1_000;
-
-/**
- * Warns if a text that is read as `.env` has the escapes of a Java `.properties` file. Only the
- * file name tells the two formats apart, and a pipe has none.
- */
-function propertiesEscapesWarning(text: string): string | undefined {
-  if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
-  return "escapes such as \\: and \\u00e9 stay as they are; " +
-    "for a Java properties file, add --format properties";
-}
-
+/** The number of characters at the start of a text by which its format is detected. */
+const DETECTION_CHARACTERS = 65_536;
 const YAML_START_PATTERN = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
-const JSON_AFTER_COMMENT_OR_FENCE = /^\s*(?:(?:#|```)[^\n]*\n\s*)+[{[][\s"{]/;
+/** JSON after a comment or a fence. Its parser then names that mistake. */
+const COMMENTED_JSON_PATTERN = /^\s*(?:\/\*|(?:(?:#|\/\/|```)[^\n]*\n\s*)+[{[][\s"{])/;
 
-/** Detects the format of a text that is not JSON. */
-function detectNonJsonFormat(text: string): Exclude<Format, "yaml"> {
-  if (/^\s*\/[/*]/.test(text) && /(?:^|\*\/)[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
-    throw new BadLine(1, "Invalid JSON: comments are not allowed");
+function detectFormat(text: string): BuiltInFormat {
+  const start = text.slice(0, DETECTION_CHARACTERS);
+  const first = start.split("\n").map((line) => line.trim()).find((line) => /^[^#;]/.test(line));
+  if (/^\[\[?[a-z_][\w .:"/-]*\]\]?$/i.test(first ?? "")) {
+    throw new BadLine(1, `This looks like TOML or INI: add --format toml, or ${INI_ADVICE}`);
   }
-  if (isLikeRedis(text)) {
-    throw new BadLine(
-      1,
-      "This looks like output of redis-cli: if keys and values alternate, add --format redis",
-    );
-  }
-  if (/^sep=.\r?\n/.test(text)) return "csv";
+  if (/^\s*(?:[{[]|$)/.test(text)) return "json";
+  if (/^sep=.\r?\n/.test(start)) return "csv";
   if (isLikeEnv(text)) return "env";
   if (hasCsvHeader(text)) return "csv";
-  if (YAML_START_PATTERN.test(text)) {
+  if (YAML_START_PATTERN.test(start)) {
     throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
-  if (JSON_AFTER_COMMENT_OR_FENCE.test(text)) checkJson(text);
+  if (COMMENTED_JSON_PATTERN.test(start)) return "json";
   if (isLikeCsv(text)) return "csv";
   const cause = "it begins with neither NAME=VALUE nor two columns";
   const advice = "add the values, specify --format, or export from etcdctl with -w json";

@@ -1,10 +1,9 @@
-// The input of an import. Exported pairs in UTF-8, one JSON object per line, are read one by one.
-// Anything else is read as a whole, so that nothing is stored if it has a syntax error.
+// The input of an import. Exported pairs, one JSON object per line, are read one by one. Anything
+// else is read as a whole, so that nothing is stored if it has a syntax error.
 
-import { concatBytes } from "@raftkv/core/bytes";
-import { decodeText, detectUtf16Encoding } from "../parse/text_encoding.ts";
-import { LINE_BYTES_MAX, readNonBlankLines } from "./lines.ts";
-import { isLikeJson, type PairsWithFormat, parseTextToPairs } from "./formats.ts";
+import { BadLine } from "../failures.ts";
+import { type Format, formatOfName } from "./format_names.ts";
+import { parseTextToPairs } from "./formats.ts";
 import { ignoredFieldsWarning } from "./ignored_names.ts";
 import {
   detectExporter,
@@ -12,17 +11,9 @@ import {
   pairFromExportedFields,
   parseObjectFields,
 } from "./json_pairs.ts";
-import { BadLine } from "../failures.ts";
-import {
-  type Format,
-  isYamlName,
-  type Pair,
-  type PairsWithNotes,
-  SkippableBadLine,
-  toJsonStringValue,
-} from "./pair.ts";
-import { withPasteHints } from "./pasted_text.ts";
-import { decodeProperties } from "./properties.ts";
+import { LINE_LENGTH_MAX, readNonBlankLines } from "./lines.ts";
+import { type Pair, type PairsWithNotes, SkippableBadLine, toJsonStringValue } from "./pair.ts";
+import { TextStream } from "./text_stream.ts";
 
 /** A pair, and its position in the input. */
 export interface PairWithProgress {
@@ -45,9 +36,6 @@ export interface Input extends Pick<PairsWithNotes, "notes" | "warning"> {
   readonly end: number | undefined;
 }
 
-/** The largest text that is read as a whole; a string of the runtime may be twice as long. */
-const TEXT_BYTES_MAX = 268_435_456;
-
 /** The options of {@linkcode openInput}. */
 interface InputOptions {
   readonly path?: string;
@@ -61,98 +49,37 @@ interface InputOptions {
    */
   readonly skip?: number;
   /**
-   * The memory that the caller needs for each pair. If `format` is `yaml`, it counts against the
-   * memory limit for reading the file.
+   * The memory that the caller needs for each pair. For YAML, it counts against the memory limit
+   * for reading the file.
    */
   readonly bytesPerPair?: number;
 }
 
 /**
- * Opens an input for reading its pairs, and detects its format unless that is given.
+ * Opens an input for reading its pairs. Its format is the given one, or else that of its name, or
+ * else detected.
  *
- * @throws {BadLine} if the format is unknown, or the input is wrong
+ * @throws {Error} if the format is unknown, or the input is wrong
  */
 export async function openInput(
   stream: ReadableStream<Uint8Array>,
   { format, path = "", sizeBytes, prefix = "", skip = 0, bytesPerPair = 0 }: InputOptions = {},
 ): Promise<Input> {
-  const chunks = stream[Symbol.asyncIterator]();
-  const head = await readHead(chunks);
-  const lines = detectNdjsonFormat(head, format);
+  const named = formatOfName(path);
+  const source = new TextStream(stream);
+  const mayBeLines = format !== undefined || [undefined, "json", "raftkv"].includes(named);
+  const lines = mayBeLines ? detectNdjsonFormat(await source.peekLine(), format) : null;
   if (lines !== null) {
     const { writer, warning } = lines;
-    return {
-      format: writer,
-      pairs: streamNdjsonPairs(headThenRemainingChunks(head, chunks), { writer, prefix, skip }),
-      end: sizeBytes,
-      warning,
-    };
+    const pairs = streamNdjsonPairs(source, { writer, prefix, skip });
+    return { format: writer, pairs, end: sizeBytes, warning };
   }
-  const start = new TextDecoder().decode(head);
-  if (start.startsWith(BACKUP_MAGIC)) {
-    throw new BadLine(
-      1,
-      "This is a backup: raftkv rollback PREFIX --from FILE brings back its keys, and " +
-        "raftkv snapshot restore the whole store",
-    );
-  }
-  // A template may begin with {{.
-  const isProperties = /\.properties$/i.test(path) &&
-    (!isLikeJson(start) || /^\s*\{\{/.test(start));
-  const bytes = await readAll(head, chunks);
-  const read = format === undefined && isYamlName(path)
-    ? await parseAsDetectedFormatOrYaml(bytes)
-    : await parseWholeInput(
-      bytes,
-      format ?? (isProperties ? "properties" : undefined),
-      bytesPerPair,
-    );
+  const read = await parseTextToPairs(await source.readAll(), { format, named, bytesPerPair });
   const pairs = read.pairs.map((pair, index) => ({
     pair: withPrefix(prefix, pair),
     place: index + 1,
   }));
   return { ...read, pairs, end: pairs.length };
-}
-
-/** The first bytes of a file of `raftkv snapshot save`. */
-const BACKUP_MAGIC = "RaftKVbk";
-
-async function parseWholeInput(
-  bytes: Uint8Array,
-  format: Format | undefined,
-  bytesPerPair = 0,
-): Promise<PairsWithFormat> {
-  if (format === "yaml") {
-    const { readYaml } = await import("./yaml.ts");
-    const { MemoryBudget } = await import("./yaml_memory.ts");
-    const budget = new MemoryBudget();
-    const pairs = withPasteHints(decodeText(bytes), (text) => readYaml(text, budget));
-    budget.take(pairs.length * bytesPerPair);
-    return { format, pairs };
-  }
-  const read = (text: string) => parseTextToPairs(text, format);
-  if (format !== "properties") return withPasteHints(decodeText(bytes), read);
-  const { text, ...decoding } = decodeProperties(bytes);
-  return { ...withPasteHints(text, read), ...decoding };
-}
-
-/**
- * Reads a file with a YAML extension. If another format is detected in it and parses without an
- * error, that format wins, because scripts may rely on it.
- */
-async function parseAsDetectedFormatOrYaml(bytes: Uint8Array): Promise<PairsWithFormat> {
-  const text = decodeText(bytes);
-  try {
-    const read = parseTextToPairs(text);
-    if (isLikeJson(text)) return read;
-    return {
-      ...read,
-      warning: `this is read as ${read.format} despite its extension; for YAML, add --format yaml`,
-    };
-  } catch (error) {
-    if (!(error instanceof BadLine)) throw error;
-    return await parseWholeInput(bytes, "yaml");
-  }
 }
 
 function withPrefix(prefix: string, pair: Pair): Pair {
@@ -161,20 +88,21 @@ function withPrefix(prefix: string, pair: Pair): Pair {
 }
 
 async function* streamNdjsonPairs(
-  chunks: AsyncIterable<Uint8Array>,
+  source: TextStream,
   { writer, prefix, skip }: { writer: Exporter; prefix: string; skip: number },
 ): AsyncGenerator<PairWithProgress> {
   let read = 0;
-  for await (const { text, number: line, endBytes } of readNonBlankLines(chunks)) {
+  for await (const { text, number: line } of readNonBlankLines(source)) {
     const pair = read++ < skip
       ? { key: "", value: toJsonStringValue(""), line }
       : pairOfLine(text, { writer, line });
-    yield { pair: withPrefix(prefix, pair), place: endBytes };
+    yield { pair: withPrefix(prefix, pair), place: source.bytesRead };
   }
 }
 
 function pairOfLine(text: string, { writer, line }: { writer: Exporter; line: number }): Pair {
   try {
+    if (text.length > LINE_LENGTH_MAX) throw new BadLine(line, "The line is longer than 10 MiB");
     return pairFromExportedFields(parseObjectFields(text, line), { writer, line });
   } catch (error) {
     throw error instanceof BadLine ? new SkippableBadLine(error.line, error.message) : error;
@@ -186,10 +114,9 @@ interface NdjsonFormat extends Pick<PairsWithNotes, "warning"> {
   readonly writer: Exporter;
 }
 
-/** Detects UTF-8 whose first line is one exported pair; null for any other input. */
-function detectNdjsonFormat(head: Uint8Array, format: Format | undefined): NdjsonFormat | null {
-  if (detectUtf16Encoding(head) !== undefined) return null;
-  const [line = ""] = new TextDecoder().decode(head).trimStart().split("\n", 1);
+/** Detects a first line that is one exported pair; null for any other. */
+function detectNdjsonFormat(line: string, format: Format | undefined): NdjsonFormat | null {
+  if (line.length > LINE_LENGTH_MAX) return null;
   try {
     const fields = parseObjectFields(line, 1);
     if (!fields.has("key") && !fields.has("Key")) return null;
@@ -199,57 +126,5 @@ function detectNdjsonFormat(head: Uint8Array, format: Format | undefined): Ndjso
     return { writer, warning };
   } catch {
     return null;
-  }
-}
-
-/**
- * Reads up to the end of the first line that is not blank, or up to the greatest length of a line.
- */
-async function readHead(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
-  let head = new Uint8Array();
-  while (head.length < LINE_BYTES_MAX && !hasCompleteNonBlankLine(head)) {
-    const { done, value } = await chunks.next();
-    if (done === true) break;
-    head = concatBytes([head, value]);
-  }
-  return head;
-}
-
-function hasCompleteNonBlankLine(bytes: Uint8Array): boolean {
-  const start = bytes.findIndex((byte) => byte > SPACE);
-  return start >= 0 && bytes.includes(LINE_FEED, start);
-}
-
-const SPACE = 0x20;
-const LINE_FEED = 0x0a;
-
-async function readAll(
-  head: Uint8Array,
-  chunks: AsyncIterator<Uint8Array>,
-): Promise<Uint8Array> {
-  const all: Uint8Array[] = [];
-  let length = 0;
-  for await (const chunk of headThenRemainingChunks(head, chunks)) {
-    all.push(chunk);
-    length += chunk.length;
-    if (length > TEXT_BYTES_MAX) {
-      throw new BadLine(
-        1,
-        "The file is larger than 256 MiB: write one JSON object per line, as jq -c does",
-      );
-    }
-  }
-  return concatBytes(all);
-}
-
-async function* headThenRemainingChunks(
-  head: Uint8Array,
-  chunks: AsyncIterator<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  yield head;
-  for (;;) {
-    const { done, value } = await chunks.next();
-    if (done === true) return;
-    yield value;
   }
 }

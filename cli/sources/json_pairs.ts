@@ -87,7 +87,8 @@ export function pairFromExportedFields(
       if (key === null || bytes === null) {
         throw new BadLine(line, "Expected a key and a base64 value of Consul");
       }
-      return { key, value: toTextOrBase64Value(bytes), line };
+      const isLeased = Boolean(parseJsonStringOrNull(consulField(fields, "session")));
+      return { key, value: toTextOrBase64Value(bytes), line, isLeased };
     }
   }
 }

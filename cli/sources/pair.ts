@@ -1,44 +1,9 @@
 // The result of reading any format: keys and values, with the line of each.
 
 import { RawValue } from "@raftkv/client";
-import { BadLine, UsageError } from "../failures.ts";
+import { readUtf8 } from "@raftkv/core/codec";
+import { BadLine } from "../failures.ts";
 import { countWithNoun } from "../parse/units.ts";
-
-/** The names of the text formats. */
-export const FORMATS = [
-  "raftkv",
-  "json",
-  "etcd",
-  "etcd-simple",
-  "consul",
-  "redis",
-  "csv",
-  "env",
-  "properties",
-  "yaml",
-] as const;
-
-/** The name of a text format. */
-export type Format = typeof FORMATS[number];
-
-/**
- * Reads the value of `--format`.
- *
- * @throws {UsageError} if it is none of the names
- */
-export function parseFormatFlag<Name extends string>(
-  names: readonly Name[],
-  given: string | undefined,
-): Name | undefined {
-  const format = names.find((each) => each === given);
-  if (given === undefined || format !== undefined) return format;
-  throw new UsageError(`Cannot read --format: Expected one of ${names.join(", ")}: "${given}"`);
-}
-
-/** Whether a file has the ending of YAML. */
-export function isYamlName(path: string): boolean {
-  return /\.ya?ml$/i.test(path);
-}
 
 /** An invalid line that counts as exactly one pair, so that `--skip` can skip it. */
 export class SkippableBadLine extends BadLine {}
@@ -57,11 +22,11 @@ export interface Pair {
   readonly key: string;
   /** The exact value. */
   readonly value: RawValue;
-  /** The line it begins in, counted from 1. */
-  readonly line: number;
+  /** The line it begins in, counted from 1, unless the parser does not tell. */
+  readonly line?: number;
   /**
-   * Whether the key had a lease in the source, or is that of a lock or an election in RaftKV's
-   * export. Such a key is not imported: without its lease it would stay forever, for example as a
+   * Whether the key had a lease or a session of Consul in the source, or is that of a lock or an
+   * election in RaftKV's export. Such a key is not imported: without its lease it would stay forever, for example as a
    * lock without a holder.
    */
   readonly isLeased?: boolean;
@@ -82,13 +47,8 @@ export function toJsonStringValue(text: string): RawValue {
 
 /** Returns the bytes of another store as a value: as text if they are UTF-8. */
 export function toTextOrBase64Value(bytes: Uint8Array): RawValue {
-  try {
-    return toJsonStringValue(
-      new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes),
-    );
-  } catch {
-    return new RawValue(`"${bytes.toBase64()}"`, "base64");
-  }
+  const text = readUtf8(bytes);
+  return text === null ? new RawValue(`"${bytes.toBase64()}"`, "base64") : toJsonStringValue(text);
 }
 
 /** Maps offsets in a text to line numbers. */

@@ -2,29 +2,8 @@
 // are plain text.
 
 import { Properties } from "properties-file/parser";
-import { toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
-import { decodeText } from "../parse/text_encoding.ts";
 import { type PairsWithNotes, toJsonStringValue } from "./pair.ts";
-
-/**
- * Decodes a file. One that is neither UTF-8 nor marked as UTF-16 is ISO-8859-1, as for Java's
- * resource bundles.
- *
- * @throws {BadLine} if it cannot be that either
- */
-export function decodeProperties(
-  bytes: Uint8Array,
-): { readonly text: string } & Pick<PairsWithNotes, "notes"> {
-  try {
-    return { text: decodeText(bytes) };
-  } catch (error) {
-    const text = toBinaryString(bytes);
-    // These are signs of UTF-16, of another code page, or of UTF-8 with a corrupt part.
-    if (/[\0\x80-\x9f]|[\xc2\xc3\xef][\xa0-\xbf]/.test(text)) throw error;
-    return { text, notes: ["the file is not UTF-8, and is read as ISO-8859-1"] };
-  }
-}
 
 /**
  * Reads the pairs of a text.

@@ -1,12 +1,16 @@
 // The output of `redis-cli --csv`: quoted strings with escapes of its own. The output does not
 // show whether keys and values alternate, so it is read only with `--format`.
 
+import { Buffer } from "node:buffer";
+import { endOfString } from "@raftkv/core/api/json-scanner";
+import { bytesOf, escapeBytes } from "@raftkv/core/codec";
 import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, toTextOrBase64Value } from "./pair.ts";
 
-const QUOTED_STRING_PATTERN =
-  /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
-const ESCAPE_SEQUENCE_PATTERN = /\\(?:x([\da-f]{2})|(.))/gi;
+/** The closing quote of a string, and what separates it from the next. */
+const STRING_END_PATTERN = /"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
+/** An escape sequence, or else a character that is not allowed in a string. */
+const ESCAPE_SEQUENCE_PATTERN = /\\(?:x([\da-fA-F]{2})|(["\\abnrt]))|[\\\r\n]/g;
 const CONTROL_CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = {
   a: "\x07",
   b: "\b",
@@ -36,44 +40,36 @@ export function isLikeRedis(text: string): boolean {
  */
 export function readRedis(text: string): readonly Pair[] {
   const texts = parseQuotedStrings(text);
-  return texts.flatMap(({ bytes, line }, place) => {
+  return texts.flatMap(({ binary, line }, place) => {
     if (place % 2 === 1) return [];
     const value = texts[place + 1];
-    const key = toTextOrBase64Value(bytes);
     if (value === undefined) throw new BadLine(line, "The last key has no value");
-    if (key.encoding !== undefined) throw new BadLine(line, "The key is not UTF-8 text");
-    return { key: JSON.parse(key.json), value: toTextOrBase64Value(value.bytes), line };
+    return { key: escapeBytes(binary), value: toTextOrBase64Value(bytesOf(value.binary)), line };
   });
 }
 
+/** Returns the strings with one character for each byte. */
 function parseQuotedStrings(
   text: string,
-): readonly { readonly bytes: Uint8Array; readonly line: number }[] {
+): readonly { readonly binary: string; readonly line: number }[] {
   const texts = [];
   const lines = new LineCounter(text);
   for (let at = text.length - text.trimStart().length; at < text.length;) {
     const line = lines.lineAt(at);
-    QUOTED_STRING_PATTERN.lastIndex = at;
-    const [all, escaped = ""] = QUOTED_STRING_PATTERN.exec(text) ?? [];
-    if (all === undefined) {
+    const refuse = (): never => {
       throw new BadLine(line, "Expected quoted strings, as redis-cli --csv writes them");
-    }
-    texts.push({ bytes: bytesOf(escaped), line });
-    at += all.length;
+    };
+    const end = STRING_END_PATTERN.lastIndex = endOfString(text, at) - 1;
+    if (text[at] !== '"' || end === at || !STRING_END_PATTERN.test(text)) refuse();
+    const binary = Buffer.from(text.slice(at + 1, end)).toString("latin1").replace(
+      ESCAPE_SEQUENCE_PATTERN,
+      (_, hex?: string, letter?: string) =>
+        hex !== undefined
+          ? String.fromCharCode(parseInt(hex, 16))
+          : CONTROL_CHARACTER_BY_ESCAPE[letter ?? refuse()] ?? letter!,
+    );
+    texts.push({ binary, line });
+    at = STRING_END_PATTERN.lastIndex;
   }
   return texts;
-}
-
-/** Decodes escape sequences, one byte for each; all other characters are UTF-8. */
-function bytesOf(escaped: string): Uint8Array {
-  let latin = "";
-  for (const byte of new TextEncoder().encode(escaped)) latin += String.fromCharCode(byte);
-  const text = latin.replace(
-    ESCAPE_SEQUENCE_PATTERN,
-    (_, hex: string | undefined, letter: string) =>
-      hex === undefined
-        ? CONTROL_CHARACTER_BY_ESCAPE[letter] ?? letter
-        : String.fromCharCode(parseInt(hex, 16)),
-  );
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

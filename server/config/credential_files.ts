@@ -4,8 +4,10 @@
  * @module
  */
 
+import { errorMessageOf } from "@raftkv/core";
 import { ConfigError } from "./config_sources.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
+import { decodeText, EncodingError } from "./text_file.ts";
 
 export { explainTlsFailure } from "./tls_failure.ts";
 
@@ -178,17 +180,24 @@ function extractPemBlocks(text: string, kind: RegExp): readonly string[] {
   return text.match(kind)?.map((block) => `${block.replace(/\s+/g, tidy)}\n`) ?? [];
 }
 
-function readText({ path, source }: NamedFile, what: string): string {
+function readText({ path, source }: NamedFile, what: keyof typeof USE_BY_CONTENT): string {
   try {
-    const bytes = loadNodeFs().readFileSync(path);
-    // Windows PowerShell writes UTF-16, with a byte order mark.
-    const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
-    return new TextDecoder(encoding).decode(bytes);
+    return decodeText(loadNodeFs().readFileSync(path), USE_BY_CONTENT[what]);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new ConfigError(source, `Cannot read the ${what}: ${reason}`);
+    const advice = what === "secret" && error instanceof EncodingError ? SECRET_ADVICE : "";
+    throw new ConfigError(source, `Cannot read the ${what}: ${errorMessageOf(error)}${advice}`);
   }
 }
+
+const USE_BY_CONTENT = {
+  secret: "parsed",
+  token: "parsed",
+  key: "pem",
+  certificate: "pem",
+} as const;
+
+const SECRET_ADVICE = ". But if a cluster of 5a10da47 uses this file, change its secret on that " +
+  "release first, since the converted file would be another secret";
 
 function parseOrThrowConfigError<T>(file: NamedFile, expected: string, attempt: () => T): T {
   try {

@@ -2,7 +2,9 @@
 
 import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bulk";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
-import { hasUnknownOutcome } from "../../failures.ts";
+import { CommandFailure, hasUnknownOutcome } from "../../failures.ts";
+import { whyEtcdApiWouldReject } from "./etcd_only_pairs.ts";
+import { isCausedByPair } from "./failure.ts";
 import type { ImportCounts } from "./stop_report.ts";
 import { etcdPairBytes, type EtcdSource } from "../../etcd/source.ts";
 import { commandFailureOf, describeKey, type EtcdTarget } from "../../etcd/target.ts";
@@ -23,6 +25,8 @@ export class EtcdCopier implements ImportCounts {
    * those keys first, so this is the value for `--skip`.
    */
   done = 0;
+  /** The value for `--skip` that gets past a key that was refused. */
+  past: number | undefined;
   stored = 0;
   unknown = 0;
   leases = 0;
@@ -45,7 +49,10 @@ export class EtcdCopier implements ImportCounts {
     const leased: EtcdPair[] = [];
     const unleased = this.#unleased({ revision, skip, leased });
     for await (const batch of batchesOfStream(unleased, TXN_BATCH_LIMITS)) {
-      await this.#store(batch);
+      await this.#store(batch).catch((error) => {
+        if (batch.length === 1 && isCausedByPair(error)) this.past = this.done + 1;
+        throw error;
+      });
       this.done += batch.length;
     }
     const claims = await this.#copyLeases(leased);
@@ -61,7 +68,7 @@ export class EtcdCopier implements ImportCounts {
     for await (const pair of this.#source.pairs(revision)) {
       // Copy the bytes, because a view would keep its whole page in memory.
       const copyOf = (bytes: Uint8Array) => Uint8Array.from(bytes);
-      if (pair.lease !== 0) {
+      if (isCopiedWithLease(pair)) {
         leased.push({ ...pair, key: copyOf(pair.key), value: copyOf(pair.value) });
       } else if (this.done < skip) this.done += 1;
       else yield pair;
@@ -108,6 +115,12 @@ export class EtcdCopier implements ImportCounts {
   }
 
   async #store(batch: readonly EtcdPair[]): Promise<void> {
+    // A key that is too large is always a batch of its own.
+    const fault = whyEtcdApiWouldReject(batch[0]!);
+    if (fault !== null) {
+      const message = `Cannot store ${describeKey(batch[0]!)}: ${fault}`;
+      throw new CommandFailure(message, { code: "body_too_large" });
+    }
     const isStored = await this.#target.put(batch).catch((error) => {
       if (hasUnknownOutcome(error)) this.unknown += batch.length;
       const others = batch.length > 1 ? ` and the next ${batch.length - 1}` : "";
@@ -117,6 +130,14 @@ export class EtcdCopier implements ImportCounts {
     else this.expired += batch.length;
     this.#onStored();
   }
+}
+
+/**
+ * Whether a key is copied last, with its lease. One that cannot be stored takes its turn among the
+ * others, where `--skip` can get past it.
+ */
+export function isCopiedWithLease(pair: EtcdPair): boolean {
+  return pair.lease !== 0 && whyEtcdApiWouldReject(pair) === null;
 }
 
 /**

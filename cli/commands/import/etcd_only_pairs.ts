@@ -1,9 +1,11 @@
 // Pairs of an export that only etcd's API can write: larger ones, and keys that are not UTF-8.
 
 import { LIMITS } from "@raftkv/core";
-import { bytesOf, unescapeBytes } from "@raftkv/core/codec";
+import { bytesOf, unescapeBytes, varintBytes } from "@raftkv/core/codec";
+import { STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
-import type { Format, Pair } from "../../sources/pair.ts";
+import type { Format } from "../../sources/format_names.ts";
+import type { Pair } from "../../sources/pair.ts";
 
 /**
  * The size of a value's JSON above which etcd's API is preferred to the native one. It leaves space
@@ -34,4 +36,13 @@ export function asEtcdOnlyPair({ key: name, value: raw }: Pair): EtcdPair | null
     value.length <= LIMITS.valueBytesMax &&
     encoder.encode(raw.json).length <= NATIVE_VALUE_JSON_BYTES_MAX;
   return fits ? null : { key: bytesOf(key), value, createRevision: 0, lease: 0 };
+}
+
+/** Returns why etcd's API of a node with default settings refuses a put; null if it does not. */
+export function whyEtcdApiWouldReject({ key, value, lease }: EtcdPair): string | null {
+  if (key.length > STORED_KEY_BYTES_MAX) return "The key is longer than 16 KiB";
+  // In Protocol Buffers, bytes follow a tag and their length, and the id of a lease takes up to ten.
+  const sizeOf = ({ length }: Uint8Array) => 1 + varintBytes(length) + length;
+  const sizeBytes = sizeOf(key) + sizeOf(value) + (lease === 0 ? 0 : 11);
+  return sizeBytes > LIMITS.requestBytesMax ? "The key and value are larger than 1.5 MiB" : null;
 }

@@ -1,4 +1,4 @@
-// The errors of an import from a file.
+// The errors of an import.
 
 import { KvError } from "@raftkv/client";
 import type { CliContext, InputFile } from "../../context.ts";
@@ -10,10 +10,10 @@ import {
   reasonOf,
   reasonWithoutFullStop,
 } from "../../failures.ts";
-import { printable } from "../../terminal/printable.ts";
 import type { ImportFailure } from "./importer.ts";
 import { SkippableBadLine } from "../../sources/pair.ts";
-import { describeCountsAndHowToResume } from "./stop_report.ts";
+import { describePair } from "./key_names.ts";
+import { describeCountsAndHowToResume, describeDryStop } from "./stop_report.ts";
 
 /**
  * Opens a file, or standard input for `-`, whose size is not known.
@@ -48,15 +48,16 @@ export function toImportCommandFailure(
   const what = isStopped
     ? "Stopped"
     : pair !== undefined
-    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${reasonWithoutFullStop(error)}`
+    ? `Cannot store ${describePair(pair)}: ${reasonWithoutFullStop(error)}`
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
     : error instanceof Deno.errors.IsADirectory
     ? "Cannot import a folder: Use raftkv sync"
-    : `Cannot read further: ${reasonOf(error)}`;
-  const past = isCausedByPair(error) && !isDry ? before + 1 : undefined;
+    : `Cannot read ${before > 0 ? "further" : "the input"}: ${reasonOf(error)}`;
+  const past = isCausedByPair(error) ? before + 1 : undefined;
+  const counts = { done: before, stored, unknown };
   return new CommandFailure(
-    `${what}; ${describeCountsAndHowToResume({ done: before, stored, unknown }, past)}`,
+    `${what}; ${isDry ? describeDryStop(past) : describeCountsAndHowToResume(counts, past)}`,
     {
       code: isStopped
         ? "interrupted"
@@ -80,8 +81,9 @@ const SINGLE_PAIR_ERROR_CODES: readonly string[] = [
   "value_too_large",
 ];
 
-function isCausedByPair(error: unknown): boolean {
+/** Whether a write of one key, or the reading of its line, would fail again in the same way. */
+export function isCausedByPair(error: unknown): boolean {
   return error instanceof SkippableBadLine ||
-    (error instanceof KvError && !hasUnknownOutcome(error) &&
+    ((error instanceof KvError || error instanceof CommandFailure) && !hasUnknownOutcome(error) &&
       SINGLE_PAIR_ERROR_CODES.includes(error.code));
 }

@@ -6,7 +6,7 @@ import type { Invocation } from "../../command.ts";
 import type { EtcdFlagName } from "../../etcd/location.ts";
 import { openCommandClient } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { UsageError } from "../../failures.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
 import {
   countWithNoun,
   describeMsAsSeconds,
@@ -20,14 +20,14 @@ import { errorWithCopyProgress } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeCountsAndHowToResume } from "./stop_report.ts";
 import type { CallTimeoutAndSignal } from "../../etcd/calls.ts";
-import { describeCountAndKeys, fetchImportWarnings } from "./dry_run.ts";
+import { whyEtcdApiWouldReject } from "./etcd_only_pairs.ts";
+import { ImportForecast } from "./forecast.ts";
+import { describeCountAndKeys, KEYS_SHOWN } from "./key_names.ts";
 import { ImportSizeEstimator } from "./sizes.ts";
-import { EtcdCopier } from "./etcd_copy.ts";
+import { EtcdCopier, isCopiedWithLease } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
 import { catchPermanentRefusalAsNull, UndoCheck } from "../../bulk/undo_check.ts";
 import { describeKey, EtcdTarget } from "../../etcd/target.ts";
-
-const KEYS_SHOWN = 10;
 
 /** The keys to read from etcd: all at `revision`, except for the first `skip` keys without a lease. */
 interface EtcdKeySelection {
@@ -49,11 +49,8 @@ export async function importEtcd(
   const timeoutMs = parseDurationMsFlag(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const limits = { timeoutMs, signal: stop.signal };
   using source = new EtcdSource(invocation, { url, ...limits });
-  if (flags.has("dry-run")) {
-    await showDryRun(invocation, { source, signal: stop.signal }).catch((error) => {
-      throw errorWithCopyProgress(error, "nothing was stored");
-    });
-  } else await copyEtcdIntoCluster(invocation, { source, limits });
+  if (flags.has("dry-run")) await showDryRun(invocation, { source, signal: stop.signal });
+  else await copyEtcdIntoCluster(invocation, { source, limits });
   return EXIT.ok;
 }
 
@@ -98,7 +95,7 @@ async function copyEtcdIntoCluster(
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
     if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
   } catch (error) {
-    throw errorWithCopyProgress(error, describeCountsAndHowToResume(copy));
+    throw errorWithCopyProgress(error, describeCountsAndHowToResume(copy, copy.past));
   } finally {
     await bar.clear();
   }
@@ -129,27 +126,19 @@ async function findKeysToBeReplaced(
 ): Promise<readonly string[] | null> {
   // If the cluster is empty, nothing is replaced, and etcd need not be read an extra time.
   if (await client.count({ prefix: "" }).catch(catchPermanentRefusalAsNull) === 0) return [];
-  const { sizes } = await collectEtcdKeyStats(part);
+  const sizes = new ImportSizeEstimator();
+  for await (const { key, pair } of selectedPairs(part)) sizes.addSize(key, pair.value.length);
   const { footprint, existing } = await sizes.measure(client);
   return footprint === null ? null : existing;
 }
 
-/**
- * Reads all keys of etcd, and returns the first keys, the lease ids and the sizes of the values.
- * `skip` applies only to the sizes.
- */
-async function collectEtcdKeyStats({ source, revision, skip }: EtcdKeySelection) {
-  const firstKeys: string[] = [];
-  const leases = new Set<number | bigint>();
-  const sizes = new ImportSizeEstimator();
-  let unleased = 0;
+/** Yields the pairs to import, each with the value for `--skip` that gets past it, if there is one. */
+async function* selectedPairs({ source, revision, skip }: EtcdKeySelection) {
+  let counted = 0;
   for await (const pair of source.pairs(revision)) {
-    if (firstKeys.length < KEYS_SHOWN) firstKeys.push(describeKey(pair));
-    if (pair.lease !== 0) leases.add(pair.lease);
-    else if (unleased++ < skip) continue;
-    sizes.addSize(escapeBytes(toBinaryString(pair.key)), pair.value.length);
+    const past = isCopiedWithLease(pair) ? undefined : ++counted;
+    if ((past ?? Infinity) > skip) yield { pair, past, key: escapeBytes(toBinaryString(pair.key)) };
   }
-  return { firstKeys, leases, sizes };
 }
 
 function rethrowRangeTooLargeWithAdvice(error: unknown): never {
@@ -167,8 +156,28 @@ async function showDryRun(
 ): Promise<void> {
   const { flags, output } = invocation;
   const skip = parseCountFlag(flags, "skip") ?? 0;
-  const { revision, count } = await source.head();
-  const { firstKeys, leases, sizes } = await collectEtcdKeyStats({ source, revision, skip });
+  await using forecast = await ImportForecast.begin(invocation, signal);
+  if (!forecast.mayRaiseRevision) {
+    const message =
+      "Cannot import etcd: The token must be allowed to compact, and to write all keys";
+    throw new CommandFailure(message, { code: "permission_denied" });
+  }
+  const firstKeys: string[] = [];
+  const leases = new Set<number | bigint>();
+  let revision: number;
+  let count = 0;
+  try {
+    ({ revision } = await source.head());
+    for await (const { pair, key, past } of selectedPairs({ source, revision, skip })) {
+      if (count++ < KEYS_SHOWN) firstKeys.push(describeKey(pair));
+      if (pair.lease !== 0) leases.add(pair.lease);
+      forecast.sizes.addSize(key, pair.value.length);
+      forecast.add({ key, past, fault: whyEtcdApiWouldReject(pair) });
+    }
+  } catch (error) {
+    throw errorWithCopyProgress(error, "nothing was stored");
+  }
+  await forecast.throwIfRefused();
   const what = `${countWithNoun(count, "key")} and ${countWithNoun(leases.size, "lease")}`;
   await output.result({
     json: { count, leases: leases.size, revision, format: "etcd" },
@@ -178,5 +187,5 @@ async function showDryRun(
       `would store ${what} of etcd's revision ${revision}`,
     ].join("\n"),
   });
-  await output.warn(await fetchImportWarnings(invocation, { sizes, signal, compacts: true }));
+  await output.warn(await forecast.warnings({ compacts: true }));
 }

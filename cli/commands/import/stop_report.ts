@@ -37,3 +37,13 @@ export function describeCountsAndHowToResume(
   } else if (past !== undefined) clauses.push(`correct it, or ${leaveOut}`);
   return clauses.join("; ");
 }
+
+/**
+ * Returns the end of the error message of a dry run. Its `--skip` is for the import that has stopped
+ * there, since it would otherwise leave out all earlier keys too.
+ */
+export function describeDryStop(past: number | undefined): string {
+  const advice =
+    `; correct it, or let the import stop there and then leave it out with --skip ${past}`;
+  return `nothing was stored${past === undefined ? "" : advice}`;
+}

@@ -8,7 +8,7 @@ import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { createExcludeMatcher, type IsExcluded } from "../../sources/exclusion.ts";
 import { type FolderContents, pathAndAncestorFolders, readFolder } from "../../sources/folder.ts";
-import { FORMATS, isYamlName, parseFormatFlag } from "../../sources/pair.ts";
+import { FORMATS, parseFormatFlag } from "../../sources/format_names.ts";
 import { storedFormOfValue, whyNodeWouldRejectPair } from "../../sources/stored_form.ts";
 import { formatNameList } from "../../terminal/names.ts";
 import { openSource } from "../import/failure.ts";
@@ -84,10 +84,7 @@ async function readSourceFile(
   { context, flags }: Invocation<never, "format">,
   { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
 ): Promise<SourceContentsWithWarnings> {
-  // Detection could take YAML with commas for CSV. That would give wrong keys, and `--delete` would
-  // delete the keys that the file really has.
-  const given = parseFormatFlag(FORMATS, flags.get("format")) ??
-    (isYamlName(path) ? "yaml" : undefined);
+  const given = parseFormatFlag(FORMATS, flags.get("format"));
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);
   if (isServerUrl(path)) throw noFile;
   const [head, content] = (await openSource(context, path)).stream.tee();

@@ -5,22 +5,13 @@ import { isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { endsInSeparator } from "../../parse/deletion_flags.ts";
 import { countWithNoun } from "../../parse/units.ts";
 import { pathAndAncestorFolders } from "../../sources/folder.ts";
-import { type Format, isYamlName } from "../../sources/pair.ts";
+import { type Format, formatOfName } from "../../sources/format_names.ts";
 import { formatNameList, NAMES_SHOWN } from "../../terminal/names.ts";
-
-/** The file names that confirm a detected format. */
-const FILE_NAME_PATTERNS_BY_FORMAT: Partial<Record<Format, RegExp>> = {
-  json: /\.json$/i,
-  // A pipe usually comes from an export.
-  raftkv: /^-$|\.(?:jsonl|ndjson)$/i,
-  csv: /\.[ct]sv$/i,
-  env: /\.env(?:\.|$)/i,
-  properties: /\.properties$/i,
-};
 
 /** Returns the warning about a detected format, unless the name of the file confirms it. */
 export function guessedFormatWarning(path: string, format: Format): string | undefined {
-  if (FILE_NAME_PATTERNS_BY_FORMAT[format]?.test(path) === true) return undefined;
+  // A pipe usually comes from an export.
+  if (format === (path === "-" ? "raftkv" : formatOfName(path))) return undefined;
   return `the format is guessed to be ${format}: name it with --format, or sync a folder to ` +
     "store whole files";
 }
@@ -61,7 +52,9 @@ export function sourceWarnings(
  * may be a template.
  */
 export async function invalidYamlWarnings(files: ReadonlyMap<string, RawValue>): Promise<string[]> {
-  const texts = [...files].filter(([name, { encoding }]) => isYamlName(name) && !encoding);
+  const texts = [...files].filter(([name, { encoding }]) =>
+    formatOfName(name) === "yaml" && !encoding
+  );
   if (texts.length === 0) return [];
   const { findYamlSyntaxFault } = await import("../../sources/yaml_syntax.ts");
   const warnings = texts.flatMap(([name, { json }]) => {

@@ -313,3 +313,41 @@ Deno.test("an export and an import keep named queues", async () => {
   assertMatch(await raftkv(["import", file]), /^0 /);
   assertEquals(await drain(kv, "mail"), ["waiting"]);
 });
+
+Deno.test("an export exits with 3 if a write gets no clear response, and with 1 if it is refused", async () => {
+  await using here = await stage();
+  await here.kv.set(["key"], 1);
+  let respond: () => Response;
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
+    if (url.endsWith("atomic_write")) return respond();
+    const endpoints = [{ url: "/data", consistency: "strong" }];
+    return Response.json({ version: 2, endpoints, expiresAt: new Date(Date.now() + DAY_MS) });
+  });
+  const line = ["export", "--deno-kv", `http://127.0.0.1:${server.addr.port}`];
+  for (const [status, code] of [[504, 3], [500, 3], [403, 1]] as const) {
+    respond = () => new Response("No", { status });
+    assertMatch(await here.raftkv(line, WITH_TOKEN), new RegExp(`^${code} .*HTTP ${status}`));
+  }
+});
+
+Deno.test("a Deno KV import and its dry run name a refused key, and the --skip that gets past it", async () => {
+  await using here = await stage();
+  {
+    using local = await Deno.openKv(here.file);
+    await fillWithNumbers(local);
+  }
+  {
+    using file = new DatabaseSync(here.file);
+    file.exec(
+      "UPDATE kv SET v_encoding = 9 WHERE k = (SELECT k FROM kv ORDER BY k LIMIT 1 OFFSET 600)",
+    );
+  }
+  for (const [flag, count] of [["--dry-run", 0], ["--yes", 600]] as const) {
+    assertMatch(
+      await here.raftkv(["import", here.file, flag]),
+      /^1 .*store \[600\]: .* --skip 601\n/,
+    );
+    assertEquals(await here.kv.count({ prefix: [] }), count);
+  }
+  assertMatch(await here.raftkv(["import", here.file, "--skip=601"]), /^0 stored 299 keys/);
+});

@@ -4,7 +4,7 @@ import type { Given, Ran } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../../cli/failures.ts";
-import type { Format } from "../../../cli/sources/pair.ts";
+import type { Format } from "../../../cli/sources/format_names.ts";
 import { readCsv } from "../../../cli/sources/csv.ts";
 import { openInput } from "../../../cli/sources/input.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -18,8 +18,8 @@ function streamOf(content: Content): ReadableStream<Uint8Array> {
 }
 
 /** The format, and each pair as `key=JSON`, with a `!` behind it if it is left out. */
-async function read(content: Content, format?: Format): Promise<readonly string[]> {
-  const input = await openInput(streamOf(content), { format });
+async function read(content: Content, format?: Format, path = "-"): Promise<readonly string[]> {
+  const input = await openInput(streamOf(content), { format, path });
   const pairs = await Array.fromAsync(input.pairs, ({ pair: { key, value, isLeased } }) => {
     const json = value.encoding === undefined ? value.json : `${value.encoding}${value.json}`;
     return `${key}=${json}${isLeased === true ? "!" : ""}`;
@@ -130,6 +130,9 @@ Deno.test("Consul exports from its CLI and its HTTP API are base64-decoded", asy
   for (const flags of ['"42"', "42.0", "null"]) {
     assertEquals(await read(small.replace("42", flags)), pairs, "written again by other programs");
   }
+  const held = capital.replace('"Flags":42', '"Session":"adf4238a","Flags":42')
+    .replace('"Flags":0', '"Session":"","Flags":0');
+  assertEquals(await read(held), pairs.with(1, `${pairs[1]}!`));
   const own = '{"key": "a", "flags": 0, "value": "no base64!"}';
   assertEquals(await read(own), ["raftkv", 'a="no base64!"']);
   assertEquals(
@@ -236,10 +239,15 @@ Deno.test("input is decoded by its byte-order mark, and other non-UTF-8 input is
   assertEquals(await read(`\ufeff${text}`), pairs);
   assertEquals(await read(utf16(true)), pairs);
   assertEquals(await read(utf16(false)), pairs);
-  await refuses(utf16(true).slice(2), 1, "UTF-16, without the byte-order mark");
-  await refuses(utf16(true).slice(0, -1), 1, "cut off");
-  const latin = Uint8Array.from('{"key": "a",\n "value": "zoë"}', (each) => each.charCodeAt(0));
-  await refuses(latin, 2, "Byte 14 (0xEB) is not UTF-8");
+  const latin = Uint8Array.from(text, (each) => each.charCodeAt(0) & 0xff);
+  const withoutMark = utf16(true).slice(2, 20);
+  for (const bytes of [withoutMark, utf16(true).slice(0, -1), latin, "A=1\0"]) {
+    await assertRejects(
+      () => read(bytes),
+      Error,
+      "neither UTF-8 nor UTF-16 with a byte-order mark",
+    );
+  }
 });
 
 Deno.test("a value of a megabyte is read in every format", heavy, async () => {
@@ -336,12 +344,10 @@ Deno.test(".properties files follow Java's separators, escapes and line continua
   await refuses("a=1\n=2", 2, "key is empty", "properties");
 });
 
-Deno.test(".properties files are decoded as UTF-8 or ISO-8859-1, and rejected if they look like neither", async () => {
+Deno.test(".properties files in ISO-8859-1 are refused, like all others", async () => {
   const file = (...value: number[]) => Uint8Array.of(0x61, 0x3d, ...value);
-  assertEquals(await read(file(0xe4), "properties"), ["properties", 'a="ä"']);
   assertEquals(await read(file(0xc3, 0xa4), "properties"), ["properties", 'a="ä"']);
-  await refuses(file(0x80), 1, "not UTF-8", "properties");
-  await refuses(file(0xc3, 0xa4, 0xe4), 1, "not UTF-8", "properties");
+  await assertRejects(() => read(file(0xe4), "properties"), Error, "iconv");
 });
 
 Deno.test("the properties format is detected by file name, and piped input gets a --format hint", async () => {
@@ -377,8 +383,70 @@ Deno.test("input errors point out a Markdown fence, a no-break space or a missin
   }
   await refuses("a:\n  b:\u00a01\n  c: 2\n", 2, "no-break space", "yaml");
   await refuses('{\n\u00a0"a": 1\n}', 2, "no-break space");
-  await refuses("A=1\nB\u00a0=2\n", 2, "no-break space");
   await refuses("key\nhost\nport\n", 1, "two columns");
   const { warning = "" } = await openInput(streamOf("a =\u00a01"), { format: "properties" });
   assertStringIncludes(warning, "no-break space in line 1");
+});
+
+Deno.test(".env refuses \\t in double quotes, and takes a no-break space for a space", async () => {
+  await refuses('A=1\nDIR="C:\\temp"', 2, "use single quotes");
+  assertEquals(await read("A='C:\\temp'\nB=\"C:\\\\temp\""), [
+    "env",
+    'A="C:\\\\temp"',
+    'B="C:\\\\temp"',
+  ]);
+  const text = 'export A = "main store" # the first\nB = 2 # the second\n';
+  assertEquals(await read(text.replace(/(?<!main) /g, "\u00a0")), await read(text));
+  for (const cut of ['A="', 'A="b\\"', "A='b"]) await refuses(cut, 1, "closing quote is missing");
+});
+
+Deno.test("a file is read as its name says or refused, unless --format names another", async () => {
+  const named = (path: string, text: string) => read(text, undefined, path);
+  assertEquals(await named("Users.CSV", "uid=ann,active"), ["csv", 'uid=ann="active"']);
+  assertEquals(await named("a.tsv", "{a}\t1"), ["csv", '{a}="1"']);
+  assertEquals(await named("a.yaml", "b: key,value\nc: d,e"), ["yaml", 'b="key,value"', 'c="d,e"']);
+  assertEquals(await named("a.toml", "port = 8_080"), ["toml", "port=8080"]);
+  assertEquals(await named(".env.yaml", "a: 1"), ["yaml", "a=1"]);
+  assertEquals(await named("x.env.d/a", "a,1"), ["csv", 'a="1"']);
+  const line = '{"key":"a","value":1}\n';
+  for (const path of ["a.json", "a.jsonl", "a.ndjson"]) {
+    assertEquals(await named(path, line + line), ["raftkv", "a=1", "a=1"]);
+    assertEquals(await named(path, '[{"key":"a","flags":0,"value":"MQ=="}]'), ["consul", 'a="1"']);
+  }
+  const refusals = [
+    [".env", "a,1", "NAME=VALUE"],
+    [".env.local", line, "NAME=VALUE"],
+    ["a.json", "A=1", "Invalid JSON"],
+    ["a.csv", '"a","1","b","2"\n', "--format redis"],
+    ["a.ini", "A=1", "INI is not supported"],
+    ["-", "# settings\n[[servers]]\na = 1", "--format toml"],
+  ] as const;
+  for (const [path, text, says] of refusals) {
+    await assertRejects(() => named(path, text), Error, says);
+  }
+  assertEquals(await read("A=1", "env", "a.ini"), ["env", 'A="1"']);
+  assertEquals(await read(line, "raftkv", "a.csv"), ["raftkv", "a=1"]);
+});
+
+Deno.test("TOML has its top-level names as keys and dates as strings, and keeps or refuses each number", async () => {
+  const text = `__proto__ = 9007199254740991
+at = [1979-05-27T07:32:00Z, 1979-05-27 07:32:00.123456-07:00, 1979-05-27, 07:32:00]
+[db]
+host = 'C:\\temp'
+[[servers]]
+port = 0x10`;
+  assertEquals(await read(text, "toml"), [
+    "toml",
+    "__proto__=9007199254740991",
+    'at=["1979-05-27T07:32:00Z","1979-05-27T07:32:00.123456-07:00","1979-05-27","07:32:00"]',
+    'db={"host":"C:\\\\temp"}',
+    'servers=[{"port":16}]',
+  ]);
+  await refuses("a = 1\nb = 9007199254740992", 2, "losslessly", "toml");
+  await refuses("a = 2021-02-30", 1, "Invalid TOML", "toml");
+  for (const number of ["inf", "-inf", "nan", "1e400"]) {
+    await assertRejects(() => read(`[a]\nb = [${number}]`, "toml"), Error, "number of a in quotes");
+  }
+  const { message } = await assertRejects(() => read("a = 'tangerine", "toml"), BadLine);
+  assertEquals(message.includes("tangerine"), false);
 });

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../../cli/failures.ts";
 import { openInput } from "../../../cli/sources/input.ts";
-import type { Format } from "../../../cli/sources/pair.ts";
+import type { Format } from "../../../cli/sources/format_names.ts";
 import { withNode } from "../in_process_node.ts";
 
 async function read(text: string, format?: Format) {

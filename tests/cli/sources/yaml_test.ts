@@ -71,16 +71,19 @@ Deno.test(
   },
 );
 
-Deno.test("a .yaml file name selects YAML only if no other format is detected", () =>
+Deno.test("a .yaml file is read as YAML, whatever it looks like", () =>
   withNode(async ({ kv, command }) => {
     const files = { "a.yaml": "db:\n  port: 5432\n", "b.YML": "{b: 1}", "c.yaml": "c=3\n" };
     for (const name of ["a.yaml", "b.YML"]) {
       assertMatch((await command(`import ${name}`, { files })).stdout, /read as yaml\n/);
     }
-    assertStringIncludes((await command("import c.yaml", { files })).stderr, "read as env");
+    assertStringIncludes(
+      (await command("import c.yaml", { files })).stderr,
+      "does not hold one mapping",
+    );
     await command("import - --format yaml", { stdin: "d: four" });
     const values = await Array.fromAsync(kv.list(), ({ value }) => value);
-    assertEquals(values, [1, "3", "four", { port: 5432 }]);
+    assertEquals(values, [1, "four", { port: 5432 }]);
   }));
 
 Deno.test(

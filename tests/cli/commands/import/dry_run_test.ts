@@ -54,7 +54,7 @@ Deno.test("import --dry-run lists on stderr the keys that the real import would 
   }));
 
 Deno.test(
-  "import --dry-run predicts the line where the real import fails, and the suggested --skip gets past it",
+  "import --dry-run fails at the line where the real import does, and the suggested --skip gets past it",
   heavy,
   () =>
     withNode(async ({ kv, command }) => {
@@ -75,8 +75,10 @@ Deno.test(
         const stdin = `{"a": 1,\n"${key}": ${json},\n"c": 3}`;
         const dry = await command("import - --dry-run", { stdin });
         const real = await command("import -", { stdin });
-        const found = [dry.code, /would stop at .* of line 2/.test(dry.stderr), real.code];
-        assertEquals(found, [0, !isStored, isStored ? 0 : 1], `${key.length} ${json.length}`);
+        for (const { code, stderr } of [dry, real]) {
+          const found = [code, /Cannot store .* of line 2: .* --skip 2\n/.test(stderr)];
+          assertEquals(found, [Number(!isStored), !isStored], `${key.length} ${json.length}`);
+        }
         if (isStored) continue;
         await kv.delete("c");
         const [skip] = /--skip \d+(?=\n)/.exec(real.stderr)!;
@@ -93,21 +95,30 @@ Deno.test(
 Deno.test("import --skip continues past an unparsable line", () =>
   withNode(async ({ kv, command }) => {
     const stdin = '{"key":"a","value":1}\n{"key":\n{"key":"c","value":3}\n';
-    assertStringIncludes((await command("import -", { stdin })).stderr, "out with --skip 2\n");
+    for (const line of ["import - --dry-run", "import -"]) {
+      assertStringIncludes((await command(line, { stdin })).stderr, "out with --skip 2\n");
+    }
     assertEquals((await command("import - --skip 2", { stdin })).code, 0);
     assertEquals(await kv.count(), 2);
   }));
 
-Deno.test("import --dry-run reports writes that the token may not make, and checks that it could not perform", () =>
-  withToken({ read: ["shop/", "mail/"], write: ["shop/"] }, async ({ command, env }) => {
+Deno.test("import --dry-run refuses writes that the token may not make, and reports checks that it could not perform", () =>
+  withToken({ read: ["shop/", "mail/"], write: ["shop/", "logs/"] }, async ({ command, env }) => {
     const notesOf = async (prefix: string) => {
       const { code, stderr } = await command(`import .env --prefix ${prefix} --dry-run`, ENV);
-      assertEquals(code, 0);
-      return stderr;
+      return `${code} ${stderr}`;
     };
-    assertEquals(await notesOf("shop/"), "");
-    assertMatch(await notesOf("mail/"), /^note: would stop at mail\/DB_HOST: The token may not/);
-    assertMatch(await notesOf("other/"), /^note: could not check which values .*\n.*would stop/);
+    assertEquals(await notesOf("shop/"), "0 ");
+    assertMatch(
+      await notesOf("mail/"),
+      /^1 note: would also stop at mail\/DEBUG .*\n.* mail\/DB_HOST of line 1: The token may not .* --skip 1\n/,
+    );
+    assertMatch(
+      await notesOf("logs/"),
+      /^0 note: could not check which values .* may not read them/,
+    );
+    const etcd = await command(`import ${env.RAFTKV_ENDPOINTS} --format etcd --dry-run`);
+    assertMatch(`${etcd.code} ${etcd.stderr}`, /^1 .* must be allowed to compact/);
     using ports = new Ports();
     for (const RAFTKV_ENDPOINTS of [env.RAFTKV_ENDPOINTS!, `127.0.0.1:${ports.numbers[0]}`]) {
       const args = ["import", ".env", "--dry-run", "--timeout", "1h"];
@@ -131,4 +142,31 @@ Deno.test(
         assertEquals((await command("import -", { stdin })).code, Number(isFull));
       }
     }, { "quota-bytes": `${16 * 2 ** 20}` }),
+);
+
+Deno.test(
+  "a dry run and an import agree on the largest pairs of etcd's API, and on a value of 12 MB",
+  heavy,
+  () =>
+    withNode(async ({ command }) => {
+      const line = (key: string, length: number) =>
+        `${JSON.stringify({ key, value: "x".repeat(length) })}\n`;
+      const cases: (readonly [format: string, stdin: string, isStored: boolean])[] = [
+        ["raftkv", line("b", 1_572_857), true],
+        ["raftkv", line("b", 1_572_858), false],
+        ["raftkv", line("b", 9_000_000), false],
+        ["raftkv", line("b".repeat(16_384), 1), true],
+        ["raftkv", line("b".repeat(16_385), 1), false],
+        ["redis", `"b","${"\\x00".repeat(3_000_000)}"\n`, false],
+        ["redis", '"b\\xff","1"\n', false],
+        ["env", `b="${"x".repeat(12_000_000)}"`, false],
+      ];
+      for (const [format, stdin, isStored] of cases) {
+        for (const flag of ["--dry-run", "--yes"]) {
+          const { code, stderr } = await command(`import - --format ${format} ${flag}`, { stdin });
+          const found = [code, /Cannot store "?b.* --skip 1\n/.test(stderr)];
+          assertEquals(found, [Number(!isStored), !isStored], `${stdin.length} ${flag} ${stderr}`);
+        }
+      }
+    }),
 );

@@ -262,3 +262,27 @@ Deno.test(
     assert((await kv.get("db/host"))?.value === "pg");
   },
 );
+
+Deno.test(
+  "import from etcd and its dry run name a key that is too large, and the --skip that gets past it",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const from = await site.start({ id: "a", data: ":memory:", "etcd-request-bytes-max": "3MiB" });
+    const to = await site.start({ id: "b", data: ":memory:" });
+    using source = new Gateway(from.url);
+    const value = "v".repeat(1_572_864);
+    await source.call("grant", { ID: HOLDER, TTL: 600 });
+    const puts = [{ key: "a" }, { key: "b", value }, { key: "c", value, lease: HOLDER }];
+    for (const put of [...puts, { key: "d", lease: HOLDER }]) await source.call("put", put);
+    const resultOf = async (...flags: string[]) => {
+      const ran = await raftkv(["import", from.url, "--format=etcd", "--node", to.url, ...flags]);
+      return `${ran.code} ${ran.stdout}${ran.stderr}`;
+    };
+    for (const flag of ["--dry-run", "--yes"]) {
+      assertMatch(await resultOf(flag), /^1 [^]*Cannot store b: .* larger .* --skip 2\n/);
+      assertMatch(await resultOf(flag, "--skip=2"), /^1 [^]*Cannot store c: .* --skip 3\n/);
+      assertMatch(await resultOf(flag, "--skip=3"), /^0 [^]*stored? 1 key and 1 lease/);
+    }
+  },
+);

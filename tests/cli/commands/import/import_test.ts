@@ -3,10 +3,10 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { importCommand } from "../../../../cli/commands/import.ts";
 import { KvError, rawJson } from "@raftkv/client";
-import { BadLine } from "../../../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../../../cli/commands/import/batch.ts";
 import type { PairWithProgress } from "../../../../cli/sources/input.ts";
 import { readNonBlankLines } from "../../../../cli/sources/lines.ts";
+import { TextStream } from "../../../../cli/sources/text_stream.ts";
 import {
   IMPORT_CONCURRENCY,
   type ImportOptions,
@@ -30,29 +30,26 @@ function chunked(text: string | Uint8Array, size: number): ReadableStream<Uint8A
 Deno.test("readLines returns complete lines for any chunk size", async () => {
   const text = '{"a": "ü☃"}\n\n  \r\n{"b": 1}\r\nlast';
   for (let size = 1; size < 40; size += 1) {
-    const lines = await Array.fromAsync(readNonBlankLines(chunked(text, size)));
+    const stream = new TextStream(chunked(`\ufeff${text}`, size));
+    assertEquals(await stream.peekLine(), '{"a": "ü☃"}');
+    const lines = await Array.fromAsync(readNonBlankLines(stream));
     assertEquals(lines.map((line) => [line.number, line.text.trim()]), [
       [1, '{"a": "ü☃"}'],
       [4, '{"b": 1}'],
       [5, "last"],
     ]);
-    assertEquals(lines.at(-1)?.endBytes, encoder.encode(text).length);
+    assertEquals(stream.bytesRead, 3 + encoder.encode(text).length);
   }
 });
 
-Deno.test("readLines rejects invalid UTF-8 and overlong lines with the line number", async () => {
-  const broken = new Uint8Array([...encoder.encode("{}\n"), 0x22, 0xff, 0x22, 0x0a]);
-  const bad = await assertRejects(
-    () => Array.fromAsync(readNonBlankLines(chunked(broken, 2))),
-    BadLine,
-  );
-  assertEquals([bad.line, bad.message.split(":")[0]], [2, "Byte 2 (0xFF) is not UTF-8"]);
-  const endless = "{}\n".padEnd(11_000_000, "x");
-  const long = await assertRejects(
-    () => Array.fromAsync(readNonBlankLines(chunked(endless, 9_999))),
-    BadLine,
-  );
-  assertEquals(long.line, 2);
+Deno.test("a stream of lines fails at an invalid byte, and keeps only the start of an endless line", async () => {
+  const linesOf = (text: string | Uint8Array, size: number) =>
+    Array.fromAsync(readNonBlankLines(new TextStream(chunked(text, size))));
+  const broken = new Uint8Array([...encoder.encode("{}\n".repeat(9)), 0x22, 0xff, 0x22, 0x0a]);
+  await assertRejects(() => linesOf(broken, 2), Error, "neither UTF-8");
+  const [long, next] = await linesOf(`${" ".repeat(12_000_000)}x\n{}`, 99_999);
+  assert(long!.text.length < 11_000_000);
+  assertEquals([long!.number, next], [1, { number: 2, text: "{}" }]);
 });
 
 /** Pairs with these keys, `k1` to `k…`; the value of each is its place. */

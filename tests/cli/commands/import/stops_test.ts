@@ -46,7 +46,10 @@ Deno.test("import reports an oversized value as definitely not stored, even if t
     const RAFTKV_ENDPOINTS = `http://127.0.0.1:${ports.numbers[0]},${env.RAFTKV_ENDPOINTS}`;
     const stdin = linesOf(["large"], "x".repeat(1_600_000));
     const { code, stderr } = await raftkv(IMPORT.split(" "), { stdin, env: { RAFTKV_ENDPOINTS } });
-    assertMatch(`${code} ${stderr}`, /^1 .* request is too large; nothing was stored\n$/);
+    assertMatch(
+      `${code} ${stderr}`,
+      /^1 .* request is too large; nothing was stored; .* --skip 1\n$/,
+    );
   }));
 
 /** Imports one key into a node that runs `onPut` for each attempt. Returns the exit code and the output. */

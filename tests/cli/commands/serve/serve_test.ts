@@ -293,6 +293,6 @@ Deno.test("--config decodes a file by its byte-order mark, and reports invalid U
   const latin = Uint8Array.from(text, (each) => each.charCodeAt(0) & 0xff);
   const units = Uint16Array.from(text, (each) => each.charCodeAt(0));
   assertMatch(await refusalOf(new Uint8Array(units.buffer)), /Unknown setting: "zoë"/);
-  assertMatch(await refusalOf(latin.slice(1)), /Line 2: Byte 5 \(0xEB\) is not UTF-8/);
+  assertMatch(await refusalOf(latin.slice(1)), /neither UTF-8 nor UTF-16/);
   assertMatch(await refusalOf(new TextEncoder().encode('{"id":\n 1,}')), /Line 2: Invalid JSON/);
 });

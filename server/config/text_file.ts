@@ -1,0 +1,61 @@
+/**
+ * Turns the bytes of a file into text: UTF-16 if its byte-order mark says so, and otherwise UTF-8.
+ *
+ * @module
+ */
+
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
+
+/** The error for bytes that are no text. */
+export class EncodingError extends Error {
+  override readonly name = "EncodingError";
+
+  constructor() {
+    super(
+      "The text is neither UTF-8 nor UTF-16 with a byte-order mark: Save it as UTF-8, or convert " +
+        "it, as iconv -f WINDOWS-1252 -t UTF-8 does",
+    );
+  }
+}
+
+/**
+ * The use of a text.
+ *
+ * - `parsed` text has no NUL, which is what UTF-16 without its mark becomes.
+ * - A `stored` text keeps NUL and the mark of UTF-8, so that it is read back as the same bytes.
+ * - `pem` may have any bytes, since only its blocks of ASCII count.
+ */
+type TextUse = "parsed" | "stored" | "pem";
+
+/**
+ * Returns a function that decodes a file piece by piece, and throws an {@linkcode EncodingError}.
+ *
+ * @param start At least the first two bytes of the file, if it has them.
+ */
+export function createTextDecoder(
+  start: Uint8Array,
+  use: TextUse = "parsed",
+): (bytes: Uint8Array, options?: { readonly stream: boolean }) => string {
+  const encoding = getBOMEncoding(start) ?? "utf-8";
+  const ignoreBOM = use === "stored" && encoding === "utf-8";
+  const decoder = new TextDecoder(encoding, { fatal: use !== "pem", ignoreBOM });
+  return (bytes, options) => {
+    let text: string;
+    try {
+      text = decoder.decode(bytes, options);
+    } catch {
+      throw new EncodingError();
+    }
+    if (use === "parsed" && text.includes("\0")) throw new EncodingError();
+    return text;
+  };
+}
+
+/**
+ * Decodes a whole file.
+ *
+ * @throws {EncodingError} if it is no text
+ */
+export function decodeText(bytes: Uint8Array, use?: TextUse): string {
+  return createTextDecoder(bytes, use)(bytes);
+}
