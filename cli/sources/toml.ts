@@ -13,7 +13,9 @@ import type { Pair } from "./pair.ts";
  */
 export function readToml(text: string): readonly Pair[] {
   try {
-    return Object.entries(parse(text, { useLegacyDate: false })).map(toPair);
+    // TOML allows a lone carriage return nowhere, so it can only be the end of a line.
+    const document = parse(text.replaceAll(/\r(?!\n)/g, "\n"), { useLegacyDate: false });
+    return Object.entries(document).map(toPair);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     // The further lines quote the file, which may contain a secret.

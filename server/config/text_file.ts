@@ -12,8 +12,8 @@ export class EncodingError extends Error {
 
   constructor() {
     super(
-      "The text is neither UTF-8 nor UTF-16 with a byte-order mark: Save it as UTF-8, or convert " +
-        "it, as iconv -f WINDOWS-1252 -t UTF-8 does",
+      "The text has NUL, or is neither UTF-8 nor UTF-16 with a byte-order mark: Save it as " +
+        "UTF-8, or convert it, as iconv -f WINDOWS-1252 -t UTF-8 does",
     );
   }
 }

@@ -442,6 +442,7 @@ port = 0x10`;
     'db={"host":"C:\\\\temp"}',
     'servers=[{"port":16}]',
   ]);
+  assertEquals(await read("a = 1\rb = 2\r", "toml"), ["toml", "a=1", "b=2"]);
   await refuses("a = 1\nb = 9007199254740992", 2, "losslessly", "toml");
   await refuses("a = 2021-02-30", 1, "Invalid TOML", "toml");
   for (const number of ["inf", "-inf", "nan", "1e400"]) {
