@@ -106,3 +106,4 @@ export {
   type OtherBackupsJson,
 } from "./backups.ts";
 export { ADD_SECRET_STEPS } from "./secret_advice.ts";
+export { causesLockout, LOCKOUT_WARNING, type TokensAndRoles } from "./lockout.ts";
