@@ -57,15 +57,18 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 }
 
 /**
- * Yields the text of {@linkcode printValue} in short chunks, for searching. It omits the labels of
- * shared objects and the contents of binary data. It ends early at bytes that {@linkcode V8Reader}
- * refuses.
+ * Yields the text of {@linkcode printValue} in short chunks, for searches and previews. It omits the
+ * labels of shared objects and, unless `showsBytes` is set, the contents of binary data. It ends
+ * early at bytes that {@linkcode V8Reader} refuses.
  */
-export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
+export function* piecesOfValue(
+  stored: EncodedValue,
+  { showsBytes = false }: { readonly showsBytes?: boolean } = {},
+): Generator<string, void, undefined> {
   try {
-    yield* storedKvU64Of(stored) === null
-      ? printFragments(withEmptiedBinaryTokens(tokenizeStoredValue(stored)))
-      : [printValue(stored)!];
+    if (storedKvU64Of(stored) !== null) return yield printValue(stored)!;
+    const tokens = tokenizeStoredValue(stored);
+    yield* printFragments(showsBytes ? tokens : withEmptiedBinaryTokens(tokens));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }

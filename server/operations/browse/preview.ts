@@ -93,7 +93,7 @@ function denoValuePreview(record: KvRecord): string {
   const { key, value } = record;
   if (value.length > PARSED_VALUE_BYTES_MAX || denoKeyOf(keyText(key)) === null) return "";
   let text = "";
-  for (const chunk of piecesOfValue(record)) {
+  for (const chunk of piecesOfValue(record, { showsBytes: true })) {
     if ((text += chunk).length > PREVIEW_INPUT_BYTES) break;
   }
   return text.startsWith("Uint8Array") ? "" : text.slice(0, PREVIEW_INPUT_BYTES);
