@@ -80,7 +80,7 @@ export class JustifiedVoteRefusalRule implements Rule {
     const name = nameOf(to, type === "vote_response", term);
     invariant(
       (this.#justifiedRefusals.get(id)?.get(name) ?? 0) > 0,
-      "I48 votes are refused with cause: whose log is as up to date as the voter's is let win",
+      "I48 votes are refused with cause: a node that is free to vote must accept a candidate whose log is at least as up to date as its own",
       () => ({ voter: id, candidate: to, type, term }),
     );
     this.#note(id, name, -1);

@@ -66,6 +66,25 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("#position", new RegExp(`digest ${digest}`));
   },
 
+  "Space pauses after a click on a button, and presses a button that Tab has focused": async (
+    page,
+  ) => {
+    await follow(page, "#nodes=5");
+    await page.shows("#position", /event 0 /);
+    for (const name of ["Play", "Kill the leader"]) await page.click(name);
+    await page.press("Space");
+    assert(await page.offers("Play"));
+    for (const key of ["Tab", "Space"]) await page.press(key);
+    await page.shows("#events", /n1 restarts/);
+  },
+
+  "a disk that is low on space is named so": async (page) => {
+    await page.click("n2");
+    await page.click("Disk: low on space");
+    await page.shows("#events", /n2 is low on space: the node still stores entries/);
+    await page.shows("#cluster", /low on space/);
+  },
+
   "nothing autoplays under prefers-reduced-motion": async (page) => {
     await follow(page, "#nodes=3");
     await page.shows("#position", /event 0 /);
@@ -90,6 +109,12 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.click("Put the rule back");
     await page.click("Start");
     await page.shows("#verdict", /^No acknowledged write is lost/);
+  },
+
+  "the verdict of a refused vote is a sentence": async (page) => {
+    await follow(page, "#bug=long-log");
+    await page.click("Start");
+    await page.shows("#verdict", /free to vote must accept a candidate whose log is/);
   },
 
   "the diff of a bug keeps the lines and the indentation of the source": async (page) => {

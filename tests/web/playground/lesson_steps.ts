@@ -199,23 +199,60 @@ export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promis
     assertEquals(await page.evaluate(countPending), 0);
   },
 
-  "on a phone, the diagram and the text stay on the screen with the buttons of each step": async (
+  "in Figure 8, no key or button plays past a question, and Back is not where Next was": async (
     page,
   ) => {
-    await page.emulate({ width: 390, height: 750, isMotionReduced: true });
+    await page.emulate({ width: 1440, isMotionReduced: true });
     await page.click("Lessons");
-    await page.click("A harmless split brain");
-    for (const [at, step] of LESSONS.get("split-brain")!.steps.entries()) {
-      await play(page, step, at);
-      const [diagram, text] = await page.evaluate<DOMRect[]>(`{
-        document.querySelector(".steps .buttons").scrollIntoView({ block: "end" });
-        ["#ring", "#step"].map((it) => document.querySelector(it).getBoundingClientRect().toJSON());
-      }`);
-      assertLessOrEqual(0, diagram!.top);
-      assertLessOrEqual(diagram!.bottom, text!.top);
+    await page.click("Figure 8");
+    const { steps } = LESSONS.get("figure-8")!;
+    const asked = steps.findIndex(({ question }) => question);
+    for (const [at, step] of steps.slice(0, asked - 1).entries()) await play(page, step, at);
+    const next = await boxOf(page, "#guide .primary");
+    await play(page, steps[asked - 1]!, asked - 1);
+    assertLessOrEqual(next.right, (await boxOf(page, ".steps > .buttons button")).left);
+    const position = await page.textOf("#position");
+    for (
+      const key of ["ArrowLeft", "Shift+ArrowRight", "ArrowRight", "Shift+ArrowRight", "Space"]
+    ) {
+      await page.press(key);
+    }
+    for (const name of ["One event forward", "Play"]) await page.click(name);
+    assertEquals(await page.textOf("#position"), position);
+    assert(await page.evaluate(`document.activeElement.matches(".question")`));
+  },
+
+  "on a phone, each step shows its buttons, its text and the logs, and labels can be read": async (
+    page,
+  ) => {
+    const height = 720;
+    await page.emulate({ width: 390, height, isMotionReduced: true });
+    for (const name of ["split-brain", "figure-8"]) {
+      const { title, steps } = LESSONS.get(name)!;
+      await page.evaluate(`location.hash = "lesson=${name}"`);
+      await page.shows("#guide h2", new RegExp(title));
+      for (const [at, step] of steps.entries()) {
+        const [diagram, logs, buttons] = await Promise.all(
+          ["#cluster", "#logs", ".question, .steps .primary"].map((selector) =>
+            boxOf(page, selector)
+          ),
+        );
+        assertLessOrEqual(Math.max(0, diagram!.bottom), logs!.top, `${name} ${at}`);
+        assertLessOrEqual(buttons!.bottom, height, `${name} ${at}`);
+        await play(page, step, at);
+      }
+      const labelPixels = await page.evaluate<number[]>(
+        `[...document.querySelectorAll("#ring .node text")]
+          .map((text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a)`,
+      );
+      assertLessOrEqual(10, Math.min(...labelPixels));
     }
   },
 };
+
+function boxOf(page: BrowserPage, selector: string): Promise<DOMRect> {
+  return page.evaluate(`document.querySelector("${selector}").getBoundingClientRect().toJSON()`);
+}
 
 async function play(page: BrowserPage, { question, text, rule }: Step, at: number): Promise<void> {
   await page.click(question?.answer ?? (at === 0 ? "Start" : "Next"));

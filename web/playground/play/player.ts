@@ -104,14 +104,14 @@ export class Player extends EventTarget {
     this.#changed(this.recording.stepEnds.includes(index) ? "waiting" : "paused");
   }
 
-  /** Pauses at the next frame with notes, in either direction. */
-  skip(direction: 1 | -1): void {
+  /** Pauses at the next frame with notes, in either direction, but not after `indexMax`. */
+  skip(direction: 1 | -1, indexMax = Infinity): void {
     const { notable } = this.#branch;
     if (direction < 0) return this.seek(notable.findLast((at) => at < this.#index) ?? 0);
     let index = notable.find((at) => at > this.#index) ?? this.#index + 1;
     const limit = index + SKIP_FRAMES_MAX;
     while (index < limit && this.recording.frameAt(index)?.notes.length === 0) index++;
-    this.seek(index);
+    this.seek(Math.min(index, indexMax));
   }
 
   /** Pauses in a branch at a virtual time. */

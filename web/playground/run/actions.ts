@@ -75,7 +75,7 @@ const ACTION_HANDLERS: Readonly<Record<string, ActionHandler>> = {
   disk: nodeActionHandler((world, node, word) => {
     const state = parseChoice(word, ["ok", "hung", "full"] as const);
     setDiskFault(world, node, state);
-    return `The disk of ${node.id} ${state === "ok" ? "works again" : `is ${state}`}.`;
+    return `The disk of ${node.id} ${DISK_STATE_PHRASES[state]}.`;
   }),
   isolate: nodeActionHandler(({ cluster }, { id }) => {
     cluster.isolate(id);
@@ -147,6 +147,12 @@ function parseChoice<Word extends string>(
   if (choices.includes(word as Word)) return word as Word;
   throw new RangeError(`"${word ?? ""}" is not one of ${choices.join(", ")}`);
 }
+
+const DISK_STATE_PHRASES = {
+  ok: "works again",
+  hung: "is hung",
+  full: "is low on space: the node still stores entries, but avoids leading",
+};
 
 function setDiskFault({ recorder }: World, node: Node, state: DiskFault | "ok"): void {
   if (state === "ok") recorder.diskFaults.delete(node.id);

@@ -334,7 +334,7 @@ const MEMBERSHIP_LESSON: Lesson = {
       answer: "Both",
     },
     text:
-      "The joint entry needs a majority of the old voters and one of the new. Once it is committed, a second entry leaves the new voters in charge.",
+      "The joint entry needs a majority of the old voters and a majority of the new. Once it is committed, a second entry leaves the new voters in charge.",
     rule: "M-3",
     script: [
       untilNodeMatches("n1", ({ votersOutgoing }) => votersOutgoing.length === 3),

@@ -89,7 +89,8 @@ function roleCaption(node: NodeView, shown: VisibleParts): string {
 function faultsCaption({ disk, clockRate, isPaused }: NodeView): string {
   return [
     isPaused && "frozen",
-    (disk === "hung" || disk === "full") && `disk ${disk}`,
+    disk === "hung" && "disk hung",
+    disk === "full" && "low on space",
     clockRate !== 1 && `clock ${+clockRate.toFixed(2)}×`,
   ].filter(Boolean).join(", ");
 }

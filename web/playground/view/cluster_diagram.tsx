@@ -13,6 +13,7 @@ import {
 import { activeRequest, messageCaption } from "./captions.ts";
 import { Client } from "./client.tsx";
 import {
+  NARROW_SCREEN_QUERY,
   NODES_BESIDE_CLIENT_MAX,
   type Point,
   pointAlong,
@@ -52,7 +53,10 @@ export function ClusterDiagram(
   const nowMs = hasMotion ? player.nowMs : frame.atMs;
   const ids = frame.nodes.map(({ id }) => id);
   const hasClient = shown.has("client") && ids.length <= NODES_BESIDE_CLIENT_MAX;
-  const { points, client, viewBox } = (hasClient ? triangleLayout : ringLayout)(ids.length);
+  const isFlat = !shown.has("tools") && matchMedia(NARROW_SCREEN_QUERY).matches;
+  const { points, client, viewBox } = hasClient
+    ? triangleLayout(ids.length)
+    : ringLayout(ids.length, { isFlat });
   const pointOf = (id: string) => points[ids.indexOf(id)]!;
   const wayOf = (from: string, to: string): LineSegment => [pointOf(from), pointOf(to)];
   // Labels lie above the small arrows.

@@ -35,14 +35,18 @@ export function ActionButton({ player, action, label, isPrimary }: {
 /**
  * A group of buttons that each perform `action` with one of `choices` appended, as in `disk n1 hung`.
  */
-export function ActionChoiceButtons({ player, label, action, choices, value, unit = "" }: {
-  readonly player: Player;
-  readonly label: string;
-  readonly action: Action;
-  readonly choices: readonly (string | number)[];
-  readonly value: string | number;
-  readonly unit?: string;
-}): VNode {
+export function ActionChoiceButtons(
+  { player, label, action, choices, names = {}, value, unit = "" }: {
+    readonly player: Player;
+    readonly label: string;
+    readonly action: Action;
+    readonly choices: readonly (string | number)[];
+    /** The text of those buttons that do not show their choice itself. */
+    readonly names?: Readonly<Record<string, string>>;
+    readonly value: string | number;
+    readonly unit?: string;
+  },
+): VNode {
   return (
     <div class="choice">
       <span>{label}</span>
@@ -50,11 +54,11 @@ export function ActionChoiceButtons({ player, label, action, choices, value, uni
         <button
           key={choice}
           type="button"
-          aria-label={`${label}: ${choice}${unit}`}
+          aria-label={`${label}: ${names[choice] ?? choice}${unit}`}
           aria-pressed={choice === value}
           onClick={() => choice !== value && player.act(`${action} ${choice}`)}
         >
-          {choice}
+          {names[choice] ?? choice}
           {unit}
         </button>
       ))}

@@ -32,12 +32,19 @@ export function triangleLayout(count: number): Layout {
   };
 }
 
-/** Places nodes on a ring, the first at the top. */
-export function ringLayout(count: number): Layout {
-  const radius = Math.max(168, 30 * count);
+/** The screens on which the panels of a lesson lie in one column, as in `lesson.css`. */
+export const NARROW_SCREEN_QUERY = "(width < 46rem)";
+
+/**
+ * Places nodes on a ring, the first at the top. A flat ring is lower, so that it fits on a phone
+ * together with the logs and the text without being scaled down.
+ */
+export function ringLayout(count: number, { isFlat = false } = {}): Layout {
+  const radiusX = 1.12 * Math.max(168, 30 * count);
+  const radius = radiusX / (isFlat ? 2.2 : 1.12);
   const points = Array.from({ length: count }, (_, at) => {
     const angle = 2 * Math.PI * at / count;
-    return { x: 1.12 * radius * Math.sin(angle), y: -radius * Math.cos(angle) };
+    return { x: radiusX * Math.sin(angle), y: -radius * Math.cos(angle) };
   });
   const half = Math.max(160, ...points.map(({ x }) => x)) + 62;
   const height = radius + Math.max(...points.map(({ y }) => y)) + 168;

@@ -4,6 +4,8 @@ import { useEffect, useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { linkTo, type PlaygroundSession } from "../play/link.ts";
 import type { Player } from "../play/player.ts";
 import type { RuleBook } from "../rules.ts";
+import { isKeyboardFocus } from "./focus_origin.ts";
+import { stepPlayback, togglePlayback } from "./transport.ts";
 
 /** Re-renders the calling component whenever the player dispatches an event of this type. */
 export function usePlayerEvent(player: Player, type: "change" | "tick"): void {
@@ -31,27 +33,25 @@ export function useAdvanceWhilePlaying(player: Player): void {
 
 /**
  * Installs the playback shortcuts while `isEnabled`: the arrow keys step, and Space plays or pauses.
+ * Space presses a button only if the keyboard has focused it.
  */
-export function usePlaybackShortcuts(player: Player, isEnabled: boolean): void {
+export function usePlaybackShortcuts(session: PlaygroundSession, isEnabled: boolean): void {
   useLayoutEffect(() => {
     if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {
       const { key, shiftKey } = event;
-      const isIn = (selector: string) => (event.target as Element).closest(selector) !== null;
+      const isForButton = isKeyboardFocus() &&
+        (event.target as Element).closest("button, summary, [role=button], [type=checkbox]");
       if (shouldLeaveKeyToBrowser(event)) return;
       if (key === "ArrowLeft" || key === "ArrowRight") {
-        const direction = key === "ArrowLeft" ? -1 : 1;
-        if (shiftKey) player.skip(direction);
-        else player.seek(player.index + direction);
-      } else if (key === " " && !isIn("button, summary, [role=button], [type=checkbox]")) {
-        if (player.isPlaying) player.pause();
-        else player.play();
-      } else return;
+        stepPlayback(session, { direction: key === "ArrowLeft" ? -1 : 1, skips: shiftKey });
+      } else if (key === " " && !isForButton) togglePlayback(session);
+      else return;
       event.preventDefault();
     };
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
-  }, [player, isEnabled]);
+  }, [session, isEnabled]);
 }
 
 /** Calls `onArrow` with -1 for the key Left and with 1 for Right, while `isEnabled` is true. */
@@ -75,8 +75,8 @@ export function useArrowKeyCallback(
 
 /** Whether a key press is a browser shortcut, or goes to an element that handles keys itself. */
 function shouldLeaveKeyToBrowser({ altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
-  return altKey || ctrlKey || metaKey ||
-    (target as Element).closest("dialog, select, .scrolls:focus-visible") !== null;
+  const handlers = isKeyboardFocus() ? "dialog, select, .scrolls" : "dialog, select";
+  return altKey || ctrlKey || metaKey || (target as Element).closest(handlers) !== null;
 }
 
 /** Updates the URL in the address bar after each user action or pause, so that it replays the run. */

@@ -1,11 +1,13 @@
 // The text of the present step, the question before the next, and the buttons that move between them.
 
-import type { ComponentChildren, VNode } from "preact";
+import type { ComponentChildren, RefObject, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { PlaygroundSession } from "../play/link.ts";
 import { progressOf } from "../play/progress.ts";
+import type { Frame } from "../record/frame.ts";
 import { describeRequestOutcome, requestName } from "../record/wording.ts";
 import type { Question } from "../run/scenario.ts";
+import { NARROW_SCREEN_QUERY } from "./geometry.ts";
 import { useArrowKeyCallback } from "./hooks.ts";
 import { RuleLink } from "./rule.tsx";
 
@@ -40,6 +42,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
     if (!hasInteracted.current || document.activeElement !== document.body) return;
     (find(".question") ?? find(FORWARD_SELECTOR) ?? find("#step"))!.focus({ preventScroll: true });
   }, [at, isBetween]);
+  useScrollOnPhone(root, [at, isBetween]);
   const proceed = () => {
     if (hasMotion && isBetween) player.play();
     else player.seek(stepEnds[doneCount]!);
@@ -62,11 +65,7 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
         {step?.question && <QuizAnswer question={step.question} guess={guesses[at]} />}
         <p>{step?.text ?? intro} {step?.rule && <RuleLink id={step.rule} isLong />}</p>
         {isBetween && step?.result && <p class="result">{step.result}</p>}
-        {!next && kind === "from" && request && (
-          <p>
-            <b>{requestName(request)}: {describeRequestOutcome(request)}.</b>
-          </p>
-        )}
+        {!next && kind === "from" && request && <RequestOutcome request={request} />}
       </div>
       {question && <QuizChoices key={doneCount} question={question} onGuess={onGuess} />}
       <div class="buttons">
@@ -78,12 +77,33 @@ export function Steps({ session, hasMotion, hasArrowKeys, onward }: {
         )}
         {kind === "lesson" && at >= 0 && (
           <>
-            <button type="button" onClick={goBack}>Back</button>
             <span class="quiet">Step {at + 1} of {steps.length}</span>
+            <button type="button" onClick={goBack}>Back</button>
           </>
         )}
       </div>
     </div>
+  );
+}
+
+/**
+ * On a phone, scrolls the buttons of each new step of a lesson to the bottom of the screen, so that
+ * the text and the logs are above them. It leaves a reader alone who uses the timeline below.
+ */
+function useScrollOnPhone(root: RefObject<HTMLElement | null>, step: readonly unknown[]): void {
+  useLayoutEffect(() => {
+    const steps = root.current!;
+    if (!matchMedia(NARROW_SCREEN_QUERY).matches || !steps.closest(".lesson")) return;
+    if (document.activeElement?.closest("#time")) return;
+    (steps.querySelector(".question") ?? steps).scrollIntoView({ block: "end" });
+  }, step);
+}
+
+function RequestOutcome({ request }: { readonly request: Frame["requests"][number] }): VNode {
+  return (
+    <p>
+      <b>{requestName(request)}: {describeRequestOutcome(request)}.</b>
+    </p>
   );
 }
 

@@ -41,7 +41,7 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
   const selected = selectedId === null ? undefined : nodeOf(frame, selectedId);
   usePlayerEvent(player, "change");
   useAdvanceWhilePlaying(player);
-  usePlaybackShortcuts(player, shown.has("time"));
+  usePlaybackShortcuts(session, shown.has("time"));
   useReplayUrlSync(session);
   useLayoutEffect(() => {
     document.title = `${story.title} · RaftKV playground`;
@@ -77,7 +77,7 @@ export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
         </div>
         {shown.has("time") && (
           <section id="time" aria-label="Time">
-            <PlaybackControls player={player} hasDigest={hasTools} />
+            <PlaybackControls session={session} hasDigest={hasTools} />
             <Timeline player={player} />
           </section>
         )}
