@@ -15,6 +15,7 @@ import { writeOutcomeOf } from "./connection/attempt.ts";
 import { nonResendingFetch } from "./runtime/choice.ts";
 
 export { KvError };
+export { isClaimKey } from "./lease/claim_keys.ts";
 export { RawValue } from "./wire/raw_json.ts";
 
 /** The access token and the request timeout of a {@linkcode NodeConnection}. */

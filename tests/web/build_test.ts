@@ -7,7 +7,7 @@ import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: {
-    kilobytes: 77,
+    kilobytes: 81,
     packages: [
       "@codemirror",
       "@lezer",

@@ -5,35 +5,49 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { NodeAnswer } from "@raftkv/core/api";
 import { AccessPage } from "./access/access_page.tsx";
 import { type Commit, hasCode, readStale, send } from "./api/store.ts";
-import { switchToken, token } from "./api/token.ts";
+import { signIn, signOut, token } from "./api/token.ts";
 import { ChangesPage } from "./changes/changes_page.tsx";
 import { type Cluster, clusterFromPoll } from "./cluster/cluster.ts";
 import { ClusterPage } from "./cluster/cluster_page.tsx";
 import { ClusterHealthBanner } from "./cluster/summary.tsx";
 import { KeysPage } from "./keys/keys_page.tsx";
+import { hasUnsavedText } from "./keys/unsaved.ts";
 import { LeasesPage } from "./leases/leases_page.tsx";
 import { QueuesPage } from "./queues/queues_page.tsx";
-import { PAGE_TITLES, parseRoute, type Route } from "./route.ts";
-import { type LastCommit, SessionContext } from "./session.ts";
+import { hrefOf, PAGE_TITLES, parseRoute, type Route } from "./route.ts";
+import { type LastCommit, type Session, SessionContext } from "./session.ts";
 import { useQuery } from "./ui/use_query.ts";
 import { Card } from "./ui/card.tsx";
 import { Form } from "./ui/form.tsx";
 
 const POLL_MS = 1_000;
+/** How often the sign-in form checks whether the cluster still requires a token. */
+const SIGN_IN_POLL_MS = 3_000;
 
-/** Shows the dashboard. */
+/** Shows the dashboard. It starts anew at each sign-in, without what another token has read. */
 export function App(): JSX.Element {
-  const route = useRoute();
+  const [signIns, setSignIns] = useState(0);
+  const onSignIn = (next: string) => {
+    signIn(next);
+    setSignIns(signIns + 1);
+  };
+  return <Dashboard key={signIns} onSignIn={onSignIn} />;
+}
+
+function Dashboard({ onSignIn }: { readonly onSignIn: (token: string) => void }): JSX.Element {
   const [isLive, setLive] = useState(true);
-  const [tick, advance] = usePollCounter(isLive);
+  const [tick, setTick] = useState(0);
+  const advance = () => setTick((last) => last + 1);
+  const { route, refreshCount, showAfresh } = useRoute(advance);
+  const [strayFailure, onStrayFailure] = useState("");
   const [lastCommit, setLastCommit] = useState<LastCommit | null>(null);
   const { value: node, error } = useQuery(() => send("node", {}), { version: tick });
-  const cluster = useQuery(loadCluster, { version: tick });
+  const refusal = hasCode(error, "unauthenticated") ? error : undefined;
+  const cluster = useQuery(loadCluster, { version: refusal ? null : tick });
+  usePolling(advance, refusal ? SIGN_IN_POLL_MS : isLive ? POLL_MS : null);
   const { page } = route;
   const isOperating = page === "cluster" && route.view !== "explained";
   const nodeId = cluster.value?.nodeId;
-  const refusal = hasCode(error, "unauthenticated") ? error : undefined;
-  if (refusal && isLive) setLive(false);
   useEffect(() => {
     document.title = [PAGE_TITLES[page], nodeId ?? [], "RaftKV"].flat().join(" · ");
   }, [page, nodeId]);
@@ -43,6 +57,7 @@ export function App(): JSX.Element {
     if (commit !== undefined) setLastCommit({ ...commit, members });
     advance();
   };
+  const session = { route, tick, lastCommit, refreshCount, onChanged, showAfresh, onStrayFailure };
   return (
     <>
       <header>
@@ -65,10 +80,10 @@ export function App(): JSX.Element {
       </header>
       <main class="stack" data-page={page}>
         {!("toHex" in Uint8Array.prototype) && <OldBrowserNotice />}
-        {refusal && <SignIn refusal={refusal.message} />}
+        {refusal && <SignIn refusal={refusal.message} onSignIn={onSignIn} />}
         {!refusal && !node && <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
-          <SessionContext.Provider value={{ route, node, tick, lastCommit, onChanged }}>
+          <SessionContext.Provider value={{ ...session, node }}>
             <ClusterHealthBanner cluster={cluster} isLive={isLive} isBrief={!isOperating} />
             {page === "cluster" && cluster.value && <ClusterPage cluster={cluster.value} />}
             {page === "keys" && <KeysPage />}
@@ -77,6 +92,11 @@ export function App(): JSX.Element {
             {page === "leases" && <LeasesPage />}
             {page === "access" && <AccessPage />}
           </SessionContext.Provider>
+        )}
+        {strayFailure && (
+          <p id="stray-failure" class="notice bad" role="alert">
+            {strayFailure} <button type="button" onClick={() => onStrayFailure("")}>Dismiss</button>
+          </p>
         )}
       </main>
     </>
@@ -103,7 +123,7 @@ function SignedInUser({ name }: { readonly name: string | undefined }): JSX.Elem
           Signed in as <b>{name}</b>
         </span>
       )}
-      {token !== null && <button type="button" onClick={() => switchToken(null)}>Sign out</button>}
+      {token !== null && <button type="button" onClick={signOut}>Sign out</button>}
     </div>
   );
 }
@@ -122,34 +142,45 @@ async function loadCluster(previous?: Cluster): Promise<Cluster> {
   return clusterFromPoll({ status, members, atMs: performance.now() }, previous);
 }
 
-function useRoute(): Route {
+/** Returns the route in the URL, a function that changes it, and the number of its calls. */
+function useRoute(onRefresh: () => void): Pick<Session, "route" | "refreshCount" | "showAfresh"> {
   const [fragment, setFragment] = useState(location.hash);
-  useLayoutEffect(() => addEventListener("hashchange", () => setFragment(location.hash)), []);
-  return parseRoute(fragment);
+  const [refreshCount, setRefreshCount] = useState(0);
+  useLayoutEffect(() => {
+    const update = () => setFragment(location.hash);
+    addEventListener("hashchange", update);
+    return () => removeEventListener("hashchange", update);
+  }, []);
+  function showAfresh(route: Route): void {
+    location.hash = hrefOf(route);
+    // `hashchange` comes later, so the old view would reload first.
+    setFragment(location.hash);
+    setRefreshCount((last) => last + 1);
+    onRefresh();
+  }
+  return { route: parseRoute(fragment), refreshCount, showAfresh };
 }
 
-/**
- * Returns a counter that triggers polling, and a function that increments it at once. The counter
- * also increases every second while "Live" is checked and the tab is visible.
- */
-function usePollCounter(isLive: boolean): [tick: number, advance: () => void] {
-  const [tick, setTick] = useState(0);
-  const advance = () => setTick((last) => last + 1);
+/** Calls `poll` at an interval while the tab is visible; never if the interval is null. */
+function usePolling(poll: () => void, intervalMs: number | null): void {
   useLayoutEffect(() => {
-    if (!isLive) return;
-    const timer = setInterval(() => document.hidden || advance(), POLL_MS);
+    if (intervalMs === null) return;
+    const timer = setInterval(() => document.hidden || poll(), intervalMs);
     return () => clearInterval(timer);
-  }, [isLive]);
-  return [tick, advance];
+  }, [intervalMs]);
 }
 
 /** The sign-in form. `refusal` is the error message with which the node rejected the current token. */
-function SignIn({ refusal }: { readonly refusal: string }): JSX.Element {
+function SignIn({ refusal, onSignIn }: {
+  readonly refusal: string;
+  readonly onSignIn: (token: string) => void;
+}): JSX.Element {
   useLayoutEffect(() => document.querySelector<HTMLElement>("#sign-in input")?.focus(), []);
   return (
     <Card id="sign-in" title="This cluster requires a token">
       {token !== null && <p class="notice bad" role="alert">{refusal}</p>}
-      <Form class="stack" onSubmit={({ token = "" }) => switchToken(token.trim())}>
+      {hasUnsavedText() && <p>Your unsaved draft is kept. Sign in to go on with it.</p>}
+      <Form class="stack" onSubmit={({ token = "" }) => onSignIn(token.trim())}>
         <label>
           Token <input name="token" type="password" pattern="\s*[!-~]+\s*" required />
         </label>

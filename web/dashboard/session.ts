@@ -13,7 +13,7 @@ export interface LastCommit extends Commit {
 }
 
 /** The state that all pages of the dashboard share. */
-interface Session {
+export interface Session {
   readonly route: Route;
   /**
    * The latest response to the `node` operation. Queries of the store reload when its revision
@@ -32,6 +32,12 @@ interface Session {
    * once.
    */
   readonly onChanged: (commit?: Commit) => void;
+  /** Shows a view with fresh data, also if it is open already. Buttons such as Search call it. */
+  readonly showAfresh: (route: Route) => void;
+  /** The number of calls of `showAfresh`. Every query reloads when it grows. */
+  readonly refreshCount: number;
+  /** Shows the failure of a change whose dialog is gone, until the user dismisses it. */
+  readonly onStrayFailure: (message: string) => void;
 }
 
 export const SessionContext = createContext<Session | null>(null);

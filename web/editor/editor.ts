@@ -141,6 +141,7 @@ export function createEditor(
         effects: EditorView.scrollIntoView(anchor, { y: "center" }),
       });
     },
+    check: () => findSyntaxError(view.state.doc, shown!.syntax),
     openSearch: () => void openSearchPanel(view),
     destroy() {
       clearTimeout(timer);

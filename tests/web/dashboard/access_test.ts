@@ -6,7 +6,8 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED, submitsOnEnter } from "./scene.ts";
+import { ACCESS_STEPS } from "./access_steps.ts";
+import { CLOSED } from "./scene.ts";
 
 Deno.test(
   "[system] an operator can create a role and a token in the dashboard, then revoke the token and delete the role",
@@ -88,20 +89,21 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] pressing Enter in the role dialog does not submit the form",
+  "[system] the dashboard guards changes of roles and tokens, and survives a change of its own access",
   needs("chromium"),
-  async () => {
+  async (test) => {
     await using site = new InProcessCluster();
-    const { url } = await site.start(site.closed);
-    await using page = await BrowserPage.open(`${url}/`);
-    await page.fill("Token", site.root);
-    for (const name of ["Sign in", "Access", "New role"]) await page.click(name);
-    await page.fill("Name", "shop");
-    assertFalse(await submitsOnEnter(page));
-    await page.fill("Prefixes to write", "shop/");
-    for (const key of ["Enter", "x", "Tab"]) await page.press(key);
-    assertFalse(await submitsOnEnter(page));
-    await page.click("Save");
-    await page.shows("#roles", /shop\/\s+x/);
+    const node = await site.start();
+    const { token } = await site.connect(node).auth.createToken("ada", { roles: ["root"] });
+    const kv = site.connect(node, { token });
+    await kv.auth.configure({ enabled: true });
+    await using page = await BrowserPage.open(`${node.url}/`);
+    await page.fill("Token", token);
+    for (const name of ["Sign in", "Access"]) await page.click(name);
+    for (const [name, step] of Object.entries(ACCESS_STEPS)) {
+      // A step begins where the one before it has ended.
+      if (!await test.step(name, () => step({ kv, token, page }))) return;
+    }
+    assertEquals(page.errors, []);
   },
 );

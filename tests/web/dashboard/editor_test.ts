@@ -1,21 +1,16 @@
 // The editor, the folders and the search of the dashboard in a real browser.
 
 import { assert, assertEquals, assertFalse, assertGreater, assertLess } from "@std/assert";
-import { type Client, connect, put } from "@raftkv/client";
+import { connect, put } from "@raftkv/client";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED, EDITOR, submitsOnEnter } from "./scene.ts";
-
-interface Scene {
-  readonly kv: Client;
-  readonly url: string;
-  readonly page: BrowserPage;
-  readonly show: (fragment: string) => Promise<unknown>;
-}
+import { CHANGE_STEPS } from "./change_steps.ts";
+import { FORM_STEPS } from "./form_steps.ts";
+import { CLOSED, EDITOR, type NodeScene, type NodeSteps, submitsOnEnter } from "./scene.ts";
 
 const DOCUMENT = JSON.stringify(Array.from({ length: 1_200 }, (_, at) => `item ${at}`), null, 2);
 
@@ -28,7 +23,7 @@ const SHOWS_CHANGE =
 })`;
 
 /** Stores a text, opens it, and waits until the editor has the focus. */
-async function edit({ kv, page, show }: Scene, key: string, text: string): Promise<void> {
+async function edit({ kv, page, show }: NodeScene, key: string, text: string): Promise<void> {
   await kv.put(key, text);
   await show(hrefOfKey(key));
   await page.shows("#key h2", new RegExp(key));
@@ -40,13 +35,20 @@ async function press(page: BrowserPage, keys: string): Promise<void> {
   for (const key of keys.split(" ")) await page.press(key);
 }
 
-async function save({ kv, page }: Scene, key: string): Promise<unknown> {
+async function save(
+  { kv, page }: NodeScene,
+  key: string,
+  { hasMistake = false } = {},
+): Promise<unknown> {
+  if (hasMistake) {
+    for (const name of ["Save", "Save it as text, with the mistake"]) await page.click(name);
+  }
   await page.click("Save");
   await page.waitFor(CLOSED);
   return (await kv.get(key))?.value;
 }
 
-const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+const STEPS: NodeSteps = {
   async "the editor loads at its first use, and again after a failure"({ kv, page, show }) {
     await kv.put("first", "text");
     await show(hrefOfKey("first"));
@@ -78,7 +80,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "long"), DOCUMENT);
   },
 
-  async "editing valid JSON into invalid JSON shows a warning with the line, and can still be saved"(
+  async "editing valid JSON into invalid JSON shows a warning with the line, and is saved only after a question"(
     scene,
   ) {
     const { page } = scene;
@@ -87,7 +89,10 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.shows("dialog", /Line 4: Comma expected[^]*was valid JSON/);
     await page.shows(".mistake", /item 2/);
     await assertAccessible(page);
-    assertEquals(await save(scene, "broken"), DOCUMENT.replace('"item 1",', '"item 1"'));
+    assertEquals(
+      await save(scene, "broken", { hasMistake: true }),
+      DOCUMENT.replace('"item 1",', '"item 1"'),
+    );
     assertFalse((await page.textOf("main")).includes("A write, explained"));
   },
 
@@ -119,7 +124,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     for (const [key, keys, expected] of cases) {
       await edit(scene, key, DOCUMENT);
       await press(page, keys);
-      assertEquals(await save(scene, key), expected);
+      const hasMistake = key === "lines";
+      assertEquals(await save(scene, key, { hasMistake }), expected);
     }
     assertEquals(page.errors, []);
   },
@@ -333,7 +339,7 @@ Deno.test(
     await using page = await BrowserPage.open(`${url}/`);
     await page.emulate({ width: 1360 });
     const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-    for (const [name, step] of Object.entries(STEPS)) {
+    for (const [name, step] of Object.entries({ ...STEPS, ...FORM_STEPS, ...CHANGE_STEPS })) {
       // A step begins where the one before it has ended.
       if (!await test.step(name, () => step({ kv, url, page, show }))) return;
     }

@@ -1,6 +1,6 @@
 // A cluster of processes, and a browser with the dashboard of one of its nodes.
 
-import { put } from "@raftkv/client";
+import { type Client, put } from "@raftkv/client";
 import type { BrowserPage } from "../../process/browser_page.ts";
 import type { Cluster } from "../../support/harness/processes/cluster.ts";
 import type { ServedNode } from "../../support/harness/processes/served_node.ts";
@@ -17,6 +17,28 @@ export interface Scene {
 
 /** Steps by name, in their order. */
 export type Steps = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+
+/** The parts of a test with one node in this process. */
+export interface NodeScene extends Pick<Scene, "page" | "show"> {
+  readonly kv: Client;
+  readonly url: string;
+}
+
+/** Steps of such a test by name, in their order. */
+export type NodeSteps = Readonly<Record<string, (scene: NodeScene) => Promise<void>>>;
+
+/** Lets the page's next write reach the node, and loses its response. */
+export async function loseNextResponse(page: BrowserPage): Promise<void> {
+  await page.evaluate(`{
+    const real = fetch;
+    fetch = async (url, init) => {
+      const response = await real(url, init);
+      if (init.method === "GET") return response;
+      fetch = real;
+      throw new TypeError("lost");
+    };
+  }`);
+}
 
 /** The expression that holds once a dialog has made its change. */
 export const CLOSED = `!document.querySelector("dialog")`;

@@ -5,7 +5,7 @@ import { put } from "@raftkv/client";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { until } from "../../support/harness/until.ts";
-import { CLOSED, fill, type Steps } from "./scene.ts";
+import { CLOSED, fill, loseNextResponse, type Steps } from "./scene.ts";
 
 const MARKUP = `<img src=x onerror="document.title='run'">&a=#+%`;
 
@@ -60,15 +60,7 @@ export const STORE_STEPS: Steps = {
     await page.click("Save");
     await page.shows("dialog", /The value is not JSON/);
     await page.fill("Value", "[12345678901234567890]");
-    await page.evaluate(`{
-      const real = fetch;
-      fetch = async (url, init) => {
-        const response = await real(url, init);
-        if (init.method !== "POST") return response;
-        fetch = real;
-        throw new TypeError("lost");
-      };
-    }`);
+    await loseNextResponse(page);
     await page.click("Save");
     await page.click("Repeat safely");
     await page.shows("#key pre", /^\[\s+12345678901234567890\s+\]$/);

@@ -1,10 +1,10 @@
 // The page of tokens and roles.
 
 import type { JSX } from "preact";
-import { send } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
+import { readAccess } from "./access.ts";
 import { RolesCard } from "./roles_card.tsx";
 import { TokensCard } from "./tokens_card.tsx";
 
@@ -12,25 +12,23 @@ import { TokensCard } from "./tokens_card.tsx";
 export function AccessPage(): JSX.Element {
   const { node: { permissions }, tick } = useSession();
   const mayManage = permissions.rights.includes("tokens");
-  const load = async () =>
-    mayManage ? await Promise.all([send("auth", {}), send("tokens", {}), send("roles", {})]) : null;
+  const load = async () => mayManage ? await readAccess() : null;
   return (
     <QueryResultView query={useQuery(load, { key: [mayManage], version: tick })}>
-      {(answers) => {
-        if (answers === null) {return (
+      {(access) => {
+        if (access === null) {return (
             <p class="quiet">This page needs a token with the right "tokens".</p>
           );}
-        const [{ enabled, token }, { tokens }, { roles }] = answers;
         return (
           <>
-            {!enabled && (
+            {!access.auth.enabled && (
               <p class="notice warning">
                 Authentication is off: anybody who reaches a node may do anything. Create a token
                 with the role root, then run <code>raftkv auth enable</code> with it.
               </p>
             )}
-            <TokensCard tokens={tokens} roles={roles} own={token?.name} />
-            <RolesCard roles={roles} tokens={tokens} />
+            <TokensCard access={access} />
+            <RolesCard access={access} />
           </>
         );
       }}

@@ -1,29 +1,17 @@
-// The roles, and the dialogs that write and delete one.
+// The list of roles.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { prefixesOfNamespace } from "@raftkv/client/namespace";
-import type { Right, RoleJson, TokenJson } from "@raftkv/core/api";
-import { send } from "../api/store.ts";
-import { countWithNoun } from "../format.ts";
+import type { RoleJson } from "@raftkv/core/api";
 import { nameOfPrefix } from "../keys/names.ts";
-import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { FormDialog } from "../ui/dialog.tsx";
-import { CheckboxGroup, checkedOptionsOf, type FormFields } from "../ui/form.tsx";
-import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
-
-/** The built-in role. It has all rights, and cannot be changed. */
-const ROOT_ROLE_NAME = "root";
-const BLANK_NEW_ROLE: RoleJson = { name: "", read: [], write: [], rights: [] };
+import type { Access } from "./access.ts";
+import { BLANK_NEW_ROLE, DeleteRoleDialog, RoleEditor, ROOT_ROLE_NAME } from "./role_dialogs.tsx";
 
 /** Lists the roles. */
-export function RolesCard(
-  { roles, tokens }: { readonly roles: readonly RoleJson[]; readonly tokens: readonly TokenJson[] },
-): JSX.Element {
+export function RolesCard({ access }: { readonly access: Access }): JSX.Element {
   const [toEdit, setToEdit] = useState<RoleJson | null>(null);
-  const [toDelete, setToDelete] = useState<string | null>(null);
-  const holders = tokens.filter((token) => token.roles.includes(toDelete!)).length;
+  const [toDelete, setToDelete] = useState<RoleJson | null>(null);
   return (
     <Card
       id="roles"
@@ -38,26 +26,23 @@ export function RolesCard(
           </tr>
         </thead>
         <tbody>
-          {roles.map((role) => (
+          {access.roles.map((role) => (
             <RoleRow
               key={role.name}
               role={role}
               onEdit={() => setToEdit(role)}
-              onDelete={() => setToDelete(role.name)}
+              onDelete={() => setToDelete(role)}
             />
           ))}
         </tbody>
       </table>
-      {toEdit && <RoleEditor role={toEdit} roles={roles} onClose={() => setToEdit(null)} />}
-      {toDelete !== null && (
-        <FormDialog
-          title={`Delete the role ${toDelete}?`}
-          verb="Delete"
-          change={async () => void await send("deleteRole", { name: toDelete })}
+      {toEdit && <RoleEditor role={toEdit} access={access} onClose={() => setToEdit(null)} />}
+      {toDelete && (
+        <DeleteRoleDialog
+          role={toDelete}
+          access={access}
           onClose={() => setToDelete(null)}
-        >
-          <p>{countWithNoun(holders, "token loses", "tokens lose")} this role at once.</p>
-        </FormDialog>
+        />
       )}
     </Card>
   );
@@ -89,52 +74,5 @@ function RoleRow({ role: { name, read, write, rights }, onEdit, onDelete }: {
         )}
       </td>
     </tr>
-  );
-}
-
-function RoleEditor({ role, roles, onClose }: {
-  readonly role: RoleJson;
-  readonly roles: readonly RoleJson[];
-  readonly onClose: () => void;
-}): JSX.Element {
-  const { permissions } = useSession().node;
-  const rights = roles.find(({ name }) => name === ROOT_ROLE_NAME)?.rights ?? permissions.rights;
-
-  async function save(_: string, fields: FormFields): Promise<undefined> {
-    const { name = role.name, namespace = "", read = "", write = "" } = fields;
-    if (role === BLANK_NEW_ROLE && roles.some((each) => each.name === name)) {
-      throw new Error(`Nothing was changed: The role ${name} exists already`);
-    }
-    const added = namespace.trim() === "" ? [] : prefixesOfNamespace(namespace.trim());
-    const prefixesIn = (lines: string) => [...new Set([...prefixesOfLines(lines), ...added])];
-    const prefixes = { read: prefixesIn(read), write: prefixesIn(write) };
-    await send("putRole", { name, ...prefixes, rights: checkedOptionsOf(fields) as Right[] });
-  }
-
-  return (
-    <FormDialog
-      title={role === BLANK_NEW_ROLE ? "New role" : `Edit the role ${role.name}`}
-      verb="Save"
-      change={save}
-      onClose={onClose}
-    >
-      {role === BLANK_NEW_ROLE && (
-        <label>
-          Name <input name="name" required />
-        </label>
-      )}
-      <label>
-        Namespace to read and write <input name="namespace" />
-      </label>
-      <label>
-        Prefixes to read <textarea name="read" rows={3} defaultValue={linesOfPrefixes(role.read)} />
-      </label>
-      <label>
-        Prefixes to write{" "}
-        <textarea name="write" rows={3} defaultValue={linesOfPrefixes(role.write)} />
-      </label>
-      <p class="quiet">One prefix in each line. A star alone stands for all keys.</p>
-      <CheckboxGroup legend="Rights" options={rights} checked={role.rights} />
-    </FormDialog>
   );
 }

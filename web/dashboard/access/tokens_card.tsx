@@ -1,10 +1,10 @@
 // The tokens, and the dialogs that create and revoke one.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import type { NewTokenAnswer, RoleJson, TokenJson } from "@raftkv/core/api";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { NewTokenAnswer, RequestOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import { send } from "../api/store.ts";
+import { ensureDeleted, hasCode, send } from "../api/store.ts";
 import { Card } from "../ui/card.tsx";
 import { FormDialog } from "../ui/dialog.tsx";
 import {
@@ -16,13 +16,12 @@ import {
   RadioGroup,
 } from "../ui/form.tsx";
 import { Time } from "../ui/time.tsx";
+import { type Access, readAccess } from "./access.ts";
+import { useLockoutCheck } from "./use_lockout_check.tsx";
 
-/** Lists the access tokens. `own` is the name of the token that the user is signed in with. */
-export function TokensCard({ tokens, roles, own }: {
-  readonly tokens: readonly TokenJson[];
-  readonly roles: readonly RoleJson[];
-  readonly own: string | undefined;
-}): JSX.Element {
+/** Lists the access tokens. */
+export function TokensCard({ access }: { readonly access: Access }): JSX.Element {
+  const { tokens, auth } = access;
   const [isCreating, setCreating] = useState(false);
   const [toRevoke, setToRevoke] = useState<string | null>(null);
   return (
@@ -46,7 +45,7 @@ export function TokensCard({ tokens, roles, own }: {
               <tr key={name}>
                 <th scope="row">
                   {name}
-                  {name === own && <small>yours</small>}
+                  {name === auth.token?.name && <small>yours</small>}
                   {commonName !== undefined && <small>certificate {printable(commonName)}</small>}
                 </th>
                 <td data-title="Roles">{roles.join(", ") || "–"}</td>
@@ -67,30 +66,70 @@ export function TokensCard({ tokens, roles, own }: {
           </tbody>
         </table>
       )}
-      {isCreating && <NewTokenDialog roles={roles} onClose={() => setCreating(false)} />}
+      {isCreating && <NewTokenDialog access={access} onClose={() => setCreating(false)} />}
       {toRevoke !== null && (
-        <FormDialog
-          title={`Revoke ${toRevoke}?`}
-          verb="Revoke"
-          change={async () => void await send("revokeToken", { name: toRevoke })}
+        <RevokeTokenDialog
+          name={toRevoke}
+          access={access}
           onClose={() => setToRevoke(null)}
-        >
-          <p>Its requests fail from now on, and its watches end. You cannot undo this.</p>
-          {toRevoke === own && (
-            <p class="notice warning">This is your own token: you will be signed out.</p>
-          )}
-        </FormDialog>
+        />
       )}
     </Card>
   );
 }
 
+function RevokeTokenDialog({ name, access, onClose }: {
+  readonly name: string;
+  readonly access: Access;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const revocationIn = (before: Access) => (
+    { before, after: { ...before, tokens: before.tokens.filter((token) => token.name !== name) } }
+  );
+  const lockout = useLockoutCheck(revocationIn(access));
+
+  async function revoke(_: string, fields: FormFields): Promise<undefined> {
+    lockout.check(revocationIn(await readAccess()), fields);
+    await ensureDeleted(send("revokeToken", { name }), "token_not_found");
+  }
+
+  return (
+    <FormDialog title={`Revoke ${name}?`} verb="Revoke" change={revoke} onClose={onClose}>
+      <p>Its requests fail from now on, and its watches end. You cannot undo this.</p>
+      {name === access.auth.token?.name && (
+        <p class="notice warning">This is your own token: you will be signed out.</p>
+      )}
+      {lockout.confirmation}
+    </FormDialog>
+  );
+}
+
+const LOST_SECRET_ADVICE =
+  "If this request created the token, its secret is lost: revoke it, and create it again.";
+
+/** Creates a token. The user or the browser may be repeating a request whose response was lost. */
+async function createToken(
+  token: RequestOf<"createToken">,
+  earlierTokens: Access["tokens"],
+): Promise<NewTokenAnswer> {
+  try {
+    return await send("createToken", token);
+  } catch (error) {
+    const isNew = earlierTokens.every(({ name }) => name !== token.name);
+    if (!isNew || !hasCode(error, "token_exists")) throw error;
+    throw new Error(`The token ${token.name} exists now. ${LOST_SECRET_ADVICE}`);
+  }
+}
+
 function NewTokenDialog(
-  { roles, onClose }: { readonly roles: readonly RoleJson[]; readonly onClose: () => void },
+  { access: { tokens, roles }, onClose }: { readonly access: Access; readonly onClose: () => void },
 ): JSX.Element {
   const [expiry, setExpiry] = useState<"never" | "ttl">("never");
   const [proof, setProof] = useState<"secret" | "certificate">("secret");
   const [created, setCreated] = useState<NewTokenAnswer | null>(null);
+  const [earlierTokens] = useState(tokens);
+  const isClosed = useRef(false);
+  useLayoutEffect(() => () => isClosed.current = true, []);
 
   async function create(_: string, fields: FormFields): Promise<undefined> {
     const token = {
@@ -99,8 +138,11 @@ function NewTokenDialog(
       ttl: durationSecondsOf(fields),
     };
     if (token.roles.length === 0) throw new Error("A token needs a role");
-    if (proof === "secret") return void setCreated(await send("createToken", token));
-    await send("bindCertificate", { ...token, commonName: fields.commonName! });
+    if (proof === "certificate") {
+      return void await send("bindCertificate", { ...token, commonName: fields.commonName! });
+    }
+    setCreated(await createToken(token, earlierTokens));
+    if (isClosed.current) throw new Error(`The dialog closed too early. ${LOST_SECRET_ADVICE}`);
   }
 
   if (created !== null) {
@@ -119,6 +161,7 @@ function NewTokenDialog(
       title="New token"
       verb="Create"
       change={create}
+      lostResponseAdvice={proof === "secret" ? LOST_SECRET_ADVICE : undefined}
       staysOpen={proof === "secret"}
       onClose={onClose}
     >

@@ -15,10 +15,8 @@ const NODE_TIMEOUT_MS = 5_000;
 /** The timeout of `readStaleWithScanTimeout`. A busy node needs seconds to read a million keys. */
 const SCAN_TIMEOUT_MS = 30_000;
 
-const nodeConnection = connectionWithTimeout(NODE_TIMEOUT_MS);
-const scanConnection = connectionWithTimeout(SCAN_TIMEOUT_MS);
-
-function connectionWithTimeout(nodeTimeoutMs: number): NodeConnection {
+/** Returns a connection that sends the current token. */
+function connection(nodeTimeoutMs = NODE_TIMEOUT_MS): NodeConnection {
   // The client's timeout is longer than the node's, because the node's timeout error is more
   // informative.
   const options = { token: token ?? undefined, timeoutMs: nodeTimeoutMs + 2_000 };
@@ -53,12 +51,27 @@ export function hasCode(error: unknown, code: FailureCode): boolean {
   return error instanceof KvError && error.code === code;
 }
 
+/**
+ * Waits for a deletion, and counts it as done if it fails with the code `notFound`. That is the
+ * response to a repeat after a lost response.
+ */
+export async function ensureDeleted(
+  deletion: Promise<unknown>,
+  notFound: FailureCode,
+): Promise<undefined> {
+  try {
+    await deletion;
+  } catch (error) {
+    if (!hasCode(error, notFound)) throw error;
+  }
+}
+
 /** Sends an API operation to the node that serves the page, and returns the body of the response. */
 export async function send<Name extends OperationName>(
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
-  return (await nodeConnection.send(op, fields)).body;
+  return (await connection().send(op, fields)).body;
 }
 
 /** Sends a read with stale consistency, which the serving node handles from its local state. */
@@ -74,7 +87,7 @@ export async function readStaleWithScanTimeout<Name extends "folder" | "sizes" |
   op: Name,
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
-  return (await scanConnection.send(op, {
+  return (await connection(SCAN_TIMEOUT_MS).send(op, {
     ...fields,
     consistency: "stale",
     timeout: SCAN_TIMEOUT_MS,
@@ -94,7 +107,7 @@ export async function readEntry(
   { known }: { readonly known?: Entry | null | undefined } = {},
 ): Promise<Entry | null> {
   try {
-    return await nodeConnection.getBytes({ key, revision, consistency: "stale" }, known);
+    return await connection().getBytes({ key, revision, consistency: "stale" }, known);
   } catch (error) {
     if (hasCode(error, "key_not_found")) return null;
     throw error;
@@ -116,7 +129,7 @@ export async function commit(
   const compare = writes.map(({ key, expected }) => ({ key, target: "mod", value: expected }));
   const success = writes.map((write) => new RawValue(writeAsTxnOperationJson(write)));
   const txn = { compare, success, idempotencyKey, explain: true };
-  const { body: { succeeded, revision }, headers } = await nodeConnection.send("txn", txn);
+  const { body: { succeeded, revision }, headers } = await connection().send("txn", txn);
   // A follower may respond before it has applied the write. Wait briefly for that, so that the next
   // stale reads see it.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };

@@ -3,14 +3,15 @@
 const TOKEN_STORAGE_KEY = "raftkv-token";
 
 /** The token that the user has entered, or null. */
-export const token: string | null = sessionStorage.getItem(TOKEN_STORAGE_KEY);
+export let token: string | null = sessionStorage.getItem(TOKEN_STORAGE_KEY);
 
-/**
- * Stores a new token, or with null signs out. It reloads the page, so that no data read with the old
- * token stays visible.
- */
-export function switchToken(next: string | null): void {
-  if (next === null) sessionStorage.removeItem(TOKEN_STORAGE_KEY);
-  else sessionStorage.setItem(TOKEN_STORAGE_KEY, next);
+/** Sends this token from now on. It does not reload the page, so that unsaved drafts survive. */
+export function signIn(next: string): void {
+  sessionStorage.setItem(TOKEN_STORAGE_KEY, token = next);
+}
+
+/** Forgets the token. It reloads the page, so that nothing read with the token stays in memory. */
+export function signOut(): void {
+  sessionStorage.removeItem(TOKEN_STORAGE_KEY);
   location.reload();
 }

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { nameOfKey, nameOfPrefix, prefixOfText } from "../keys/names.ts";
-import { hrefOf, hrefOfKey } from "../route.ts";
+import { hrefOf, hrefOfKey, parseRoute } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import type { FormFields } from "../ui/form.tsx";
@@ -43,7 +43,7 @@ export function ChangesPage(): JSX.Element {
  * one.
  */
 function PrefixAndRangeForm(): JSX.Element {
-  const { route } = useSession();
+  const { route, showAfresh } = useSession();
   const { prefix = "", key, from, revision } = route;
   const shown = nameOfPrefix(prefix);
   // The fields keep what the user typed until a link leads to another view; `generation` then resets
@@ -63,8 +63,9 @@ function PrefixAndRangeForm(): JSX.Element {
     }
     const subject = key ? { key } : { prefix: typed === shown ? prefix : prefixOfText(typed) };
     const after = revision?.toString();
-    form.askedHref = hrefOf({ page: "changes", ...subject, after, revision, from });
-    location.hash = form.askedHref;
+    const asked = { page: "changes", ...subject, after, revision, from } as const;
+    form.askedHref = hrefOf(parseRoute(hrefOf(asked)));
+    showAfresh(asked);
   }
 
   return (

@@ -115,7 +115,7 @@ export function HistoryPointForm({ onSubmit, children, ...props }: {
       .catch(({ message }) => setNotice({ level: "bad", text: message }));
   };
   return (
-    <Form {...props} onSubmit={submit}>
+    <Form {...props} onSubmit={submit} onInput={() => setNotice(null)}>
       {children}
       {notice && <p class={`notice ${notice.level}`} role="alert">{notice.text}</p>}
     </Form>

@@ -15,11 +15,11 @@ import { countWithNoun, formatInteger } from "../format.ts";
 import { nameOfKey, nameOfPrefix } from "../keys/names.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
+import { TruncatedList } from "../ui/truncated_list.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
 import { IfUndoAvailable } from "./undo_offer.tsx";
 
-const LISTED_KEYS_MAX = 20;
 const TIME_OR_REVISION_LABELS = { ago: "A time", revision: "A revision" };
 
 /** The prefix to roll back, and the range of revisions to undo. */
@@ -148,22 +148,5 @@ function SkippedKeysNotice({ keys }: { readonly keys: readonly SkippedKey[] }): 
         )}
       </TruncatedList>
     </div>
-  );
-}
-
-/** Lists the first `LISTED_KEYS_MAX` items, followed by "and N more". */
-function TruncatedList<T extends { readonly key: string }>(
-  { items, children }: {
-    readonly items: readonly T[];
-    readonly children: (item: T) => JSX.Element;
-  },
-): JSX.Element {
-  return (
-    <ul class="sample" tabIndex={0} aria-label="Keys">
-      {items.slice(0, LISTED_KEYS_MAX).map((item) => <li key={item.key}>{children(item)}</li>)}
-      {items.length > LISTED_KEYS_MAX && (
-        <li class="quiet">and {formatInteger(items.length - LISTED_KEYS_MAX)} more</li>
-      )}
-    </ul>
   );
 }

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { SKIP_REASONS } from "@raftkv/client/bulk";
+import { isClaimKey } from "@raftkv/client/node-connection";
 import type { DiffAnswer } from "@raftkv/core/api";
 import { type Commit, commit, readEntry } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
@@ -12,14 +13,13 @@ import { useSession } from "../session.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import { RollbackDialog } from "./rollback.tsx";
 
-/** Maximum number of keys in an atomic undo, which is the limit of operations in a transaction. */
-export const ATOMIC_UNDO_KEYS_MAX = 128;
-
 /** The Undo button of a diff. It is shown only if the user may write the changed keys. */
 export function UndoDiffButton(
-  { diff: { changes, count, revision }, from }: {
+  { diff: { changes, count, revision }, from, onUndone }: {
     readonly diff: DiffAnswer;
     readonly from: number;
+    /** Called after an atomic undo. A rollback reports its result in its own dialog. */
+    readonly onUndone: () => void;
   },
 ): JSX.Element | null {
   const { node: { permissions }, route: { prefix = "" } } = useSession();
@@ -35,7 +35,13 @@ export function UndoDiffButton(
     const writes = await Promise.all(changes.map(async ({ key, before, after }) => (
       { key, expected: after, value: before === 0 ? null : await readEntry(key, from) }
     )));
-    return await commit(writes, idempotencyKey);
+    const claim = writes.find(({ key, value }) => isClaimKey(key, value?.lease));
+    if (claim) {
+      throw new Error(`Cannot undo the change of ${nameOfKey(claim.key)}: ${SKIP_REASONS.lock}`);
+    }
+    const done = await commit(writes, idempotencyKey);
+    onUndone();
+    return done;
   }
 
   return (

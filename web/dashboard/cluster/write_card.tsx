@@ -14,7 +14,7 @@ import { parseWriteSteps } from "./write_steps.ts";
  */
 export function LastWriteTimingCard(): JSX.Element {
   const { lastCommit } = useSession();
-  const { run, outcome } = useAction();
+  const { run, outcome } = useAction({ title: "Trace a write" });
   return (
     <Card
       id="write"

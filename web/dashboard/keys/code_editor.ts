@@ -36,6 +36,8 @@ export interface CodeEditor {
   show(content: Content): void;
   /** Takes the focus, and moves to a line if one is given. */
   focus(line?: number): void;
+  /** Returns the first syntax error of the current text at once. */
+  check(): SyntaxErrorInfo | null;
   openSearch(): void;
   destroy(): void;
 }

@@ -1,6 +1,6 @@
 // The field for a value. It loads the editor at its first use.
 
-import type { JSX } from "preact";
+import type { JSX, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { CodeEditor, Content, EditorModule, SyntaxErrorInfo } from "./code_editor.ts";
 
@@ -8,9 +8,11 @@ let editorModulePromise: Promise<EditorModule> | null = null;
 let editorLoadFailureCount = 0;
 
 /** Shows a code editor for a text, and its first syntax error above it. */
-export function CodeField({ label, takesFocus, onInput, ...content }: Content & {
+export function CodeField({ label, takesFocus, editorRef, onInput, ...content }: Content & {
   readonly label: string;
   readonly takesFocus: boolean;
+  /** Receives the editor once it has loaded. */
+  readonly editorRef: RefObject<CodeEditor | null>;
   readonly onInput: (text: string) => void;
 }): JSX.Element {
   const host = useRef<HTMLDivElement>(null);
@@ -39,6 +41,7 @@ export function CodeField({ label, takesFocus, onInput, ...content }: Content & 
   useEffect(load, []);
   useLayoutEffect(() => editor?.show(content));
   useLayoutEffect(() => {
+    editorRef.current = editor;
     if (takesFocus) editor?.focus();
     return () => editor?.destroy();
   }, [editor]);

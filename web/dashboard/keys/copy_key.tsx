@@ -2,14 +2,16 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { isClaimKey } from "@raftkv/client/node-connection";
 import { denoKeyOf, printKey } from "@raftkv/core/deno-kv";
 import { type Commit, commit, type Entry, hasCode, send } from "../api/store.ts";
+import { LostClaimWarning } from "../leases/lost_claim.tsx";
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import { KeyField } from "./key_field.tsx";
-import { keyOfText, nameOfKey } from "./names.ts";
+import { nameOfKey, newKeyOfText, tryKeyOfText } from "./names.ts";
 import { hasUnsavedDraft } from "./unsaved.ts";
 
 /** The key to copy or rename, with the version of it that the user sees. */
@@ -20,22 +22,28 @@ interface SourceKey {
 
 type CopyOrRename = "Copy" | "Rename";
 
-/** Shows the buttons Copy and Rename, each only if the user's permissions allow it. */
-export function CopyAndRenameButtons(original: SourceKey): JSX.Element {
+/**
+ * Shows the buttons Copy and Rename, each only if there is an entry and the user's permissions allow
+ * it. An open dialog stays when the entry disappears, as after a rename whose response was lost.
+ */
+export function CopyAndRenameButtons(
+  { name, entry }: { readonly name: string; readonly entry: Entry | null },
+): JSX.Element {
   const { write } = useSession().node.permissions;
   const [open, setOpen] = useState<SourceKey & { verb: CopyOrRename } | null>(null);
-  const button = (verb: CopyOrRename) => (
-    <button
-      type="button"
-      onClick={() => setOpen({ ...original, verb })}
-    >
-      {verb}…
-    </button>
-  );
+  const button = (verb: CopyOrRename) =>
+    entry && (
+      <button
+        type="button"
+        onClick={() => setOpen({ name, entry, verb })}
+      >
+        {verb}…
+      </button>
+    );
   return (
     <>
       {write.length > 0 && button("Copy")}
-      {isUnderAnyPrefix(write, original.name) && button("Rename")}
+      {isUnderAnyPrefix(write, name) && button("Rename")}
       {open && <CopyOrRenameDialog {...open} onClose={() => setOpen(null)} />}
     </>
   );
@@ -64,8 +72,9 @@ function CopyOrRenameDialog({ verb, name, entry, onClose }: SourceKey & {
   }
 
   async function change(idempotencyKey: string): Promise<Commit> {
-    const key = keyOfText(typed, name);
-    if (key === name) throw new Error("Nothing was written: Give the key another name");
+    const isUnchanged = typed === name || tryKeyOfText(typed, name) === name;
+    if (isUnchanged) throw new Error("Nothing was written: Give the key another name");
+    const key = newKeyOfText(typed, { folder: name, delimiter });
     const done = await write(key, idempotencyKey).catch(async (error) => {
       if (!hasCode(error, "lease_not_found")) throw error;
       // The lease behind a key's TTL cannot be shared, so give the new key the remaining time as its
@@ -85,6 +94,7 @@ function CopyOrRenameDialog({ verb, name, entry, onClose }: SourceKey & {
       {hasUnsavedDraft({ name, isNew: false }) && (
         <p class="notice warning">The new key gets the stored value, not your unsaved draft.</p>
       )}
+      {verb === "Rename" && isClaimKey(name, entry.lease) && <LostClaimWarning />}
       {verb === "Rename" && <p class="quiet">The history stays under the old name.</p>}
     </FormDialog>
   );

@@ -6,20 +6,25 @@ import { deletePrefix, type PrefixDeleted } from "@raftkv/client/bulk";
 import { readStale, send } from "../api/store.ts";
 import { IfUndoAvailable } from "../changes/undo_offer.tsx";
 import { countWithNoun, formatInteger } from "../format.ts";
+import { LostClaimWarning } from "../leases/lost_claim.tsx";
+import { LOCK_AND_ELECTION_PREFIXES } from "../leases/queues.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
 import { QueryResultView } from "../ui/loaded.tsx";
 import { useBulkProgress } from "../ui/use_bulk.tsx";
-import { useQuery } from "../ui/use_query.ts";
+import { useStoreQuery } from "../ui/use_query.ts";
 import { nameOfPrefix } from "./names.ts";
 
 /** The dialog that confirms and deletes all keys under a prefix, and then offers to undo that. */
 export function DeleteFolderDialog(
   { prefix, onClose }: { readonly prefix: string; readonly onClose: () => void },
 ): JSX.Element {
-  const query = useQuery(() => readStale("folder", { prefix, limit: 1 }), { key: [prefix] });
+  const query = useStoreQuery(() => readStale("folder", { prefix, limit: 1 }), { key: [prefix] });
+  const hasClaims = LOCK_AND_ELECTION_PREFIXES.some((claims) =>
+    claims.startsWith(prefix) || prefix.startsWith(claims)
+  );
   const { options, progress } = useBulkProgress("deleted");
   const level = useSession().node.history?.memory.level;
   const [wasFull] = useState(level === "full");
@@ -38,7 +43,7 @@ export function DeleteFolderDialog(
         <p>
           {batches > 1 &&
             `This took ${formatInteger(batches)} transactions, so it was not atomic. `}
-          {deleted > 0 && (
+          {deleted > 0 && !hasClaims && (
             <IfUndoAvailable to={firstRevision - 1} until={revision}>
               <a href={change}>See or undo the deletion</a>
             </IfUndoAvailable>
@@ -63,11 +68,13 @@ export function DeleteFolderDialog(
           <p>
             This deletes{" "}
             <b>{countWithNoun(count, "key")}</b>, including those in its folders. Thousands of keys
-            take several transactions, so programs may see a partly deleted folder. You can roll the
-            folder back only if the history has room for these keys.
+            take several transactions, so programs may see a partly deleted folder.
+            {!hasClaims &&
+              " You can roll the folder back only if the history has room for these keys."}
           </p>
         )}
       </QueryResultView>
+      {hasClaims && <LostClaimWarning />}
       {wasFull && (
         <p class="notice warning">The store is full: a large deletion cannot be undone.</p>
       )}

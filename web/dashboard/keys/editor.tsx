@@ -1,20 +1,23 @@
 // The dialog that writes a key, unless somebody else has changed it meanwhile.
 
-import type { JSX } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { JSX, RefObject } from "preact";
+import { useMemo, useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
 import { type Commit, commit, type Entry } from "../api/store.ts";
 import { ValueDiff } from "../changes/value_diff.tsx";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
+import { ConflictNotice } from "../ui/conflict.tsx";
 import { FormDialog } from "../ui/dialog.tsx";
 import { DurationField, durationSecondsOf, type FormFields, RadioGroup } from "../ui/form.tsx";
+import type { CodeEditor } from "./code_editor.ts";
 import { CodeField } from "./code_field.tsx";
 import { convertDraftToForm } from "./conversion.ts";
 import { KeyField } from "./key_field.tsx";
-import { keyOfText, nameOfKey, tryKeyOfText } from "./names.ts";
+import { nameOfKey, newKeyOfText, tryKeyOfText } from "./names.ts";
 import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
 import { type EditTarget, type KeyEditorState, useEdit } from "./unsaved.ts";
+import { useMistakeCheck } from "./use_mistake_check.tsx";
 import { parseDraft, selectableFormatLabels, type ValueForm } from "./value.ts";
 
 const EXPIRY_OPTIONS = { never: "Never", ttl: "After a time" };
@@ -27,17 +30,15 @@ export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
   readonly onClose: () => void;
 }): JSX.Element {
   const { edit, isResumed, update, discard } = useEdit({ name, isNew }, latest);
-  const { base, typedKey, source, draft, expiry = base?.lease ? "lease" : "never" } = edit;
+  const { base, typedKey, source, draft } = edit;
   const key = isNew ? tryKeyOfText(typedKey, name) : name;
   const { delimiter } = useSession().route;
-  const hasConflict = latest?.modRevision !== base?.modRevision;
-  const conflict = useRef<HTMLDivElement>(null);
-  // On a small screen, the fields push the notice out of the window.
-  useEffect(() => void conflict.current?.scrollIntoView({ block: "nearest" }), [hasConflict]);
+  const mistake = useMistakeCheck(edit);
 
   async function save(idempotencyKey: string, fields: FormFields): Promise<Commit> {
-    const key = isNew ? keyOfText(typedKey, name) : name;
-    const lease = expiry === "lease" ? base?.lease ?? null : null;
+    const key = isNew ? newKeyOfText(typedKey, { folder: name, delimiter }) : name;
+    mistake.check(fields);
+    const lease = expiryOf(edit) === "lease" ? base?.lease ?? null : null;
     // If the draft is unedited, save the stored bytes: the Deno KV notation does not represent all of
     // them.
     const untouched = draft === source.draft ? source.stored : null;
@@ -66,31 +67,63 @@ export function KeyEditorDialog({ name, isNew, latest, onClose }: EditTarget & {
           onInput={(typedKey) => update({ typedKey })}
         />
       )}
-      <ValueFields edit={edit} name={key ?? name} isNew={isNew} onChange={update} />
-      <RadioGroup<string>
-        legend="Expires"
-        options={base?.lease ? LEASED_KEY_EXPIRY_OPTIONS : EXPIRY_OPTIONS}
-        chosen={expiry}
-        onChoose={(expiry) => update({ expiry })}
+      <ValueFields
+        edit={edit}
+        name={key ?? name}
+        isNew={isNew}
+        editorRef={mistake.editorRef}
+        onChange={update}
       />
-      {expiry === "ttl" && <DurationField label="Time to live" />}
-      {hasConflict && (
-        <div ref={conflict} class="notice warning stack">
-          <p role="alert">This key was {latest ? "changed" : "deleted"} while you were editing:</p>
+      {mistake.confirmation}
+      <ExpiryFields edit={edit} onChange={update} />
+      {latest?.modRevision !== base?.modRevision && (
+        <ConflictNotice
+          subject="key"
+          isDeleted={latest === null}
+          overrideLabel="Let my value replace it"
+          onOverride={() => update({ base: latest })}
+        >
           <ValueDiff name={name} before={base} after={latest} contextLines={0} />
-          <button type="button" onClick={() => update({ base: latest })}>
-            Let my value replace it
-          </button>
-        </div>
+        </ConflictNotice>
       )}
     </FormDialog>
   );
 }
 
-function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: EditTarget & {
+function expiryOf({ base, expiry }: KeyEditorState): string {
+  return expiry ?? (base?.lease ? "lease" : "never");
+}
+
+function ExpiryFields({ edit, onChange }: {
   readonly edit: KeyEditorState;
   readonly onChange: (changes: Partial<KeyEditorState>) => void;
 }): JSX.Element {
+  return (
+    <>
+      <RadioGroup<string>
+        legend="Expires"
+        options={edit.base?.lease ? LEASED_KEY_EXPIRY_OPTIONS : EXPIRY_OPTIONS}
+        chosen={expiryOf(edit)}
+        onChoose={(expiry) => onChange({ expiry })}
+      />
+      {expiryOf(edit) === "ttl" && (
+        <DurationField
+          label="Time to live"
+          initial={edit.ttl}
+          onInput={(ttl) => onChange({ ttl })}
+        />
+      )}
+    </>
+  );
+}
+
+function ValueFields(
+  { edit: { base, source, draft }, name, isNew, editorRef, onChange }: EditTarget & {
+    readonly editorRef: RefObject<CodeEditor | null>;
+    readonly edit: KeyEditorState;
+    readonly onChange: (changes: Partial<KeyEditorState>) => void;
+  },
+): JSX.Element {
   const [refused, setRefused] = useState<ValueForm | null>(null);
   const forms = selectableFormatLabels(databaseOf(name) !== null || draft.form === "deno");
   const wasJson = useMemo(() => holdsJson(base), [base]);
@@ -110,7 +143,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
   function onChoose(form: ValueForm): void {
     const converted = convertDraftToForm(source, form);
     setRefused(converted === null ? form : null);
-    onChange({ draft: converted ?? draft });
+    onChange({ draft: converted ?? draft, isFormChosen: true });
   }
 
   return (
@@ -121,6 +154,7 @@ function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: E
         syntax={syntaxOf(draft, { key: name, wasJson })}
         placeholder={draft.form === "deno" ? DENO_VALUE_PLACEHOLDER : ""}
         takesFocus={!isNew}
+        editorRef={editorRef}
         onInput={onInput}
       />
       <div role="status">

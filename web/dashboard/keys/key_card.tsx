@@ -2,10 +2,12 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { isClaimKey } from "@raftkv/client/node-connection";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { commit, type Entry, readEntry } from "../api/store.ts";
 import { countWithNoun, formatInteger } from "../format.ts";
 import { LeaseCountdown } from "../leases/countdown.tsx";
+import { LostClaimWarning } from "../leases/lost_claim.tsx";
 import { isUnderAnyPrefix } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -64,7 +66,7 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
     <div class="row">
       <a href={hrefOf({ ...route, key: undefined })}>Close</a>
       <a href={hrefOf({ page: "changes", key: name })}>History</a>
-      {isChangeable && <CopyAndRenameButtons name={name} entry={entry} />}
+      <CopyAndRenameButtons name={name} entry={isChangeable ? entry : null} />
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
       {(mayEdit || hasDraft) && (
         <button
@@ -100,16 +102,36 @@ function KeyCardBody({ name }: { readonly name: string }): JSX.Element {
         />
       )}
       {toDelete && (
-        <FormDialog
-          title={`Delete ${nameOfKey(name)}?`}
-          verb="Delete"
+        <DeleteKeyDialog
+          name={name}
+          entry={toDelete}
           onClose={() => setToDelete(null)}
-          change={(id) => commit([{ key: name, expected: toDelete.modRevision, value: null }], id)}
-        >
-          <p>You can undo this under Changes while the store keeps the revision.</p>
-        </FormDialog>
+        />
       )}
     </Card>
+  );
+}
+
+function DeleteKeyDialog({ name, entry: { modRevision, lease }, onClose }: {
+  readonly name: string;
+  readonly entry: Entry;
+  readonly onClose: () => void;
+}): JSX.Element {
+  return (
+    <FormDialog
+      title={`Delete ${nameOfKey(name)}?`}
+      verb="Delete"
+      onClose={onClose}
+      change={(id) => commit([{ key: name, expected: modRevision, value: null }], id)}
+    >
+      {isClaimKey(name, lease) ? <LostClaimWarning /> : (
+        <p>
+          {lease === null
+            ? "You can undo this under Changes while the store keeps the revision."
+            : "This key has a lease. You cannot undo this once the lease has ended."}
+        </p>
+      )}
+    </FormDialog>
   );
 }
 

@@ -1,8 +1,8 @@
 // The field for the name of a new key.
 
 import type { JSX } from "preact";
-import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
-import { tryKeyOfText } from "./names.ts";
+import { databaseOf, HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
+import { nameOfKey, tryKeyOfText } from "./names.ts";
 
 /** Asks for a key, and warns of one that programs of Deno KV would not see. */
 export function KeyField({ label, text, folder, onInput }: {
@@ -27,6 +27,14 @@ export function KeyField({ label, text, folder, onInput }: {
         />
       </label>
       <div role="status">
+        {stored !== null && stored !== text && databaseOf(text) === null &&
+          databaseOf(folder) === null && (
+          <p class="notice">
+            This is the Deno KV key{" "}
+            <code>{nameOfKey(stored)}</code>. For another database, begin with{" "}
+            <code>deno/NAME/</code>.
+          </p>
+        )}
         {stored !== null && isHiddenFromPrograms(stored) && (
           <p class="notice warning">{HIDDEN_KEY_WARNING}</p>
         )}

@@ -93,8 +93,8 @@ export function LargestList(): JSX.Element {
 }
 
 /**
- * Lists the search results. A search reads every key, so it is repeated only after a `commit` from
- * this dashboard.
+ * Lists the search results. A search reads every key, so it is repeated only on request, and after a
+ * `commit` from this dashboard.
  */
 export function SearchList(): JSX.Element {
   const { route, lastCommit } = useSession();

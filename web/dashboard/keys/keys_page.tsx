@@ -16,6 +16,7 @@ import { FolderList, LargestList, SearchList } from "./key_list.tsx";
 import { crumbsOf } from "./names.ts";
 import { PastRevisionBar } from "./past_bar.tsx";
 import { StoreMemoryQuotaNote } from "./quota_note.tsx";
+import { hasUnsavedDraft } from "./unsaved.ts";
 
 /** Shows the keys. */
 export function KeysPage(): JSX.Element {
@@ -48,6 +49,9 @@ export function KeysPage(): JSX.Element {
       {showsPast && <PastRevisionBar onClose={() => setChoosingTime(false)} />}
       <div class={key === undefined ? "stack" : "columns wide-last"}>
         <Card id="folder" title={<Breadcrumbs />} controls={controls}>
+          {!isCreating && hasUnsavedDraft({ name: writable ?? prefix, isNew: true }) && (
+            <p class="notice warning">You have an unsaved draft. New key opens it.</p>
+          )}
           <IfPrefixReadable>
             <FolderBrowser />
           </IfPrefixReadable>
@@ -70,7 +74,7 @@ export function KeysPage(): JSX.Element {
 
 /** Shows the keys of the open folder or the search results, with the controls for order and search. */
 function FolderBrowser(): JSX.Element {
-  const { route } = useSession();
+  const { route, showAfresh } = useSession();
   const { prefix, search, sort, delimiter, match } = route;
   const firstPage = { ...route, after: undefined, before: undefined };
   const sortedBy = (order: typeof sort, title: string) => (
@@ -115,7 +119,7 @@ function FolderBrowser(): JSX.Element {
         <Form
           key={prefix}
           class="inline"
-          onSubmit={({ search }) => location.hash = hrefOf({ ...firstPage, search })}
+          onSubmit={({ search }) => showAfresh({ ...firstPage, search })}
         >
           <input
             type="search"

@@ -3,6 +3,7 @@
 import { printable, printableJson } from "@raftkv/core/api/printable";
 import {
   databaseOf,
+  DEFAULT_DATABASE,
   denoKeyOf,
   endOfFolder,
   parseKey,
@@ -100,14 +101,33 @@ export function prefilledNewKeyText(prefix: string): string {
 }
 
 /**
- * Converts typed text to the stored key. In a Deno KV folder, `["users", 1]` may omit the database.
+ * Converts typed text to the stored key. Without a database, `["users", 1]` is a key of the open Deno
+ * KV folder, or else of the default database. Outside such a folder, other text that begins with a
+ * bracket is a plain key.
  *
- * @throws {SyntaxError} if the text starts like a Deno KV key, but is not a valid one
+ * @throws {SyntaxError} if the text starts like a key of a Deno KV folder, but is not a valid one
  */
 export function keyOfText(text: string, folder = ""): string {
   const key = parseKey(text, databaseOf(folder));
   if (key?.parts.length === 0) throw new SyntaxError("A Deno KV key needs at least one part");
-  return key === null ? text : storedKeyOf(key);
+  if (key !== null) return storedKeyOf(key);
+  return text.startsWith("[") && tryKeyOfText(text, `deno/${DEFAULT_DATABASE}/`) || text;
+}
+
+/**
+ * Like `keyOfText`, for a key that is about to be created.
+ *
+ * @throws {SyntaxError} also if the text names only a folder
+ */
+export function newKeyOfText(
+  text: string,
+  { folder, delimiter = "/" }: { readonly folder: string; readonly delimiter?: string | undefined },
+): string {
+  const isUnfilledDenoKey = text !== folder && text === prefilledNewKeyText(folder);
+  if (isUnfilledDenoKey || text.endsWith("/") || text.endsWith(delimiter)) {
+    throw new SyntaxError("Nothing was written: Add a name for the key after its folder");
+  }
+  return keyOfText(text, folder);
 }
 
 /** Like `keyOfText`, but returns null if the text is malformed. */

@@ -13,7 +13,7 @@ import { RevisionTime } from "../ui/time.tsx";
  * displayed.
  */
 export function PastRevisionBar({ onClose }: { readonly onClose: () => void }): JSX.Element {
-  const { route } = useSession();
+  const { route, showAfresh } = useSession();
   const { revision, prefix } = route;
   // The button that opened this bar disappears, so focus the input. If a link to a revision opened
   // it, leave the focus on what the link points to.
@@ -25,7 +25,7 @@ export function PastRevisionBar({ onClose }: { readonly onClose: () => void }): 
       <HistoryPointForm
         class="row"
         onSubmit={async (_, resolveRevision) => {
-          location.hash = hrefOf({ ...route, revision: await resolveRevision("at") });
+          showAfresh({ ...route, revision: await resolveRevision("at") });
         }}
       >
         <HistoryPointField label="Keys as of" name="at" />

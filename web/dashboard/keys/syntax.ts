@@ -14,6 +14,11 @@ export function isJson(text: string): boolean {
   return jsonErrorOf(text.replace(/^\ufeff/, "")) === null;
 }
 
+/** Whether a key is named like a JSON file. */
+export function hasJsonExtension(key: string): boolean {
+  return /\.json$/i.test(key);
+}
+
 /**
  * Chooses the syntax of a draft from its format, the key's file extension, whether the stored value
  * was JSON, or its first lines.
@@ -24,7 +29,7 @@ export function syntaxOf(
 ): Syntax {
   if (form !== "text") return form === "json" ? "json" : "plain";
   if (/\.ya?ml$/i.test(key)) return "yaml";
-  if ((wasJson && /^\s*[[{]/.test(text)) || /\.json$/i.test(key)) return "json";
+  if ((wasJson && /^\s*[[{]/.test(text)) || hasJsonExtension(key)) return "json";
   const [first = "", second] = text.split("\n", 100).filter((line) => /^\s*[^\s#]/.test(line));
   const isYaml = second !== undefined && /^\ufeff?(?:---|[\w./-]+:)(?:\s|$)/.test(first);
   return isYaml ? "yaml" : "plain";

@@ -1,12 +1,14 @@
 // The state of the key editor. An unsaved draft survives when Escape or the browser's Back button
-// closes the dialog. It is kept only in memory, since a value may be a secret.
+// closes the dialog, and when the token is refused. It is kept only in memory, since a value may be a secret.
 
 import { useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
+import type { TypedDuration } from "../ui/form.tsx";
 import type { DraftSource } from "./conversion.ts";
-import { prefilledNewKeyText } from "./names.ts";
-import { type Draft, draftOf } from "./value.ts";
+import { prefilledNewKeyText, tryKeyOfText } from "./names.ts";
+import { hasJsonExtension } from "./syntax.ts";
+import { type Draft, draftOf, type ValueForm } from "./value.ts";
 
 /** The key that is edited, or the folder of a new one. */
 export interface EditTarget {
@@ -25,7 +27,10 @@ export interface KeyEditorState {
   readonly source: DraftSource;
   /** The text in the editor: `source` converted to the selected format. */
   readonly draft: Draft;
+  /** Whether the user has chosen the format. Until then, that of a new key follows its name. */
+  readonly isFormChosen?: boolean;
   readonly expiry?: string;
+  readonly ttl?: TypedDuration;
 }
 
 /** The result of `useEdit`: the editor's state, and functions to update or discard it. */
@@ -40,10 +45,15 @@ interface UseEditResult {
 const unsavedEditsById = new Map<string, KeyEditorState>();
 
 addEventListener("beforeunload", (event) => {
-  const hasText = ({ source }: KeyEditorState) =>
-    source.stored === null && source.draft.text !== "";
-  if ([...unsavedEditsById.values()].some(hasText)) event.preventDefault();
+  if (hasUnsavedText()) event.preventDefault();
 });
+
+/** Whether any draft has a value that the user has typed. */
+export function hasUnsavedText(): boolean {
+  return [...unsavedEditsById.values()].some(({ source }) =>
+    source.stored === null && source.draft.text !== ""
+  );
+}
 
 /** Whether this key, or a new key in this folder, has a draft that was neither saved nor cancelled. */
 export function hasUnsavedDraft(subject: EditTarget): boolean {
@@ -60,7 +70,16 @@ export function useEdit(subject: EditTarget, latest: Entry | null): UseEditResul
     unsavedEditsById.get(id) ?? createInitialEdit(subject, latest)
   );
   function update(changes: Partial<KeyEditorState>): void {
-    const changed = { ...edit, ...changes };
+    let changed = { ...edit, ...changes };
+    if (changes.typedKey !== undefined && !edit.isFormChosen) {
+      // Only a key of Deno KV can be malformed.
+      const key = tryKeyOfText(changes.typedKey, subject.name);
+      const draft: Draft = {
+        text: edit.draft.text,
+        form: key === null ? "deno" : defaultFormOf(key),
+      };
+      changed = { ...changed, draft, source: { draft, stored: null } };
+    }
     unsavedEditsById.set(id, changed);
     setEdit(changed);
   }
@@ -68,9 +87,13 @@ export function useEdit(subject: EditTarget, latest: Entry | null): UseEditResul
 }
 
 function createInitialEdit({ name }: EditTarget, base: Entry | null): KeyEditorState {
-  const empty: Draft = { text: "", form: databaseOf(name) === null ? "text" : "deno" };
+  const empty: Draft = { text: "", form: defaultFormOf(name) };
   const draft = base === null ? empty : draftOf(base, name);
   return { base, typedKey: prefilledNewKeyText(name), source: { draft, stored: base }, draft };
+}
+
+function defaultFormOf(key: string): ValueForm {
+  return databaseOf(key) !== null ? "deno" : hasJsonExtension(key) ? "json" : "text";
 }
 
 function idOf({ name, isNew }: EditTarget): string {

@@ -1,6 +1,7 @@
 // The page of locks and leases.
 
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { readStale } from "../api/store.ts";
 import { formatInteger } from "../format.ts";
 import { nameOfKey } from "../keys/names.ts";
@@ -13,19 +14,22 @@ import { Pager } from "../ui/pager.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { Countdown, useLease } from "./countdown.tsx";
 import { LocksCard } from "./locks_card.tsx";
+import { RevokeLeaseButton, RevokeLeaseDialog, type RevokeProps } from "./revoke_lease.tsx";
 
 /** Shows the locks, and the leases if the token may list them. */
 export function LeasesPage(): JSX.Element {
   const { permissions } = useSession().node;
+  const [toRevoke, setToRevoke] = useState<string | null>(null);
   return (
     <>
-      <LocksCard />
-      {isUnderAnyPrefix(permissions.read, "") && <LeasesCard />}
+      <LocksCard onRevoke={setToRevoke} />
+      {isUnderAnyPrefix(permissions.read, "") && <LeasesCard onRevoke={setToRevoke} />}
+      {toRevoke !== null && <RevokeLeaseDialog id={toRevoke} onClose={() => setToRevoke(null)} />}
     </>
   );
 }
 
-function LeasesCard(): JSX.Element {
+function LeasesCard({ onRevoke }: RevokeProps): JSX.Element {
   const { route: { after }, tick } = useSession();
   const load = () => readStale("leases", { after, limit: 20 });
   return (
@@ -40,15 +44,18 @@ function LeasesCard(): JSX.Element {
                 </p>
               )
               : (
-                <table>
+                <table class="records">
                   <thead>
                     <tr>
                       <th>Lease</th>
                       <th>Keys</th>
                       <th>Time left</th>
+                      <th class="number">Actions</th>
                     </tr>
                   </thead>
-                  <tbody>{leases.map((id) => <LeaseRow key={id} id={id} />)}</tbody>
+                  <tbody>
+                    {leases.map((id) => <LeaseRow key={id} id={id} onRevoke={onRevoke} />)}
+                  </tbody>
                 </table>
               )}
             <Pager next={more ? leases.at(-1)! : null} />
@@ -59,13 +66,13 @@ function LeasesCard(): JSX.Element {
   );
 }
 
-function LeaseRow({ id }: { readonly id: string }): JSX.Element {
+function LeaseRow({ id, onRevoke }: RevokeProps & { readonly id: string }): JSX.Element {
   const lease = useLease(id);
   const [first, ...others] = lease?.keys ?? [];
   return (
     <tr>
       <th scope="row">{id}</th>
-      <td>
+      <td data-title="Keys">
         {first === undefined ? "–" : (
           <a href={hrefOfKey(first)}>
             <code>{nameOfKey(first)}</code>
@@ -73,8 +80,11 @@ function LeaseRow({ id }: { readonly id: string }): JSX.Element {
         )}
         {others.length > 0 && <small>and {formatInteger(others.length)} more</small>}
       </td>
-      <td>
+      <td data-title="Time left">
         <Countdown lease={lease} />
+      </td>
+      <td class="number">
+        {lease && <RevokeLeaseButton id={id} keys={lease.keys} onRevoke={onRevoke} />}
       </td>
     </tr>
   );

@@ -15,13 +15,14 @@ import { QueryResultView } from "../ui/loaded.tsx";
 import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 import { LeaseCountdown } from "./countdown.tsx";
 import { LOCK_AND_ELECTION_PREFIXES, type LockOrElection, locksAndElectionsOf } from "./queues.ts";
+import { RevokeLeaseButton, type RevokeProps } from "./revoke_lease.tsx";
 
 /** Maximum number of locks and elections to list, since each row polls its lease separately. */
 const ROWS_MAX = 25;
 const HOLDER_LENGTH_MAX = 80;
 
 /** Shows the locks and elections that the token may read. */
-export function LocksCard(): JSX.Element {
+export function LocksCard({ onRevoke }: RevokeProps): JSX.Element {
   const { permissions } = useSession().node;
   const prefixes = LOCK_AND_ELECTION_PREFIXES.flatMap((prefix) =>
     permittedPrefixesWithin(permissions.read, prefix)
@@ -41,11 +42,12 @@ export function LocksCard(): JSX.Element {
                     <th>Fencing token</th>
                     <th>Waiting</th>
                     <th>Time left</th>
+                    <th class="number">Actions</th>
                   </tr>
                 </thead>
                 <tbody>
                   {queues.slice(0, ROWS_MAX).map((queue) => (
-                    <LockOrElectionRow key={queue.holder.key} {...queue} />
+                    <LockOrElectionRow key={queue.holder.key} {...queue} onRevoke={onRevoke} />
                   ))}
                 </tbody>
               </table>
@@ -61,7 +63,9 @@ export function LocksCard(): JSX.Element {
   );
 }
 
-function LockOrElectionRow({ kind, name, holder, waiting }: LockOrElection): JSX.Element {
+function LockOrElectionRow(
+  { kind, name, holder, waiting, onRevoke }: LockOrElection & RevokeProps,
+): JSX.Element {
   const { key, lease, createRevision, modRevision } = holder;
   const { value: entry } = useQuery(() => readEntry(key), { key: [key], version: modRevision });
   const value = entry
@@ -81,6 +85,9 @@ function LockOrElectionRow({ kind, name, holder, waiting }: LockOrElection): JSX
       <td data-title="Token">{formatInteger(createRevision)}</td>
       <td data-title="Waiting">{formatInteger(waiting)}</td>
       <td data-title="Time left">{lease && <LeaseCountdown id={lease} />}</td>
+      <td class="number">
+        {lease && <RevokeLeaseButton id={lease} keys={[key]} onRevoke={onRevoke} />}
+      </td>
     </tr>
   );
 }

@@ -36,7 +36,7 @@ export function FailedMessagesCard({ queue }: { readonly queue: QueueState }): J
   const { path, failed, revision } = queue;
   const [asked, ask] = useState<RetryOrDiscardRequest | null>(null);
   const [result, setResult] = useState("");
-  const { run, outcome } = useAction();
+  const { run, outcome } = useAction({ title: "Retry a message" });
   const mayChange = isUnderAnyPrefix(permissions.write, prefixOfQueue(path));
   const load = () => readFailedMessagePage(QUEUE_ADAPTER, path, { limit: PAGE_SIZE, after });
   const all = { selection: { path, revision }, count: failed };

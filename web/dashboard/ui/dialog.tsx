@@ -11,22 +11,25 @@ import { useAction } from "./use_action.tsx";
  * displays its content.
  */
 export function FormDialog(
-  { title, verb, change, staysOpen, fillsWindow, onCancel, onClose, children }: {
-    readonly title: string;
-    /** The text of the button that makes the change. */
-    readonly verb?: string;
-    readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
-    /**
-     * Whether the dialog stays open after `change` succeeds, so that the parent can show the next
-     * step.
-     */
-    readonly staysOpen?: boolean;
-    readonly fillsWindow?: boolean;
-    /** Called before `onClose` for the button that cancels, but not for Escape. */
-    readonly onCancel?: () => void;
-    readonly onClose: () => void;
-    readonly children: ComponentChildren;
-  },
+  { title, verb, change, lostResponseAdvice, staysOpen, fillsWindow, onCancel, onClose, children }:
+    {
+      readonly title: string;
+      /** The text of the button that makes the change. */
+      readonly verb?: string;
+      readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
+      /** What the user must know or do if the change took effect although its response was lost. */
+      readonly lostResponseAdvice?: string | undefined;
+      /**
+       * Whether the dialog stays open after `change` succeeds, so that the parent can show the next
+       * step.
+       */
+      readonly staysOpen?: boolean;
+      readonly fillsWindow?: boolean;
+      /** Called before `onClose` for the button that cancels, but not for Escape. */
+      readonly onCancel?: () => void;
+      readonly onClose: () => void;
+      readonly children: ComponentChildren;
+    },
 ): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = () => dialog.current?.close();
@@ -34,15 +37,19 @@ export function FormDialog(
     onCancel?.();
     close();
   }
-  const { run, hideRetry, outcome } = useAction(staysOpen ? undefined : close);
+  const onDone = staysOpen ? undefined : close;
+  const { run, onEdited, onDismissed, outcome } = useAction({ title, lostResponseAdvice, onDone });
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
     <dialog
       ref={dialog}
       class={fillsWindow ? "full" : undefined}
       aria-label={title}
-      onClose={onClose}
-      onInput={hideRetry}
+      onClose={() => {
+        onDismissed();
+        onClose();
+      }}
+      onInput={onEdited}
       onKeyDown={preventImplicitSubmission}
     >
       <Form class="stack" onSubmit={(fields) => change && run((key) => change(key, fields))}>

@@ -1,7 +1,7 @@
 // Forms that the page handles itself.
 
-import type { ComponentChildren, JSX } from "preact";
-import { useId } from "preact/hooks";
+import type { ComponentChildren, JSX, TargetedEvent } from "preact";
+import { useId, useState } from "preact/hooks";
 
 /** The named fields of a form. */
 export type FormFields = Readonly<Record<string, string>>;
@@ -9,6 +9,7 @@ export type FormFields = Readonly<Record<string, string>>;
 /** A form that passes its named fields to `onSubmit`, instead of sending them to the server. */
 export function Form({ onSubmit, ...props }: {
   readonly onSubmit: (fields: FormFields) => void;
+  readonly onInput?: () => void;
   readonly class?: string;
   readonly children: ComponentChildren;
 }): JSX.Element {
@@ -80,17 +81,41 @@ export function checkedOptionsOf(fields: FormFields): string[] {
     .map((name) => name.slice(CHECKBOX_NAME_PREFIX.length));
 }
 
+/** The text of the two controls of a {@linkcode DurationField}. */
+export interface TypedDuration {
+  readonly amount: string;
+  readonly unit: string;
+}
+
 /**
  * An input for a duration with its unit. A form can have only one, which {@linkcode
  * durationSecondsOf} reads.
  */
-export function DurationField({ label }: { readonly label: string }): JSX.Element {
+export function DurationField({ label, initial = { amount: "", unit: "minutes" }, onInput }: {
+  readonly label: string;
+  readonly initial?: TypedDuration | undefined;
+  readonly onInput?: (duration: TypedDuration) => void;
+}): JSX.Element {
+  const [duration, setDuration] = useState(initial);
+  function update({ currentTarget }: TargetedEvent<HTMLInputElement | HTMLSelectElement>): void {
+    const typed = { ...duration, [currentTarget.name]: currentTarget.value };
+    setDuration(typed);
+    onInput?.(typed);
+  }
   return (
     <div class="duration">
       <label>
-        {label} <input name="amount" type="number" min={1} required />
+        {label}{" "}
+        <input
+          name="amount"
+          type="number"
+          min={1}
+          required
+          value={duration.amount}
+          onInput={update}
+        />
       </label>
-      <select name="unit" aria-label="Unit">
+      <select name="unit" aria-label="Unit" value={duration.unit} onInput={update}>
         {Object.keys(UNIT_SECONDS).map((unit) => <option key={unit}>{unit}</option>)}
       </select>
     </div>
@@ -105,7 +130,7 @@ export function durationSecondsOf({ amount, unit = "" }: FormFields): number | u
 }
 
 const CHECKBOX_NAME_PREFIX = "check:";
-/** The seconds in each unit of a `DurationField`. The first unit is the default. */
+/** The seconds in each unit of a `DurationField`. */
 const UNIT_SECONDS: Readonly<Record<string, number>> = {
   minutes: 60,
   hours: 3_600,

@@ -1,7 +1,7 @@
 // Runs a change that the user asks for, and says how it ended.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { KvError } from "@raftkv/client/node-connection";
 import type { Commit } from "../api/store.ts";
 import { useSession } from "../session.ts";
@@ -15,12 +15,23 @@ type PerformChange = (idempotencyKey: string) => Promise<Commit | undefined>;
 interface ActionRunner {
   readonly run: (change: PerformChange) => void;
   /**
-   * Hides "Repeat safely". Call it when the user edits the form, since a retry would send the old
-   * input.
+   * Call it when the user edits the form. It removes the error, which was about the old input. An
+   * unknown outcome stays, but without "Repeat safely", which would send the old input.
    */
-  readonly hideRetry: () => void;
+  readonly onEdited: () => void;
+  /** Call it when the user closes the form, and so has seen its error. */
+  readonly onDismissed: () => void;
   /** An element that shows the progress or the error of the last change. */
   readonly outcome: JSX.Element;
+}
+
+interface ActionOptions {
+  /** Names the change in a message that appears outside its form. */
+  readonly title: string;
+  /** What the user must know or do if the change took effect although its response was lost. */
+  readonly lostResponseAdvice?: string | undefined;
+  /** Called after each success. */
+  readonly onDone?: (() => void) | undefined;
 }
 
 interface FailedAttempt {
@@ -38,12 +49,22 @@ function couldRetryResolveUnknownOutcome({ code, retryable, outcome }: KvError):
   return outcome === "unknown" && (retryable || code === "internal");
 }
 
-/** Returns a runner for changes that the user requests. It calls `onDone` after each success. */
-export function useAction(onDone: () => void = () => {}): ActionRunner {
-  const { onChanged } = useSession();
+/**
+ * Returns a runner for changes that the user requests.
+ *
+ * A change can remove its own form, for example with the key that it renames, and the user can close
+ * a form that still waits. A failure that the form can no longer show appears on the page.
+ */
+export function useAction({ title, lostResponseAdvice = "", onDone }: ActionOptions): ActionRunner {
+  const { onChanged, onStrayFailure } = useSession();
   const [isRunning, setRunning] = useState(false);
   const [failure, setFailure] = useState<FailedAttempt | null>(null);
   const [mayRepeat, setMayRepeat] = useState(true);
+  const form = useRef({ isGone: false, unreadFailure: "" }).current;
+  useLayoutEffect(() => () => {
+    form.isGone = true;
+    if (form.unreadFailure) onStrayFailure(form.unreadFailure);
+  }, []);
 
   async function attempt(
     change: PerformChange,
@@ -53,18 +74,23 @@ export function useAction(onDone: () => void = () => {}): ActionRunner {
     setRunning(true);
     setFailure(null);
     setMayRepeat(true);
+    form.unreadFailure = "";
     try {
       onChanged(await change(key));
-      onDone();
+      onDone?.();
     } catch (error) {
       onChanged();
-      setFailure({
-        message: (error as Error).message,
-        // If a retry is rejected, the outcome of the first attempt is still unknown.
-        isOutcomeUnknown: error instanceof KvError &&
-          (isRepeat || couldRetryResolveUnknownOutcome(error)),
-        repeat: () => attempt(change, key, { isRepeat: true }),
-      });
+      // If a retry is rejected, the outcome of the first attempt is still unknown.
+      const isOutcomeUnknown = error instanceof KvError &&
+        (isRepeat || couldRetryResolveUnknownOutcome(error));
+      const message = (error as Error).message +
+        (isOutcomeUnknown ? ` The change may have taken effect. ${lostResponseAdvice}` : "");
+      const repeat = () => attempt(change, key, { isRepeat: true });
+      setFailure({ message, isOutcomeUnknown, repeat });
+      const titled = `${title.replace(/\?$/, "")}: ${message}`;
+      if (isOutcomeUnknown) form.unreadFailure = titled;
+      // Closing the dialog of a bulk change aborts it, as the user intends.
+      if (form.isGone && (error as Error).name !== "AbortError") onStrayFailure(titled);
     }
     setRunning(false);
   }
@@ -74,14 +100,17 @@ export function useAction(onDone: () => void = () => {}): ActionRunner {
       // `randomUUID` exists only over TLS and on localhost.
       if (!isRunning) attempt(change, crypto.getRandomValues(new Uint32Array(4)).join("-"));
     },
-    hideRetry: () => setMayRepeat(false),
+    onEdited: () => {
+      setMayRepeat(false);
+      setFailure((last) => last?.isOutcomeUnknown ? last : null);
+    },
+    onDismissed: () => form.unreadFailure = "",
     outcome: (
       <div role="status">
         {isRunning && <p class="quiet">Waiting for a majority…</p>}
         {failure && (
           <p class="notice bad">
-            {failure.message}
-            {failure.isOutcomeUnknown && " The change may have taken effect. "}
+            {failure.message}{" "}
             {failure.isOutcomeUnknown && mayRepeat && (
               <button type="button" onClick={failure.repeat}>Repeat safely</button>
             )}

@@ -1,7 +1,7 @@
 // Loads what a component shows, and keeps it current.
 
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useSession } from "../session.ts";
+import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { SessionContext, useSession } from "../session.ts";
 
 /** The state of a query. Both fields are absent during its first load. */
 export interface Query<T> {
@@ -19,22 +19,29 @@ interface QueryInputs {
   readonly version?: unknown;
 }
 
-/** Runs `load` when an input changes. At most one load runs at a time, however slow the node is. */
+/**
+ * Runs `load` when an input changes, and after `showAfresh`. At most one load runs at a time, however
+ * slow the node is.
+ */
 export function useQuery<T>(
   load: (previous?: T) => Promise<T>,
   { key = [], version }: QueryInputs,
 ): Query<T> {
+  const refreshCount = useContext(SessionContext)?.refreshCount;
   const subject = JSON.stringify(key);
-  const [loaded, setLoaded] = useState<Query<T> & { subject?: string; version?: unknown }>({});
+  const [loaded, setLoaded] = useState<
+    Query<T> & { subject?: string; version?: unknown; refreshCount?: number | undefined }
+  >({});
   const isLoading = useRef(false);
   const query = loaded.subject === subject ? loaded : {};
   useLayoutEffect(() => {
-    if (isLoading.current || (query === loaded && loaded.version === version)) return;
+    const isCurrent = loaded.version === version && loaded.refreshCount === refreshCount;
+    if (isLoading.current || (query === loaded && isCurrent)) return;
     isLoading.current = true;
     load(query.value).then((value) => ({ value }), (error) => ({ value: query.value, error }))
       .then((result) => {
         isLoading.current = false;
-        setLoaded({ ...result, subject, version });
+        setLoaded({ ...result, subject, version, refreshCount });
       });
   });
   return query;
