@@ -107,7 +107,7 @@ export function prefilledNewKeyText(prefix: string): string {
  *
  * @throws {SyntaxError} if the text starts like a key of a Deno KV folder, but is not a valid one
  */
-export function keyOfText(text: string, folder = ""): string {
+function keyOfText(text: string, folder = ""): string {
   const key = parseKey(text, databaseOf(folder));
   if (key?.parts.length === 0) throw new SyntaxError("A Deno KV key needs at least one part");
   if (key !== null) return storedKeyOf(key);
