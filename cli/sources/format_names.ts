@@ -24,7 +24,7 @@ export type Format = typeof FORMATS[number];
 export type NamedFormat = Format | "ini";
 
 /**
- * The first row that matches a path counts, so `.env.yaml` is YAML. A file of the first two rows may
+ * The first row that matches a name counts, so `.env.yaml` is YAML. A file of the first two rows may
  * hold any of the formats in JSON.
  */
 const FORMATS_BY_EXTENSION: readonly (readonly [RegExp, NamedFormat])[] = [
@@ -35,12 +35,13 @@ const FORMATS_BY_EXTENSION: readonly (readonly [RegExp, NamedFormat])[] = [
   [/\.toml$/i, "toml"],
   [/\.ya?ml$/i, "yaml"],
   [/\.ini$/i, "ini"],
-  [/\.env(?:\.[^/\\]*)?$/i, "env"],
+  [/\.env(?:\.|$)/i, "env"],
 ];
 
 /** Returns the format that the extension of a path stands for, if any. */
 export function formatOfName(path: string): NamedFormat | undefined {
-  return FORMATS_BY_EXTENSION.find(([pattern]) => pattern.test(path))?.[1];
+  const name = path.split(/[/\\]/).at(-1)!;
+  return FORMATS_BY_EXTENSION.find(([pattern]) => pattern.test(name))?.[1];
 }
 
 /**

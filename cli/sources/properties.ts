@@ -21,7 +21,10 @@ export function readProperties(text: string): PairsWithNotes {
   const spaced = properties.find(({ key, escapedValue }) =>
     key.endsWith("\u00a0") || escapedValue.startsWith("\u00a0")
   );
+  const foreign = properties.find(({ key }) => /^[[{]/.test(key));
   const warnings = [
+    foreign &&
+    `line ${foreign.startingLineNumber} looks like INI or JSON, but is a key, as in Java`,
     spaced && `the no-break space in line ${spaced.startingLineNumber} is stored, as in Java`,
     quoted && `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
       "Java; --format env removes them",

@@ -3,6 +3,7 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import { toBinaryString } from "@raftkv/core/codec";
 import { createTextDecoder } from "@raftkv/server/text";
+import { BadLine, reasonOf } from "../failures.ts";
 import { LINE_LENGTH_MAX } from "./lines.ts";
 
 /** The largest text that is read as a whole; a string of the runtime may be twice as long. */
@@ -11,11 +12,14 @@ const TEXT_BYTES_MAX = 268_435_456;
 /** The first bytes of a file of `raftkv snapshot save`. */
 const BACKUP_MAGIC = "RaftKVbk";
 
+const LINE_FEED = 0x0a;
+
 /** Yields the text of a stream of bytes in pieces. */
 export class TextStream implements AsyncIterable<string> {
   bytesRead = 0;
   readonly #pieces: AsyncGenerator<string>;
   #head = "";
+  #line = 1;
 
   constructor(stream: ReadableStream<Uint8Array>) {
     this.#pieces = this.#decode(stream[Symbol.asyncIterator]());
@@ -65,12 +69,29 @@ export class TextStream implements AsyncIterable<string> {
       );
     }
     const decode = createTextDecoder(start);
-    this.bytesRead = start.length;
-    yield decode(start, { stream: true });
-    for await (const chunk of chunks) {
-      this.bytesRead += chunk.length;
-      yield decode(chunk, { stream: true });
-    }
+    yield* this.#decodeChunk(start, decode);
+    for await (const chunk of chunks) yield* this.#decodeChunk(chunk, decode);
     yield decode(new Uint8Array());
+  }
+
+  /** Decodes line by line, so that an error names its line, and comes after the text before it. */
+  *#decodeChunk(
+    chunk: Uint8Array,
+    decode: ReturnType<typeof createTextDecoder>,
+  ): Generator<string> {
+    this.bytesRead += chunk.length;
+    let text = "";
+    try {
+      for (let at = 0, end; at < chunk.length; at = end) {
+        end = chunk.indexOf(LINE_FEED, at) + 1 || chunk.length;
+        const part = decode(chunk.subarray(at, end), { stream: true });
+        if (part.includes("\n")) this.#line++;
+        text += part;
+      }
+    } catch (error) {
+      yield text;
+      throw new BadLine(this.#line, reasonOf(error));
+    }
+    yield text;
   }
 }

@@ -127,7 +127,10 @@ Deno.test("put --file and get round-trip binary and text files exactly", () =>
     assertEquals((await command("put x")).code, 2);
     assertEquals((await command("put x 1 --file logo.png", { files })).code, 2);
     const refused = await command("put x -", { stdin: logo });
-    assertMatch(refused.stderr, /^error: Cannot store standard input: Line 1: Byte 1 \(0x89\)/);
+    assertMatch(
+      refused.stderr,
+      /^error: Cannot store standard input: .* neither UTF-8 .* use --file/,
+    );
   }));
 
 Deno.test("import skips exported locks and leased keys instead of making them permanent", () =>

@@ -370,8 +370,9 @@ Deno.test("a .properties file gets a note for a backslash that may not be meant 
   }
 });
 
-Deno.test("a quoted value in a .properties file gets a note about its quotes", async () => {
+Deno.test("a quoted value or a section in a .properties file gets a note", async () => {
   const args = ["-", "--format", "properties"];
+  assertStringIncludes((await dryRun(args, { stdin: "a=1\n[b]" })).stderr, "line 2 looks like INI");
   assertStringIncludes((await dryRun(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
 });
 

@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { importCommand } from "../../../../cli/commands/import.ts";
 import { KvError, rawJson } from "@raftkv/client";
+import { BadLine } from "../../../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../../../cli/commands/import/batch.ts";
 import type { PairWithProgress } from "../../../../cli/sources/input.ts";
 import { readNonBlankLines } from "../../../../cli/sources/lines.ts";
@@ -43,11 +44,17 @@ Deno.test("readLines returns complete lines for any chunk size", async () => {
 });
 
 Deno.test("a stream of lines fails at an invalid byte, and keeps only the start of an endless line", async () => {
-  const linesOf = (text: string | Uint8Array, size: number) =>
-    Array.fromAsync(readNonBlankLines(new TextStream(chunked(text, size))));
   const broken = new Uint8Array([...encoder.encode("{}\n".repeat(9)), 0x22, 0xff, 0x22, 0x0a]);
-  await assertRejects(() => linesOf(broken, 2), Error, "neither UTF-8");
-  const [long, next] = await linesOf(`${" ".repeat(12_000_000)}x\n{}`, 99_999);
+  for (const size of [2, 99]) {
+    const lines = readNonBlankLines(new TextStream(chunked(broken, size)));
+    for (let number = 1; number <= 9; number++) {
+      assertEquals((await lines.next()).value.number, number);
+    }
+    assertEquals((await assertRejects(() => lines.next(), BadLine, "neither UTF-8")).line, 10);
+  }
+  const [long, next] = await Array.fromAsync(
+    readNonBlankLines(new TextStream(chunked(`${" ".repeat(12_000_000)}x\n{}`, 99_999))),
+  );
   assert(long!.text.length < 11_000_000);
   assertEquals([long!.number, next], [1, { number: 2, text: "{}" }]);
 });
