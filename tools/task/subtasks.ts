@@ -92,6 +92,7 @@ export const SUBTASKS = {
       "run -A bench/busy_apps.ts",
     ],
     member: ["Measure the CPU time of an app's calls to its member", "run -A bench/member.ts"],
+    growth: ["Check that bulk commands take linear time", "run -A bench/growth.ts"],
     queues: ["Measure a fast queue beside a backlog of slow jobs", "run -A bench/queues.ts"],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",
