@@ -52,13 +52,26 @@ async function diff(
   ] as const;
   const prefix = await resolvePrefixArgument(client, argument);
   const { output, context } = invocation;
-  for await (const [before, after] of differences(client, { prefix, revisions })) {
+  const textOf = ([before, after]: Difference) => {
     const key = (before ?? after)?.key;
-    await output.write(
-      output.isJson
-        ? stringifyWithExactValues({ key, before: before ?? null, after: after ?? null })
-        : differenceLines([before, after], context.stdout).join("\n"),
-    );
+    return output.isJson
+      ? stringifyWithExactValues({ key, before: before ?? null, after: after ?? null })
+      : differenceLines([before, after], context.stdout).join("\n");
+  };
+  // A write for each key would take most of the command's time.
+  let unwritten = "";
+  const write = async () => {
+    const text = unwritten;
+    unwritten = "";
+    if (text !== "") await output.write(text.slice(0, -1));
+  };
+  try {
+    for await (const difference of differences(client, { prefix, revisions })) {
+      unwritten += `${textOf(difference)}\n`;
+      if (unwritten.length >= WRITE_LENGTH_MIN) await write();
+    }
+  } finally {
+    await write();
   }
   return EXIT.ok;
 }
@@ -70,35 +83,44 @@ interface PrefixAndRevisions {
 
 type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry | undefined];
 
-/**
- * Yields the keys that differ between two revisions. For a small prefix it lists both revisions.
- * For a large one it asks a node which keys changed and reads only those, or else falls back to the
- * lists.
- */
+/** Yields the keys that differ between two revisions: few are read one by one, many from lists. */
 async function* differences(
   client: Client,
   comparison: PrefixAndRevisions,
 ): AsyncGenerator<Difference> {
-  const { prefix, revisions } = comparison;
-  const from = Math.min(...revisions);
-  const revision = Math.max(...revisions);
-  const { cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
-  if (cursor === null) return yield* diffByListingBoth(client, comparison);
-  const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
-    // A long history may outlast one request.
-    if (error instanceof KvError && error.code === "timeout") return null;
-    throw error;
-  });
-  if (found === null || found.count > found.changes.length) {
-    return yield* diffByListingBoth(client, comparison);
-  }
-  for (const { key } of found.changes) {
+  const { revisions } = comparison;
+  const keys = await fewChangedKeysOrNull(client, comparison);
+  if (keys === null) return yield* diffByListingBoth(client, comparison);
+  for (const key of keys) {
     const read = async (revision: number) =>
       (await client.listPage({ prefix: key, revision, limit: 1 })).items.find((item) =>
         item.key === key
       );
     yield await Promise.all([read(revisions[0]), read(revisions[1])]);
   }
+}
+
+/** Asks a node which keys have changed. Returns null if listing both revisions is cheaper. */
+async function fewChangedKeysOrNull(
+  client: Client,
+  { prefix, revisions }: PrefixAndRevisions,
+): Promise<readonly string[] | null> {
+  const from = Math.min(...revisions);
+  const revision = Math.max(...revisions);
+  const { items, cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
+  if (cursor === null) return null;
+  const count = await client.count({ prefix, revision });
+  const limit = Math.min(PAGE_KEYS, Math.ceil(count / LISTED_KEYS_PER_READ));
+  // The node would go through all changes, only to report that they are too many.
+  if (items.filter(({ modRevision }) => modRevision > from).length >= limit) return null;
+  const found = await client.diff({ prefix, from, revision, limit }).catch((error) => {
+    // A long history may outlast one request.
+    if (error instanceof KvError && error.code === "timeout") return null;
+    throw error;
+  });
+  return found === null || found.count > found.changes.length
+    ? null
+    : found.changes.map(({ key }) => key);
 }
 
 /** Yields the keys that differ between two revisions, by listing both page by page. */
@@ -113,3 +135,9 @@ async function* diffByListingBoth(
 }
 
 const PAGE_KEYS = 500;
+
+/** Reading one key by itself takes about as long as listing this many. */
+const LISTED_KEYS_PER_READ = 50;
+
+/** The number of characters that are gathered for one write. */
+const WRITE_LENGTH_MIN = 16_384;

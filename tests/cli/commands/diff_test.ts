@@ -1,7 +1,15 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
+import { run } from "../../../cli/run.ts";
+import { FakeSurroundings } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
 import { heavy } from "../../support/heavy.ts";
+
+function refusal(code: ApiError["code"]): Response {
+  const { message } = new ApiError(code);
+  const error = { code, message, retryable: false, outcome: "not_applied" };
+  return Response.json({ error }, { status: 400 });
+}
 
 Deno.test(
   "diff prints the same lines for few and for many changes, in both directions",
@@ -39,16 +47,55 @@ Deno.test("diff falls back to comparing two key listings if /v1/diff times out",
       // Discovery and WebSockets would go around the proxy.
       if (pathname === "/v1/kv") return fetch(env.RAFTKV_ENDPOINTS + pathname + search);
       if (pathname === "/v1/diff") scans += 1;
-      const { code, message } = new ApiError(
-        pathname === "/v1/diff" ? "timeout" : "route_not_found",
-      );
-      const error = { code, message, retryable: false, outcome: "not_applied" };
-      return Response.json({ error }, { status: 400 });
+      return refusal(pathname === "/v1/diff" ? "timeout" : "route_not_found");
     });
     const flags = `--node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
     const { stdout } = await command(`diff ${revision - 1} ${revision} ${flags}`);
     assertEquals([stdout, scans], ["+ b = 1\n", 1]);
   }));
+
+Deno.test(
+  "diff needs few requests and writes for many changes, and prints those before a failure",
+  heavy,
+  () =>
+    withNode(async ({ kv, env }) => {
+      const putAll = (prefix: string, length: number) =>
+        Promise.all(Array.from({ length }, (_, at) => kv.put(`${prefix}${at}`, at)));
+      const { revision: empty } = await kv.put("other", 1);
+      await putAll("k/a/", 600);
+      const { revision: filled } = await kv.put("other", 2);
+      await putAll("k/b/", 100);
+      let [paths, refusesCursors]: [string[], boolean] = [[], false];
+      await using proxy = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen() {} },
+        (request) => {
+          const { pathname, search, searchParams } = new URL(request.url);
+          const isRefused = refusesCursors && searchParams.has("cursor");
+          if (isRefused || !["/v1/kv", "/v1/diff"].includes(pathname)) {
+            return refusal(isRefused ? "compacted" : "route_not_found");
+          }
+          paths.push(pathname);
+          return fetch(env.RAFTKV_ENDPOINTS + pathname + search);
+        },
+      );
+      const diff = async (from: number) => {
+        paths = [];
+        const line = `diff ${from} now k/ --node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
+        const context = new FakeSurroundings(line.split(" "));
+        const write = context.stdout.write.bind(context.stdout);
+        let writes = 0;
+        context.stdout.write = (text) => (writes++, write(text));
+        const code = await run(context);
+        assert(paths.length < 20, `${paths.length} requests`);
+        const lines = context.stdout.text.split("\n").length - 1;
+        return { code, lines, writes, scans: paths.includes("/v1/diff") };
+      };
+      assertEquals(await diff(empty), { code: 0, lines: 700, writes: 1, scans: false });
+      assertEquals(await diff(filled), { code: 0, lines: 100, writes: 1, scans: true });
+      refusesCursors = true;
+      assertEquals(await diff(empty), { code: 1, lines: 500, writes: 1, scans: false });
+    }),
+);
 
 Deno.test("diff distinguishes keys that are not valid UTF-8", () =>
   withNode(async ({ kv, env, command }) => {
