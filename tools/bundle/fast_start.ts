@@ -23,14 +23,17 @@ export function asAscii(script: string): string {
 }
 
 /**
- * Removes the indentation, since each byte of the script slows down the start. A module keeps it if a
- * line has an odd number of backticks: it may have a template of several lines.
+ * Removes the indentation and the indented comments, since each byte of the script slows down the
+ * start. A module keeps them if a line has an odd number of backticks: it may have a template of
+ * several lines.
  */
-export function withoutIndentation(script: string): string {
+export function withoutLayout(script: string): string {
   const mayOpenTemplate = (line: string) => line.split("`").length % 2 === 0;
   return script.split(MODULE_START)
     .map((module) =>
-      module.split("\n").some(mayOpenTemplate) ? module : module.replace(/^ +/gm, "")
+      module.split("\n").some(mayOpenTemplate)
+        ? module
+        : module.replace(INDENTED_COMMENT, "").replace(/^ +/gm, "")
     )
     .join("");
 }
@@ -56,5 +59,7 @@ const BUILTIN_REQUIRE = `var __require = (name) => {
 
 /** The bundler begins each module with its path in a comment. */
 const MODULE_START = /^(?=\/\/ \S+\.[cm]?[jt]sx?\n)/m;
+/** The bundler keeps the comments of members. Those with licences are at the end, and not indented. */
+const INDENTED_COMMENT = /^ +(?:\/\/.*|\/\*\*(?:[^*]|\*(?!\/))*\*\/)\n/gm;
 const INITIALIZER = /^var init_\w+ = __esm\(\{\n {2}(?:async )?"[^"]+"\(\) \{\n/m;
 const BUILTIN_IMPORT = /^import (\w+|\{[^}]+\}) from "(node:[\w/]+)";$/gm;

@@ -3,8 +3,9 @@
 import { dirname, join } from "node:path";
 import { ROOT } from "../build_step.ts";
 import { bundle } from "./bundler.ts";
-import { asAscii, withLazyBuiltins, withoutIndentation } from "./fast_start.ts";
+import { asAscii, withLazyBuiltins, withoutLayout } from "./fast_start.ts";
 import { joinNotices, NOTICES } from "./notices.ts";
+import { withPrecompiledStart } from "./precompile.ts";
 import { readModule } from "../page/page_module.ts";
 
 /** The file that the task writes. */
@@ -17,7 +18,7 @@ export async function writeBundle(path: string): Promise<void> {
   const notices = joinNotices([program.notices, ...pages.flatMap((page) => page[NOTICES] ?? [])]);
   Deno.mkdirSync(dirname(path), { recursive: true });
   const comment = notices.replaceAll(/^(?=.)/gm, "// ").replaceAll(/[“”]/g, '"');
-  const script = withoutIndentation(withLazyBuiltins(program.scripts["main.js"]!));
+  const script = withoutLayout(withPrecompiledStart(withLazyBuiltins(program.scripts["main.js"]!)));
   Deno.writeTextFileSync(path, asAscii(script + comment));
   Deno.writeTextFileSync(join(dirname(path), NOTICES), notices);
 }

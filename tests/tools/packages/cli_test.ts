@@ -4,7 +4,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import { writeBundle } from "../../../tools/bundle/main.ts";
 import * as bundler from "../../../tools/bundle/bundler.ts";
-import { withoutIndentation } from "../../../tools/bundle/fast_start.ts";
+import { withoutLayout } from "../../../tools/bundle/fast_start.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
 import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
 import { CLIENT, EMBEDDED } from "../../support/harness/install/programs.ts";
@@ -134,7 +134,7 @@ Deno.test(
 );
 
 Deno.test(
-  "[system] stripping the bundle's indentation does not change its minified output",
+  "[system] stripping the bundle's indentation and comments does not change its minified output",
   needs(BEFORE_RELEASE),
   async () => {
     using files = new TemporaryDirectory();
@@ -144,14 +144,18 @@ Deno.test(
       // A licence comment stays, with its indentation.
       return (await runOrThrow(Deno.execPath(), args)).replace(/^ +\*/gm, "*");
     };
-    assert(await minified(script) === await minified(withoutIndentation(script)));
+    assert(await minified(script) === await minified(withoutLayout(script)));
   },
 );
 
-/** A short command loads no module of Node, and the commands that need some get them. */
+/** A short command is precompiled and loads no module of Node, and the commands that need some get them. */
 async function assertLoadsOnDemand(bundle: string): Promise<void> {
   const text = await Deno.readTextFile(bundle);
   assertEquals(text.match(/^import .*|[^\0-\x7f]/m)?.[0], undefined);
+  const isPrecompiled = (path: string) =>
+    text.split(`// ${path}\n`).at(-1)!.match(/__esm\((\(?)/)![1] === "(";
+  const paths = ["client/request/attempts.ts", "cli/commands/get.ts", "cli/commands/serve.ts"];
+  assertEquals(paths.map(isPrecompiled), [true, true, false]);
   await using site = new InProcessCluster();
   const { url } = await site.start();
   const spy = site.path("spy.js");
