@@ -1,6 +1,6 @@
 // A file of any size in each format that `raftkv import` parses.
 
-import type { Format } from "../../cli/sources/pair.ts";
+import type { Format } from "../../cli/sources/format_names.ts";
 
 /** A key and its value. Neither needs quotes or escapes in any format. */
 type Pair = readonly [key: string, value: string];
@@ -67,6 +67,12 @@ export const TEXT_FILES: readonly TextFile[] = [
   withSeparator("env", "="),
   withSeparator("properties", " = "),
   withSeparator("yaml", ": "),
+  {
+    name: "toml",
+    format: "toml",
+    extension: "toml",
+    textOf: linesOf(([key, value]) => `${key} = "${value}"`),
+  },
 ];
 
 function inBothLayouts(format: Format, valueOf: (pairs: readonly Pair[]) => object): TextFile[] {

@@ -5,7 +5,7 @@ import { TEXT_FILES } from "../../bench/growth/files.ts";
 import { compareSizes, GROWTH_MAX } from "../../bench/growth/growth.ts";
 import { type Scenario, SCENARIOS } from "../../bench/growth/scenarios.ts";
 import { measure } from "../../bench/growth/stage.ts";
-import { FORMATS } from "../../cli/sources/pair.ts";
+import { FORMATS } from "../../cli/sources/format_names.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 

@@ -65,6 +65,7 @@ Deno.test(
       await putAll("k/a/", 600);
       const { revision: filled } = await kv.put("other", 2);
       await putAll("k/b/", 100);
+      const { revision: last } = await kv.put("other", 3);
       let [paths, refusesCursors]: [string[], boolean] = [[], false];
       await using proxy = Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -80,7 +81,7 @@ Deno.test(
       );
       const diff = async (from: number) => {
         paths = [];
-        const line = `diff ${from} now k/ --node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
+        const line = `diff ${from} ${last} k/ --node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
         const context = new FakeSurroundings(line.split(" "));
         const write = context.stdout.write.bind(context.stdout);
         let writes = 0;
