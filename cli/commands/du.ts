@@ -74,10 +74,10 @@ async function du(
   const rowsOf = sort === "size" ? largestRows : rowsByName;
   let isEmpty = true;
   for (const prefix of prefixes) {
-    for await (const row of rowsOf(client, { ...options, prefix, limit })) {
+    for await (const rows of rowsOf(client, { ...options, prefix, limit })) {
       if (isEmpty && !output.isJson) await output.write(HEADING);
       isEmpty = false;
-      await output.result({ json: row, text: formatRow(row) });
+      await output.list(rows, formatRow);
     }
   }
   if (isEmpty) await noteNoKeysFound(invocation, argument);

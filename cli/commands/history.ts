@@ -66,13 +66,9 @@ async function history(
       limit,
     });
     if (versions.length === 0) throw keyNotFoundFailure(key);
-    for (const version of versions) {
-      if (version.revision < first) return EXIT.ok;
-      await output.result({
-        json: version,
-        text: formatVersionLine(version, { key, sink: context.stdout }),
-      });
-    }
+    const shown = versions.filter(({ revision }) => revision >= first);
+    await output.list(shown, (each) => formatVersionLine(each, { key, sink: context.stdout }));
+    if (shown.length < versions.length) return EXIT.ok;
     left -= versions.length;
     revision = next;
   }

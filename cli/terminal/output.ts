@@ -78,6 +78,12 @@ export class Output {
     );
   }
 
+  /** Writes a line of JSON or text for each item. A write for each would take most of a list's time. */
+  async list<Item>(items: readonly Item[], textOf: (item: Item) => string): Promise<void> {
+    if (items.length === 0) return;
+    await this.write(items.map(this.isJson ? stringifyWithExactValues : textOf).join("\n"));
+  }
+
   /** Writes lines. JSON for a terminal gets escapes for the characters that could control it. */
   write(lines: string): Promise<void> {
     return this.#writeTo(this.#context.stdout, lines);

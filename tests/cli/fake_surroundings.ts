@@ -55,6 +55,11 @@ export class FakeSink implements Sink {
     return all;
   }
 
+  /** The number of writes so far. */
+  get writes(): number {
+    return this.#chunks.length;
+  }
+
   get text(): string {
     return new TextDecoder().decode(this.bytes);
   }

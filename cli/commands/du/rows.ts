@@ -23,6 +23,9 @@ export type Row =
     readonly depth: number;
   };
 
+/** One or more rows that are printed with one write. */
+type Rows = readonly Row[];
+
 /** The folder to list, and the maximum number of entries to show for it. */
 interface FolderListOptions extends ReadOptions {
   readonly prefix: string;
@@ -43,17 +46,17 @@ const PAGE_ROWS = 500;
 export async function* largestRows(
   client: Client,
   listing: FolderListOptions,
-): AsyncGenerator<Row> {
+): AsyncGenerator<Rows> {
   const read = (prefix: string) => client.sizes({ ...listing, prefix, collapse: true });
   const top = await read(listing.prefix);
   if (top.count === 0) return;
-  yield { prefix: listing.prefix, ...sizesWithDefaults(top), depth: 0 };
+  yield [{ prefix: listing.prefix, ...sizesWithDefaults(top), depth: 0 }];
   yield* inside(listing.prefix, top, 1);
 
-  async function* inside(prefix: string, folder: typeof top, depth: number): AsyncGenerator<Row> {
+  async function* inside(prefix: string, folder: typeof top, depth: number): AsyncGenerator<Rows> {
     const rows = rowsOfFolderPage(folder, depth).sort((a, b) => b.memoryBytes - a.memoryBytes);
     for (const row of rows) {
-      yield row;
+      yield [row];
       const isLarge = row.memoryBytes > top.memoryBytes / 2;
       if ("prefix" in row && isLarge && depth < DEPTH_MAX && isValidRequestPrefix(row.prefix)) {
         yield* inside(row.prefix, await read(row.prefix), depth + 1);
@@ -62,24 +65,27 @@ export async function* largestRows(
     const restOf = (name: keyof KeyCountAndBytes) =>
       rows.reduce((rest, row) => rest - row[name], folder[name]);
     if (restOf("count") === 0) return;
-    yield {
+    yield [{
       restOf: prefix,
       count: restOf("count"),
       sizeBytes: restOf("sizeBytes"),
       memoryBytes: restOf("memoryBytes"),
       depth,
-    };
+    }];
   }
 }
 
 /** Yields the entries of a folder at one revision, in the order of their names. */
-export async function* rowsByName(client: Client, listing: FolderListOptions): AsyncGenerator<Row> {
+export async function* rowsByName(
+  client: Client,
+  listing: FolderListOptions,
+): AsyncGenerator<Rows> {
   const wanted = { ...listing, collapse: true, details: true, sizes: true };
   let position = {};
   for (let left = listing.limit; left > 0;) {
     const page = await client.folder({ ...wanted, ...position, limit: Math.min(PAGE_ROWS, left) });
     const rows = rowsOfFolderPage(page, 0);
-    yield* rows.sort((a, b) => compareKeys(nameOf(a), nameOf(b)));
+    if (rows.length > 0) yield rows.sort((a, b) => compareKeys(nameOf(a), nameOf(b)));
     if (page.next === null) return;
     left -= rows.length;
     position = { startAfter: page.next, revision: page.revision };

@@ -83,13 +83,10 @@ Deno.test(
         paths = [];
         const line = `diff ${from} ${last} k/ --node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
         const context = new FakeSurroundings(line.split(" "));
-        const write = context.stdout.write.bind(context.stdout);
-        let writes = 0;
-        context.stdout.write = (text) => (writes++, write(text));
         const code = await run(context);
         assert(paths.length < 20, `${paths.length} requests`);
         const lines = context.stdout.text.split("\n").length - 1;
-        return { code, lines, writes, scans: paths.includes("/v1/diff") };
+        return { code, lines, writes: context.stdout.writes, scans: paths.includes("/v1/diff") };
       };
       assertEquals(await diff(empty), { code: 0, lines: 700, writes: 1, scans: false });
       assertEquals(await diff(filled), { code: 0, lines: 100, writes: 1, scans: true });
