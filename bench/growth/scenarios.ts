@@ -38,6 +38,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: "Deno KV", run: copyDenoKv },
   { name: "reads and copies", run: readAndCopy },
   { name: "changes", run: changeAndUndo },
+  { name: "history", run: readHistory },
   { name: "folders", run: copyFolder },
 ];
 
@@ -82,6 +83,7 @@ async function readAndCopy(stage: Stage): Promise<void> {
   await time("`snapshot inspect`", "snapshot inspect backup", all);
   const member = `--data restored --id n1 --cluster n1=${node.url}`;
   await time("`snapshot restore`", `snapshot restore backup ${member}`, "restored");
+  await time("`wal verify`", "wal verify restored", 1);
   const { url } = await startNode();
   await time("`import`: etcd server", `import ${node.url} --format etcd --node ${url} --yes`, all);
 }
@@ -93,10 +95,19 @@ async function changeAndUndo({ count, directory, node, time }: Stage): Promise<v
   const { revision } = await node.client.listPage({ limit: 1 });
   await time("`sync`: changed keys", `sync 2.json a/ ${SYNC_FLAGS}`, 2 * count);
   await time("`diff`", `diff ${revision} now a/`, 2 * count);
-  await time("`snapshot save`, with history", "snapshot save backup", "saved");
+  await time("`snapshot save`: with history", "snapshot save backup", "saved");
+  await time("`rollback --dry-run`", `rollback a/ --to ${revision} --dry-run`, count);
   await time("`rollback --to`", `rollback a/ --to ${revision} --yes`, all);
   await time("`rollback --from`", "rollback a/ --from backup --yes", all);
   await time("`del --prefix`", "del --prefix a/ --yes", all);
+}
+
+async function readHistory({ count, node, time }: Stage): Promise<void> {
+  for (let at = 0; at < count; at += 500) {
+    const length = Math.min(500, count - at);
+    await Promise.all(Array.from({ length }, (_, more) => node.client.put("key", at + more)));
+  }
+  await time("`history`", "history key", count);
 }
 
 async function copyFolder({ count, directory, time }: Stage): Promise<void> {

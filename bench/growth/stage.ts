@@ -27,9 +27,10 @@ export async function measure(scenario: Scenario, { program, count }: Plan): Pro
   using network = new Network({ size: 0 });
   await using owned = new AsyncDisposableStack();
   const nodes: ServedNode[] = [];
+  const flags = ["--history-revisions-max", `${10 * count}`];
   const startNode = async () => {
     const own = { id: "n1", url: network.reserveUrl(), dataDir: ":memory:", main: program };
-    const node = owned.use(new ServedNode({ ...own, origin: [], flags: [] }));
+    const node = owned.use(new ServedNode({ ...own, origin: [], flags }));
     node.start();
     await node.client.count();
     nodes.push(node);
