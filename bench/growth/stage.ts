@@ -10,7 +10,7 @@ import { interruption } from "../fleet/interruption.ts";
 import type { Times } from "./growth.ts";
 import type { Scenario, Stage } from "./scenarios.ts";
 
-/** The command line to run, and the number of keys. */
+/** The path of the bundle, and the number of keys. */
 interface Plan {
   readonly program: string;
   readonly count: number;

@@ -6,7 +6,8 @@ import { compareSizes, GROWTH_MAX } from "../../bench/growth/growth.ts";
 import { type Scenario, SCENARIOS } from "../../bench/growth/scenarios.ts";
 import { measure } from "../../bench/growth/stage.ts";
 import { FORMATS } from "../../cli/sources/format_names.ts";
-import { MAIN } from "../support/harness/processes/served_node.ts";
+import { writeBundle } from "../../tools/bundle/main.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
 function passes(smallMs: number, largeMs: number): boolean {
@@ -31,7 +32,9 @@ Deno.test(
   "[system] each command of the benchmark of growth does its work, and one that does not fails",
   needs(LINUX, BEFORE_RELEASE),
   async () => {
-    const plan = { program: MAIN, count: 123 };
+    using directory = new TemporaryDirectory();
+    const plan = { program: `${directory.path}/raftkv.js`, count: 123 };
+    await writeBundle(plan.program);
     for (const scenario of SCENARIOS) await measure(scenario, plan);
     const idle: Scenario = { name: "idle", run: ({ time }) => time("list", "list", 1) };
     await assertRejects(() => measure(idle, plan), Error, "Cannot find line 1");
