@@ -11,6 +11,8 @@ export interface Job {
   readonly name: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** Whether it runs only quick and heavy tests, so that a hang can be recognized sooner. */
+  readonly hasShortTests?: boolean;
 }
 
 /** The tasks whose jobs run. */
@@ -50,6 +52,7 @@ export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
   return batchesOf(selected, { system, partsPerJob }).map(({ name, files }) => ({
     name,
     args: ["test", ...TEST_FLAGS, ...filter, LOADER],
+    hasShortTests: !system,
     env: {
       TEST_FILES: files.join(","),
       [SKIP_HEAVY_TESTS]: isQuick ? "1" : "0",

@@ -40,7 +40,8 @@ if (has("test:endurance")) {
     await runner.run([{ name, args: SUBTASKS.stress[name][1].split(" ") }]);
   }
 }
-Deno.exitCode = runner.finish();
+// The pipes of a hung job may still be open, and would keep this process alive.
+Deno.exit(runner.finish());
 
 function checksForThisRun(): Job[] {
   const checks = checkJobs(selection);

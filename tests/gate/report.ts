@@ -68,6 +68,28 @@ export function causeOf(output: string): string {
     .slice(-CAUSE_LINES_MAX).join("\n");
 }
 
+/** Whether a line ends a test or step. A notice about a slow test puts the result on a line alone. */
+export function isResultLine(line: string): boolean {
+  return /(?:^| \.\.\.) (?:ok|FAILED|ignored) \(/.test(line);
+}
+
+/** What a test has printed. The last block of a hung job has no end. */
+const TEST_OUTPUT = /^------- output -------$[^]*?(?:^----- output end -----$|(?![^]))/gm;
+
+/** Says where a job was when it was killed. Deno prints the name of a test before it runs the test. */
+export function hangNoticeOf(stdout: string, minutes: number): string {
+  let running: string | undefined;
+  for (const line of stdout.replace(TEST_OUTPUT, "").split("\n")) {
+    // Steps are indented.
+    if (line.startsWith("  ")) continue;
+    running = isResultLine(line) ? undefined : /^(.*) \.\.\.(?:$|')/.exec(line)?.[1] ?? running;
+  }
+  const place = running === undefined
+    ? "No test was running: the job was loading, or it or one of its processes did not end"
+    : `The test that hung: ${running}`;
+  return `Killed after ${minutes} minutes without a result. ${place}`;
+}
+
 /** Returns a line for each reason to skip, and then the total. */
 export function summaryOf(counts: readonly Count[]): string {
   const reasons = Map.groupBy(counts.flatMap(({ skipped }) => skipped).sort(), (each) => each);

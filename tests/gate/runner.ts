@@ -2,12 +2,14 @@
 // lists the slowest tests. It ends with the causes of the failures, since the end of a long log is what
 // people see, and with the total: `N passed, N failed`.
 
-import { Program } from "../support/harness/program.ts";
+import { systemTimers, type Timers } from "../../client/time/timers.ts";
+import { runJobProcess } from "./job_process.ts";
 import type { Job } from "./jobs.ts";
 import {
   causeOf,
   type Count,
   countOf,
+  hangNoticeOf,
   hasUntaggedSystemTest,
   summaryOf,
   SYSTEM_TAG,
@@ -15,9 +17,6 @@ import {
 import { runScheduled } from "./schedule.ts";
 import { slowestOf, type Timing, timingsOf } from "./slowest.ts";
 import { cpuOfEndedChildren, type JobTime, type JobTimes } from "./times.ts";
-
-/** Ends a job that hangs; its output then shows the test. */
-const JOB_MS_MAX = 15 * 60_000;
 
 /** The reasons to skip that an installation removes. The others name features of the machine. */
 const NOT_INSTALLED = / is not installed$|^the Git history /;
@@ -28,19 +27,23 @@ export interface RunnerOptions {
   readonly requiresInstalled: boolean;
   /** Prints a line; `console.log` by default. */
   readonly print?: (line: string) => void;
+  /** Starts the timer that ends a hung job; that of the system by default. */
+  readonly after?: Timers["after"];
 }
 
 /** Runs jobs, and adds up their results. */
 export class Runner {
   readonly #requiresInstalled: boolean;
   readonly #print: (line: string) => void;
+  readonly #after: Timers["after"];
   readonly #counts: Count[] = [];
   readonly #causes: string[] = [];
   readonly #timings: Timing[] = [];
 
-  constructor({ requiresInstalled, print = console.log }: RunnerOptions) {
+  constructor({ requiresInstalled, print = console.log, after = systemTimers.after }: RunnerOptions) {
     this.#requiresInstalled = requiresInstalled;
     this.#print = print;
+    this.#after = after;
   }
 
   /** Starts the jobs by their stored times, or else in their order, and waits for all of them. */
@@ -103,21 +106,19 @@ export class Runner {
     await runScheduled(jobs, { slots, times, run });
   }
 
-  async #runJob({ name, args, ...options }: Job): Promise<Count> {
-    const env = { NO_PROXY: hostsWithoutProxy(), ...options.env };
-    const program = new Program(Deno.execPath(), args, { ...options, env });
-    const timer = setTimeout(() => program.signal("SIGKILL"), JOB_MS_MAX);
-    const ok = (await program.ended).code === 0;
-    clearTimeout(timer);
+  async #runJob(job: Job): Promise<Count> {
+    const { name, args, env = {} } = job;
+    const { ok, stdout, stderr, hungMinutes } = await runJobProcess(job, this.#after);
     if (!ok) {
-      const variables = Object.entries(options.env ?? {}).map((pair) => pair.join("="));
-      const output = program.stdout + program.stderr;
-      this.#print(`${output}\nRepeat: ${[...variables, "deno", ...args].join(" ")}`);
-      this.#causes.push(`${name} failed:\n${causeOf(output)}`);
+      const variables = Object.entries(env).map((pair) => pair.join("="));
+      const output = stdout + stderr;
+      const hang = hungMinutes === null ? "" : `\n${hangNoticeOf(stdout, hungMinutes)}`;
+      this.#print(`${output}${hang}\nRepeat: ${[...variables, "deno", ...args].join(" ")}`);
+      this.#causes.push(`${name} failed:\n${causeOf(output)}${hang}`);
     }
-    this.#timings.push(...timingsOf(name, program.stdout));
-    const count = countOf(program.stdout, ok);
-    if (!hasUntaggedSystemTest(program.stdout)) return this.#record(name, count);
+    this.#timings.push(...timingsOf(name, stdout));
+    const count = countOf(stdout, ok);
+    if (!hasUntaggedSystemTest(stdout)) return this.#record(name, count);
     this.#causes.push(`${name} failed:\nA test with needs() or slow must begin with ${SYSTEM_TAG}`);
     return this.#record(name, { ...count, failed: count.failed + 1 });
   }
@@ -133,10 +134,4 @@ export class Runner {
     this.#counts.push(count);
     return count;
   }
-}
-
-/** Adds this machine to the user's `NO_PROXY`: a proxy cannot reach the servers of a test. */
-function hostsWithoutProxy(): string {
-  const own = Deno.env.get("NO_PROXY") || Deno.env.get("no_proxy");
-  return [...own ? [own] : [], "localhost", "127.0.0.1", "127.0.0.0/8", "::1"].join(",");
 }

@@ -3,8 +3,9 @@
 import { assertEquals } from "@std/assert";
 import { dirname, join } from "node:path";
 import { newMarkerVariable, signalIfSameProcess } from "../../cli/child/descendants.ts";
-import { liveProcesses, type ProcessStat, readProcFile } from "../../cli/process_table.ts";
+import { type ProcessStat, readProcFile } from "../../cli/process_table.ts";
 import { runOrThrow } from "../../tools/run.ts";
+import { markedProcesses } from "../support/harness/marked_processes.ts";
 import { Program, type ProgramOptions } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { DENO, WINE } from "./unpack.ts";
@@ -24,8 +25,7 @@ export class ConsoleProgram extends Program {
 
   /** Returns those of its processes that still run. */
   processes(): ProcessStat[] {
-    return liveProcesses().filter(({ pid }) =>
-      readProcFile(pid, "environ").includes(this.#mark) &&
+    return markedProcesses(this.#mark).filter(({ pid }) =>
       /(?:deno|cmd)(?:\.exe)?$/i.test(readProcFile(pid, "cmdline").split("\0")[0]!)
     );
   }

@@ -1,5 +1,8 @@
 // A real process that ends with its test.
 
+import { killTree } from "../../../cli/child/kill_tree.ts";
+import { sendSignal } from "../../../cli/child/spawn.ts";
+
 /** Exit code and signal of a process. */
 export interface ProgramEnd {
   readonly code: number;
@@ -80,6 +83,12 @@ export class Program implements AsyncDisposable {
   async kill(): Promise<void> {
     this.signal("SIGKILL");
     await this.ended;
+  }
+
+  /** Kills it without waiting. On Windows, this includes the descendants whose parents still run. */
+  killTree(): void {
+    if (Deno.build.os === "windows") killTree(this.#child);
+    else sendSignal(this.#child, "SIGKILL");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
