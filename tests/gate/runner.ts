@@ -40,7 +40,9 @@ export class Runner {
   readonly #causes: string[] = [];
   readonly #timings: Timing[] = [];
 
-  constructor({ requiresInstalled, print = console.log, after = systemTimers.after }: RunnerOptions) {
+  constructor(
+    { requiresInstalled, print = console.log, after = systemTimers.after }: RunnerOptions,
+  ) {
     this.#requiresInstalled = requiresInstalled;
     this.#print = print;
     this.#after = after;
