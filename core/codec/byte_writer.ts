@@ -1,7 +1,7 @@
 // Writes the basic values of all formats. `ByteReader` reads them.
 
 import { copyBinaryString } from "./byte_string.ts";
-import { utf8SizeBytes, writeUtf8 } from "./utf8.ts";
+import { encodeUtf8, isAscii } from "./utf8.ts";
 
 /**
  * Writes values into a buffer that grows by doubling. Numbers are little endian. A `varint` is
@@ -113,11 +113,8 @@ export class ByteWriter {
    * @throws {RangeError} if the text holds half a surrogate pair
    */
   text(text: string): void {
-    const size = utf8SizeBytes(text);
-    this.varint(size);
-    this.#grow(size);
-    writeUtf8(text, this.#buffer.subarray(this.#size));
-    this.#size += size;
+    if (isAscii(text)) this.byteString(text);
+    else this.bytes(encodeUtf8(text));
   }
 
   /** Writes a varint length and a binary string. */

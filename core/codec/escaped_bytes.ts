@@ -18,9 +18,10 @@ const UTF8_SEQUENCE_OR_STRAY_BYTE =
  */
 export function escapeBytes(binary: string): string {
   const escape = (byte: string) => String.fromCharCode(ESCAPE_SURROGATE_BASE + byte.charCodeAt(0));
-  return binary.replace(
+  return decodeUtf8(binary) ?? binary.replace(
     UTF8_SEQUENCE_OR_STRAY_BYTE,
-    (bytes) => decodeUtf8(bytes) ?? bytes.replace(/./gs, escape),
+    (bytes) =>
+      bytes.length === 1 ? escape(bytes) : decodeUtf8(bytes) ?? bytes.replace(/./gs, escape),
   );
 }
 

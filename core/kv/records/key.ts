@@ -1,7 +1,7 @@
 // Keys as binary strings with one character for each byte, so that `<` compares their bytes.
 
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
-import { utf8SizeBytes, writeUtf8 } from "../../codec/utf8.ts";
+import { encodeUtf8, isAscii } from "../../codec/utf8.ts";
 import { LIMITS } from "../../limits.ts";
 import type { Branded } from "../../raft/ids.ts";
 
@@ -39,10 +39,7 @@ export function keyFromText(text: string): Key | null {
   const { length } = text;
   if (length === 0 || length > LIMITS.keyBytesMax) return null;
   // Most keys are ASCII, for which the text and the binary string are the same.
-  if (ASCII_ONLY_PATTERN.test(text)) return text as Key;
-  const bytes = new Uint8Array(utf8SizeBytes(text));
-  writeUtf8(text, bytes);
-  return parseKey(bytes);
+  return isAscii(text) ? text as Key : parseKey(encodeUtf8(text));
 }
 
 /** Returns the first possible key after `key`. */
@@ -61,6 +58,3 @@ export function prefixEnd(prefix: Key): Key | null {
   const last = String.fromCharCode(prefix.charCodeAt(size - 1) + 1);
   return `${prefix.slice(0, size - 1)}${last}` as Key;
 }
-
-// deno-lint-ignore no-control-regex -- the range of ASCII begins with them
-const ASCII_ONLY_PATTERN = /^[\x00-\x7f]*$/;

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { ByteReader, bytesOf, ByteWriter, DecodeError, toBinaryString } from "@raftkv/core/codec";
-import { readUtf8, utf8SizeBytes, writeUtf8 } from "../../../core/codec/utf8.ts";
+import { encodeUtf8, readUtf8 } from "../../../core/codec/utf8.ts";
 import { heavy } from "../../support/heavy.ts";
 
 Deno.test("varints around every power of two round-trip in the fewest bytes", () => {
@@ -88,7 +88,7 @@ Deno.test("UTF-8 encoding matches TextEncoder and round-trips across all Unicode
   for (let point = 0; point <= 0x10_ffff; point += point < 0x1_0000 ? 1 : 61) {
     if (point >= 0xd800 && point <= 0xdfff) continue;
     const text = String.fromCodePoint(point);
-    const bytes = utf8(text);
+    const bytes = encodeUtf8(text);
     const expected = encoder.encode(text);
     // assertEquals on each of 80,000 pairs would take most of the suite's time.
     if (bytes.join() !== expected.join()) assertEquals(bytes, expected);
@@ -120,12 +120,24 @@ Deno.test("readUtf8 rejects exactly the byte sequences that TextDecoder rejects"
 
 Deno.test("readUtf8 decodes long text without splitting surrogate pairs", () => {
   const text = "a🦕".repeat(20_000);
-  assertEquals(readUtf8(utf8(text)), text);
+  assertEquals(readUtf8(encodeUtf8(text)), text);
 });
 
-Deno.test("utf8SizeBytes throws on a lone surrogate", () => {
+Deno.test("encodeUtf8 throws on a lone surrogate", () => {
   for (const text of ["\ud800", "\udc00", "a\ud800b"]) {
-    assertThrows(() => utf8SizeBytes(text), RangeError);
+    assertThrows(() => encodeUtf8(text), RangeError);
+  }
+});
+
+Deno.test("a text is written and read alike at every length, and keeps its byte-order mark", () => {
+  for (let length = 0; length < 20; length++) {
+    for (const other of ["", "\x7f", "\x80", "\ufeff", "\ufffd"]) {
+      for (const text of [other + "a".repeat(length), "a".repeat(length) + other]) {
+        const bytes = written((writer) => writer.text(text));
+        assertEquals(bytes.subarray(1), new TextEncoder().encode(text));
+        assertEquals(new ByteReader(bytes).text(), text);
+      }
+    }
   }
 });
 
@@ -137,10 +149,4 @@ function written(write: (writer: ByteWriter) => void): Uint8Array {
 
 function refuses(bytes: readonly number[], read: (reader: ByteReader) => unknown): void {
   assertThrows(() => read(new ByteReader(Uint8Array.from(bytes))), DecodeError);
-}
-
-function utf8(text: string): Uint8Array {
-  const bytes = new Uint8Array(utf8SizeBytes(text));
-  writeUtf8(text, bytes);
-  return bytes;
 }
