@@ -1,11 +1,10 @@
 // The pauses of commands that try again.
 
-const RETRY_MS_FIRST = 1_000;
-const RETRY_MS_MAX = 60_000;
+import { backoffDelayMs } from "@raftkv/core/backoff";
 
 /** Returns the pause after a number of failures in a row: a second, which doubles up to a minute. */
 export function retryPauseMs(failures: number): number {
-  return Math.min(RETRY_MS_MAX, RETRY_MS_FIRST * 2 ** (failures - 1));
+  return backoffDelayMs({ delayMsBase: 1_000, delayMsMax: 60_000 }, failures - 1);
 }
 
 /** Resolves after a time, or as soon as the signal is aborted. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { errorMessageOf } from "@raftkv/core";
 import type { NodeIdentity } from "./identity.ts";
 
 /** Where corruption was found in a data directory, and what is wrong there. */
@@ -174,7 +175,7 @@ export class StoreFailedError extends Error {
    * @param cause The first failure.
    */
   constructor(cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessageOf(cause);
     super(`Cannot continue with the data directory: ${reason}`, { cause });
   }
 }

@@ -24,7 +24,14 @@ export { readRecoveredLog, type UnchangedStore } from "./read_log.ts";
 export type { ReadProgress } from "./read_progress.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
 export { type Directory, type File, type Lock, type Vfs } from "./vfs/vfs.ts";
-export { denoVfs, isOutOfFiles, isOutOfSpace, makeDurably, syncDirectory } from "./vfs/deno_vfs.ts";
+export {
+  denoVfs,
+  isOutOfFiles,
+  isOutOfSpace,
+  makeDurably,
+  syncDirectory,
+  systemRandomBytes,
+} from "./vfs/deno_vfs.ts";
 export { sleepMsAfterWork } from "./snapshot/snapshot_throttle.ts";
 export { ETCD_DIGEST_BYTES, withEtcdTrailer } from "./tools/etcd_trailer.ts";
 export { SAVING_SNAPSHOT_NAME, snapshotName } from "./snapshot/snapshot_header.ts";

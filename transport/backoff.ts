@@ -1,12 +1,6 @@
 // The delay before a peer is dialed again.
 
-/** The limits of the random delay before a peer is dialed again. */
-export interface BackoffLimits {
-  /** Longest delay before the first retry, in milliseconds. */
-  readonly delayMsBase: number;
-  /** Longest delay before any retry, in milliseconds. */
-  readonly delayMsMax: number;
-}
+import { backoffDelayMs, type BackoffLimits } from "@raftkv/core/backoff";
 
 /**
  * Exponential backoff with full jitter: each delay is random, up to a limit that doubles with each
@@ -26,12 +20,7 @@ export class Backoff {
 
   /** Counts a failure and returns the delay before the next attempt, in milliseconds. */
   nextDelayMs(): number {
-    const ceiling = Math.min(
-      this.#limits.delayMsMax,
-      this.#limits.delayMsBase * 2 ** this.#failures,
-    );
-    this.#failures += 1;
-    return this.#random() * ceiling;
+    return this.#random() * backoffDelayMs(this.#limits, this.#failures++);
   }
 
   /** Resets the delay to its shortest range, after a link has been stable. */

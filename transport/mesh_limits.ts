@@ -1,7 +1,7 @@
 // The timeouts and limits of a mesh.
 
 import { invariant, LIMITS } from "@raftkv/core";
-import type { BackoffLimits } from "./backoff.ts";
+import type { BackoffLimits } from "@raftkv/core/backoff";
 
 /** The timeouts and limits of a mesh. */
 export interface MeshLimits extends BackoffLimits {

@@ -1,7 +1,7 @@
 // Builds the `raftkv rollback` command lines that resume or undo a change of many keys.
 
 import type { FlagValues, Invocation } from "../command.ts";
-import { printable } from "../terminal/printable.ts";
+import { shellQuote } from "../terminal/shell_quote.ts";
 
 /** The arguments of a rollback. */
 export interface RollbackArguments {
@@ -61,20 +61,4 @@ export function rollbackLineWithEnvEndpoints(
   return rollbackLine(rollback, {
     all: (name) => name === "endpoints" ? [endpoints] : flags.all(name),
   });
-}
-
-function shellQuote(word: string): string {
-  return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, escapeForSingleQuotes).join("")}'`;
-}
-
-/**
- * Escapes a character for use between single quotes. A character that could control a terminal is
- * written as a `printf` substitution.
- */
-function escapeForSingleQuotes(character: string): string {
-  if (character === "'") return "'\\''";
-  // A substitution would drop a line feed, and older shells lack `$'…'`.
-  if (character === "\n" || printable(character) === character) return character;
-  const octal = Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8)}`);
-  return `'"$(printf '${octal.join("")}')"'`;
 }

@@ -1,5 +1,6 @@
 // `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
 
+import { systemTimers } from "@raftkv/client/runtime";
 import { FirstLeaderWaiter } from "./cluster/first_leader.ts";
 import { ClusterPrinter, formatClusterReadyBanner } from "./cluster/printer.ts";
 import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
@@ -72,11 +73,11 @@ async function cluster(
   await noteMisspelledVariables(invocation);
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
-  await using firstLeader = new FirstLeaderWaiter(nodes, after);
+  await using firstLeader = new FirstLeaderWaiter(nodes, systemTimers.after);
   const supervisor = new Supervisor({
     nodes,
     spawn: context.spawnNode,
-    after,
+    after: systemTimers.after,
     onEvent: (event) => {
       printer.event(event);
       firstLeader.onEvent(event);
@@ -124,11 +125,6 @@ async function noteMisspelledVariables({ context, output }: Invocation): Promise
   for (const { variable, resembles } of findMisspelledVariables(names, NODE_SETTINGS)) {
     await output.note(`ignoring the unknown variable ${variable}; did you mean ${resembles}?`);
   }
-}
-
-function after(delayMs: number, callback: () => void): () => void {
-  const timer = setTimeout(callback, delayMs);
-  return () => clearTimeout(timer);
 }
 
 /** Appends advice about `--ports` to a node's message that its port is taken. */

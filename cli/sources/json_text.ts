@@ -3,7 +3,7 @@
 
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../parse/json_check.ts";
-import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
+import { jsonParts, splitConcatenatedJson } from "@raftkv/core/api/json-scanner";
 import { ignoredFieldsWarning } from "./ignored_names.ts";
 import {
   detectExporter,
@@ -33,7 +33,7 @@ interface JsonTextWithLine {
  * @throws {BadLine} if it is not JSON, or does not have the structure of the format
  */
 export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs {
-  const texts = [...splitConcatenatedJson(text)];
+  const texts = [...checkedJsonTexts(text)];
   const [first] = texts;
   if (first === undefined) return { format: format ?? "raftkv", pairs: [] };
   if (texts.length === 1 && first.json.startsWith("{")) {
@@ -101,15 +101,12 @@ function detectExporterOfItems(
   return json.startsWith("{") ? "etcd" : "raftkv";
 }
 
-function* splitConcatenatedJson(text: string): Generator<JsonTextWithLine> {
+function* checkedJsonTexts(text: string): Generator<JsonTextWithLine> {
   const lines = new LineCounter(text);
-  for (let at = skipSpace(text, 0); at < text.length;) {
-    const end = endOfValue(text, at);
-    const json = text.slice(at, end);
+  for (const { json, at } of splitConcatenatedJson(text)) {
     const line = lines.lineAt(at);
     checkJson(json, line);
     yield { json, line };
-    at = skipSpace(text, end);
   }
 }
 

@@ -1,5 +1,6 @@
 // Shows the readable parts of bytes on a terminal.
 
+import { hexdumpRow } from "@raftkv/core/api/byte-text";
 import { countWithNoun } from "../parse/units.ts";
 
 /**
@@ -28,12 +29,12 @@ export function hexdump(bytes: Uint8Array, columns: number): readonly string[] {
   const lines: string[] = [];
   let last = "";
   for (let offset = 0; offset < bytes.length; offset += rowBytes) {
-    const row = formatHexdumpRow(bytes, { offset, rowBytes });
-    if (row !== last) lines.push(`${toPaddedHex(offset, OFFSET_DIGITS)}  ${row}`);
+    const row = hexdumpRow(bytes.subarray(offset, offset + rowBytes), { rowBytes });
+    if (row !== last) lines.push(`${formatOffset(offset)}  ${row}`);
     else if (lines.at(-1) !== "*") lines.push("*");
     last = row;
   }
-  return bytes.length === 0 ? [] : [...lines, toPaddedHex(bytes.length, OFFSET_DIGITS)];
+  return bytes.length === 0 ? [] : [...lines, formatOffset(bytes.length)];
 }
 
 /** Returns the lines of `hexdump -C` in which two values differ, marked with `-` and `+`. */
@@ -45,9 +46,9 @@ export function hexdumpDifference(
   const lines: string[] = [];
   for (let offset = 0; offset < Math.max(before.length, after.length); offset += rowBytes) {
     const [old, current] = [before, after].map((bytes) =>
-      formatHexdumpRow(bytes, { offset, rowBytes })
+      hexdumpRow(bytes.subarray(offset, offset + rowBytes), { rowBytes })
     );
-    const place = toPaddedHex(offset, OFFSET_DIGITS);
+    const place = formatOffset(offset);
     if (old !== current) lines.push(`- ${place}  ${old}`, `+ ${place}  ${current}`);
   }
   return lines;
@@ -62,19 +63,6 @@ function hexdumpBytesPerRow(columns: number): number {
   return columns < WIDE_HEXDUMP_COLUMNS ? HEXDUMP_GROUP_BYTES : 2 * HEXDUMP_GROUP_BYTES;
 }
 
-function formatHexdumpRow(
-  bytes: Uint8Array,
-  { offset, rowBytes }: { readonly offset: number; readonly rowBytes: number },
-): string {
-  const row = bytes.subarray(offset, offset + rowBytes);
-  let digits = "";
-  for (let at = 0; at < rowBytes; at++) {
-    digits += at < row.length ? `${toPaddedHex(row[at]!, 2)} ` : "   ";
-    if ((at + 1) % HEXDUMP_GROUP_BYTES === 0) digits += " ";
-  }
-  return `${digits}|${String.fromCharCode(...row).replace(/[^ -~]/g, ".")}|`;
-}
-
-function toPaddedHex(number: number, digits: number): string {
-  return number.toString(16).padStart(digits, "0");
+function formatOffset(offset: number): string {
+  return offset.toString(16).padStart(OFFSET_DIGITS, "0");
 }

@@ -5,6 +5,7 @@
 // `Blob` it writes a reference into the memory of the process, which this module replaces with the
 // bytes.
 
+import { errorMessageOf } from "@raftkv/core/error-message";
 import v8 from "node:v8";
 import { withoutNodeForms } from "@raftkv/core/deno-kv";
 import { reachableObjectsOf } from "./trim_views.ts";
@@ -59,7 +60,7 @@ export function serialize(value: unknown): Uint8Array {
     return denoInternalCore?.serialize(value, { forStorage: true }) ?? serializeBuiltInTypes(value);
   } catch (cause) {
     if (cause instanceof TypeError) throw cause;
-    throw new TypeError(cause instanceof Error ? cause.message : String(cause), { cause });
+    throw new TypeError(errorMessageOf(cause), { cause });
   }
 }
 

@@ -1,5 +1,7 @@
 // The frames of a WebSocket, as a client without extensions sends and receives them (RFC 6455, section 5).
 
+import { concatBytes } from "@raftkv/core/bytes";
+
 /** The kinds of frame. */
 export const OPCODES = { continuation: 0, text: 1, close: 8, ping: 9, pong: 10 } as const;
 
@@ -54,7 +56,7 @@ export class FrameReader {
     this.#chunks.push(chunk);
     this.#missing -= chunk.length;
     if (this.#missing > 0) return;
-    let bytes = concatBytes(this.#chunks);
+    let bytes = joinChunks(this.#chunks);
     for (;;) {
       // Header bytes that have not arrived count as zeros. The computed frame is then still longer
       // than the bytes at hand, so the loop waits for more.
@@ -73,14 +75,7 @@ export class FrameReader {
   }
 }
 
-/** Returns the bytes of all chunks. */
-export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0]!;
-  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
+/** Returns the bytes of all chunks. Most frames arrive in one chunk, which is not copied. */
+export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
+  return chunks.length === 1 ? chunks[0]! : concatBytes(chunks);
 }

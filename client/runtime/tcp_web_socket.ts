@@ -1,7 +1,7 @@
 // A WebSocket client on a TCP connection (RFC 6455). The built-in classes do not suffice: Deno's has no
 // TCP_NODELAY, Node's accepts no certificates, and neither lets a process exit while it is open.
 
-import { concatBytes, encodeFrame, type Frame, FrameReader, OPCODES } from "./frames.ts";
+import { encodeFrame, type Frame, FrameReader, joinChunks, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 import type { Dial, TcpConnection } from "./network.ts";
 
@@ -93,7 +93,7 @@ export class TcpWebSocket implements ClientSocket {
     if (opcode === OPCODES.ping) this.#connection?.write(encodeFrame(OPCODES.pong, payload));
     else if (opcode === expected) {
       this.#fragments.push(payload);
-      if (isFinal) this.#emit("message", decoder.decode(concatBytes(this.#fragments.splice(0))));
+      if (isFinal) this.#emit("message", decoder.decode(joinChunks(this.#fragments.splice(0))));
     } else if (opcode !== OPCODES.pong) this.close();
   }
 

@@ -1,23 +1,15 @@
 // The pauses between tries.
 
-/** The upper bound of the first retry delay. The bound doubles with each attempt. */
-const BACKOFF_BASE_MS = 25;
-/** The cap on the doubling upper bound of a retry delay. */
-const BACKOFF_MAX_MS = 1_000;
+import { backoffDelayMs } from "@raftkv/core/backoff";
 
-/**
- * The upper bound of the first delay before a node is dialed again. The bound doubles with each
- * failure.
- */
-const REDIAL_MS_FIRST = 500;
-/** The cap on the delay before a node is dialed again. */
-const REDIAL_MS_MAX = 30_000;
+const RETRY_BACKOFF = { delayMsBase: 25, delayMsMax: 1_000 };
+const REDIAL_BACKOFF = { delayMsBase: 500, delayMsMax: 30_000 };
 
 /**
  * Returns the delay before a node is dialed again: exponential backoff, randomly reduced by up to half.
  */
 export function redialDelayMs(failures: number, random: number): number {
-  return (1 - random / 2) * Math.min(REDIAL_MS_MAX, REDIAL_MS_FIRST * 2 ** (failures - 1));
+  return (1 - random / 2) * backoffDelayMs(REDIAL_BACKOFF, failures - 1);
 }
 
 /**
@@ -25,5 +17,5 @@ export function redialDelayMs(failures: number, random: number): number {
  * spread out.
  */
 export function backoffMs(attempts: number, random: number): number {
-  return random * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (attempts - 1));
+  return random * backoffDelayMs(RETRY_BACKOFF, attempts - 1);
 }

@@ -33,6 +33,15 @@ export function* jsonParts(text: string): Generator<JsonPart> {
   }
 }
 
+/** Yields values that follow each other, as `jq` writes them. Any of them may be malformed. */
+export function* splitConcatenatedJson(text: string): Generator<Omit<JsonPart, "name">> {
+  for (let at = skipSpace(text, 0); at < text.length;) {
+    const end = endOfValue(text, at);
+    yield { json: text.slice(at, end), at };
+    at = skipSpace(text, end);
+  }
+}
+
 /** Yields the strings, numbers, literals and punctuation marks. `{}` and `[]` are one token each. */
 export function* jsonTokens(text: string): Generator<string> {
   for (let at = skipSpace(text, 0); at < text.length;) {

@@ -2,6 +2,7 @@
 // then by a trial handshake. The handshake finds what Deno's TLS cannot use, such as a key on Ed448
 // or secp256k1, RSA of 1,024 bits, or an RSA-PSS signature whose salt is longer than its hash.
 
+import { errorMessageOf } from "@raftkv/core";
 import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";
 import type { Certificates } from "../config/credential_files.ts";
 import type { Clock } from "../host/host.ts";
@@ -92,7 +93,7 @@ export class CertificateValidator implements Disposable {
 }
 
 function failedHandshakeStatus(error: unknown): CertificateValidationStatus {
-  const cause = error instanceof Error ? error.message : String(error);
+  const cause = errorMessageOf(error);
   const reason = `A handshake of the node with itself fails (${cause}); for the certificate and ` +
     "its CAs, use keys on P-256 or P-384, or RSA of 2,048 to 4,096 bits without PSS";
   return { kind: "failed", reason };

@@ -1,5 +1,6 @@
 // The present certificates, secrets and root token of a node.
 
+import { errorMessageOf } from "@raftkv/core";
 import { VOUCHED } from "@raftkv/core/kv";
 import {
   type Certificates,
@@ -170,7 +171,7 @@ export class Credentials implements Disposable {
         else this.#reloadSecret(what);
         this.#problems.delete(what);
       } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = errorMessageOf(error);
         if (reason !== this.#problems.get(what)) {
           this.#onEvent({ kind: "not_reloaded", what, reason });
         }

@@ -1,6 +1,7 @@
 // The warnings that an embedded node prints if its program has no `onEvent`. They cover only
 // problems that need a person, once for each episode, so a healthy node prints nothing.
 
+import { errorMessageOf } from "@raftkv/core";
 import { describeMemory } from "@raftkv/core/api";
 import type { NodeEvent } from "@raftkv/server";
 import { describeAwaitedFounders, describeUnreachableVoters } from "@raftkv/server/log";
@@ -106,7 +107,7 @@ function describeProblem(event: NodeEvent, wording: FlagRewriter): string | null
       return "The node reaches a majority again";
     case "failed": {
       const { error } = event;
-      return `The node has failed: ${error instanceof Error ? error.message : String(error)}`;
+      return `The node has failed: ${errorMessageOf(error)}`;
     }
     default:
       return null;

@@ -1,5 +1,6 @@
 // Opens a node of a custom state machine in this process.
 
+import { errorMessageOf } from "@raftkv/core";
 import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
 import { checkOptionNames, type OptionNames } from "@raftkv/client/direct";
 import { ApiError } from "@raftkv/core/api";
@@ -92,7 +93,7 @@ export async function openMachine<State, Command, Result, Query, Answer>(
   const running = await startMachine(machine, config, options);
   const { node } = running;
   let end: string | null = null;
-  node.finished.catch((error) => end = error instanceof Error ? error.message : String(error));
+  node.finished.catch((error) => end = errorMessageOf(error));
   const run = <T>({ signal }: MachineCallOptions, work: () => Promise<T>) =>
     end === null
       ? awaitUnlessAborted(signal, work)

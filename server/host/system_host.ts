@@ -1,6 +1,7 @@
 // The host of a node in production. It and the other `system_` files of this folder implement
 // host.ts with the runtime.
 
+import { systemRandomBytes } from "@raftkv/storage";
 import { nextTick } from "node:process";
 import { setImmediate, setTimeout } from "node:timers";
 import { Scheduler } from "../scheduler.ts";
@@ -8,7 +9,6 @@ import type { Host } from "./host.ts";
 import { systemClock } from "./system_clock.ts";
 import { systemDisk } from "./system_disk.ts";
 import { systemNetwork } from "./system_network.ts";
-import { systemRandomBytes } from "./system_random.ts";
 import { systemResources } from "./system_resources.ts";
 
 /**

@@ -1,5 +1,6 @@
 // etcd's JSON gateway, which offers each method of etcd's API as an HTTP POST.
 
+import { splitConcatenatedJson } from "@raftkv/core/api/json-scanner";
 import { Buffer } from "node:buffer";
 import { Hono } from "hono";
 import { ApiError } from "@raftkv/core/api";
@@ -9,11 +10,7 @@ import {
   type OpenCall,
   unimplementedError,
 } from "../etcd/protocol/dispatcher.ts";
-import {
-  jsonChunks,
-  parseMessageFromJsonText,
-  splitConcatenatedJson,
-} from "../etcd/protocol/json.ts";
+import { jsonChunks, parseMessageFromJsonText } from "../etcd/protocol/json.ts";
 import {
   CHUNK_BYTES,
   encodedSizeUpToCutoff,
@@ -190,7 +187,7 @@ async function* parseRequestStream(
   const { host: { scheduler }, monitor } = dispatcher.service;
   let isFirst = true;
   try {
-    for (const part of splitConcatenatedJson(text)) {
+    for (const { json: part } of splitConcatenatedJson(text)) {
       // The first message was already counted, as the HTTP request.
       if (!isFirst) monitor.clients.onRequest(call.caller);
       isFirst = false;

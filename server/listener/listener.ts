@@ -30,6 +30,7 @@
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
 // - An error of `accept` or of one connection never ends the listener.
 
+import { errorMessageOf } from "@raftkv/core";
 import type { Duplex } from "node:stream";
 import { LogThrottle } from "@raftkv/core/reminder";
 import { isOutOfFiles } from "@raftkv/storage";
@@ -146,7 +147,7 @@ class PortListener implements NodeListener {
         else incoming.stream.close();
       } catch (error) {
         if (this.#isClosing) return;
-        this.#report(error instanceof Error ? error.message : String(error));
+        this.#report(errorMessageOf(error));
         if (isOutOfFiles(error)) this.#connections.evict(this.#connections.longestWaiting());
         await sleep(this.#options.host.clock, ACCEPT_RETRY_PAUSE_MS);
       }

@@ -39,7 +39,7 @@ import {
   copyResultForCaller,
   decodeResult,
   encodeResult,
-  errorMessageOf,
+  messageOfApplyFailure,
   parseJsonOrThrow,
   resultBytesForStateHash,
 } from "./results.ts";
@@ -334,7 +334,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       return { kind: "applied", result };
     } catch (error) {
       // Every node gets the same error from the same command, and must continue.
-      const refused = { kind: "refused", message: errorMessageOf(error) } as const;
+      const refused = { kind: "refused", message: messageOfApplyFailure(error) } as const;
       return mayHaveChanged ? { ...refused, mayHaveChanged } : refused;
     }
   }

@@ -3,7 +3,7 @@
 
 import { DecodeError } from "@raftkv/core/codec";
 import { readState, writeState } from "@raftkv/core/machine";
-import { VERSIONS } from "@raftkv/core";
+import { errorMessageOf, VERSIONS } from "@raftkv/core";
 import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
@@ -87,9 +87,9 @@ function parseTaggedResult<Result>(text: string): MachineResult<Result> {
 }
 
 /** Returns the text of whatever `apply` has thrown, which may come from a command. */
-export function errorMessageOf(thrown: unknown): string {
+export function messageOfApplyFailure(thrown: unknown): string {
   try {
-    return String(thrown instanceof Error ? thrown.message : thrown);
+    return String(errorMessageOf(thrown));
   } catch {
     return "The state machine threw a value without a text";
   }

@@ -2,6 +2,7 @@
 // node with `--heal on` first asks the listed members whether the cluster exists, and then replaces
 // the member that it was before it lost its data.
 
+import { backoffDelayMs } from "@raftkv/core/backoff";
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import {
   decideWhetherNodeMustStop,
@@ -346,7 +347,7 @@ async function backOffAfterRound(
   round: number,
   { host, signal }: MembersClientOptions,
 ): Promise<void> {
-  await sleep(host.clock, Math.min(RETRY_PAUSE_MS_MAX, RETRY_PAUSE_MS_MIN * 2 ** round), signal);
+  await sleep(host.clock, backoffDelayMs(RETRY_BACKOFF, round), signal);
 }
 
 /**
@@ -449,5 +450,4 @@ const REQUEST_TIMEOUT_MS = 5_000;
 const HEAL_POLL_TIMEOUT_MS = 2_000;
 const FIND_MEMBERS_TIMEOUT_MS = 500;
 const HEAL_ROUNDS_BEFORE_REPORTING = 4;
-const RETRY_PAUSE_MS_MIN = 100;
-const RETRY_PAUSE_MS_MAX = 2_000;
+const RETRY_BACKOFF = { delayMsBase: 100, delayMsMax: 2_000 };

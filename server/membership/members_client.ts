@@ -1,5 +1,6 @@
 // Reads or changes the members of a cluster over HTTP, which needs no link with a member.
 
+import { errorMessageOf } from "@raftkv/core";
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { QuorumConfirmedMemberList, RosterAnswer } from "@raftkv/core/replica";
 import type { Member, NodeId } from "@raftkv/core/raft";
@@ -154,7 +155,7 @@ async function fetchMembersEndpoint(
     if (timeout.signal.aborted) return { reason: "The node at this URL did not respond in time" };
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = errorMessageOf(cause);
     const reason = explainTlsFailure(text, "--tls-ca") ??
       text.replace(/^.*client error \(\w+\): /s, "");
     return { reason };

@@ -1,5 +1,7 @@
 // The progress and the findings of a run, on the terminal and in a file beside the nodes' logs.
 
+import { errorMessageOf } from "@raftkv/core";
+
 /** The record of a run. A finding fails the run at the end of its round. */
 export class Journal {
   /** The first finding of each source: later ones mostly follow from it. */
@@ -20,7 +22,7 @@ export class Journal {
   /** Notes a broken promise. The file also gets the stack and the causes. */
   fail(source: string, error: unknown): void {
     if (this.findings.has(source)) return;
-    this.findings.set(source, error instanceof Error ? error.message : String(error));
+    this.findings.set(source, errorMessageOf(error));
     this.note(`FAILED ${source}: ${this.findings.get(source)}`);
     Deno.writeTextFileSync(this.#path, `${Deno.inspect(error)}\n`, { append: true });
   }

@@ -33,12 +33,12 @@ Deno.test("the layering rule reports imports that violate the layer order or pac
     [
       "client/a.ts",
       "@raftkv/core",
-      'client may import core/api, core/identity, core/session-use, not "@raftkv/core"',
+      'client may import core/api, core/backoff, core/bytes, core/identity, core/session-use, not "@raftkv/core"',
     ],
     [
       "client/a.ts",
       "@raftkv/core/apis",
-      'client may import core/api, core/identity, core/session-use, not "@raftkv/core/apis"',
+      'client may import core/api, core/backoff, core/bytes, core/identity, core/session-use, not "@raftkv/core/apis"',
     ],
     [
       "client/a.ts",

@@ -8,7 +8,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   core: [],
   storage: ["core"],
   transport: ["core"],
-  client: ["core/api", "core/identity", "core/session-use"],
+  client: ["core/api", "core/backoff", "core/bytes", "core/identity", "core/session-use"],
   server: ["core", "storage", "transport"],
   cli: ["server", "client", "denokv", "storage", "core"],
   sim: ["core", "storage", "transport/frame", "transport/links"],

@@ -39,6 +39,7 @@ const SYSTEM_DEFAULTS: readonly string[] = [
   "makeDurably",
   "syncDirectory",
   "pauseFor",
+  "systemRandomBytes",
   "systemTimers",
   "dialWs",
   "dialWsWithHeadersAndCallbacks",

@@ -1,5 +1,7 @@
 // Numbers, times and lists in words.
 
+import { inLargestUnit } from "@raftkv/core/api/byte-text";
+
 /** Formats an integer with thousands separators: "1,234". */
 export function formatInteger(value: number): string {
   return value.toLocaleString("en");
@@ -28,8 +30,8 @@ export function formatDuration(ms: number): string {
 
 /** Formats a number of bytes in the largest binary unit that it fills, up to GiB: "1.5 KiB". */
 export function formatByteSize(bytes: number): string {
-  const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;
-  return `${formatMeasurement(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
+  const { size, unit } = inLargestUnit(bytes);
+  return `${formatMeasurement(size)} ${unit}`;
 }
 
 /** Truncates a text to `length` characters and adds an ellipsis, if it is longer than that. */

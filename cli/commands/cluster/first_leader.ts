@@ -1,5 +1,6 @@
 // Waits for the first leader of a local cluster, without a token or a certificate.
 
+import type { Timers } from "@raftkv/client";
 import { connect, KvError } from "@raftkv/client";
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { nameOf } from "@raftkv/core/raft";
@@ -7,7 +8,7 @@ import { clientTransport } from "../../connect/client_transport.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeMsAsSeconds } from "../../parse/units.ts";
 import type { PlannedNode } from "./plan.ts";
-import type { ClusterEvent, StartTimer } from "./supervisor.ts";
+import type { ClusterEvent } from "./supervisor.ts";
 
 /** The result of waiting for a local cluster's first leader. */
 export interface FirstLeaderResult {
@@ -26,7 +27,7 @@ const LEADER_WAIT_MS_MAX = 60_000;
  */
 export class FirstLeaderWaiter implements AsyncDisposable {
   readonly #nodes: readonly PlannedNode[];
-  readonly #after: StartTimer;
+  readonly #after: Timers["after"];
   readonly #owned = new AsyncDisposableStack();
   readonly #logged = Promise.withResolvers<FirstLeaderResult["leader"]>();
   /**
@@ -39,7 +40,7 @@ export class FirstLeaderWaiter implements AsyncDisposable {
   /** The reasons why members cannot be reached, by id. */
   readonly #unreachable = new Map<string, string>();
 
-  constructor(nodes: readonly PlannedNode[], after: StartTimer) {
+  constructor(nodes: readonly PlannedNode[], after: Timers["after"]) {
     this.#nodes = nodes;
     this.#after = after;
   }

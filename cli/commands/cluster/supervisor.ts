@@ -1,5 +1,7 @@
 // Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
+import type { Timers } from "@raftkv/client";
+import { backoffDelayMs } from "@raftkv/core/backoff";
 import type { NodeReport } from "@raftkv/server/log";
 import { EXIT, NO_RESTART_EXIT_CODES } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
@@ -25,13 +27,10 @@ export type ClusterEvent =
   /** A node did not stop in time and was killed. */
   | { readonly kind: "killed"; readonly node: string };
 
-/** Calls back after a delay; returns a function that cancels the timer. */
-export type StartTimer = (delayMs: number, callback: () => void) => () => void;
-
 interface SupervisorOptions {
   readonly nodes: readonly PlannedNode[];
   readonly spawn: SpawnNode;
-  readonly after: StartTimer;
+  readonly after: Timers["after"];
   readonly onEvent: (event: ClusterEvent) => void;
 }
 
@@ -40,8 +39,7 @@ export class ClusterFailed extends Error {
   override readonly name = "ClusterFailed";
 }
 
-const RESTART_DELAY_MS_FIRST = 500;
-const RESTART_DELAY_MS_MAX = 10_000;
+const RESTART_BACKOFF = { delayMsBase: 500, delayMsMax: 10_000 };
 /** After a node has run this long, its restart delay is reset to the shortest one. */
 const BACKOFF_RESET_MS = 30_000;
 /** The time that a node has to transfer its leadership and close its files. */
@@ -187,7 +185,7 @@ export class Supervisor {
       this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
       return;
     }
-    const restartMs = Math.min(RESTART_DELAY_MS_MAX, RESTART_DELAY_MS_FIRST * 2 ** slot.crashes);
+    const restartMs = backoffDelayMs(RESTART_BACKOFF, slot.crashes);
     slot.crashes += 1;
     this.#options.onEvent({ kind: "died", node: id, reason, restartMs });
     slot.cancelTimer = this.#options.after(restartMs, () => {

@@ -4,6 +4,7 @@
 import { type Command, flagsOf, walkCommands } from "../../command.ts";
 import type { Flag } from "../../flag.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";
+import { shellQuote } from "../../terminal/shell_quote.ts";
 
 /** A command, with the subcommands and flags that may follow it. */
 export interface CommandNode {
@@ -115,9 +116,4 @@ function valuedFlagCasePatterns(nodes: readonly CommandNode[]): readonly string[
   return [{ path: "*", flags: COMMON_FLAGS }, ...nodes].flatMap(({ path, flags }) =>
     flags.filter(({ value }) => value !== undefined).map(({ name }) => `${path} --${name}`)
   );
-}
-
-/** Quotes a string in the way that all three shells understand. */
-function shellQuote(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }

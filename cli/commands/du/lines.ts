@@ -1,5 +1,6 @@
 // The text of `raftkv du`. Its columns have fixed widths, so that each row can be printed at once.
 
+import { inLargestUnit } from "@raftkv/core/api/byte-text";
 import { denoKeyOf } from "@raftkv/core/deno-kv";
 import { printable, printableKey } from "../../terminal/printable.ts";
 import type { Row } from "./rows.ts";
@@ -15,9 +16,8 @@ export function formatRow(row: Row): string {
 
 /** Formats a number of bytes in the largest unit that it reaches, up to GiB: `8.6 MiB`. */
 export function sizeText(bytes: number): string {
-  const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each);
-  if (power === undefined) return `${bytes} B`;
-  return `${(bytes / 1_024 ** power).toFixed(1)} ${"KMG"[power - 1]}iB`;
+  const { size, unit } = inLargestUnit(bytes);
+  return `${unit === "B" ? size : size.toFixed(1)} ${unit}`;
 }
 
 /** Returns the name of a row: a key or prefix as other commands accept it, or else a label. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { errorMessageOf } from "@raftkv/core/error-message";
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
@@ -222,7 +223,7 @@ export class EtcdClient implements Disposable {
       return await connectTls(this.url, { ...tls, protocol: "h2", signal });
     } catch (error) {
       ended.throwIfAborted();
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessageOf(error);
       const isSilent = timeout.aborted && !(error instanceof UnansweredLookupError);
       const message = isSilent ? `No response within ${timeoutMs} ms` : reason;
       throw new GrpcError(STATUS.unavailable, message);

@@ -35,23 +35,6 @@ export async function parseMessageFromJsonText(
   return messageFromJson(type, input.result) ?? throwInvalidArgument("The body is not an object");
 }
 
-/** Splits the concatenated JSON objects of a streaming request. The last one may be malformed. */
-export function* splitConcatenatedJson(text: string): Generator<string> {
-  let start = 0;
-  let depth = 0;
-  let isInString = false;
-  for (let at = 0; at < text.length; at++) {
-    const character = text[at];
-    if (character === "\\") at++;
-    else if (character === '"') isInString = !isInString;
-    else if (!isInString && character === "{") depth++;
-    else if (!isInString && character === "}" && --depth === 0) {
-      yield text.slice(start, start = at + 1);
-    }
-  }
-  if (text.slice(start).trim() !== "") yield text.slice(start);
-}
-
 function messageFromJson(type: MessageType, json: unknown): Message | undefined {
   if (json === null || Object.getPrototypeOf(json) !== Object.prototype) return undefined;
   const message = { ...type.defaults };

@@ -1,8 +1,9 @@
 // The client's own WebSocket, on a connection whose bytes the test decides.
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { createHash } from "node:crypto";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { concatBytes, encodeFrame, OPCODES } from "../../../client/runtime/frames.ts";
+import { encodeFrame, OPCODES } from "../../../client/runtime/frames.ts";
 import { TcpWebSocket } from "../../../client/runtime/tcp_web_socket.ts";
 import { until } from "../../support/harness/until.ts";
 

@@ -1,5 +1,6 @@
 // The simulated cluster of a scenario, with its clients and its recorder.
 
+import { errorMessageOf } from "@raftkv/core";
 import {
   type BatchId,
   configurationOf,
@@ -130,7 +131,7 @@ export class World {
   }
 
   #onViolation(error: unknown): void {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessageOf(error);
     this.recorder.onViolation(message.split(": {")[0]!);
   }
 }

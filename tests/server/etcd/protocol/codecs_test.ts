@@ -1,12 +1,9 @@
 // The Protocol Buffers and the JSON of etcd's messages.
 
+import { splitConcatenatedJson } from "@raftkv/core/api/json-scanner";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
-import {
-  jsonChunks,
-  parseMessageFromJsonText,
-  splitConcatenatedJson,
-} from "../../../../server/etcd/protocol/json.ts";
+import { jsonChunks, parseMessageFromJsonText } from "../../../../server/etcd/protocol/json.ts";
 import {
   type Field,
   type Message,
@@ -179,8 +176,8 @@ Deno.test("parseJson accepts both protobuf JSON forms of names, enums, integers 
     await assertRejects(() => parsed(TXN, text), GrpcError);
   }
   assertEquals([...splitConcatenatedJson('{"a":"}\\""} {"b":{}}\n{')], [
-    '{"a":"}\\""}',
-    ' {"b":{}}',
-    "\n{",
+    { json: '{"a":"}\\""}', at: 0 },
+    { json: '{"b":{}}', at: 12 },
+    { json: "{", at: 21 },
   ]);
 });
