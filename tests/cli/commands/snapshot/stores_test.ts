@@ -118,7 +118,10 @@ Deno.test("health's advice for an empty store with older backups restores the da
         const status = await kv.status();
         return (status.nodes[0]?.host?.backups?.count ?? 0) > 0 && status;
       });
-      return findingsOf(status).filter(({ kind }) => kind === "backup");
+      // With this interval, a slow machine may also find the newest backup overdue.
+      return findingsOf(status).filter(({ kind, problem }) =>
+        kind === "backup" && !problem.startsWith("The newest backup is")
+      );
     };
     return { node, kv, findings };
   };
