@@ -13,6 +13,7 @@ import { joined, Log, put } from "../../core/kv/apply.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { LINUX, needs } from "../../support/needs.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { unlessWindows } from "../../support/windows.ts";
 
 const KEYS = 200;
 const VALUE_BYTES = 10_000;
@@ -279,10 +280,16 @@ Deno.test("a reader fails if the scratch file does not return its blocks within 
   await failed;
 });
 
-Deno.test("the scratch file on a real disk has no name, and returns what was written", async () => {
+Deno.test("the scratch file on a real disk has no name", unlessWindows("unlink"), async () => {
   using directory = new TemporaryDirectory();
   const file = await systemDisk.openUnnamed(directory.path);
   assertEquals([...Deno.readDirSync(directory.path)], []);
+  await file.close();
+});
+
+Deno.test("the scratch file on a real disk returns what was written", async () => {
+  using directory = new TemporaryDirectory();
+  const file = await systemDisk.openUnnamed(directory.path);
   await file.writeAt(5, Uint8Array.of(1, 2, 3));
   await file.sync();
   await file.truncate(7);
