@@ -1,6 +1,7 @@
 // Errors of the command line itself, not of the cluster.
 
 import { KvError } from "@raftkv/client";
+import { errorMessageOf } from "@raftkv/core/error-message";
 import { EXIT, type ExitCode } from "./exit_code.ts";
 
 /** An error in the command line. It causes exit code 2, and a pointer to `--help`. */
@@ -53,7 +54,7 @@ export class BadLine extends Error {
 /** Returns the message of any thrown value, preceded by the line number for a `BadLine`. */
 export function reasonOf(error: unknown): string {
   if (error instanceof BadLine) return `Line ${error.line}: ${error.message}`;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessageOf(error);
 }
 
 /** Returns the message of an error without its full stop, for a sentence that goes on. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { errorMessageOf } from "@raftkv/core";
+import { errorMessageOf } from "@raftkv/core/error-message";
 import { ConfigError } from "./config_sources.ts";
 import { ROOT_TOKEN_SETTING } from "./root_token.ts";
 import { decodeText, EncodingError } from "./text_file.ts";
