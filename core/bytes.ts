@@ -29,7 +29,11 @@ export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-const HEX_BY_BYTE = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+// The mark lets a bundler leave the table out of the client, which does not use it.
+const HEX_BY_BYTE = /* @__PURE__ */ Array.from(
+  { length: 256 },
+  (_, byte) => byte.toString(16).padStart(2, "0"),
+);
 
 /** Returns two hexadecimal digits for each character of a binary string. */
 export function toHex(binary: string): string {
