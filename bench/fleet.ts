@@ -1,6 +1,7 @@
 // Many clients with a lease and a watch each, through restarts and an overload:
 // `deno task bench fleet`.
 
+import { errorMessageOf } from "@raftkv/core/error-message";
 import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
 import { writeBundle } from "../tools/bundle/main.ts";
 import { ETCD } from "./compare/etcd_system.ts";
@@ -74,6 +75,6 @@ async function measure(settings: RunSettings): Promise<Pick<RunResult, "outcomes
   } catch (error) {
     interruption.throwIfAborted();
     console.error("Cannot finish the run:", error);
-    return { outcomes, failure: error instanceof Error ? error.message : `${error}` };
+    return { outcomes, failure: errorMessageOf(error) };
   }
 }

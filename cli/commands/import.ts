@@ -1,6 +1,7 @@
 // `raftkv import`: imports keys and values from a file or a server.
 
 import type { Client } from "@raftkv/client";
+import { systemTimers } from "@raftkv/client/runtime";
 import { UsageError } from "../failures.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient, timeoutMsOf } from "../connect/connection.ts";
@@ -227,10 +228,7 @@ async function importInput(invocation: Invocation<"yes">, source: OpenedImport):
     skip,
     signal,
     writerOf: (pair) => needsEtcdApi(pair, format) ? viaEtcd : native,
-    after: (delayMs, run) => {
-      const timer = setTimeout(run, delayMs);
-      return () => clearTimeout(timer);
-    },
+    after: systemTimers.after,
     onStored: (count, bytes) => {
       const elapsedMs = performance.now() - startedMs;
       painter.paint({ count, bytes, bytesTotal: end, elapsedMs });

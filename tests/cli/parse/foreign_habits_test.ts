@@ -59,7 +59,7 @@ Deno.test("import recognizes and points out a backup file, an INI file and a tru
     using folder = new TemporaryDirectory();
     await command(`snapshot save ${folder.path}/b`);
     assertMatch(await said(await Deno.readFile(`${folder.path}/b`)), /This is a backup/);
-    assertMatch(await said("; shop\r\n\r\n[db]\r\nport=1\r\n"), /INI and TOML/);
+    assertMatch(await said("; shop\r\n\r\n[db]\r\nport=1\r\n"), /TOML or INI/);
     const page = (more: boolean) => JSON.stringify({ header: { cluster_id: 1 }, kvs: [], more });
     assertMatch(await said(page(true)), /^note: .*without --limit/);
     assertEquals(await said(page(true) + page(false)), "");

@@ -191,7 +191,7 @@ Deno.test("importPairs counts pairs with an unknown outcome separately, even aft
   const { stored, failure } = await importWith(async ([first]) => {
     await turns(9_000);
     if (first!.line === 1) throw new Error("No luck");
-    if (first!.line > 2 * BATCH_PAIRS_MAX) {
+    if (first!.line! > 2 * BATCH_PAIRS_MAX) {
       throw new KvError("No response", { code: "timeout", retryable: false, outcome: "unknown" });
     }
   }, { pairs: pairs(2 * BATCH_PAIRS_MAX + 5) });
