@@ -2,8 +2,8 @@
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { toBinaryString } from "@raftkv/core/codec";
-import { createTextDecoder } from "@raftkv/server/text";
-import { BadLine, reasonOf } from "../failures.ts";
+import { createTextDecoder, EncodingError } from "@raftkv/server/text";
+import { BadLine } from "../failures.ts";
 import { LINE_LENGTH_MAX } from "./lines.ts";
 
 /** The largest text that is read as a whole; a string of the runtime may be twice as long. */
@@ -69,9 +69,13 @@ export class TextStream implements AsyncIterable<string> {
       );
     }
     const decode = createTextDecoder(start);
-    yield* this.#decodeChunk(start, decode);
-    for await (const chunk of chunks) yield* this.#decodeChunk(chunk, decode);
-    yield decode(new Uint8Array());
+    try {
+      yield* this.#decodeChunk(start, decode);
+      for await (const chunk of chunks) yield* this.#decodeChunk(chunk, decode);
+      yield decode(new Uint8Array());
+    } catch (error) {
+      throw error instanceof EncodingError ? new BadLine(this.#line, error.message) : error;
+    }
   }
 
   /** Decodes line by line, so that an error names its line, and comes after the text before it. */
@@ -88,10 +92,8 @@ export class TextStream implements AsyncIterable<string> {
         if (part.includes("\n")) this.#line++;
         text += part;
       }
-    } catch (error) {
+    } finally {
       yield text;
-      throw new BadLine(this.#line, reasonOf(error));
     }
-    yield text;
   }
 }

@@ -240,6 +240,7 @@ Deno.test("input is decoded by its byte-order mark, and other non-UTF-8 input is
   assertEquals(await read(utf16(true)), pairs);
   assertEquals(await read(utf16(false)), pairs);
   const latin = Uint8Array.from(text, (each) => each.charCodeAt(0) & 0xff);
+  await refuses(Uint8Array.of(...new TextEncoder().encode("A=1\nB="), 0xc3), 2, "neither UTF-8");
   const withoutMark = utf16(true).slice(2, 20);
   for (const bytes of [withoutMark, utf16(true).slice(0, -1), latin, "A=1\0"]) {
     await assertRejects(
