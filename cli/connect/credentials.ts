@@ -89,7 +89,9 @@ export function hasCertificates(invocation: Invocation): boolean {
  */
 export function tokenFromEnvironment({ context }: Invocation): string {
   const given = context.env("RAFTKV_TOKEN")?.trim() ?? "";
-  return /^\d{0,15}$/.test(given) ? context.env("RAFTKV_ACCESS_TOKEN") ?? "" : given;
+  // A fencing token of 16 digits, as after a restore, is long enough for a root token.
+  const isOwn = !/^\d{0,15}$/.test(given) && given !== context.env("RAFTKV_FENCING_TOKEN");
+  return isOwn ? given : context.env("RAFTKV_ACCESS_TOKEN") ?? "";
 }
 
 function tokenOf(invocation: Invocation): string | undefined {

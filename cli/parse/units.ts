@@ -74,7 +74,9 @@ export function parseDays(text: string, name: string): number {
  * @throws {UsageError} if it is anything else
  */
 export function parseCount(text: string, name: string, { min = 0 } = {}): number {
-  if (/^\d{1,15}$/.test(text) && Number(text) >= min) return Number(text);
+  // After a restore, revisions have 16 digits.
+  const count = /^\d+$/.test(text) ? Number(text) : NaN;
+  if (Number.isSafeInteger(count) && count >= min) return count;
   throw new UsageError(`Cannot read ${name}: Expected an integer of at least ${min}: "${text}"`);
 }
 

@@ -116,11 +116,11 @@ export class Guard {
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === CACHED_TOKEN_HASHES_MAX) this.#hashes.clear();
-      hash = /^\d{1,15}$/.test(token) ? MISTAKEN_FENCING_TOKEN_CREDENTIAL : hashToken(token);
-      this.#hashes.set(token, hash);
+      this.#hashes.set(token, hash = hashToken(token));
     }
-    return this.#credentials.builtInByHash.has(hash) || this.isEnforced ||
-        token.startsWith(TOKEN_PREFIX) || hash === SECRETLESS_MEMBER_HASH
+    if (this.#credentials.builtInByHash.has(hash)) return hash;
+    if (/^\d{1,16}$/.test(token)) hash = MISTAKEN_FENCING_TOKEN_CREDENTIAL;
+    return this.isEnforced || token.startsWith(TOKEN_PREFIX) || hash === SECRETLESS_MEMBER_HASH
       ? hash
       : "";
   }

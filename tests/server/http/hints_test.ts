@@ -23,5 +23,6 @@ Deno.test("using a fencing token as the bearer token gets an error that points t
     return error.message;
   };
   assertMatch(await failureOf("12"), /RAFTKV_ACCESS_TOKEN/);
+  assertMatch(await failureOf("1799415107780634"), /RAFTKV_ACCESS_TOKEN/);
   assertNotMatch(await failureOf("rkv_unknown"), /fencing/);
 });
