@@ -24,19 +24,22 @@ Object.assign(globalThis, {
   },
 });
 
-/** A listener of a signal counts until it is collected. */
-let listeners: WeakRef<object>[] = [];
+/**
+ * A listener counts until it or its signal is collected. Node's `fetch` gives all signals the same
+ * function, which never is.
+ */
+let listeners: WeakRef<object>[][] = [];
 let sweepAt = 1_000;
 const { addEventListener } = AbortSignal.prototype;
 Object.assign(AbortSignal.prototype, {
   addEventListener(...args: Parameters<typeof addEventListener>) {
-    if (listeners.push(new WeakRef(args[1])) > sweepAt) sweep();
+    if (listeners.push([new WeakRef(args[1]), new WeakRef(this)]) > sweepAt) sweep();
     addEventListener.apply(this, args);
   },
 });
 
 function sweep(): void {
-  listeners = listeners.filter((each) => each.deref() !== undefined);
+  listeners = listeners.filter((pair) => pair.every((each) => each.deref() !== undefined));
   sweepAt = 1_000 + 2 * listeners.length;
 }
 
