@@ -216,8 +216,14 @@ export class Http2Connection implements Connection {
   }
 
   #readFrames(reader: FrameReader): void {
+    let lastId = 0;
     try {
-      for (let frame = reader.next(); frame !== null; frame = reader.next()) this.#onFrame(frame);
+      for (let frame = reader.next(); frame !== null; frame = reader.next()) {
+        this.#onFrame(frame);
+        if (frame.type === FRAME_TYPE.headers || frame.type === FRAME_TYPE.data) {
+          lastId = frame.streamId;
+        }
+      }
     } catch (error) {
       if (!(error instanceof Http2ConnectionError || error instanceof DecodeError)) throw error;
       this.#goAway(
@@ -227,8 +233,17 @@ export class Http2Connection implements Connection {
       this.#closeStreams();
     }
     this.#adjustStreamWindows();
+    // Deno's KV client has Nagle's algorithm on, and so holds the rest of a request until TCP
+    // acknowledges its start, which Linux delays by 40 ms. Any frame carries that acknowledgement.
+    if (this.#streams.get(lastId)?.awaitsBody) this.#credit(1);
     this.#pump();
     this.#requests.dispatch();
+  }
+
+  /** Widens the flow-control window of the connection. */
+  #credit(sizeBytes: number): void {
+    this.#output.control({ type: FRAME_TYPE.windowUpdate, streamId: 0 }, [sizeBytes]);
+    this.#receivedBytes -= sizeBytes;
   }
 
   #onFrame(frame: Frame): void {
@@ -291,8 +306,7 @@ export class Http2Connection implements Connection {
     if (this.#receivedBytes < this.#windowBytes / 4) return;
     // The client must learn of smaller windows before it may send more.
     this.#adjustStreamWindows();
-    this.#output.control({ type: FRAME_TYPE.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
-    this.#receivedBytes = 0;
+    this.#credit(this.#receivedBytes);
   }
 
   #onWindowUpdate(streamId: number, sizeBytes: number): void {

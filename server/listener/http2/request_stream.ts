@@ -182,6 +182,10 @@ export class RequestStream extends Http2Stream {
     this.#admittedBytes = bytesMax;
   }
 
+  override get awaitsBody(): boolean {
+    return !this.#isRequestEnded && this.#failure === null;
+  }
+
   get path(): string {
     return this.#head.headers.get(":path") ?? "";
   }

@@ -113,6 +113,11 @@ export abstract class Http2Stream {
   /** Called when `deadlineMs` has passed, because the client sends or reads too slowly. */
   abstract expire(): void;
 
+  /** Whether the stream cannot be answered before more of its request arrives. */
+  get awaitsBody(): boolean {
+    return false;
+  }
+
   /** An object that identifies the stream's connection. */
   get connection(): object {
     return this.owner;

@@ -28,6 +28,7 @@ const literal = (
 ) => [0, name.length, ...Buffer.from(name), value.length, ...Buffer.from(value)];
 const times = (count: number, make: (stream: number) => number[]) =>
   Array.from({ length: count }, (_, at) => make(2 * at + 1)).flat();
+const isNoCredit = (name: string) => name !== "windowUpdate";
 const echo: HttpHandler = ({ body, failure }) => ok(failure?.code ?? body.join());
 
 /**
@@ -118,7 +119,7 @@ const RULES: Readonly<Record<string, readonly [number[], string]>> = {
 
 Deno.test("each HTTP/2 protocol violation gets the matching GOAWAY, RST_STREAM or error response", async () => {
   for (const [rule, [bytes, answer]] of Object.entries(RULES)) {
-    assertEquals((await answersTo([bytes])).join(), answer, rule);
+    assertEquals((await answersTo([bytes])).filter(isNoCredit).join(), answer, rule);
   }
 });
 
@@ -133,7 +134,8 @@ const ELABORATE = [
 ];
 
 Deno.test("a request is parsed correctly byte by byte, and corrupting any byte causes no internal error", async () => {
-  assertEquals(await answersTo(ELABORATE.map((byte) => [byte])), ["headers", "data 7,8"]);
+  const frames = await answersTo(ELABORATE.map((byte) => [byte]));
+  assertEquals(frames.filter(isNoCredit), ["headers", "data 7,8"]);
   const damages = await fc.sample(fc.tuple(fc.nat(ELABORATE.length - 1), fc.nat(255)), {
     seed: 1,
     numRuns: 1_500,
@@ -261,4 +263,16 @@ Deno.test("HpackDecoder does not reuse the cached result of a repeated header bl
   assertEquals(valuesOf([NEWEST, ...add("b")]), ["a", "b"]);
   assertEquals(valuesOf([NEWEST, ...add("b")]), ["b", "b"]);
   assertEquals(valuesOf([NEWEST]), ["b"]);
+});
+
+Deno.test("a read that leaves a request incomplete gets a frame, so that Nagle's algorithm sends the rest", async () => {
+  const head = frame(FRAME_TYPE.headers, END_HEADERS, 1, fieldsOf("POST", "/"));
+  const [part, last] = [0, END_STREAM].map((flags) => frame(FRAME_TYPE.data, flags, 1, [7]));
+  const response = ["headers", "data 7,7"];
+  assertEquals(await answersTo([head, part!, last!]), [
+    "windowUpdate",
+    "windowUpdate",
+    ...response,
+  ]);
+  assertEquals(await answersTo([[...head, ...part!, ...last!]]), response);
 });
