@@ -23,11 +23,12 @@ Deno.test(
   async (t) => {
     await using project = new Project();
     await project.release();
-    await t.step("the clients add no package from npm", async () => {
+    await t.step("the clients add only the parser of cron expressions from npm", async () => {
       await project.add(NPM_LIBRARIES);
       project.write("client.mjs", CLIENT);
       await project.run("deno cache client.mjs", "rm client.mjs");
-      assertEquals(JSON.parse(project.read("deno.lock")).npm, undefined);
+      const packages = Object.keys(JSON.parse(project.read("deno.lock")).npm);
+      assertEquals(packages.map((name) => name.split("@")[0]), ["croner"]);
     });
     await project.add(packagesOf(SNIPPETS, EXAMPLES));
     await useWithDeno(t, { project });
