@@ -26,7 +26,7 @@
 // - Unless the leader is in a core of equal disks, the term may rise once for each member. Each
 //   leader may step down in favour of a member with a faster disk.
 // - Nothing is promised while the leader's link is slower than the limits, so the run kills such a
-//   leader. The term may rise once more for each kill.
+//   leader. Each kill allows one more term and election.
 //
 // The workloads `numbers` and `locks` check safety meanwhile, at all nodes.
 
@@ -183,22 +183,23 @@ async function slowDownAndCheckProgress(
   const first = { leader: site.leader!, term: store.term, elections: store.elections };
   const isAmongEquals = core.includes(first.leader) && plan.faults.includes("equal-disks");
   // Each member may lead once, and then step down in favour of one with a faster disk.
-  let newTermsMax = members.size;
+  const newTermsMax = members.size;
+  let kills = 0;
   slowness.begin();
   for (;;) {
     const { leader, store: { term } } = site;
     if (leader && slowness.machinesWith("bad-link").includes(leader)) {
       leader.kill();
       // The run causes this election, and not the slowness.
-      newTermsMax++;
+      kills++;
     }
     const outcomes = await Promise.all([
       sendRequests(operator, { machines: core, durationMs: REQUEST_ROUND_MS }),
       programs.write(REQUEST_ROUND_MS),
     ]);
     const failures = outcomes.flatMap((each) => each.failures);
-    const hasElectedTwice = store.elections > first.elections + 1;
-    if (store.term > first.term + newTermsMax || (isAmongEquals && hasElectedTwice)) {
+    const hasElectedTwice = store.elections > first.elections + kills + 1;
+    if (store.term > first.term + kills + newTermsMax || (isAmongEquals && hasElectedTwice)) {
       world.fail("steadyTerms", `The term was ${first.term}\n${site.describe()}`);
     }
     if (site.leader !== leader || store.term !== term) continue;
