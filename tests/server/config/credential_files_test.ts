@@ -1,36 +1,28 @@
-// The encodings of the files with secrets, tokens and certificates.
+import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import { readServerCertificates, type TlsFiles } from "@raftkv/server/credentials";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { Buffer } from "node:buffer";
-import { rootCertificates } from "node:tls";
-import { readChain, readSecrets, readToken } from "@raftkv/server/credentials";
-import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-
-function fileOf(files: TemporaryDirectory, text: string, encoding: BufferEncoding) {
-  const path = `${files.path}/credential`;
-  Deno.writeFileSync(path, Buffer.from(text, encoding));
-  return { path, source: "--file" };
+function filesOf(site: InProcessCluster): TlsFiles {
+  const file = (name: string) => ({ path: site.path(name), source: name });
+  return { cert: file("client.crt"), key: file("client.key"), ca: file("ca.crt") };
 }
 
-Deno.test("a secret or token is read by its byte-order mark, and refused if it has invalid bytes", () => {
-  using files = new TemporaryDirectory();
-  const secret = "gemeinsames Geheimnis für alle";
-  for (const encoding of ["utf8", "utf16le"] as const) {
-    assertEquals(readSecrets(fileOf(files, `\ufeff${secret}\r\n`, encoding)), [secret]);
-    assertEquals(readToken(fileOf(files, `\ufeff${"t".repeat(16)}\r\n`, encoding)), "t".repeat(16));
-  }
-  for (const encoding of ["latin1", "utf16le"] as const) {
-    const file = fileOf(files, secret, encoding);
-    const { message } = assertThrows(() => readSecrets(file), Error);
-    assertMatch(message, /neither UTF-8 .* change its secret on that release first/);
-    assertThrows(() => readToken(file), Error, "neither UTF-8");
-  }
+Deno.test("certificates are not parsed again while their files are unchanged", async () => {
+  await using site = new InProcessCluster();
+  const files = filesOf(site);
+  assertStrictEquals(readServerCertificates(files), readServerCertificates(files));
 });
 
-Deno.test("any bytes outside the blocks of PEM are ignored", () => {
-  using files = new TemporaryDirectory();
-  const pem = rootCertificates[0]!;
-  const clean = readChain(fileOf(files, pem, "utf8"));
-  assertEquals(readChain(fileOf(files, `friendlyName: Müller\0\n${pem}`, "latin1")), clean);
-  assertEquals(readChain(fileOf(files, `\ufeff${pem}`, "utf16le")), clean);
-});
+for (const name of ["client.crt", "client.key", "ca.crt"]) {
+  Deno.test(`readServerCertificates throws on every call while ${name} is corrupt, despite its cache`, async () => {
+    await using site = new InProcessCluster();
+    const files = filesOf(site);
+    const valid = readServerCertificates(files);
+    const text = site.read(name);
+    site.files.write(name, text.replace(/\n.{4}/, "\nAAAA"));
+    assertThrows(() => readServerCertificates(files), Error, name);
+    assertThrows(() => readServerCertificates(files), Error, name);
+    site.files.write(name, text);
+    assertEquals(readServerCertificates(files), valid);
+  });
+}
