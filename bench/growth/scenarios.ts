@@ -4,7 +4,7 @@ import type { ServedNode } from "../../tests/support/harness/processes/served_no
 import type { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
 import { jsonOf, pairsOf, TEXT_FILES, type TextFile } from "./files.ts";
 
-/** What a scenario works with. */
+/** The surroundings of a scenario. */
 export interface Stage {
   /** The number of keys. */
   readonly count: number;

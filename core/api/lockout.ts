@@ -10,7 +10,7 @@ export interface TokensAndRoles {
   readonly roles: readonly RoleJson[];
 }
 
-/** What follows from a change for which {@linkcode causesLockout} holds, and the way back. */
+/** The consequence of a change for which {@linkcode causesLockout} holds, and the way back. */
 export const LOCKOUT_WARNING: string =
   "This locks everybody out of managing tokens and roles, unless a node has a root token in its " +
   "settings. To get back in, you must restart a node with --root-token-file.";

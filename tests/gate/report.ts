@@ -73,7 +73,7 @@ export function isResultLine(line: string): boolean {
   return /(?:^| \.\.\.) (?:ok|FAILED|ignored) \(/.test(line);
 }
 
-/** What a test has printed. The last block of a hung job has no end. */
+/** Matches the output of a test. The last block of a hung job has no end. */
 const TEST_OUTPUT = /^------- output -------$[^]*?(?:^----- output end -----$|(?![^]))/gm;
 
 /** Says where a job was when it was killed. Deno prints the name of a test before it runs the test. */

@@ -15,11 +15,6 @@ export class ImportSizeEstimator {
   #batch: PairBatch | null = null;
   #batches = 0;
 
-  /** Returns the keys, in the order of the input. */
-  keys(): Iterable<string> {
-    return this.#sizes.keys();
-  }
-
   add(pair: Pair): void {
     this.#sizes.set(pair.key, estimateStoredValueBytes(pair.value));
     const item = { pair, place: 0, before: 0 };
