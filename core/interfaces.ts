@@ -13,8 +13,8 @@ import type { StateRestorer } from "./replica/state_machine.ts";
  *
  * The host calls `append`, `reclaimRoom` and `installSnapshot` one at a time; other
  * calls may run concurrently with them. If a call fails with another error than
- * {@linkcode StorageFullError} or `DecodeError`, the host must stop the node, since the state on
- * disk is unknown.
+ * {@linkcode StorageFullError}, `DecodeError` or `RetryableReadError`, the host must stop the node,
+ * since the state on disk is unknown.
  */
 export interface Storage {
   /**
@@ -29,6 +29,7 @@ export interface Storage {
   /**
    * Reads durable entries, contiguous from `range.first` on, and checks their checksums and terms. An
    * entry that is damaged or cannot be read is returned as corrupt, and does not make the call fail.
+   * An error that says nothing about the disk does, as a `RetryableReadError`. So it is for `readSnapshot`.
    *
    * @returns At least one entry. None if the log does not have the first one, or lost it to a
    *   concurrent call.
@@ -130,7 +131,7 @@ export interface Storage {
    */
   installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean>;
 
-  /** Closes the files and unlocks the directory, after all other calls have ended. */
+  /** Closes the files and unlocks the directory, after all other calls but reads have ended. */
   close(): Promise<void>;
 }
 

@@ -180,6 +180,20 @@ export class StoreFailedError extends Error {
   }
 }
 
+/**
+ * A read has failed with an error that says nothing about the disk, such as too many open files. The
+ * data may well be intact, and the store stays usable. `cause` is that error.
+ */
+export class RetryableReadError extends Error {
+  /** Always `RetryableReadError`. */
+  override readonly name = "RetryableReadError";
+
+  /** Creates the error, with a message that quotes that of `cause`. */
+  constructor(cause: unknown) {
+    super(`Cannot read the data directory for now: ${errorMessageOf(cause)}`, { cause });
+  }
+}
+
 /** An operation failed because the disk or the quota is full, or the file size limit is reached. */
 export class NoSpaceError extends Error {
   /** Always `NoSpaceError`. */

@@ -12,6 +12,7 @@ export {
   IdentityMismatchError,
   LostLogError,
   NoSpaceError,
+  RetryableReadError,
   StoreFailedError,
   UnsupportedFormatError,
 } from "./errors.ts";
@@ -19,6 +20,7 @@ export { readFence, writeFence } from "./directory/fence_marker.ts";
 export { openIncarnation } from "./directory/incarnation.ts";
 export { readJoining, writeJoining } from "./directory/join_marker.ts";
 export type { NodeIdentity } from "./identity.ts";
+export { Mutex } from "./mutex.ts";
 export { lockDataDirectory, openStore, readIdentity } from "./open_store.ts";
 export { readRecoveredLog, type UnchangedStore } from "./read_log.ts";
 export type { ReadProgress } from "./read_progress.ts";
@@ -28,6 +30,7 @@ export {
   denoVfs,
   isOutOfFiles,
   isOutOfSpace,
+  isUnrelatedToDisk,
   makeDurably,
   syncDirectory,
   systemRandomBytes,

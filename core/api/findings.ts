@@ -15,6 +15,7 @@ import { describeFlagEnvAndOption } from "./setting_names.ts";
 import { stallFindings } from "./stall_findings.ts";
 import { HIGH_USAGE_FRACTION } from "../kv/memory/quota.ts";
 
+export { describeFile } from "./stall_findings.ts";
 export type { Finding, Onset };
 
 /** Runs all health checks on a cluster's status, and returns the problems, critical ones first. */

@@ -326,7 +326,7 @@ export interface HostJson extends TypeOf<"Host"> {
     readonly usedBytes: number;
     /** The disk space that the data directory may need at the store's current size. */
     readonly boundBytes: number;
-    /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
+    /** The free space on the disk; absent without `--allow-sys=statfs`, and on some FUSE volumes. */
     readonly freeBytes?: number;
   };
   /** The memory use and limits of the node's process. */
@@ -344,6 +344,10 @@ export interface HostJson extends TypeOf<"Host"> {
   readonly syncMs?: number;
   /** How long the node has been waiting for a disk sync; absent below five seconds. */
   readonly pendingSyncMs?: number;
+  /** The files of which a read has been pending for five seconds; absent if none. */
+  readonly stalledReads?: readonly TypeOf<"StalledRead">[];
+  /** The files in which a read has found damage within the last day; absent if none. */
+  readonly damagedReads?: readonly TypeOf<"DamagedReads">[];
   /** How long this leader has had pending entries and committed none; absent below five seconds. */
   readonly pendingCommitMs?: number;
   /** Connected followers that are behind and have stored nothing for five seconds; absent if none. */

@@ -1,10 +1,10 @@
-// Health findings about work that makes no progress, even though the nodes still respond.
+// Health findings about work that makes no progress, and reads that fail, while the nodes still respond.
 
 import { describeAge } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer, NodeStatusJson } from "./json.ts";
 
-/** Returns the findings about stalled commits, stalled disk syncs and stalled followers. */
+/** Returns the findings about stalled commits, syncs, reads and followers, and damaged reads. */
 export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   // A node's `host` report may be a second older than its `role`, so a former leader may still
   // report stalls of commits or followers. Only those of current leaders count.
@@ -12,8 +12,15 @@ export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[
   return [
     ...leaders.flatMap(stalledCommitFindings),
     ...nodes.flatMap(stalledSyncFindings),
+    ...nodes.flatMap(stalledReadFindings),
     ...leaders.flatMap(stalledFollowerFindings),
+    ...nodes.flatMap(damagedReadFindings),
   ];
+}
+
+/** Names a kind of file that a node reads, for a sentence. */
+export function describeFile(file: string): string {
+  return file === "scratch" ? "scratch file" : file;
 }
 
 function stalledCommitFindings({ id, host }: NodeStatusJson): readonly Finding[] {
@@ -38,6 +45,27 @@ function stalledSyncFindings({ id, host }: NodeStatusJson): readonly Finding[] {
     remedy:
       "Check the volume, its free space and the kernel log. The node resumes when the sync ends.",
   }];
+}
+
+function stalledReadFindings({ id, host }: NodeStatusJson): readonly Finding[] {
+  return (host?.stalledReads ?? []).map(({ file, stalledMs }) => ({
+    kind: "disk",
+    level: "warning",
+    problem: `The disk of ${id} has not finished a read of the ${describeFile(file)} for ` +
+      `${describeAge(stalledMs)}.`,
+    remedy: "Check the volume, the kernel log, and the node's log for a read that fails.",
+  }));
+}
+
+function damagedReadFindings({ id, host }: NodeStatusJson): readonly Finding[] {
+  return (host?.damagedReads ?? []).map(({ file, reason, ageMs }) => ({
+    kind: "disk",
+    level: "warning",
+    problem: `${id} found damage in its ${describeFile(file)} ${
+      describeAge(ageMs)
+    } ago: ${reason}.`,
+    remedy: "Check its disk and the kernel log. The warning ends after a day, or with a restart.",
+  }));
 }
 
 function stalledFollowerFindings({ host }: NodeStatusJson): readonly Finding[] {

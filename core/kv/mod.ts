@@ -65,9 +65,9 @@ export {
 } from "./mvcc/range.ts";
 export type { KvReader } from "./mvcc/reader.ts";
 export { KvView, type ViewRangeRequest } from "./mvcc/store_view.ts";
-export type { Block, SpilledBlock } from "./records/block.ts";
+export type { Block, RegisteredView, SpilledBlock } from "./records/block.ts";
 export type { PageValues } from "./records/arena_view.ts";
-export type { RegisteredView, ViewRegistry } from "./records/view_registry.ts";
+export type { ViewRegistry } from "./records/view_registry.ts";
 export type { KeyChange } from "./mvcc/key_change.ts";
 export type { RevisionTimesReader } from "./mvcc/revision_times.ts";
 export {

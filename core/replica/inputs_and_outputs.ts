@@ -5,7 +5,7 @@ import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts
 import type { Configuration, Member } from "../raft/membership/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
 import type { StoredEntry } from "../raft/entry.ts";
-import type { EntryReader } from "../raft/log/entry_reads.ts";
+import type { EntryReader, StalledReads } from "../raft/log/entry_reads.ts";
 import type { MembershipChange, MembershipRefusal } from "../raft/membership/membership.ts";
 import type {
   Envelope,
@@ -111,6 +111,11 @@ export type Input =
     readonly reader: EntryReader;
     readonly entries: readonly StoredEntry[];
   }
+  /**
+   * A `read_entries` or `read_chunk` task has been pending past the host's deadline, or has ended after
+   * that. A host need not report this.
+   */
+  | { readonly kind: "reads_stalled"; readonly stalled: StalledReads }
   /**
    * Storage has written this many bytes of a `save_snapshot` task so far, so that the log may grow
    * further. A host need not report that.

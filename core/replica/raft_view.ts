@@ -88,6 +88,11 @@ export class RaftView {
     return this.#node.durableIndex;
   }
 
+  /** Whether the next entry to apply waits for a read of the disk that has stalled. */
+  get isApplyStalled(): boolean {
+    return this.#node.isApplyStalled;
+  }
+
   /** The corrupt entries and missing state that this node still has to repair. */
   get damage(): Corruption {
     return this.#node.repair;

@@ -57,10 +57,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes more than 250 ms for 1% of its syncs"
       - alert: RaftKVDiskStalled
-        expr: raftkv_disk_sync_pending_seconds > 10
+        expr: raftkv_disk_sync_pending_seconds > 10 or raftkv_disk_read_pending_seconds > 10
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} does not finish a sync"
+          summary: "The disk of {{ $labels.instance }} does not finish a sync or a read"
+      - alert: RaftKVDiskDamaged
+        expr: increase(raftkv_disk_damaged_reads_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has returned an error or wrong bytes"
       - alert: RaftKVPeerStalled
         expr: raftkv_network_peer_stalled_seconds > 30
         labels: { severity: warning }

@@ -2,19 +2,20 @@
 // restart. Every operation is asynchronous, so a hung disk stops only the views that wait for it.
 
 import { crc32 } from "node:zlib";
+import { errorMessageOf } from "@raftkv/core";
 import { allocateTransientBytes, freeIfTransient } from "@raftkv/core/codec";
-import type { Block, SpilledBlock } from "@raftkv/core/kv";
-import type { UnnamedFile } from "../host/host.ts";
-
-/** The part of the file that one block takes. */
-interface Extent {
-  readonly start: number;
-  readonly end: number;
-}
+import type { Block, RegisteredView, SpilledBlock } from "@raftkv/core/kv";
+import { isUnrelatedToDisk } from "@raftkv/storage";
+import type { Clock, UnnamedFile } from "../host/host.ts";
+import { type FileReads, waitBrieflyForReads } from "./disk_reads.ts";
+import { type Extent, READ_HANDLE_COUNT, ScratchReader } from "./scratch_reader.ts";
 
 interface ScratchFileOptions {
   /** Creates the file. It is called for the first write, and again if it has failed. */
-  readonly open: () => Promise<UnnamedFile>;
+  readonly open: (readerCount: number) => Promise<UnnamedFile>;
+  readonly clock: Clock;
+  /** Is told of each read, and of each one that fails. */
+  readonly reads: FileReads;
   /** Returns by how many bytes the file may grow without taking the space of the log. */
   readonly spareBytes: () => Promise<number>;
   /**
@@ -23,7 +24,7 @@ interface ScratchFileOptions {
    */
   readonly unsyncedBytesMax: number;
   /** Called if a read fails or returns other bytes. Returns the error for the view. */
-  readonly onUnreadable: (cause: unknown) => Error;
+  readonly onUnreadable: (reason: string) => Error;
 }
 
 /** The free space is measured again after the file has grown by this much. */
@@ -36,7 +37,8 @@ const TRUNCATE_STEP_BYTES = 16_777_216;
 export class ScratchFile {
   readonly #options: ScratchFileOptions;
   #file: UnnamedFile | null = null;
-  /** The extents in use, in order. */
+  #reader: ScratchReader | null = null;
+  /** The parts of the file that blocks take, in order. */
   readonly #extents: Extent[] = [];
   #sizeBytes = 0;
   #allowedBytes = 0;
@@ -74,11 +76,12 @@ export class ScratchFile {
         return { start: start + offset - part.length, ...chunksOf(part, block.chunkEnds()) };
       });
       if (!await this.#mayGrowTo(end)) return null;
-      const file = this.#file ??= await this.#options.open();
+      const file = this.#file ??= await this.#options.open(READ_HANDLE_COUNT);
+      const reader = this.#reader ??= new ScratchReader(file.readers, this.#options.reads);
       this.#sizeBytes = Math.max(this.#sizeBytes, end);
       await file.writeAt(start, bytes);
       await this.#limitUnsynced(file, bytes.length);
-      return parts.map((part) => this.#add(file, part));
+      return parts.map((part) => this.#add(reader, part));
     } finally {
       freeIfTransient(bytes);
     }
@@ -92,11 +95,16 @@ export class ScratchFile {
     this.#unsyncedBytes = Math.min(this.#unsyncedBytes, sizeBytes);
   }
 
-  /** Closes the file, which frees its space. */
+  /** Forgets the queued reads of views that have ended. */
+  dropUnwantedReads(): void {
+    this.#reader?.dropUnwanted();
+  }
+
+  /** Closes the file, which frees its space. If a read hangs, that happens when it has returned. */
   async close(): Promise<void> {
     await this.#sync?.catch(() => {});
-    await this.#file?.close();
-    this.#file = null;
+    const closed = this.#reader?.settled.then(() => this.#file!.close()).catch(() => {});
+    if (closed !== undefined) await waitBrieflyForReads(this.#options.clock, closed);
   }
 
   get #usedEnd(): number {
@@ -138,29 +146,38 @@ export class ScratchFile {
   }
 
   #add(
-    file: UnnamedFile,
+    reader: ScratchReader,
     { start, chunkEnds, checksums }: { readonly start: number } & ReturnType<typeof chunksOf>,
   ): SpilledBlock {
     const extents = this.#extents;
     const extent = { start, end: start + chunkEnds.at(-1)! };
     extents.splice(extents.findLastIndex((each) => each.start < start) + 1, 0, extent);
-    const read = async (chunk: number) => {
-      const offset = chunkEnds[chunk - 1] ?? 0;
-      const bytes = new Uint8Array(chunkEnds[chunk]! - offset);
-      const count = await file.readAt(start + offset, bytes);
-      if (count === bytes.length && crc32(bytes) === checksums[chunk]) return bytes;
+    const read = async (chunks: readonly number[], view: RegisteredView) => {
+      const wanted = chunks.map((chunk) => ({
+        start: start + (chunkEnds[chunk - 1] ?? 0),
+        end: start + chunkEnds[chunk]!,
+      }));
+      const found = await reader.read(wanted, view);
+      const isIntact = wanted.every(({ start, end }, at) =>
+        found[at]!.length === end - start && crc32(found[at]!) === checksums[chunks[at]!]
+      );
+      if (isIntact) return found;
       throw new Error("Checksum does not match");
     };
     return {
       chunkEnds,
-      read: (chunk) => read(chunk).catch((cause) => Promise.reject(this.#errorOf(extent, cause))),
+      read: (chunks, view) =>
+        read(chunks, view).catch((cause) => Promise.reject(this.#errorOf(view, cause))),
       free: () => void extents.splice(extents.indexOf(extent), 1),
     };
   }
 
-  /** A read that was under way when its block was freed may find other bytes, and nobody wants it. */
-  #errorOf(extent: Extent, cause: unknown): unknown {
-    return this.#extents.includes(extent) ? this.#options.onUnreadable(cause) : cause;
+  /** The blocks of a view that has ended may have been freed, so its late read may find other bytes. */
+  #errorOf(view: RegisteredView, cause: unknown): unknown {
+    if (!view.isOpen) return cause;
+    const reason = errorMessageOf(cause);
+    this.#options.reads.onFailed(reason, { isDamage: !isUnrelatedToDisk(cause) });
+    return this.#options.onUnreadable(reason);
   }
 }
 

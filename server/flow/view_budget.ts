@@ -9,12 +9,14 @@
 // 3. The view of the node's own snapshot is vital, and does not fail for that. If it alone keeps too
 //    much, the node applies no entry until the file has caught up or the snapshot is complete.
 //
-// If the file loses blocks of the vital view, the snapshot begins again without the file.
+// If the file loses blocks of the vital view, or does not return them in time, the snapshot begins again
+// without the file. Nothing is spilled while a read of the file has stalled.
 
 import { errorMessageOf } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Block, KvStateMachine, RegisteredView } from "@raftkv/core/kv";
 import type { Host } from "../host/host.ts";
+import { type FileReads, STALL_THRESHOLD_MS } from "./disk_reads.ts";
 import { ScratchFile } from "./scratch_file.ts";
 
 /** The memory of a store and its views. */
@@ -32,6 +34,10 @@ interface ScratchDirectory {
   readonly spareBytes: () => Promise<number>;
   /** Whether the log or a snapshot has found the disk full. */
   readonly isFull: () => boolean;
+  /** Is told of the reads of the file. */
+  readonly reads: FileReads;
+  /** Whether one of those has stalled. */
+  readonly isStalled: () => boolean;
 }
 
 interface ViewBudgetOptions extends StoreMemoryLimits {
@@ -57,10 +63,11 @@ const WRITE_BYTES_MAX = 4_194_304;
 /** After a write has failed or found no room, the next one waits this long. */
 const WRITE_RETRY_MS = 1_000;
 
-/** A reader's view fails if the file takes this long to return what it needs next. */
-const LOAD_MS_MAX = 30_000;
+/** A reader's view fails if the file takes this long to return what it needs next. No writer waits. */
+const READER_LOAD_MS_MAX = 30_000;
 
 const SLOW_FILE_REASON = "Its scratch file does not keep up with the writes";
+const HUNG_FILE_REASON = "Its scratch file does not respond";
 const NO_ROOM_REASON = "Its scratch file has no room";
 const MANY_READS_REASON = "Too many long reads run at once";
 
@@ -79,24 +86,24 @@ export class ViewBudget {
   /** The last vital view whose blocks were to be spilled, and the one that has replaced it after a failure. */
   #vital: RegisteredView | undefined;
   #vitalAfterFailure: RegisteredView | undefined;
-  readonly #loadsSinceMs = new WeakMap<Promise<void>, number>();
   #isClosed = false;
 
   constructor(options: ViewBudgetOptions) {
     const { host, machine, directory, slackBytes } = this.#options = options;
     this.#machine = machine;
     machine.budgetBytes = options.budgetBytes;
+    machine.views.onLoad = (view, load) => this.#limitLoad(view, load);
     this.#obstacle = directory === null
       ? "A scratch file needs a directory and --allow-sys=statfs"
       : SLOW_FILE_REASON;
     this.#file = directory && new ScratchFile({
-      open: () => host.disk.openUnnamed(directory.path),
+      open: (readerCount) => host.disk.openUnnamed(directory.path, readerCount),
+      clock: host.clock,
+      reads: directory.reads,
       spareBytes: directory.spareBytes,
       unsyncedBytesMax: slackBytes,
-      onUnreadable: (cause) =>
-        this.#failure(
-          `Cannot read the scratch file in its data directory: ${errorMessageOf(cause)}`,
-        ),
+      onUnreadable: (reason) =>
+        this.#failure(`Cannot read the scratch file in its data directory: ${reason}`),
     });
   }
 
@@ -124,20 +131,11 @@ export class ViewBudget {
     if (wasShort && !machine.isShortOfMemory) this.#options.onResumed();
   }
 
-  /** The periodic check: gives the disk back to the log, and ends readers that the file keeps waiting. */
-  review(nowMs: number): void {
-    const { views } = this.#machine;
-    if (this.scratchBytes === 0) return;
-    if (this.#options.directory!.isFull()) {
-      for (const view of views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));
-    }
-    for (const { view } of [...views.entries()]) {
-      const load = view.isVital ? null : view.pendingLoad;
-      if (load === null || nowMs < this.#loadsSinceMs.getOrInsert(load, nowMs) + LOAD_MS_MAX) {
-        continue;
-      }
-      view.fail(this.#failure("Its scratch file does not respond"));
-    }
+  /** The periodic check: gives the disk back to the log. */
+  review(): void {
+    this.#file?.dropUnwantedReads();
+    if (this.scratchBytes === 0 || !this.#options.directory!.isFull()) return;
+    for (const view of this.#machine.views.viewsInFile()) view.fail(this.#failure(NO_ROOM_REASON));
   }
 
   /** Ends the views that need the file, and closes it. The replica has stopped. */
@@ -145,7 +143,7 @@ export class ViewBudget {
     this.#isClosed = true;
     for (const view of this.#machine.views.viewsInFile()) view.fail(new ApiError("stopping"));
     await this.#operation;
-    await this.#file?.close().catch(() => {});
+    await this.#file?.close();
   }
 
   /**
@@ -158,12 +156,22 @@ export class ViewBudget {
     return keptBytes - Math.max(spareBytes, Math.min(keptHeapBytes, heapBytes));
   }
 
+  /** Ends a view that the file keeps waiting. A timer does it, since a stopping node runs no reviews. */
+  #limitLoad(view: RegisteredView, load: Promise<void>): void {
+    const timer = this.#options.host.clock.setTimer(
+      view.isVital ? STALL_THRESHOLD_MS : READER_LOAD_MS_MAX,
+      () => view.fail(this.#failure(HUNG_FILE_REASON)),
+    );
+    void load.then(() => timer.cancel());
+  }
+
   #maybeSpill(): void {
     const { host: { clock }, directory } = this.#options;
     const { views, sizeBytes } = this.#machine;
     if (this.#file === null || this.#operation !== null || clock.nowMs() < this.#retryAtMs) return;
     if (directory!.isFull()) return void (this.#obstacle = NO_ROOM_REASON);
     if (this.#isRepeatingSnapshot()) return;
+    if (directory!.isStalled()) return void (this.#obstacle = HUNG_FILE_REASON);
     const blocks: Block[] = [];
     let leftBytes = Math.min(this.#excessBytes, WRITE_BYTES_MAX);
     for (const block of views.spillable()) {

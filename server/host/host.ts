@@ -63,8 +63,11 @@ export interface Disk {
   openReader(path: string): Promise<FileReader | null>;
   /** Opens a file at its end, and creates it if there is none. `replace` empties it first. */
   openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter>;
-  /** Creates a file on the volume of a directory. It has no name, and so ends with the process. */
-  openUnnamed(directory: string): Promise<UnnamedFile>;
+  /**
+   * Creates a file on the volume of a directory, with `readerCount` handles for reading. It has no name,
+   * and so ends with the process.
+   */
+  openUnnamed(directory: string, readerCount: number): Promise<UnnamedFile>;
   /** Returns the last bytes of a file, at most `bytesMax`; null if there is no such file. */
   readTail(path: string, bytesMax: number): Uint8Array | null;
   /** Renames a file, replacing any file at the new path. */
@@ -75,9 +78,12 @@ export interface Disk {
   makeDirectory(path: string): Promise<void>;
   /** Syncs a directory, which makes earlier creations, renames and removals in it durable. */
   syncDirectory(path: string): Promise<void>;
-  /** Returns the free space of a directory's volume; null if the process may not ask for it. */
+  /** Returns the free space of a directory's volume; null if the process cannot find it out. */
   freeBytes(directory: string): Promise<number | null>;
-  /** Returns the size of a directory's volume; null if the process may not ask for it. */
+  /**
+   * Returns the size of a directory's volume, which may be too large if `freeBytes` is unknown; null if
+   * the process may not ask for it.
+   */
   volumeBytes(directory: string): Promise<number | null>;
   /** Returns a number that is the same for all directories of one volume. */
   volumeOf(directory: string): Promise<number>;
@@ -107,10 +113,16 @@ export interface FileWriter extends Disposable {
   sync(): Promise<void>;
 }
 
-/** A temporary file. Reads may overlap with each other and with the rest, which may not. */
-export interface UnnamedFile {
+/** A handle of a file. Its reads run one at a time. */
+export interface ReadHandle {
   /** Reads into `space`, and returns the number of bytes, which is smaller only at the end of the file. */
   readAt(offsetBytes: number, space: Uint8Array): Promise<number>;
+}
+
+/** A temporary file. Its writes and truncations must not overlap. */
+export interface UnnamedFile {
+  /** Their reads may overlap with each other, and with any other operation. */
+  readonly readers: readonly ReadHandle[];
   /** Writes all bytes at an offset. */
   writeAt(offsetBytes: number, bytes: Uint8Array): Promise<void>;
   /** Moves the written bytes to the disk. It may overlap with any other operation. */

@@ -1,8 +1,9 @@
 // The files of this machine.
 
+import type { StatsFs } from "node:fs";
 import { open, statfs } from "node:fs/promises";
 import { denoVfs, makeDurably, syncDirectory } from "@raftkv/storage";
-import type { Disk, FileWriter, UnnamedFile } from "./host.ts";
+import type { Disk, FileWriter, ReadHandle, UnnamedFile } from "./host.ts";
 
 /** The file systems of this machine. */
 export const systemDisk: Disk = {
@@ -24,18 +25,36 @@ export const systemDisk: Disk = {
   },
   makeDirectory: makeDurably,
   syncDirectory,
-  freeBytes: (directory) => sizeOfBlocks(directory, "bavail"),
-  volumeBytes: (directory) => sizeOfBlocks(directory, "blocks"),
+  async freeBytes(directory) {
+    const volume = await statVolume(directory);
+    return volume && freeBytesOf(volume);
+  },
+  async volumeBytes(directory) {
+    const volume = await statVolume(directory);
+    return volume && volume.blocks * volume.bsize;
+  },
   volumeOf: async (directory) => (await Deno.stat(directory)).dev,
 };
 
 const FILE_MODE = 0o600;
 
-async function sizeOfBlocks(directory: string, kind: "bavail" | "blocks"): Promise<number | null> {
+const FUSE_TYPE = 0x65735546;
+const USUAL_BLOCK_BYTES = 4_096;
+
+async function statVolume(directory: string): Promise<StatsFs | null> {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "statfs" });
-  if (state !== "granted") return null;
-  const volume = await statfs(directory);
-  return volume[kind] * volume.bsize;
+  return state === "granted" ? await statfs(directory) : null;
+}
+
+/**
+ * Returns the free space of a volume; null if its unit is unknown. Linux counts blocks in `f_frsize`,
+ * which Deno does not pass on. On FUSE, `bsize` may be only the best size for a transfer: the shared
+ * folders of Docker Desktop report 1 MiB for blocks of 4 KiB.
+ */
+export function freeBytesOf(
+  { type, bsize, bavail }: Pick<StatsFs, "type" | "bsize" | "bavail">,
+): number | null {
+  return type === FUSE_TYPE && bsize > USUAL_BLOCK_BYTES ? null : bavail * bsize;
 }
 
 async function openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter> {
@@ -55,16 +74,25 @@ async function openWriter(path: string, mode: "append" | "replace"): Promise<Fil
 }
 
 /**
- * Opens the file twice, since each of Deno's APIs lacks something: `Deno.FsFile` reads only one part at
- * a time, and a write of `node:fs` blocks the thread although it returns a promise.
+ * Each handle runs one operation at a time, so syncs have their own. Both of Deno's APIs are needed:
+ * `Deno.FsFile` cannot read at an offset, and a write of `node:fs` blocks the thread although it returns
+ * a promise.
  */
-async function openUnnamed(directory: string): Promise<UnnamedFile> {
+async function openUnnamed(directory: string, readerCount: number): Promise<UnnamedFile> {
   const path = `${directory}/scratch`;
   await using opened = new AsyncDisposableStack();
   const writer = opened.use(await Deno.open(path, { write: true, create: true, mode: FILE_MODE }));
   // A crash may leave the name behind, but only before the first write.
   if ((await writer.stat()).size > 0) throw new Error(`${path} is another program's file`);
-  const reader = opened.use(await open(path, "r+"));
+  const syncer = opened.use(await Deno.open(path, { write: true }));
+  const readers: ReadHandle[] = [];
+  while (readers.length < readerCount) {
+    const handle = opened.use(await open(path, "r"));
+    readers.push({
+      readAt: async (offsetBytes, space) =>
+        (await handle.read(space, 0, space.length, offsetBytes)).bytesRead,
+    });
+  }
   await Deno.remove(path);
   // The file may outgrow a limit that fits all others. The write must then fail, not end the process.
   const hasSizeSignal = Deno.build.os !== "windows";
@@ -73,10 +101,9 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
     Deno.addSignalListener("SIGXFSZ", ignore);
     opened.defer(() => Deno.removeSignalListener("SIGXFSZ", ignore));
   }
-  const both = opened.move();
+  const handles = opened.move();
   return {
-    readAt: async (offsetBytes, space) =>
-      (await reader.read(space, 0, space.length, offsetBytes)).bytesRead,
+    readers,
     async writeAt(offsetBytes, bytes) {
       await writer.seek(offsetBytes, Deno.SeekMode.Start);
       try {
@@ -87,9 +114,9 @@ async function openUnnamed(directory: string): Promise<UnnamedFile> {
         throw error;
       }
     },
-    sync: () => reader.datasync(),
+    sync: () => syncer.syncData(),
     truncate: (sizeBytes) => writer.truncate(sizeBytes),
-    close: () => both.disposeAsync(),
+    close: () => handles.disposeAsync(),
   };
 }
 

@@ -47,6 +47,7 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   not_reloaded: "warn",
   faulty_credentials: "warn",
   damaged: "error",
+  read_failed: "error",
   contents_differ: "error",
   short_of_room: "error",
   memory_full: "error",

@@ -36,7 +36,7 @@ export type NodeReport =
     /** Why this node stepped down, if it was the leader itself. */
     readonly reason?: string;
   }
-  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
+  | WithKindRenamedToEvent<Extract<NodeEvent, { kind: "stalled" | "stall_ended" | "read_failed" }>>
   | { readonly event: "peer_up"; readonly peer: string }
   | {
     readonly event: "peer_down";

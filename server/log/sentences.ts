@@ -1,6 +1,7 @@
 // The sentences of a node's log.
 
 import { describeMemory } from "@raftkv/core/api";
+import { describeFile } from "@raftkv/core/api/findings";
 import { explainStepDown } from "@raftkv/core/api/step-down";
 import type { NodeReport } from "./reports.ts";
 
@@ -25,17 +26,15 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "reading":
       return describeDataLoadProgress(report);
     case "damaged":
-      return describeCorruption(report);
+    case "read_failed":
     case "repaired":
-      return "the damaged data is repaired";
     case "short_of_room":
-      return "disk full: this node accepts only writes that free space";
+    case "has_room":
+      return describeDiskReport(report);
     case "memory_ok":
     case "memory_high":
     case "memory_full":
       return `the ${describeMemory({ ...report, level: MEMORY_FULLNESS_BY_EVENT[report.event] })}`;
-    case "has_room":
-      return "the disk has space again";
     case "joining":
     case "join_stalled":
     case "joined":
@@ -86,6 +85,27 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return `failed: ${report.message}`;
     case "stopped":
       return "stopped";
+  }
+}
+
+function describeDiskReport(
+  report: Extract<
+    NodeReport,
+    { event: "damaged" | "read_failed" | "repaired" | "short_of_room" | "has_room" }
+  >,
+): string {
+  switch (report.event) {
+    case "damaged":
+      return describeCorruption(report);
+    case "read_failed":
+      return `cannot read its ${describeFile(report.file)}: ${report.reason}` +
+        (report.isDamage ? "; the data is damaged, so check the disk" : "");
+    case "repaired":
+      return "the damaged data is repaired";
+    case "short_of_room":
+      return "disk full: this node accepts only writes that free space";
+    case "has_room":
+      return "the disk has space again";
   }
 }
 
@@ -141,10 +161,14 @@ export function describeAwaitedFounders(
 }
 
 function describeStalledWait(
-  { event, what, peer, waitedMs }: Extract<NodeReport, { event: "stalled" | "stall_ended" }>,
+  { event, what, file = "log", peer, waitedMs }: Extract<
+    NodeReport,
+    { event: "stalled" | "stall_ended" }
+  >,
 ): string {
   const awaited = {
     sync: "its disk to finish a sync",
+    read: `its disk to finish a read of the ${describeFile(file)}`,
     commit: "a majority to commit an entry",
     follower: `${peer} to store an entry`,
   }[what];

@@ -5,7 +5,7 @@ import type { Disk, Host } from "../host/host.ts";
 /** The size of a data directory, and the free space of its volume. */
 interface DiskSpace {
   readonly usedBytes: number;
-  /** Absent if the process lacks the permission to ask for the free space. */
+  /** Absent if the process cannot find out the free space. */
   readonly freeBytes?: number;
 }
 

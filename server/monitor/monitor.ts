@@ -2,6 +2,7 @@
 
 import { ClientMonitor, type ClientMonitorOptions } from "./client_monitor.ts";
 import { DiskGauge } from "./disk_gauge.ts";
+import { createDiskReads, type DiskReads } from "../flow/disk_reads.ts";
 import type { NodeEvent } from "./node_events.ts";
 import { ProblemStartTimes } from "./problem_start_times.ts";
 import { Histogram } from "./prometheus.ts";
@@ -12,7 +13,7 @@ import { StallDetector } from "./stalls.ts";
 import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 
 interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
-  /** Receives the beginning and the end of each stall. */
+  /** Receives the beginning and the end of each stall, and failed reads. */
   readonly onEvent?: (event: NodeEvent) => void;
   /** Returns the name of a client's token if it is valid. Without it, no token counts as valid. */
   readonly tokenNameOf?: ClientMonitorOptions["tokenNameOf"];
@@ -27,6 +28,7 @@ export class Monitor implements RequestLogHook {
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
   readonly onsets: ProblemStartTimes;
+  readonly reads: DiskReads;
   readonly stalls: StallDetector;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
@@ -47,7 +49,9 @@ export class Monitor implements RequestLogHook {
     this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
     this.onsets = new ProblemStartTimes(host.clock);
-    this.stalls = new StallDetector((event) => options.onEvent?.(event));
+    const onEvent = (event: NodeEvent) => options.onEvent?.(event);
+    this.reads = createDiskReads(host.clock, (read) => onEvent({ kind: "read_failed", ...read }));
+    this.stalls = new StallDetector(onEvent);
   }
 
   /** The routes that have had a request. */

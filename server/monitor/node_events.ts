@@ -4,6 +4,7 @@ import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import type { LogIndex, NodeId, StepDownReason, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { explainTlsFailure } from "../config/tls_failure.ts";
+import type { ReadFailure, ReadFile } from "../flow/disk_reads.ts";
 
 /** An event that the operator of a node should know of. */
 export type NodeEvent =
@@ -80,15 +81,18 @@ export type NodeEvent =
   }
   /**
    * The node has been waiting for seconds (`stalled`), or that wait has ended. `what` is the
-   * awaited work: a sync of its disk, or as leader a commit, or the follower `peer` storing an
-   * entry.
+   * awaited work: a sync of its disk, a read of `file`, or as leader a commit, or the follower `peer`
+   * storing an entry.
    */
   | {
     readonly kind: "stalled" | "stall_ended";
-    readonly what: "sync" | "commit" | "follower";
+    readonly what: "sync" | "read" | "commit" | "follower";
+    readonly file?: ReadFile;
     readonly peer?: NodeId;
     readonly waitedMs: number;
   }
+  /** A read of the data directory has failed. Repeats are reported at growing intervals. */
+  | ({ readonly kind: "read_failed" } & ReadFailure)
   /** The connection to a peer is up. */
   | { readonly kind: "peer_up"; readonly peer: NodeId }
   /**

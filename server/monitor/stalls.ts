@@ -1,16 +1,11 @@
-// Finds work that has stopped without an error: a sync that does not end, entries that do not commit,
-// and followers that store nothing. Heartbeats need no disk, so all nodes look well meanwhile.
+// Finds work that has stopped without an error: a sync or a read that does not end, entries that do
+// not commit, and followers that store nothing. Heartbeats need no disk, so all nodes look well meanwhile.
 
 import type { HostJson } from "@raftkv/core/api";
 import type { LogIndex, Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import { LogThrottle } from "@raftkv/core/reminder";
+import { READ_FILES, type ReadFile, STALL_THRESHOLD_MS } from "../flow/disk_reads.ts";
 import type { NodeEvent } from "./node_events.ts";
-
-/**
- * Work that has not advanced for this long counts as stalled. A request with the default timeout
- * has failed by then.
- */
-const STALL_THRESHOLD_MS = 5_000;
 
 /**
  * The most time that counts between two calls of `review`, which are normally closer together. A
@@ -25,18 +20,23 @@ export interface PendingWork {
    * if there is none.
    */
   readonly write: number | null;
+  /** Likewise for the oldest unfinished read of each kind of file. */
+  readonly reads: Readonly<Record<ReadFile, { readonly oldest: number | null }>>;
   readonly status: Pick<NodeStatus, "role" | "commitIndex" | "lastIndex">;
   readonly members: readonly Pick<Member, "id">[];
   /** The match index of each connected follower that lacks entries. */
   readonly followers: ReadonlyMap<NodeId, LogIndex>;
+  /** Whether this node has yet to read something from its disk for a follower. */
+  readonly isReadingFor: (follower: NodeId) => boolean;
 }
 
 /**
- * Detects and reports stalls of a node: a disk sync, a commit or a follower that makes no progress.
+ * Detects and reports stalls of a node: a sync, a read, a commit or a follower that makes no progress.
  */
 export class StallDetector {
   readonly sync: StallTimer;
   readonly commit: StallTimer;
+  readonly reads: Readonly<Record<ReadFile, StallTimer>>;
   readonly #followers = new Map<NodeId, StallTimer>();
   readonly #onEvent: (event: NodeEvent) => void;
   #reviewedMs = 0;
@@ -45,14 +45,27 @@ export class StallDetector {
     this.#onEvent = onEvent;
     this.sync = new StallTimer((kind, waitedMs) => onEvent({ kind, what: "sync", waitedMs }));
     this.commit = new StallTimer((kind, waitedMs) => onEvent({ kind, what: "commit", waitedMs }));
+    const timerOf = (file: ReadFile) =>
+      new StallTimer((kind, waitedMs) => onEvent({ kind, what: "read", file, waitedMs }));
+    this.reads = {
+      log: timerOf("log"),
+      snapshot: timerOf("snapshot"),
+      scratch: timerOf("scratch"),
+    };
   }
 
   /** The current stalls, as fields of the node's host status. */
-  get json(): Pick<HostJson, "pendingSyncMs" | "pendingCommitMs" | "stalledFollowers"> {
+  get json(): Pick<
+    HostJson,
+    "pendingSyncMs" | "stalledReads" | "pendingCommitMs" | "stalledFollowers"
+  > {
+    const stalledReads = READ_FILES.filter((file) => this.reads[file].isStalled)
+      .map((file) => ({ file, stalledMs: this.reads[file].ms }));
     const stalledFollowers = [...this.#followers].filter(([, wait]) => wait.isStalled)
       .map(([id, { ms }]) => ({ id, stalledMs: ms }));
     return {
       ...this.sync.isStalled && { pendingSyncMs: this.sync.ms },
+      ...stalledReads.length > 0 && { stalledReads },
       ...this.commit.isStalled && { pendingCommitMs: this.commit.ms },
       ...stalledFollowers.length > 0 && { stalledFollowers },
     };
@@ -67,7 +80,8 @@ export class StallDetector {
    * Called periodically. Measures for how long each kind of pending work has not advanced, and
    * reports stalls.
    */
-  review({ write, status, members, followers }: PendingWork, nowMs: number): void {
+  review(work: PendingWork, nowMs: number): void {
+    const { write, reads, status, members, followers, isReadingFor } = work;
     const time = {
       nowMs,
       passedMs: Math.min(nowMs - this.#reviewedMs, TIME_COUNTED_PER_CHECK_MS_MAX),
@@ -76,12 +90,15 @@ export class StallDetector {
     const isLeader = status.role === "leader";
     const { commitIndex, lastIndex } = status;
     this.sync.review(write, time);
+    for (const file of READ_FILES) this.reads[file].review(reads[file].oldest, time);
+    const isReadLate = this.reads.log.ms > 0 || this.reads.snapshot.ms > 0;
     this.commit.review(isLeader && commitIndex < lastIndex ? commitIndex : null, time);
     for (const peer of followers.keys()) {
       if (!this.#followers.has(peer)) this.#followers.set(peer, this.#waitFor(peer));
     }
     for (const [peer, wait] of this.#followers) {
-      wait.review(followers.get(peer) ?? null, time);
+      // A follower is not at fault while it waits for this node's disk.
+      wait.review(isReadLate && isReadingFor(peer) ? null : followers.get(peer) ?? null, time);
       const mayLag = followers.has(peer) || (isLeader && members.some(({ id }) => id === peer));
       if (!mayLag) this.#followers.delete(peer);
     }

@@ -23,6 +23,8 @@ export function createViewBudget(
       path,
       spareBytes: () => spareBytesBesideData(path, { disk: host.disk, data: dataNeeds() }),
       isFull: () => replica.isShortOfRoom,
+      reads: monitor.reads.scratch,
+      isStalled: () => monitor.stalls.reads.scratch.isStalled,
     },
     onResumed: () => push({ kind: "tick" }),
     onFailure(reason) {
@@ -32,7 +34,7 @@ export function createViewBudget(
   monitor.disk.scratchBytes = () => budget.scratchBytes;
   return {
     onCycle: () => budget.enforce(),
-    review: (nowMs) => budget.review(nowMs),
+    review: () => budget.review(),
     close: () => budget.close(),
   };
 }

@@ -106,7 +106,8 @@ export class NodeService<Result, Served extends ServingNode = ServingNode> imple
   }
 
   get servingLeaderId(): NodeId | null {
-    const { role, leaderId } = this.#options.replica;
+    const { role, leaderId, isApplyStalled } = this.#options.replica;
+    if (isApplyStalled) return null;
     return role !== "leader" && this.monitor.stalls.sync.isStalled ? null : leaderId;
   }
 

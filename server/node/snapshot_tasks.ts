@@ -1,7 +1,7 @@
-// Carries out the tasks of a replica that save, send, receive and install snapshots. The loop decides
+// Carries out the tasks of a replica that save, receive and install snapshots. The loop decides
 // their order.
 
-import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
+import { type Storage, StorageFullError } from "@raftkv/core";
 import { DecodeError, freeIfTransient, UnknownFormatError } from "@raftkv/core/codec";
 import type { SnapshotMeta } from "@raftkv/core/raft";
 import { LogThrottle } from "@raftkv/core/reminder";
@@ -16,6 +16,7 @@ import {
 import type { Host } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { PendingDiskWrites } from "./pending_writes.ts";
+import type { StorageReads } from "./storage_reads.ts";
 
 /** The dependencies that the tasks share with the loop. */
 export interface SnapshotTaskOptions<Result> {
@@ -37,6 +38,7 @@ export interface SnapshotTaskOptions<Result> {
 /** The loop that runs the tasks. */
 interface Loop {
   readonly writes: PendingDiskWrites;
+  readonly reads: StorageReads;
   isStopped(): boolean;
   hasFailed(): boolean;
   push(input: Input): void;
@@ -100,18 +102,6 @@ export class SnapshotTasks<Result> {
     }
   }
 
-  /** Reads a chunk of a stored snapshot for a follower. */
-  async readChunk({ to, meta, offsetBytes }: Task<"read_chunk">): Promise<void> {
-    const { index } = meta.last;
-    const data = await this.#options.store.readSnapshot(
-      index,
-      offsetBytes,
-      LIMITS.snapshotChunkBytes,
-    );
-    const chunk = data === null ? null : { meta, offsetBytes, data };
-    this.#loop.push({ kind: "chunk_read", to, index, chunk });
-  }
-
   /** Stores a chunk of the leader's snapshot. */
   async stageChunk({ from, chunk }: Task<"stage_chunk">): Promise<void> {
     const { store } = this.#options;
@@ -135,7 +125,7 @@ export class SnapshotTasks<Result> {
     }
     if (ok) {
       const reader = this.#withProgress(restorer);
-      for await (const slice of readStoredSnapshotInSlices(store, meta, scheduler)) {
+      for await (const slice of readStoredSnapshotInSlices(this.#loop.reads, meta, scheduler)) {
         reader.push(slice);
       }
       reader.finish();
@@ -191,16 +181,12 @@ function* freeEachSliceAfterUse(slices: Iterable<Uint8Array>): Generator<Uint8Ar
 
 /** Reads a stored snapshot in slices, so that other work can run between them. */
 async function* readStoredSnapshotInSlices(
-  store: Storage,
+  reads: StorageReads,
   meta: SnapshotMeta,
   scheduler: Scheduler,
 ): AsyncGenerator<Uint8Array> {
   for (let offset = 0; offset < meta.sizeBytes;) {
-    const slice = await store.readSnapshot(
-      meta.last.index,
-      offset,
-      LIMITS.snapshotChunkBytes,
-    );
+    const slice = await reads.readSnapshot(meta.last.index, offset);
     if (slice === null || slice.length === 0) {
       throw new Error(`Cannot read the snapshot at ${meta.last.index}: It ends at byte ${offset}`);
     }

@@ -163,9 +163,9 @@ export interface ServingNode {
   /** Whether the node has begun to shut down. */
   readonly isStopping: boolean;
   /**
-   * The leader whose writes reach this node. It is null if the node knows no leader, or follows one
-   * while its own disk hangs. The node may then miss revisions, so watches and waiting calls should
-   * move to another node.
+   * The leader whose writes reach this node. It is null if the node knows no leader, follows one while
+   * its own disk hangs, or cannot read the entries that it must apply. The node may then miss
+   * revisions, so watches and waiting calls should move to another node.
    */
   readonly servingLeaderId: NodeId | null;
   /** Checks the permissions of callers. */

@@ -9,7 +9,7 @@ import type { OptionalRunFeature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Prng } from "./world/prng.ts";
-import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
+import { CAPACITY_BYTES, HUNG_READS, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { PartitionPredicate } from "./world/network.ts";
 import { Process } from "./world/process.ts";
@@ -213,6 +213,23 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, { machine, durationMs, prng }) {
       machine.drive.extraMs = prng.chance(0.3) ? Infinity : prng.logUniform(5, 200);
       await site.endAfter(site.world.sleep(durationMs / 2), () => machine.drive.extraMs = 0);
+    },
+  },
+  {
+    name: "slow-reads",
+    what: "the reads of a disk, or of each one, are slow, or those of some files hang",
+    share: 0.3,
+    async cause(site, target) {
+      const { durationMs, prng } = target;
+      const drives = pickTargetOrAllMachines(site, target).map(({ drive }) => drive);
+      for (const drive of drives) {
+        if (prng.chance(0.6)) drive.hungReads = prng.pick(HUNG_READS)!;
+        else drive.readMs = prng.logUniform(3, 1_000);
+      }
+      // A node gives up on a read only after five seconds.
+      await site.endAfter(site.world.sleep(2 * durationMs), () => {
+        for (const drive of drives) [drive.hungReads, drive.readMs] = [null, 0];
+      });
     },
   },
   {

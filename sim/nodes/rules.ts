@@ -199,6 +199,7 @@ export const LIVENESS_COVERAGE_MARKS = [
   "a leader gives way to faster disks",
   "a slow majority elects a leader",
   "a node with a hung disk is named",
+  "a node with a hung read is named",
   "a member heals",
   "a lock changes hands",
   "a client's write succeeds after its share of the time",

@@ -2,21 +2,22 @@
 // `FileStorage` and the simulator in `sim/nodes` run the production store on it. An operation first
 // waits, and then takes effect. If the node crashes during the wait, the operation never happens.
 
-import type { Directory, File, Vfs } from "@raftkv/storage";
+import { type Directory, type File, Mutex, type Vfs } from "@raftkv/storage";
 import type { MemoryVfs } from "@raftkv/storage/memory";
 
 /**
  * Simulates the latency of a disk operation: resolves when an operation of this kind may take
- * effect. Never resolves if the node crashes first.
+ * effect. Never resolves if the node crashes first. `file` is the name of a file whose bytes are read.
  */
-export type DiskWait = (kind: "read" | "change" | "sync") => Promise<void>;
+export type DiskWait = (kind: "read" | "change" | "sync", file?: string) => Promise<void>;
 
 /** Gets the bytes that were read from a log segment, and may change them or throw. */
 export type LogReadHook = (bytes: Uint8Array) => void;
 
 /**
  * Returns a file system that calls `wait` before each read, sync, create, rename, remove and
- * truncate of a file. Writes finish at once, because they only reach the page cache.
+ * truncate of a file. Writes finish at once, because they only reach the page cache. The reads of one
+ * open file run one at a time, as in Deno.
  */
 export function vfsWithLatency(
   disk: MemoryVfs,
@@ -46,10 +47,10 @@ function directoryWithLatency(
     fileId: (name) => directory.fileId!(name),
     async create(name) {
       await wait("change");
-      return fileWithLatency(await directory.create(name), wait);
+      return fileWithLatency(await directory.create(name), name, wait);
     },
     async open(name, mode) {
-      const file = fileWithLatency(await directory.open(name, mode), wait);
+      const file = fileWithLatency(await directory.open(name, mode), name, wait);
       if (!name.startsWith("wal-")) return file;
       return {
         ...file,
@@ -75,15 +76,17 @@ function directoryWithLatency(
   };
 }
 
-function fileWithLatency(file: File, wait: DiskWait): File {
+function fileWithLatency(file: File, name: string, wait: DiskWait): File {
+  const reads = new Mutex();
   return {
     sizeBytes: () => file.sizeBytes(),
     writeAt: (offsetBytes, bytes) => file.writeAt(offsetBytes, bytes),
     close: () => file.close(),
-    async readAt(offsetBytes, target) {
-      await wait("read");
-      return await file.readAt(offsetBytes, target);
-    },
+    readAt: (offsetBytes, target) =>
+      reads.runExclusive(async () => {
+        await wait("read", name);
+        return await file.readAt(offsetBytes, target);
+      }),
     async truncate(sizeBytes) {
       await wait("change");
       return await file.truncate(sizeBytes);

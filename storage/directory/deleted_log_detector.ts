@@ -3,7 +3,7 @@
 // file.
 
 import { LostLogError } from "../errors.ts";
-import { isOutOfFiles } from "../vfs/deno_vfs.ts";
+import { isUnrelatedToDisk } from "../vfs/deno_vfs.ts";
 import type { Directory } from "../vfs/vfs.ts";
 import type { Wal } from "../wal/wal.ts";
 import { INCARNATION_FILE_NAME } from "./incarnation.ts";
@@ -73,7 +73,7 @@ export class DeletedLogDetector {
       await file.readAt(offsetBytes - COMMIT_RECORD_TAIL_BYTES, commit).finally(() => file.close());
     } catch (error) {
       // A missing file is reported by the next check.
-      if (isOutOfFiles(error) || await this.#directory.fileId?.(name) === null) return false;
+      if (isUnrelatedToDisk(error) || await this.#directory.fileId?.(name) === null) return false;
       throw error;
     }
     return commit.every((byte) => byte === 0) && this.#wal.segmentNames.includes(name);

@@ -298,13 +298,36 @@ function toNoSpaceError(error: unknown): unknown {
  * only for a full disk, so the operating system's error number in the message is checked too.
  */
 export function isOutOfSpace(error: unknown, os: OperatingSystem = Deno.build.os): boolean {
-  if (!(error instanceof Error)) return false;
-  if (errorCodeOf(error) === "ENOSPC") return true;
-  const [, number] = /\(os error (\d+)\)/.exec(error.message) ?? [];
-  return number !== undefined && NO_SPACE_ERRNOS_BY_OS[os]?.includes(Number(number)) === true;
+  return errorCodeOf(error) === "ENOSPC" || hasErrno(error, NO_SPACE_ERRNOS_BY_OS[os]);
 }
 
+/**
+ * Whether the error of a read says nothing about the disk: the process lacks descriptors, memory or a
+ * permission, or another program holds the file.
+ */
+export function isUnrelatedToDisk(error: unknown, os?: OperatingSystem): boolean {
+  if (UNRELATED_CODES.includes(errorCodeOf(error) ?? "")) return true;
+  // The playground's disks fail too, and a browser has no `Deno`.
+  return OS_ERROR_PATTERN.test(String(error)) &&
+    hasErrno(error, UNRELATED_ERRNOS_BY_OS[os ?? Deno.build.os]);
+}
+
+function hasErrno(error: unknown, errnos: readonly number[] = []): boolean {
+  return error instanceof Error &&
+    errnos.includes(Number(OS_ERROR_PATTERN.exec(error.message)?.[1]));
+}
+
+const OS_ERROR_PATTERN = /\(os error (\d+)\)/;
+
 type OperatingSystem = typeof Deno.build.os;
+
+/** The errors of `node:fs` have such a code. Most of Deno's own have only a number in their message. */
+const UNRELATED_CODES = ["EPERM", "EINTR", "EAGAIN", "ENOMEM", "EACCES", "ENFILE", "EMFILE"];
+const UNRELATED_ERRNOS_BY_OS: Readonly<Partial<Record<OperatingSystem, readonly number[]>>> = {
+  linux: [1, 4, 11, 12, 13, 23, 24],
+  darwin: [1, 4, 35, 12, 13, 23, 24],
+  windows: [4, 5, 8, 14, 32, 33, 1_450],
+};
 
 /**
  * The error numbers of each operating system for a full disk, a full quota and the file size limit.

@@ -9,6 +9,7 @@ import {
   type StoredEntry,
   type TermIndex,
 } from "@raftkv/core/raft";
+import { isUnrelatedToDisk } from "../vfs/deno_vfs.ts";
 import type { Directory } from "../vfs/vfs.ts";
 import type { EntryLocations, Extent, NamedExtent } from "./entry_locations.ts";
 import {
@@ -34,7 +35,7 @@ interface StoredLog {
  * Reads entries as `Storage.readEntries` does.
  *
  * @param options With `failsOnError`, an error of the disk is thrown. Otherwise the entries that it
- *   affects count as corrupt.
+ *   affects count as corrupt. An error that says nothing about the disk is always thrown.
  */
 export async function readStoredEntries(
   { directory, terms, locations }: StoredLog,
@@ -51,7 +52,7 @@ export async function readStoredEntries(
   const found: Entry[] = [];
   for (const group of adjacentExtents(extents)) {
     const bytes = await readExtents(directory, group).catch((error) => {
-      if (failsOnError) throw error;
+      if (failsOnError || isUnrelatedToDisk(error)) throw error;
       return new Uint8Array();
     });
     for (const extent of group) {

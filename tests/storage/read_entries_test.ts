@@ -1,6 +1,6 @@
 // Reading entries back from the segments, and a start that leaves them there.
 
-import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
+import { assert, assertEquals, assertLessOrEqual, assertRejects } from "@std/assert";
 import type { Storage } from "@raftkv/core";
 import {
   type Entry,
@@ -10,7 +10,12 @@ import {
   recoveredLastIndex,
   type StoredEntry,
 } from "@raftkv/core/raft";
-import { openStore, readRecoveredLog } from "@raftkv/storage";
+import {
+  isUnrelatedToDisk,
+  openStore,
+  readRecoveredLog,
+  RetryableReadError,
+} from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { vfsWithLatency } from "@raftkv/sim";
 import {
@@ -72,6 +77,31 @@ Deno.test("entries that the disk fails to read count as corrupt, and the store s
   );
   await store.append(batchOf([entryOf(61, 1)]));
   await store.close();
+});
+
+// [S-13]
+Deno.test("an error that says nothing about the disk fails only that read, and is no corruption", async () => {
+  const { hooks, store } = await openWithHooks();
+  const { last } = await store.saveSnapshot(snapshotPointOf(50, 1), [Uint8Array.of(7)]);
+  hooks.beforeRead = () => Promise.reject(Object.assign(new Error("Too many"), { code: "EMFILE" }));
+  await assertRejects(() => read(store), RetryableReadError, "Too many");
+  await assertRejects(() => store.readSnapshot(last.index, 0, 1), RetryableReadError);
+  hooks.beforeRead = () => Promise.resolve();
+  assertEquals(await read(store), LOG);
+  assertEquals(await store.readSnapshot(last.index, 0, 1), Uint8Array.of(7));
+  await store.close();
+});
+
+Deno.test("the error numbers of each system tell a lack of resources from a fault of the disk", () => {
+  const isUnrelated = (os: "linux" | "windows", errno: number) =>
+    isUnrelatedToDisk(new Error(`It fails (os error ${errno})`), os);
+  assertEquals([24, 12, 5, 117].map((errno) => isUnrelated("linux", errno)), [
+    true,
+    true,
+    false,
+    false,
+  ]);
+  assertEquals([32, 23].map((errno) => isUnrelated("windows", errno)), [true, false]);
 });
 
 // [S-13]

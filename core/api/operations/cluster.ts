@@ -385,6 +385,10 @@ export const CLUSTER_SHAPES = {
     syncMs: "number?",
     /** How long the node has been waiting for a disk sync; absent below five seconds. */
     pendingSyncMs: "integer?",
+    /** The files of which a read has been pending for five seconds; absent if none. */
+    stalledReads: "StalledRead[]?",
+    /** The files in which a read has found damage within the last day; absent if none. */
+    damagedReads: "DamagedReads[]?",
     /** How long this leader has had pending entries and committed none; absent below five seconds. */
     pendingCommitMs: "integer?",
     /** Connected followers that are behind and have stored nothing for five seconds; absent if none. */
@@ -397,6 +401,22 @@ export const CLUSTER_SHAPES = {
     unsavedState: "UnsavedState?",
     /** Present while the node knows that the members' stores have different contents. */
     difference: "ContentDifference?",
+  },
+  StalledRead: {
+    /** The kind of file: `log`, `snapshot` or `scratch`. */
+    file: "string",
+    /** The number of milliseconds for which the read has been pending. */
+    stalledMs: "integer",
+  },
+  DamagedReads: {
+    /** The kind of file: `log` or `scratch`. */
+    file: "string",
+    /** The number of such reads since the node started. */
+    count: "integer",
+    /** Why the last one failed. */
+    reason: "string",
+    /** The number of milliseconds since the last one. */
+    ageMs: "integer",
   },
   StalledFollower: {
     /** The member id of the follower. */
@@ -448,7 +468,7 @@ export const CLUSTER_SHAPES = {
     usedBytes: "integer",
     /** The disk space that the data directory may need at the store's current size. */
     boundBytes: "integer",
-    /** The free space on the disk; absent unless the node runs with `--allow-sys=statfs`. */
+    /** The free space on the disk; absent without `--allow-sys=statfs`, and on some FUSE volumes. */
     freeBytes: "integer?",
   },
   ProcessMemory: {

@@ -80,9 +80,8 @@ export class ArenaView implements ArenaReader, StateView {
     return this.#load?.promise ?? null;
   }
 
-  /** The promise of the load in progress. Unlike `loading`, it begins none. */
-  get pendingLoad(): Promise<void> | null {
-    return this.#load?.promise ?? null;
+  get isOpen(): boolean {
+    return this.#entry !== null;
   }
 
   /**
@@ -239,9 +238,14 @@ export class ArenaView implements ArenaReader, StateView {
 
   #beginLoad(): void {
     this.#load = Promise.withResolvers();
-    const reads = this.#wanted.splice(0).map(async (chunk) => {
-      chunk.bytes = await chunk.source.read(chunk.index);
-    });
+    this.#views.onLoad(this, this.#load.promise);
+    const wanted = this.#wanted.splice(0).sort((a, b) => a.index - b.index);
+    const reads = Map.groupBy(wanted, ({ source }) => source).entries().map(
+      async ([source, chunks]) => {
+        const loaded = await source.read(chunks.map(({ index }) => index), this);
+        chunks.forEach((chunk, at) => chunk.bytes = loaded[at]!);
+      },
+    );
     Promise.all(reads).then(() => this.#endLoad(), (error) => this.fail(error));
   }
 

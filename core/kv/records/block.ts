@@ -3,6 +3,20 @@
 import { type Address, BLOCK_ADDRESS_SPAN } from "./address.ts";
 import { StoredRecord } from "./stored_record.ts";
 
+/** An open view, as the registry and its host see it. */
+export interface RegisteredView {
+  /** Whether it is that of the node's own snapshot. */
+  readonly isVital: boolean;
+  /** Whether it has neither failed nor been disposed of. */
+  readonly isOpen: boolean;
+  /** Why it has ended early; null if it has not. */
+  readonly failure: Error | null;
+  /** The size of the chunks that it has read from the file. */
+  readonly loadedBytes: number;
+  /** Ends it early. */
+  fail(failure: Error): void;
+}
+
 /**
  * Memory for encoded records. A block is *retired* once the state has no record in it. Only views may
  * still need it then, and it may be *spilled*: copied to a file, so that its memory is freed.
@@ -68,8 +82,11 @@ export class Block {
 export interface SpilledBlock {
   /** The result of {@linkcode Block.chunkEnds}. */
   readonly chunkEnds: ArrayLike<number>;
-  /** Reads a chunk. It rejects unless the bytes are those that were written. */
-  read(chunk: number): Promise<Uint8Array>;
+  /**
+   * Reads chunks, whose numbers must ascend, for a view. It rejects unless the bytes are those that were
+   * written, and may never settle if the view ends.
+   */
+  read(chunks: readonly number[], view: RegisteredView): Promise<Uint8Array[]>;
   /** Gives its space in the file back. */
   free(): void;
 }

@@ -6,21 +6,7 @@
 // blocks, ends the views of readers, or lets the writers wait.
 
 import { invariant } from "../../assert.ts";
-import { Block, type SpilledBlock } from "./block.ts";
-
-/** An open view, as the registry and its host see it. */
-export interface RegisteredView {
-  /** Whether it is that of the node's own snapshot. */
-  readonly isVital: boolean;
-  /** Why it has ended early; null if it has not. */
-  readonly failure: Error | null;
-  /** The size of the chunks that it has read from the file. */
-  readonly loadedBytes: number;
-  /** The promise of its load in progress. */
-  readonly pendingLoad: Promise<void> | null;
-  /** Ends it early. */
-  fail(failure: Error): void;
-}
+import { Block, type RegisteredView, type SpilledBlock } from "./block.ts";
 
 /** The place of an open view among the others. */
 export interface ViewEntry {
@@ -60,6 +46,8 @@ export class ViewRegistry {
   #olderHeapBytes = 0;
   /** The size of the chunks that views have read from the file, or are reading. */
   loadedBytes = 0;
+  /** Called when a view begins to read from the file. `load` resolves when it has its chunks, or ends. */
+  onLoad: (view: RegisteredView, load: Promise<void>) => void = () => {};
 
   /**
    * The memory that only views need. Their part of the heap is an estimate, which charges each

@@ -1,7 +1,7 @@
 // The reads of entries from storage that are in progress, and the entries that they have returned.
 
 import type { Entry } from "../entry.ts";
-import type { LogIndex, NodeId } from "../ids.ts";
+import { INDEX_ZERO, type LogIndex, type NodeId } from "../ids.ts";
 
 /** Who needs entries that have left memory. Each reader has one read at a time. */
 export type EntryReader =
@@ -9,6 +9,9 @@ export type EntryReader =
   | { readonly purpose: "apply" | "recheck"; readonly peer?: undefined }
   /** A follower lags, or a peer repairs its log. */
   | { readonly purpose: "append" | "repair"; readonly peer: NodeId };
+
+/** The reader for the node's own state machine. */
+export const APPLYING_READER: EntryReader = { purpose: "apply" };
 
 /** The state of one reader. */
 export interface EntryRead {
@@ -21,6 +24,12 @@ export interface EntryRead {
   entries: readonly Entry[];
 }
 
+/** Whether a read of the log, or of a stored snapshot, has been pending past the host's deadline. */
+export interface StalledReads {
+  readonly log: boolean;
+  readonly snapshot: boolean;
+}
+
 /** The readers of a node, and what their reads have found out. */
 export interface EntryReads {
   /** The readers that wait for a read, pause after one, or have entries left, by `readerKeyOf`. */
@@ -29,6 +38,23 @@ export interface EntryReads {
   corruptIndex: LogIndex;
   /** No snapshot is taken for that reason before this time, because the last one failed. */
   snapshotNotBeforeMs: number;
+  stalled: StalledReads;
+  /** While a read of the log has stalled, followers get a snapshot for the entries up to this one. */
+  skippedIndex: LogIndex;
+  /** The leader makes no further attempt to get around a stalled read before this time. */
+  retryAtMs: number;
+}
+
+/** Returns the reads of a node that starts. */
+export function createEntryReads(): EntryReads {
+  return {
+    byReader: new Map(),
+    corruptIndex: INDEX_ZERO,
+    snapshotNotBeforeMs: -Infinity,
+    stalled: { log: false, snapshot: false },
+    skippedIndex: INDEX_ZERO,
+    retryAtMs: -Infinity,
+  };
 }
 
 /** Returns the key of a reader. */

@@ -13,12 +13,11 @@ import { indexAfter, indexMax, indexMin, type LogIndex } from "../ids.ts";
 import { becomeFollower, stepDown } from "../roles.ts";
 import { snapshotIndexOf } from "../snapshot/snapshot_demand.ts";
 import type { NodeState } from "../state.ts";
-import { type EntryRead, type EntryReader, readerKeyOf } from "./entry_reads.ts";
+import { APPLYING_READER, type EntryRead, type EntryReader, readerKeyOf } from "./entry_reads.ts";
 
 /** The most entries in one read, which limits the memory of their objects. */
 const ENTRIES_PER_READ_MAX = 8_192;
 
-const APPLYING_READER: EntryReader = { purpose: "apply" };
 const NO_ENTRIES: readonly Entry[] = [];
 
 /** Drops from memory the durable entries above the budget, and the reads that nobody needs. */

@@ -26,6 +26,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...guard.isEnforced ? [] : ["tokens" as const],
     ...requiresTls ? [] : ["tls" as const],
   ];
+  const damagedReads = Object.values(monitor.reads).flatMap(({ damage }) => damage ?? []);
   const lacksSecret = !guard.isOpen && !guard.hasSecret && service.members().length > 1;
   return {
     timeMs: host.clock.dateMs(),
@@ -42,6 +43,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
     ...monitor.stalls.json,
+    ...damagedReads.length > 0 && { damagedReads },
     ...unsavedState === undefined ? {} : { unsavedState },
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
     ...contentDifferenceField(contents),

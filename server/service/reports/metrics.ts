@@ -11,6 +11,7 @@ import {
   type StoreGauges,
 } from "./sources.ts";
 import { diskBytesMaxOf } from "../../config/disk_rule.ts";
+import { READ_FILES } from "../../flow/disk_reads.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
 import { formatMetric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
@@ -83,6 +84,18 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
       "raftkv_disk_sync_pending_seconds",
       "The time for which a sync has been pending.",
       monitor.stalls.sync.ms / 1_000,
+    ),
+    formatMetric(
+      "raftkv_disk_read_pending_seconds",
+      "The time for which a read has been pending.",
+      READ_FILES.map((file): Series => [{ file }, monitor.stalls.reads[file].ms / 1_000]),
+    ),
+    formatMetric(
+      "raftkv_disk_damaged_reads_total",
+      "Reads that failed a checksum or met an error of the disk.",
+      (["log", "scratch"] as const).map((
+        file,
+      ): Series => [{ file }, monitor.reads[file].damagedCount]),
     ),
     formatMetric(
       "raftkv_server_commit_pending_seconds",

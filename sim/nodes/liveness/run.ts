@@ -12,8 +12,8 @@
 // I88: Slowness does not cause endless elections. A core of equally slow disks elects at most one
 // leader, when they turn slow. A split vote may take a further term.
 //
-// I89: A node whose disk hangs is live but not ready, and `raftkv health` names it. That command
-// does not report a node of the core as stalled.
+// I89: A node whose disk hangs is live but not ready, and `raftkv health` names it. It also names
+// a disk with a hung read. It does not report a node of the core as stalled.
 //
 // A violation:
 // 1. Every sync in the core takes a second.
@@ -57,6 +57,9 @@ const REQUEST_ROUND_MS = 20_000;
 
 /** The mean time between two steps of the workloads. */
 const WORKLOAD_STEP_INTERVAL_MS_MEAN = 600;
+
+/** The time until the other members know of a stall that a node has logged. */
+const HOST_REPORT_MS_MAX = 2_000;
 
 /** Derives the plan of a run with lasting slowness from its seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
@@ -221,6 +224,11 @@ async function slowDownAndCheckProgress(
 
 async function checkHungDiskReports(operator: Operator, slowness: SlownessInjector): Promise<void> {
   const { world } = operator.site;
+  // A read hangs only if the node has needed one, which it then logs.
+  const hungReaders = slowness.machinesWith("hung-reads").filter(({ run }) =>
+    run?.problemEvents.some((event) => "what" in event && event.what === "read")
+  );
+  if (hungReaders.length > 0) await world.sleep(HOST_REPORT_MS_MAX);
   const problems = (await runHealth(operator, slowness.core)).map(({ problem }) => problem);
   const fail = (what: string) => world.fail("hungDisk", [what, ...problems].join("\n"));
   const says = (words: string) => problems.some((problem) => problem.includes(words));
@@ -236,5 +244,9 @@ async function checkHungDiskReports(operator: Operator, slowness: SlownessInject
       fail(`The probes of ${machine.name} say ${live} and ${ready}`);
     }
     world.hit("a node with a hung disk is named");
+  }
+  for (const machine of hungReaders) {
+    if (!says(stallsOf(machine)[0]!)) fail(`The hung read of ${machine.name} is not named`);
+    world.hit("a node with a hung read is named");
   }
 }

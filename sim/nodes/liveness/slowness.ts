@@ -5,11 +5,13 @@
 import type { OptionalRunFeature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
+import { HUNG_READS } from "../world/drive.ts";
 
 /** The kinds of slowness and faults that the plan of a run may enable. */
 export const SLOWNESS_FEATURES: readonly OptionalRunFeature[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
+  { name: "slow-reads", what: "reads take as long as the syncs of their disk", share: 0.5 },
   { name: "slow-links", what: "round trips in the core take up to 300 ms", share: 0.5 },
   {
     name: "slow-dns",
@@ -18,6 +20,7 @@ export const SLOWNESS_FEATURES: readonly OptionalRunFeature[] = [
   },
   { name: "lost-disk", what: "a member loses its data at the beginning, and heals", share: 0.15 },
   { name: "hung-disk", what: "a disk outside the core hangs", share: 0.4 },
+  { name: "hung-reads", what: "the reads of some files outside the core hang", share: 0.3 },
   { name: "bad-disk", what: "syncs outside the core take up to 20 s", share: 0.3 },
   { name: "bad-link", what: "round trips outside the core take up to 4 s", share: 0.2 },
   { name: "dead-node", what: "a node outside the core is killed, or loses power", share: 0.35 },
@@ -28,7 +31,7 @@ export const SLOWNESS_FEATURES: readonly OptionalRunFeature[] = [
   },
 ];
 
-const MINORITY_FAULTS = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
+const MINORITY_FAULTS = ["hung-disk", "hung-reads", "bad-disk", "bad-link", "dead-node"] as const;
 
 /**
  * The fault of a machine outside the core, the majority whose slowness stays within the promised
@@ -113,6 +116,8 @@ export class SlownessInjector {
       if (fate === "bad-link") {
         network.delaysMs.set(address, prng.logUniform(MAJORITY_LINK_DELAY_MS_MAX, 2_000));
       }
+      if (faults.includes("slow-reads")) drive.readMs = drive.syncMs;
+      if (fate === "hung-reads") drive.hungReads = prng.pick(HUNG_READS)!;
       if (fate === "hung-disk") drive[prng.pick(["syncMs", "extraMs"] as const)!] = Infinity;
       if (fate === "dead-node") machine[prng.pick(["kill", "cutPower"] as const)!]();
       const [syncMs, delayMs] = [drive.syncMs, network.delaysMs.get(address)!].map(Math.round);

@@ -17,6 +17,12 @@ export const IO_ERROR_MESSAGE = "Input/output error";
 /** The kind of an operation on a disk. */
 export type OperationKind = DiskOperation["kind"] | "read";
 
+/** The beginnings of the names of all files, of the log, of the snapshots and of the scratch file. */
+export const HUNG_READS = ["", "wal-", "snapshot-", "scratch"] as const;
+
+/** One of {@linkcode HUNG_READS}. */
+type HungReads = typeof HUNG_READS[number];
+
 /** The simulated disk of one machine. Its files survive the machine's processes. */
 export class Drive {
   /**
@@ -27,6 +33,10 @@ export class Drive {
   extraMs = 0;
   /** The mean duration of a sync. While it is infinite, syncs hang and other operations do not. */
   syncMs: number;
+  /** The mean time that each read of a file's bytes takes in addition. */
+  readMs = 0;
+  /** The reads of files whose names begin with this hang. Null means that none does. */
+  hungReads: HungReads | null = null;
   /** Decides whether an operation fails with an I/O error. Null means that none fails. */
   fails: ((kind: OperationKind) => boolean) | null = null;
   /** Called with the bytes that were read from a log segment, which it may change. */
@@ -62,19 +72,24 @@ export class Drive {
 
   /** Ends the added delay, the I/O errors and the lack of space. Corrupt files stay corrupt. */
   clearFaults(): void {
-    this.extraMs = 0;
-    this.fails = this.scratchFault = this.onLogRead = null;
+    this.extraMs = this.readMs = 0;
+    this.hungReads =
+      this.fails =
+      this.scratchFault =
+      this.onLogRead =
+        null;
     this.files.capacityBytes = CAPACITY_BYTES;
   }
 
   /** Returns the interface through which a process uses the disk, with delays and faults. */
   mount(process: Process): Disk {
-    const wait: DiskWait = async (kind) => {
+    const wait: DiskWait = async (kind, file) => {
       while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
       const usualMs = this.#prng.between(0.5, 1.5) *
         (kind === "sync" ? this.syncMs : CACHED_OPERATION_MS_MEAN);
       while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
       await process.wait(usualMs + this.extraMs);
+      if (file !== undefined) await this.#delayRead(process, file);
       if (kind === "read") this.#maybeFail(kind);
     };
     return new MountedDisk({
@@ -117,6 +132,13 @@ export class Drive {
   /** Copies the files of a directory to another disk. */
   copyTo(other: Drive, directory: string): void {
     other.write(directory, this.read(directory));
+  }
+
+  async #delayRead(process: Process, file: string): Promise<void> {
+    if (this.readMs > 0) await process.wait(this.#prng.between(0.5, 1.5) * this.readMs);
+    while (this.hungReads !== null && file.startsWith(this.hungReads)) {
+      await process.wait(HANG_POLL_MS);
+    }
   }
 
   #maybeFail(kind: OperationKind): void {
@@ -202,21 +224,25 @@ class MountedDisk implements Disk {
     };
   }
 
-  async openUnnamed(directory: string): Promise<UnnamedFile> {
+  async openUnnamed(directory: string, readerCount: number): Promise<UnnamedFile> {
     const { wait, observer, scratchFault } = this.#mount;
     const folder = await this.#directory(directory);
     if (await scratchFault() === "unwritable") throw new Error(IO_ERROR_MESSAGE);
     const file = await folder.create("scratch");
+    const handles: File[] = [];
+    while (handles.length < readerCount) handles.push(await folder.open("scratch", "read"));
     await folder.remove("scratch");
     return {
-      async readAt(offsetBytes, space) {
-        const count = await file.readAt(offsetBytes, space);
-        const fault = await scratchFault();
-        if (fault === "unreadable") throw new Error(IO_ERROR_MESSAGE);
-        if (fault === "damaged") space[offsetBytes % space.length]! ^= 4;
-        observer.onScratchRead();
-        return count;
-      },
+      readers: handles.map((handle) => ({
+        async readAt(offsetBytes, space) {
+          const count = await handle.readAt(offsetBytes, space);
+          const fault = await scratchFault();
+          if (fault === "unreadable") throw new Error(IO_ERROR_MESSAGE);
+          if (fault === "damaged") space[offsetBytes % space.length]! ^= 4;
+          observer.onScratchRead();
+          return count;
+        },
+      })),
       async writeAt(offsetBytes, bytes) {
         await wait("change");
         if (await scratchFault() === "unwritable") throw new Error(IO_ERROR_MESSAGE);
@@ -224,7 +250,7 @@ class MountedDisk implements Disk {
       },
       sync: () => file.syncData(),
       truncate: (sizeBytes) => file.truncate(sizeBytes),
-      close: () => Promise.resolve(file.close()),
+      close: () => Promise.resolve([file, ...handles].forEach((each) => each.close())),
     };
   }
 

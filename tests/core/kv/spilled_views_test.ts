@@ -54,9 +54,11 @@ class Store {
     this.write(count);
     for (const block of views.spillable().filter(() => this.#random() < 0.9).toArray()) {
       const [bytes, chunkEnds] = [block.bytes.slice(), block.chunkEnds()];
-      const read = (chunk: number) => {
-        this.reads++;
-        return Promise.resolve(bytes.slice(chunkEnds[chunk - 1] ?? 0, chunkEnds[chunk]));
+      const read = (chunks: readonly number[]) => {
+        this.reads += chunks.length;
+        return Promise.resolve(
+          chunks.map((at) => bytes.slice(chunkEnds[at - 1] ?? 0, chunkEnds[at])),
+        );
       };
       views.onSpilled(block, { chunkEnds, read, free() {} });
     }

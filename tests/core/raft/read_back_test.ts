@@ -184,6 +184,33 @@ Deno.test("a leader steps down if an entry that it has yet to apply turns out co
   assertEquals([harness.node.role, harness.node.stepDownReason], ["follower", "corrupt_log"]);
 });
 
+// [X-7]
+Deno.test("a follower gets a snapshot while a read of the log has stalled, and the late entries are dropped", () => {
+  const harness = leaderWithLaggard();
+  const { node } = harness;
+  const [late] = harness.tasks.splice(0);
+  node.onReadsStalled({ log: true, snapshot: false });
+  harness.drain();
+  assert(node.snapshotDemandAt(7 as LogIndex).isNeeded);
+  node.onSnapshotSaved(snapshot([7, 2]));
+  assertEquals(harness.drain().tasks.map(({ kind }) => kind), ["read_chunk"]);
+  harness.tasks = [late!];
+  endRead(harness, entries(0, SIX));
+  assertEquals([sentEntries(harness), node.isHandingOver], [[], false]);
+});
+
+// [X-7]
+Deno.test("a leader that cannot read the entries to apply hands over to a voter that has them", () => {
+  const harness = new RaftHarness({ term: 1, log: SIX, logMemoryBytes }).becomeLeader().sync();
+  harness.receive("n2", accepted(2, 7)).quiet();
+  harness.node.onReadsStalled({ log: true, snapshot: false });
+  assert(harness.node.isApplyStalled);
+  const { sent } = harness.wait(1);
+  assertEquals(sent.filter(({ message }) => message.type === "timeout_now").map(({ to }) => to), [
+    n2,
+  ]);
+});
+
 // [X-3]
 Deno.test("a node reads back the entries that a peer needs for a repair, and supplies the intact ones", () => {
   const harness = new RaftHarness({ term: 1, log: SIX, logMemoryBytes });

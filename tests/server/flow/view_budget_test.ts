@@ -1,13 +1,22 @@
 // The budget of a store's views, with a scratch file that the tests make slow, small or faulty.
 
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertLess,
+  assertMatch,
+  assertRejects,
+} from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { type Block, KvStateMachine } from "@raftkv/core/kv";
 import { loadedSlices, type WithView } from "@raftkv/core/replica";
 import { ViewBudget } from "../../../server/flow/mod.ts";
+import { FileReads, type ReadFailure } from "../../../server/flow/disk_reads.ts";
+import { READ_HANDLE_COUNT } from "../../../server/flow/scratch_reader.ts";
 import type { Host, UnnamedFile } from "../../../server/host/host.ts";
 import { systemDisk } from "../../../server/host/system_disk.ts";
-import { systemHost } from "../../../server/host/system_host.ts";
+import { ManualClock } from "../../support/host.ts";
 import { pcg32 } from "../../../core/random.ts";
 import { joined, Log, put } from "../../core/kv/apply.ts";
 import { runOrThrow } from "../../../tools/run.ts";
@@ -30,10 +39,23 @@ class FakeFile implements UnnamedFile {
   unsyncedBytes = 0;
   unsyncedBytesMax = 0;
 
-  readAt(offsetBytes: number, space: Uint8Array): Promise<number> {
-    space.set(this.bytes.subarray(offsetBytes, offsetBytes + space.length));
-    return Promise.resolve(space.length);
-  }
+  /** While it is set, reads wait for it. */
+  readHang: PromiseWithResolvers<void> | null = null;
+  readError: Error | null = null;
+  begunReads = 0;
+  pendingReadsMax = 0;
+  #pendingReads = 0;
+  readonly readers = Array.from({ length: READ_HANDLE_COUNT }, () => ({
+    readAt: async (offsetBytes: number, space: Uint8Array) => {
+      this.begunReads++;
+      this.pendingReadsMax = Math.max(this.pendingReadsMax, ++this.#pendingReads);
+      await this.readHang?.promise;
+      this.#pendingReads--;
+      if (this.readError !== null) throw this.readError;
+      space.set(this.bytes.subarray(offsetBytes, offsetBytes + space.length));
+      return space.length;
+    },
+  }));
 
   async writeAt(offsetBytes: number, bytes: Uint8Array): Promise<void> {
     await this.hang?.promise;
@@ -44,7 +66,8 @@ class FakeFile implements UnnamedFile {
 
   sync = () => Promise.resolve(void (this.unsyncedBytes = 0));
   truncate = (sizeBytes: number) => Promise.resolve(void this.bytes.fill(0, sizeBytes));
-  close = () => Promise.resolve();
+  isClosed = false;
+  close = () => Promise.resolve(void (this.isClosed = true));
 }
 
 /** A full store, with the part of a node that enforces its budget. */
@@ -55,7 +78,10 @@ class Node {
   readonly failures: string[] = [];
   spareBytes = Infinity;
   isDiskFull = false;
-  nowMs = 0;
+  isStalled = false;
+  readonly clock = new ManualClock();
+  readonly failedReads: ReadFailure[] = [];
+  readonly reads = new FileReads("scratch", this.clock, (read) => this.failedReads.push(read));
   resumes = 0;
   /** The most that the state and its views have taken after a cycle. */
   peakBytes = 0;
@@ -65,13 +91,15 @@ class Node {
 
   constructor({ hasDirectory = true } = {}) {
     const host = {
-      clock: { ...systemHost.clock, nowMs: () => this.nowMs },
+      clock: this.clock,
       disk: { ...systemDisk, openUnnamed: () => Promise.resolve(this.file) },
     } as Pick<Host, "clock" | "disk">;
     const directory = {
       path: "data",
       spareBytes: () => Promise.resolve(this.spareBytes - this.budget.scratchBytes),
       isFull: () => this.isDiskFull,
+      reads: this.reads,
+      isStalled: () => this.isStalled,
     };
     this.budget = new ViewBudget({
       host,
@@ -112,7 +140,7 @@ class Node {
 
   async cycle(): Promise<void> {
     this.budget.enforce();
-    this.budget.review(this.nowMs);
+    this.budget.review();
     await new Promise((resolve) => setImmediate(resolve));
   }
 
@@ -176,6 +204,7 @@ Deno.test("if views keep too many copies of the tables on the heap, the oldest r
 const OBSTACLES: Record<string, readonly [prepare: () => Node, reason: RegExp]> = {
   absent: [() => new Node({ hasDirectory: false }), /needs a directory/],
   hung: [() => withNode((node) => node.file.hang = Promise.withResolvers()), /does not keep up/],
+  stalled: [() => withNode((node) => node.isStalled = true), /does not respond/],
   failing: [() => withNode((node) => node.file.failsWrites = true), /Input\/output error/],
   "short of room": [() => withNode((node) => node.spareBytes = 0), /no room/],
 };
@@ -251,6 +280,26 @@ Deno.test("a flipped bit in the scratch file fails a backup, and never enters it
   for (let at = 0; at < node.budget.scratchBytes; at += VALUE_BYTES) node.file.bytes[at + 99]! ^= 1;
   await assertRejects(backup.read, ApiError, "Checksum does not match");
   assertEquals(node.machine.views.keptBytes, 0);
+  assertEquals(node.failedReads, [{
+    file: "scratch",
+    reason: "Checksum does not match",
+    isDamage: true,
+  }]);
+  assertEquals(node.reads.damage?.count, 1);
+  node.clock.advance(86_400_000);
+  assertEquals([node.reads.damage, node.reads.damagedCount], [null, 1]);
+});
+
+Deno.test("a read of the scratch file that fails for lack of memory is logged, but is no damage", async () => {
+  const node = new Node();
+  const backup = node.backUp();
+  await node.overwrite();
+  node.file.readError = Object.assign(new Error("Out of memory"), { code: "ENOMEM" });
+  await assertRejects(backup.read, ApiError, "Out of memory");
+  assertEquals([node.failedReads.map(({ isDamage }) => isDamage), node.reads.damage], [
+    [false],
+    null,
+  ]);
 });
 
 Deno.test("a snapshot that replaces one with damaged blocks does not use the scratch file", async () => {
@@ -267,34 +316,84 @@ Deno.test("a snapshot that replaces one with damaged blocks does not use the scr
   assertEquals(await node.overwrite(), 4 * KEYS);
 });
 
-Deno.test("a reader fails if the scratch file does not return its blocks within 30 s", async () => {
+for (const [who, limitMs] of [["a reader", 30_000], ["the node's own snapshot", 5_000]] as const) {
+  Deno.test(`${who} fails if the scratch file does not return its blocks within ${limitMs} ms`, async () => {
+    const node = new Node();
+    const backup = node.backUp({ isVital: who !== "a reader" });
+    await node.overwrite();
+    node.file.readHang = Promise.withResolvers();
+    const failed = assertRejects(backup.read, ApiError, "does not respond");
+    await node.cycle();
+    node.clock.advance(limitMs - 1);
+    assertEquals(backup.view.failure, null);
+    node.clock.advance(1);
+    await failed;
+
+    // The space is used again, so the late reads find other bytes.
+    const next = node.backUp();
+    await node.overwrite();
+    node.file.readHang.resolve();
+    assert(await next.read());
+    assertEquals([node.failedReads, node.reads.oldest, node.clock.timerCount], [[], null, 0]);
+  });
+}
+
+Deno.test("the node's own snapshot does not wait for the reads of backups", async () => {
+  const node = new Node();
+  const backups = Array.from({ length: 2 * READ_HANDLE_COUNT }, () => node.backUp());
+  const snapshot = node.backUp({ isVital: true });
+  await node.overwrite();
+  const hang = node.file.readHang = Promise.withResolvers();
+  const results = Promise.all(backups.map(({ read }) => read()));
+  await node.cycle();
+  node.file.readHang = null;
+  assertEquals(node.file.begunReads, 1);
+  assert(await snapshot.read());
+  hang.resolve();
+  assert((await results).every(Boolean));
+});
+
+Deno.test("a snapshot reads the scratch file in large pieces, several at a time", async () => {
+  const node = new Node();
+  const snapshot = node.backUp({ isVital: true });
+  await node.overwrite();
+  assert(await snapshot.read());
+  assertGreater(node.file.pendingReadsMax, 1);
+  assertLess(node.file.begunReads, KEYS / 2);
+});
+
+Deno.test("a hung read of the scratch file delays a stop by a second at most", async () => {
   const node = new Node();
   const backup = node.backUp();
   await node.overwrite();
-  node.file.readAt = () => new Promise(() => {});
-  const failed = assertRejects(backup.read, ApiError, "does not respond");
-  for (node.nowMs of [0, 0, 29_999]) await node.cycle();
-  assertEquals(backup.view.failure, null);
-  node.nowMs = 30_000;
+  const hang = node.file.readHang = Promise.withResolvers();
+  const failed = assertRejects(backup.read, ApiError);
   await node.cycle();
-  await failed;
+  const closed = node.budget.close();
+  await node.cycle();
+  node.clock.advance(1_000);
+  await Promise.all([closed, failed]);
+  assertEquals(node.file.isClosed, false);
+  hang.resolve();
+  await node.cycle();
+  assert(node.file.isClosed);
 });
 
 Deno.test("the scratch file on a real disk has no name", unlessWindows("unlink"), async () => {
   using directory = new TemporaryDirectory();
-  const file = await systemDisk.openUnnamed(directory.path);
+  const file = await systemDisk.openUnnamed(directory.path, 1);
   assertEquals([...Deno.readDirSync(directory.path)], []);
   await file.close();
 });
 
 Deno.test("the scratch file on a real disk returns what was written", async () => {
   using directory = new TemporaryDirectory();
-  const file = await systemDisk.openUnnamed(directory.path);
+  const file = await systemDisk.openUnnamed(directory.path, 1);
   await file.writeAt(5, Uint8Array.of(1, 2, 3));
   await file.sync();
   await file.truncate(7);
   const space = new Uint8Array(4);
-  assertEquals([await file.readAt(4, space), space], [3, Uint8Array.of(0, 1, 2, 0)]);
+  assertEquals([await file.readers[0]!.readAt(4, space), space], [3, Uint8Array.of(0, 1, 2, 0)]);
   await file.close();
 });
 
@@ -302,10 +401,10 @@ Deno.test("the scratch file takes over an empty file with its name, but no other
   using directory = new TemporaryDirectory();
   const path = `${directory.path}/scratch`;
   Deno.writeTextFileSync(path, "notes");
-  await assertRejects(() => systemDisk.openUnnamed(directory.path), Error, "another program's");
+  await assertRejects(() => systemDisk.openUnnamed(directory.path, 1), Error, "another program's");
   assertEquals(Deno.readTextFileSync(path), "notes");
   Deno.truncateSync(path);
-  await (await systemDisk.openUnnamed(directory.path)).close();
+  await (await systemDisk.openUnnamed(directory.path, 1)).close();
   assertEquals([...Deno.readDirSync(directory.path)], []);
 });
 
@@ -317,7 +416,7 @@ Deno.test(
     using directory = new TemporaryDirectory();
     const program = `
       import { systemDisk } from "${module}";
-      const file = await systemDisk.openUnnamed(Deno.args[0]);
+      const file = await systemDisk.openUnnamed(Deno.args[0], 1);
       await file.writeAt(2 ** 32, new Uint8Array(1)).catch(({ message }) => console.log(message));
       await file.close();
       // A signal that is handled late, and one with a higher number that is handled after it.

@@ -1,6 +1,7 @@
-// The scratch file of the real disk, and the signal for its size.
+// The scratch file of the real disk, the signal for its size, and the free space for it.
 
-import { systemDisk } from "../../../server/host/system_disk.ts";
+import { assertEquals } from "@std/assert";
+import { freeBytesOf, systemDisk } from "../../../server/host/system_disk.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test({
@@ -9,8 +10,17 @@ Deno.test({
   sanitizeResources: true,
   async fn() {
     using directory = new TemporaryDirectory();
-    const file = await systemDisk.openUnnamed(directory.path);
+    const file = await systemDisk.openUnnamed(directory.path, 2);
     await file.writeAt(0, new Uint8Array(1));
     await file.close();
   },
+});
+
+Deno.test("the free space is unknown on FUSE with a large block size, and nowhere else", () => {
+  const [fuse, zfs] = [0x65735546, 0x2fc12fc1];
+  const volumes = [[fuse, 2 ** 20], [fuse, 4_096], [zfs, 131_072]] as const;
+  assertEquals(
+    volumes.map(([type, bsize]) => freeBytesOf({ type, bsize, bavail: 10 })),
+    [null, 40_960, 1_310_720],
+  );
 });

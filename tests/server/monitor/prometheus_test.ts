@@ -16,6 +16,7 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVRequestsFailing: ['raftkv_server_requests_total{route="put",code="503"}', "0+1", "0+50"],
   RaftKVSlowDisk: ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.128"}', "0+100", "0+90"],
   RaftKVDiskStalled: ["raftkv_disk_sync_pending_seconds", "1+0", "0+60"],
+  RaftKVDiskDamaged: ['raftkv_disk_damaged_reads_total{file="log"}', "3+0", "0+1"],
   RaftKVPeerStalled: ['raftkv_network_peer_stalled_seconds{peer="n2"}', "1+0", "0+60"],
   RaftKVNoCommits: ["raftkv_server_commit_pending_seconds", "1+0", "0+60"],
   RaftKVDiskFull: ["raftkv_disk_full", "0+0", "1+0"],

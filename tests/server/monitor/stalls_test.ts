@@ -3,6 +3,14 @@ import type { LogIndex, NodeId } from "@raftkv/core/raft";
 import { describeReport, eventToReport } from "@raftkv/server/log";
 import { StallDetector } from "../../../server/monitor/stalls.ts";
 
+const IDLE = {
+  write: null,
+  reads: { log: { oldest: null }, snapshot: { oldest: null }, scratch: { oldest: null } },
+  members: [],
+  followers: new Map(),
+  isReadingFor: () => false,
+};
+
 /** Returns the log of a follower whose pending write is reviewed at these times, in seconds. */
 function logOf(seconds: readonly number[], writeAt: (second: number) => number | null): string[] {
   const lines: string[] = [];
@@ -16,7 +24,7 @@ function logOf(seconds: readonly number[], writeAt: (second: number) => number |
   } as const;
   for (const second of seconds) {
     stalls.review(
-      { write: writeAt(second), status, members: [], followers: new Map() },
+      { ...IDLE, write: writeAt(second), status },
       1_000 * second,
     );
   }
@@ -51,7 +59,7 @@ Deno.test("a leader rate-limits a follower's stall reports only while the follow
     const stalls = new StallDetector(({ kind }) => count += Number(kind === "stalled"));
     for (const second of AN_HOUR.slice(0, 70)) {
       const followers = new Map(second % 7 === 6 ? [] : [[id, index]]);
-      stalls.review({ write: null, status, members, followers }, 1_000 * second);
+      stalls.review({ ...IDLE, status, members, followers }, 1_000 * second);
     }
     return count;
   };

@@ -14,7 +14,12 @@ for (const volumeBytes of [2 ** 40, null]) {
   Deno.test(title, async () => {
     using directory = new TemporaryDirectory();
     const flags = { data: directory.path, listen: "127.0.0.1:0" };
-    const disk = { ...systemHost.disk, volumeBytes: () => Promise.resolve(volumeBytes) };
+    const disk = {
+      ...systemHost.disk,
+      volumeBytes: () => Promise.resolve(volumeBytes),
+      // As on FUSE with a large block size.
+      freeBytes: () => Promise.resolve(null),
+    };
     const config = loadNodeConfig({ flags, env: {}, file: null });
     const node = await startNodeOn({ ...systemHost, disk }, config);
     await using _ = { [Symbol.asyncDispose]: () => node.close() };

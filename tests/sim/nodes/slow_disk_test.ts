@@ -16,22 +16,17 @@ import { openKv } from "@raftkv/denokv";
 import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { sendRequests, WRITTEN_PREFIX } from "../../../sim/nodes/liveness/requests.ts";
-import { runHealth } from "../../../sim/nodes/operator/health.ts";
 import type { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { wipeAndRestart } from "../../../sim/nodes/operator/repair.ts";
 import { DATA_DIRECTORY, type Machine } from "../../../sim/nodes/site/machine.ts";
-import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Process } from "../../../sim/nodes/world/process.ts";
 import { STAGED_SNAPSHOT_NAME } from "../../../storage/snapshot/snapshot_header.ts";
+import { followersOf, metricOf, probesOf, problemsOf, troublesOf } from "./symptoms.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
 const { signal } = new AbortController();
-
-function followersOf({ members, leader }: VirtualCluster): readonly Machine[] {
-  return [...members].filter((machine) => machine !== leader);
-}
 
 function setSyncs(machines: Iterable<Machine>, syncMs: number): void {
   for (const { drive } of machines) drive.syncMs = syncMs;
@@ -42,34 +37,6 @@ async function turnSlow(operator: Operator, extraMs: number): Promise<void> {
   const { members, leader } = operator.site;
   for (const { drive } of members) drive.extraMs = extraMs;
   await operator.curl(leader!, 60_000).put("slow", 1);
-}
-
-/** Returns the problems that `health` names, without their figures and without those of the site's settings. */
-async function problemsOf(operator: Operator): Promise<readonly string[]> {
-  const findings = await runHealth(operator, operator.site.members);
-  return findings.filter(({ kind }) => kind !== "open_port" && kind !== "backup")
-    .map(({ level, problem }) => `${level}: ${problem.replace(/ \d+ s/, " N s")}`).sort();
-}
-
-async function probesOf(operator: Operator, machine: Machine): Promise<readonly string[]> {
-  const paths = ["/livez", "/readyz", "/health"] as const;
-  return await Promise.all(paths.map(async (path) => {
-    const { status, reason } = await (await operator.probe(machine, path)).json();
-    return reason ?? status;
-  }));
-}
-
-async function metricOf(operator: Operator, machine: Machine, series: string): Promise<number> {
-  const lines = (await (await operator.curl(machine).fetch("/metrics")).text()).split("\n");
-  return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
-}
-
-function troublesOf({ run }: Machine): ReadonlySet<unknown> {
-  return new Set(
-    run!.problemEvents.map((event) =>
-      "what" in event ? event.what : "reason" in event && event.reason
-    ),
-  );
 }
 
 for (const joiners of [0, 2]) {

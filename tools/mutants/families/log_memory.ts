@@ -78,4 +78,28 @@ export const LOG_MEMORY: readonly Mutant[] = [
       "a follower whose log has outgrown its snapshot",
     ),
   },
+  {
+    row: "own 662",
+    bug: "a follower waits for entries whose read has stalled",
+    file: "core/raft/replication.ts",
+    anchor: "indexMax(corruptIndex, skippedIndex)",
+    replacement: "corruptIndex",
+    killer: readBack("a follower gets a snapshot while a read of the log has stalled"),
+  },
+  {
+    row: "own 663",
+    bug: "a leader that waits for a stalled read does not hand over",
+    file: "core/raft/leader.ts",
+    anchor: "  avoidStalledReads(state, leader);\n",
+    replacement: "",
+    killer: readBack("a leader that cannot read the entries to apply hands over"),
+  },
+  {
+    row: "own 664",
+    bug: "too many open files count as damage of the log",
+    file: "storage/wal/read_entries.ts",
+    anchor: " || isUnrelatedToDisk(error)",
+    replacement: "",
+    killer: stored("an error that says nothing about the disk fails only that read"),
+  },
 ];
