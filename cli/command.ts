@@ -51,9 +51,9 @@ export interface LeafCommand extends CommandDescription {
    */
   readonly job?: CommandPurposeSpec<string, string>;
   /**
-   * Lets the command handle a command line that cannot be parsed, or has the wrong number of
-   * arguments. Errors from `run` do not come here. Resolves to the exit code, or returns null to
-   * have the error reported as usual.
+   * Lets the command handle a command line that cannot be parsed or has the wrong number of
+   * arguments, and a mistaken variable. Errors from `run` do not come here. Resolves to the exit
+   * code, or returns null to have the error reported as usual.
    */
   onWrongLine?(wrong: InvalidCommandLine): Promise<number> | null;
   /**

@@ -62,7 +62,10 @@ export interface CliContext {
   readonly projectDirectory?: string;
   /** Returns an environment variable. */
   env(name: string): string | undefined;
-  /** Returns the names of all environment variables; none without the permission to list them. */
+  /**
+   * Returns the names of the environment variables to check for mistakes. They need not be set, and
+   * only those that begin with `RAFTKV_` count.
+   */
   envNames?(): readonly string[];
   /**
    * Opens a file for reading.

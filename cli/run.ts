@@ -1,5 +1,6 @@
 // Runs the program: parses the command line, runs the command, returns the exit code.
 
+import { findMistakenVariable } from "@raftkv/server/variables";
 import {
   asksForHelp,
   checkArity,
@@ -104,6 +105,7 @@ async function dispatch(
   try {
     parsed = await parseLine(found, rest);
     command = checkArity(found, parsed.positionals);
+    refuseMistakenVariables(context);
   } catch (error) {
     if (found.command.subcommands !== undefined) throw error;
     const code = found.command.onWrongLine?.({ args: rest, error, output, context }) ?? null;
@@ -120,4 +122,9 @@ async function dispatch(
   } catch (error) {
     throw prefixGenericErrorWithCommand(error, { ...parsed, path: found.path });
   }
+}
+
+function refuseMistakenVariables(context: CliContext): void {
+  const mistake = findMistakenVariable(context.envNames?.() ?? [], (name) => context.env(name));
+  if (mistake !== null) throw new UsageError(`${mistake.variable}: ${mistake.reason}`);
 }

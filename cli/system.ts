@@ -1,5 +1,6 @@
 // The environment of the program in Deno.
 
+import { variableNamesToCheck } from "@raftkv/server/variables";
 import { Supervisor } from "./child/supervisor.ts";
 import { createNodeSpawner } from "./commands/cluster/child.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
@@ -33,10 +34,7 @@ export function systemContext(script: string): SystemContext {
     stdout: createOutputSink(Deno.stdout, { isJournal: isSystemdJournalStream(1) }),
     stderr: createOutputSink(Deno.stderr, { isJournal: isSystemdJournalStream(2) }),
     env: readEnvIfPermitted,
-    envNames: () =>
-      Deno.permissions.querySync({ name: "env" }).state === "granted"
-        ? Object.keys(Deno.env.toObject())
-        : [],
+    envNames: variableNamesToCheck,
     openFile: async (path) => {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };

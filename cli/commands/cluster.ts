@@ -6,7 +6,6 @@ import { ClusterPrinter, formatClusterReadyBanner } from "./cluster/printer.ts";
 import { DATA_DIR_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { addSecretFileToPlan } from "./cluster/secret_file.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
-import { findMisspelledVariables } from "./serve/unknown_variables.ts";
 import { loadNodePathModule } from "../builtins.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
@@ -70,7 +69,6 @@ async function cluster(
     plan = await dropNonMembersFromPlan(plan, invocation);
   }
   plan = addSecretFileToPlan(plan, { env: (name) => context.env(name), isNew });
-  await noteMisspelledVariables(invocation);
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
   await using firstLeader = new FirstLeaderWaiter(nodes, systemTimers.after);
@@ -115,16 +113,6 @@ async function cluster(
     if (!isClean) await Promise.reject(newCommandFailure("killed", "A node had to be killed"));
   }
   return EXIT.ok;
-}
-
-/** The nodes cannot warn of these themselves, since they may not list the environment. */
-async function noteMisspelledVariables({ context, output }: Invocation): Promise<void> {
-  const names = context.envNames?.().filter((name) => name.startsWith("RAFTKV_")) ?? [];
-  if (names.length === 0) return;
-  const { NODE_SETTINGS } = await import("@raftkv/server");
-  for (const { variable, resembles } of findMisspelledVariables(names, NODE_SETTINGS)) {
-    await output.note(`ignoring the unknown variable ${variable}; did you mean ${resembles}?`);
-  }
 }
 
 /** Appends advice about `--ports` to a node's message that its port is taken. */

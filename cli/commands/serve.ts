@@ -10,7 +10,6 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { Flag } from "../flag.ts";
 import { EXIT, type ExitCode, NO_RESTART_EXIT_CODES } from "../exit_code.ts";
 import { detectMemoryLimits, resolveNodeMemoryBytes } from "./serve/memory_share.ts";
-import { findMisspelledVariables } from "./serve/unknown_variables.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = defineCommand({
@@ -198,7 +197,6 @@ async function serve(
     const memory = await detectMemoryLimits();
     invocation.context.giveUpPermissions?.({ measuresDisk: true });
     const foundMemoryBytes = resolveNodeMemoryBytes(invocation, memory);
-    await warnOfMisspelledVariables(invocation, log);
     sources = await readConfigSources(invocation);
     await runNode(invocation, { sources, foundMemoryBytes, stopped: stop.promise, log });
     return EXIT.ok;
@@ -260,16 +258,6 @@ async function runNode(
   }
   if (await Promise.race([stopped, node.finished]) === "stop") await node.close();
   await node.finished;
-}
-
-async function warnOfMisspelledVariables(
-  { context }: Invocation,
-  log: NodeEventPrinter,
-): Promise<void> {
-  const { NODE_SETTINGS } = await loadServer();
-  for (const found of findMisspelledVariables(context.envNames?.() ?? [], NODE_SETTINGS)) {
-    log.print({ event: "unknown_variable", ...found });
-  }
 }
 
 async function readConfigSources({ flags, context }: Invocation<never, string>) {

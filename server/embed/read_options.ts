@@ -12,6 +12,7 @@ import {
   variableOf,
 } from "@raftkv/server";
 import { SettingReader } from "@raftkv/server/config";
+import { findMistakenVariable } from "@raftkv/server/variables";
 import {
   formatSettingsEntryName,
   optionNameOfSetting,
@@ -89,7 +90,7 @@ export function nodeSetupFromOptions(
  * Collects the settings from options and variables.
  *
  * @throws {TypeError} if the options or `settings` are not an object
- * @throws {ConfigError} if an option is unknown or invalid
+ * @throws {ConfigError} if an option or a variable is unknown or invalid
  */
 export function collectGivenSettings(
   options: UncheckedOptions,
@@ -104,6 +105,8 @@ export function collectGivenSettings(
     throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
   refuseUnknownOptions(options, further);
+  const mistake = findMistakenVariable(Object.keys(variables ?? {}), (name) => variables?.[name]);
+  if (mistake !== null) throw new ConfigError(mistake.variable, mistake.reason);
   const reader = new SettingReader({ flags: {}, env: variables ?? {}, file: null }, NODE_SETTINGS);
   const given = new Map<string, GivenSetting>();
   for (const setting of NODE_SETTINGS) {

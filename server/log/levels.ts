@@ -43,7 +43,6 @@ export const LEVEL_BY_EVENT: Readonly<Record<NodeReport["event"], LogLevel>> = {
   refusing: "warn",
   slow_read_ended: "warn",
   unprotected: "warn",
-  unknown_variable: "warn",
   not_reloaded: "warn",
   faulty_credentials: "warn",
   damaged: "error",

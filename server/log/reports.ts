@@ -69,7 +69,6 @@ export type NodeReport =
     Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>
   >
   | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
-  | { readonly event: "unknown_variable"; readonly variable: string; readonly resembles: string }
   | { readonly event: "faulty_credentials"; readonly reason: string }
   | WithKindRenamedToEvent<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
   | { readonly event: "internal_error"; readonly message: string }

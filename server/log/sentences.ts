@@ -63,7 +63,6 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "stall_ended":
       return describeStalledWait(report);
     case "unprotected":
-    case "unknown_variable":
     case "reloaded":
     case "not_reloaded":
     case "faulty_credentials":
@@ -100,7 +99,6 @@ function describeSettingsReport(
     {
       event:
         | "unprotected"
-        | "unknown_variable"
         | "reloaded"
         | "not_reloaded"
         | "faulty_credentials"
@@ -111,8 +109,6 @@ function describeSettingsReport(
   switch (report.event) {
     case "unprotected":
       return MISSING_PROTECTION_WARNINGS[report.lacks];
-    case "unknown_variable":
-      return `ignores the unknown variable ${report.variable}; did you mean ${report.resembles}?`;
     case "reloaded":
       return `uses the new ${report.what}`;
     case "not_reloaded":

@@ -16,7 +16,7 @@ export interface MemberOptions extends Omit<OpenOptions<TokenSource>, "directory
   /**
    * The source of the `RAFTKV_*` variables, usually `Deno.env`; none are read if not given. These are
    * the variables of the settings of `raftkv serve`. A variable overrides the
-   * option of the same setting.
+   * option of the same setting. An unknown variable that resembles a setting is an error.
    */
   readonly env?: { get(name: string): string | undefined };
   /** The path of a file with the root token, in place of `rootToken`. The member reloads it when it changes. */

@@ -8,6 +8,7 @@ import {
   variableOf,
 } from "@raftkv/server";
 import { formatLineAsText, isLogged } from "@raftkv/server/log";
+import { variableNamesToCheck } from "@raftkv/server/variables";
 import { batching } from "../channel/batching.ts";
 import { transferablesOf } from "../channel/messages.ts";
 import { NodeEnd } from "../channel/node_end.ts";
@@ -37,7 +38,7 @@ workerScope.onmessage = ({ data }) => {
 };
 workerScope.postMessage({
   kind: "loaded",
-  variables: NODE_SETTINGS.map(({ name }) => variableOf(name)),
+  variables: [...NODE_SETTINGS.map(({ name }) => variableOf(name)), ...variableNamesToCheck()],
 });
 
 /** Runs the node until it has ended. */

@@ -2,16 +2,14 @@
 
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
-import { NODE_SETTINGS } from "@raftkv/server";
-import { findMisspelledVariables } from "../../../../cli/commands/serve/unknown_variables.ts";
 import { until } from "../../../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "../../fake_surroundings.ts";
 
 const TOKEN = "the-root-token-of-the-test";
 const ALONE = { RAFTKV_DATA: ":memory:", RAFTKV_LISTEN: "127.0.0.1:0" };
 
-Deno.test("serve takes its root token from RAFTKV_ROOT_TOKEN, and warns of a misspelled variable", async () => {
-  const env = { ...ALONE, RAFTKV_ROOT_TOKEN: TOKEN, RAFTKV_TLS_CRT: "its value" };
+Deno.test("serve takes its root token from RAFTKV_ROOT_TOKEN", async () => {
+  const env = { ...ALONE, RAFTKV_ROOT_TOKEN: TOKEN };
   const node = new FakeSurroundings(["serve"], { env });
   const code = run(node);
   try {
@@ -28,8 +26,6 @@ Deno.test("serve takes its root token from RAFTKV_ROOT_TOKEN, and warns of a mis
     node.stop("terminate");
     await code;
   }
-  assertMatch(node.stdout.text, /WARN .*RAFTKV_TLS_CRT; did you mean RAFTKV_TLS_CERT\?/);
-  assertNotMatch(node.stdout.text, /its value/);
 });
 
 Deno.test("serve refuses an empty root token, and one beside a file", async () => {
@@ -46,20 +42,11 @@ Deno.test("serve refuses an empty root token, and one beside a file", async () =
   }
 });
 
-Deno.test("a variable counts as misspelled only if it resembles a setting and has no other purpose", () => {
-  const misspelled = {
-    RAFTKV_ROOT_TOKENFILE: "RAFTKV_ROOT_TOKEN_FILE",
-    RAFTKV_DATA_DIR: "RAFTKV_DATA",
-    RAFTKV_HEARTBEAT: "RAFTKV_HEARTBEAT_MS",
-    RAFTKV_listen: "RAFTKV_LISTEN",
-  };
-  const others = [
-    ...["PATH", "RAFTKV_DATA", "RAFTKV_PAUSE", "RAFTKV_MEMORY_SHARE", "RAFTKV_VERSION"],
-    ...["RAFTKV_TOKEN", "RAFTKV_TOKEN_FILE", "RAFTKV_DATABASE", "RAFTKV_CLIENT_KEY"],
-    ...["RAFTKV_PORT", "RAFTKV_CLUSTER_SERVICE_HOST", "RAFTKV_CLUSTER_PORT_8001_TCP_ADDR"],
-  ];
-  assertEquals(
-    findMisspelledVariables([...Object.keys(misspelled), ...others], NODE_SETTINGS),
-    Object.entries(misspelled).map(([variable, resembles]) => ({ variable, resembles })),
-  );
+Deno.test("serve --stay waits to be stopped after a mistaken variable", async () => {
+  const node = new FakeSurroundings(["serve", "--stay"], { env: { ...ALONE, RAFTKV_JOINS: "a" } });
+  const code = run(node);
+  await until("the wait", () => node.stdout.text !== "");
+  node.stop("terminate");
+  assertEquals(await code, 2);
+  assertMatch(node.stdout.text, /^not running/);
 });

@@ -98,7 +98,8 @@ Deno.test(
       return name === "RAFTKV_ROOT_TOKEN" ? ROOT_TOKEN : undefined;
     };
     await members.start(0, { env: { get } });
-    assertEquals(asked, NODE_SETTINGS.map(({ name }) => variableOf(name)));
+    const variables = NODE_SETTINGS.map(({ name }) => variableOf(name));
+    assertEquals(variables.filter((name) => !asked.includes(name)), []);
     const url = `${members.urlOf(0)}/v1/kv`;
     assertEquals([await statusOf(url), await statusOf(url, ROOT_TOKEN)], [401, 200]);
   },
@@ -108,6 +109,15 @@ Deno.test("an invalid variable rejects startMember, and creates no directory", h
   await using members = new Members();
   const message = await members.refusal(0, { env: envOf({ RAFTKV_QUOTA_BYTES: "much" }) });
   assertStringIncludes(message, "RAFTKV_QUOTA_BYTES: Expected");
+  assertEquals(existsSync(members.directoryOf(0)), false);
+});
+
+Deno.test("a mistaken variable rejects startMember, and creates no directory", heavy, async () => {
+  await using members = new Members();
+  assertEquals(
+    await members.refusal(0, { env: envOf({ RAFTKV_MEMBERS: "n1=http://a.test:1" }) }),
+    "RAFTKV_MEMBERS: There is no such variable: Did you mean RAFTKV_CLUSTER?",
+  );
   assertEquals(existsSync(members.directoryOf(0)), false);
 });
 
