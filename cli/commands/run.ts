@@ -1,6 +1,7 @@
 // `raftkv run`: runs a program with the keys of a prefix as its variables.
 
 import type { RawValue } from "@raftkv/client";
+import { CREDENTIAL_VARIABLES } from "@raftkv/server/variables";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { openCommandClient } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
@@ -9,19 +10,6 @@ import { countWithNoun } from "../parse/units.ts";
 import { utf8ByteLength } from "../sources/stored_form.ts";
 import { runChildUntilExit } from "../supervise.ts";
 import { formatNameList } from "../terminal/names.ts";
-
-/**
- * The variables that the program does not inherit, because it could authenticate with them. They
- * include the client certificate, which may be bound to a token.
- */
-const WITHHELD_CREDENTIAL_VARIABLES: readonly string[] = [
-  "RAFTKV_TOKEN",
-  "RAFTKV_ACCESS_TOKEN",
-  "RAFTKV_TOKEN_FILE",
-  "RAFTKV_ROOT_TOKEN_FILE",
-  "RAFTKV_CLIENT_CERT",
-  "RAFTKV_CLIENT_KEY",
-];
 
 /** The maximum size of `NAME=value`. Linux refuses to start a program with a longer variable. */
 const VARIABLE_BYTES_MAX = 131_071;
@@ -49,7 +37,8 @@ export const runCommand: Command = defineCommand({
     "null. The command fails if PREFIX has no keys, or if all keys are skipped because PREFIX " +
     "lacks its last slash.",
     "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
-    "variables with the token or the client certificate of raftkv are not passed on.",
+    "variables with the tokens, secrets and private keys of raftkv, or their files, are not " +
+    "passed on.",
     "Signals go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
     "responds within --timeout, the command fails, and starts nothing.",
   ],
@@ -67,7 +56,7 @@ async function run(invocation: Invocation<"allow-empty">, prefix: string): Promi
   const defaults = await readVariables(invocation, prefix);
   return await runChildUntilExit(invocation.context, program, {
     defaults,
-    withheld: WITHHELD_CREDENTIAL_VARIABLES,
+    withheld: CREDENTIAL_VARIABLES,
   });
 }
 
@@ -118,7 +107,7 @@ function whyVariableIsSkipped(
 ): string | null {
   if (!VARIABLE_NAME_PATTERN.test(name)) return "whose name cannot be that of a variable";
   // Windows ignores the case of names.
-  if (WITHHELD_CREDENTIAL_VARIABLES.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
+  if (CREDENTIAL_VARIABLES.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
     return "named like a credential of raftkv";
   }
   if (context.env(name) !== undefined) return "whose variable is already set";

@@ -66,6 +66,13 @@ const INPUT_VARIABLES = [
   ...["database", "etcd-password"],
 ].map(variableOf);
 
+/** The variables that hold a credential of a node or a command, or name its file. */
+export const CREDENTIAL_VARIABLES: readonly string[] = [
+  ...["secret", "secret-file", "root-token", "root-token-file", "tls-key"],
+  // A client certificate may be bound to a token.
+  ...["token", "access-token", "token-file", "client-cert", "client-key", "etcd-password"],
+].map(variableOf);
+
 /** Matches the variables that `raftkv` sets for a program that it runs. */
 const PROGRAM_VARIABLE_PATTERN = /^RAFTKV_(?:ACCESS_TOKEN|FENCING_TOKEN|KEY|RUN_\w+)$/;
 

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { rawJson } from "@raftkv/client";
+import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { LINUX, needs } from "../../support/needs.ts";
 import { raftkv } from "../fake_surroundings.ts";
 import { withNode, withToken } from "../in_process_node.ts";
@@ -31,6 +32,19 @@ Deno.test("run passes valid keys to the program as environment variables, and cl
     ]);
     assertMatch(stderr, /skipped 2 keys whose name .*: env\/a=b, env\/sub\/NAME\n/);
     assertMatch(stderr, /skipped 2 keys whose value .*: env\/BYTES, env\/NUL\n/);
+  }));
+
+Deno.test("run withholds each secret setting, its file and the private keys, but no other setting", () =>
+  withNode(async ({ env: { RAFTKV_ENDPOINTS = "" } }) => {
+    const secrets = NODE_SETTINGS.filter(({ isSecret }) => isSecret).map(({ name }) => name)
+      .flatMap((name) => [name, `${name}-file`]).concat("tls-key", "etcd-password").map(variableOf);
+    const having = (value: string) => Object.fromEntries(secrets.map((name) => [name, value]));
+    let changed: unknown;
+    await raftkv(["run", "env/", "--allow-empty", "--", "app"], {
+      env: { ...having("confidential"), RAFTKV_ENDPOINTS, RAFTKV_DATA: "data" },
+      runProgram: (_, { env }) => Promise.resolve((changed = env) && 0),
+    });
+    assertEquals(changed, having(""));
   }));
 
 Deno.test("run exits 2 without a prefix or --", () =>
