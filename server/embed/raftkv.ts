@@ -1,6 +1,12 @@
 // Opens nodes in this process.
 
-import { type RunningNode, startEmbeddedNode, type StartOptions } from "@raftkv/server";
+import {
+  ConfigError,
+  type RunningNode,
+  startEmbeddedNode,
+  type StartOptions,
+  type StoreNode,
+} from "@raftkv/server";
 import {
   connect,
   type ConnectedClient,
@@ -50,7 +56,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    *
    * @throws {TypeError} if the options are not an object
    * @throws {ConfigError} if `directory` is missing, an option is unknown or wrong, or two contradict
-   *   each other
+   *   each other; or if a lone store has `token`, and listens without authentication
    * @throws {PortTakenError} if another program uses the port
    * @throws {DirectoryInUseError} if another process or store uses the directory
    * @throws {IdentityMismatchError} if the directory belongs to another node
@@ -145,6 +151,7 @@ async function openClientOnEmbeddedNode<Store extends object>(
     isShared: options.isShared,
   }).catch(rethrowerWithInUseAdvice(DIRECTORY_IN_USE_ADVICE));
   try {
+    if (options.token !== undefined && setup.opensPort) refuseTokenOfOpenLoneStore(node);
     const client = await open({
       endpoints: [node.url],
       discover: false,
@@ -159,6 +166,23 @@ async function openClientOnEmbeddedNode<Store extends object>(
     await release();
     throw error;
   }
+}
+
+/**
+ * A program that gives `token` in place of `rootToken` believes that its port is protected. Only a
+ * started node knows whether its store has authentication. The members of a cluster are exempt,
+ * because they get their tokens before authentication is enabled.
+ */
+function refuseTokenOfOpenLoneStore({ nodeId, service }: StoreNode): void {
+  const { members } = service.membership().configuration;
+  const isAlone = members.length === 1 && members[0]!.id === nodeId;
+  if (!isAlone || !service.guard.isOpen) return;
+  const source = "token";
+  throw new ConfigError(
+    source,
+    "It is only sent with this program's calls, and the port would admit anyone: " +
+      "Set `rootToken` to require a token, or leave `token` out",
+  );
 }
 
 /**

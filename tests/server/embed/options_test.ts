@@ -295,3 +295,39 @@ Deno.test("the error for an unknown option suggests the closest valid one", () =
     assertEquals(refusalOf({ [name]: "x" }), message);
   }
 });
+
+Deno.test("a lone store that listens without authentication refuses `token`", heavy, async () => {
+  using directory = new TemporaryDirectory();
+  const options = { directory: directory.path, listen: "127.0.0.1:0", timeoutMs: 60_000 };
+  for (const open of [RaftKV.open, RaftKV.openKv]) {
+    for (const token of [TOKEN, () => TOKEN]) {
+      const opening = async () => await (await open({ ...options, token })).close();
+      const { source } = await assertRejects(opening, ConfigError, "Set `rootToken`");
+      assertEquals(source, "token");
+    }
+  }
+  await (await RaftKV.open({ directory: directory.path, token: TOKEN })).close();
+
+  const first = await RaftKV.open({ ...options, rootToken: TOKEN });
+  const { token } = await first.auth.createToken("app", { roles: ["root"] });
+  await first.close();
+  await using protectedByItsData = await RaftKV.open({ ...options, token });
+  await protectedByItsData.put("a", 1);
+});
+
+Deno.test(
+  "a member of a cluster takes `token` before authentication is enabled",
+  heavy,
+  async () => {
+    using directory = new TemporaryDirectory();
+    const options = { listen: "127.0.0.1:0", secret: SECRET, timeoutMs: 60_000 };
+    await using first = await RaftKV.open({ ...options, directory: `${directory.path}/first` });
+    await using second = await RaftKV.open({
+      ...options,
+      directory: `${directory.path}/second`,
+      join: [first.node.url],
+      token: TOKEN,
+    });
+    await second.put("a", 1);
+  },
+);
